@@ -14,8 +14,16 @@ from wktriage.core.times import iso
 
 
 def row(second: float, **more: Any) -> str:
-    told = {"state": "running", "run_id": "r", "messages_sent": second * 10, "send_errors": 0,
-            "recv_errors": 0, "active_users": 4, "reconnected_users": 0, **more}  # fmt: skip
+    told = {
+        "state": "running",
+        "run_id": "r",
+        "messages_sent": second * 10,
+        "send_errors": 0,
+        "recv_errors": 0,
+        "active_users": 4,
+        "reconnected_users": 0,
+        **more,
+    }
     return json.dumps({"sample_time": iso(1.77e9 + second), "status": told}) + "\n"
 
 
@@ -116,5 +124,17 @@ def cycle_of_links(root: Path) -> None:
     (root / "logs/self").symlink_to("self")
 
 
-EVERY = (stacks_of_lists, empty_fields, merges, large_compose, far_future, many_labels, long_label,
-         long_name, hole, many_files, deep_directories, cycle_of_links)  # fmt: skip
+EVERY = (
+    stacks_of_lists,
+    empty_fields,
+    merges,
+    large_compose,
+    far_future,
+    many_labels,
+    long_label,
+    long_name,
+    hole,
+    many_files,
+    deep_directories,
+    cycle_of_links,
+)

@@ -15,9 +15,14 @@ def run(
 ) -> subprocess.CompletedProcess[str]:
     """Run ``wktriage``, ``ansible-playbook`` or another that lies beside Python, in plain text."""
     return subprocess.run(
-        [str(Path(sys.executable).with_name(program)), *words], cwd=cwd, umask=0, timeout=900,
-        capture_output=True, text=True, env={**os.environ, "WKTRIAGE_PLAIN": "1", **env},
-    )  # fmt: skip
+        [str(Path(sys.executable).with_name(program)), *words],
+        cwd=cwd,
+        umask=0,
+        timeout=900,
+        capture_output=True,
+        text=True,
+        env={**os.environ, "WKTRIAGE_PLAIN": "1", **env},
+    )
 
 
 def extra(**values: object) -> list[str]:

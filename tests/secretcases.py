@@ -12,8 +12,11 @@ from pathlib import Path
 import yaml
 
 FILE = Path(__file__).parent / "fixtures" / "secrets.yml"
-ALPHABETS = {"": string.ascii_letters + string.digits, "D": "123456789",
-             "U": string.ascii_uppercase + string.digits}  # fmt: skip
+ALPHABETS = {
+    "": string.ascii_letters + string.digits,
+    "D": "123456789",
+    "U": string.ascii_uppercase + string.digits,
+}
 
 
 @dataclass(frozen=True)

@@ -101,12 +101,15 @@ def node_answers() -> dict[str, Any]:
         "/metrics": METRICS,
         "/debug/cluster": {"node_id": 1, "slots": []},
         "/debug/goroutines/summary": {
-            "boot_id": "b1", "process_started_at": "x", "process_total": 5, "modules": [],
+            "boot_id": "b1",
+            "process_started_at": "x",
+            "process_total": 5,
+            "modules": [],
         },
         "/debug/pprof/profile": profile,
         "/debug/pprof/heap": PROFILE,
         "/debug/pprof/goroutine": b"goroutine 1 [running]:\n",
-    }  # fmt: skip
+    }
 
 
 class Simulator:
@@ -114,10 +117,17 @@ class Simulator:
 
     def __init__(self) -> None:
         self.status: dict[str, Any] = {
-            "state": "starting", "run_id": "r1", "connected_users": 0, "active_users": 0,
-            "messages_sent": 0, "send_errors": 0, "recv_errors": 0, "last_error": "",
-            "last_transition_at": "2026-11-24T10:00:00.123456789Z", "config": {"total_users": 4},
-        }  # fmt: skip
+            "state": "starting",
+            "run_id": "r1",
+            "connected_users": 0,
+            "active_users": 0,
+            "messages_sent": 0,
+            "send_errors": 0,
+            "recv_errors": 0,
+            "last_error": "",
+            "last_transition_at": "2026-11-24T10:00:00.123456789Z",
+            "config": {"total_users": 4},
+        }
         self._since: float | None = None
 
     def run(self) -> None:

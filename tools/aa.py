@@ -157,10 +157,14 @@ def wrongly_worse(
         for repeats in range(regress.REPEATS, most + 1):
             if outcome == "unclear":
                 base, head = chosen[:repeats], chosen[most : most + repeats]
-                outcome = regress.outcome_of([
-                    regress.changed(name, [values[i] for i in base], [values[i] for i in head])[1]
-                    for name, values in costs.items()
-                ])  # fmt: skip
+                outcome = regress.outcome_of(
+                    [
+                        regress.changed(name, [values[i] for i in base], [values[i] for i in head])[
+                            1
+                        ]
+                        for name, values in costs.items()
+                    ]
+                )
         worse += outcome == "worse"
     return worse / comparisons
 
@@ -180,9 +184,13 @@ def told(name: str, values: Sequence[float], asked: argparse.Namespace) -> bool:
             rest = [value for place, value in enumerate(values) if place not in chosen]
             control, treatment = chosen[: asked.repeats], chosen[asked.repeats :]
             change = compare(
-                name, [values[i] for i in control], [factor * values[i] for i in treatment], size,
-                alpha, rest,
-            ).change  # fmt: skip
+                name,
+                [values[i] for i in control],
+                [factor * values[i] for i in treatment],
+                size,
+                alpha,
+                rest,
+            ).change
             found += change == "more" if factor > 1 else change in ("more", "less")
         return found / int(asked.comparisons)
 

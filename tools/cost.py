@@ -35,10 +35,18 @@ def nodes(root: Path, size: int) -> None:
             (root / f"metrics/node{n}.prom").write_text(NODE_METRICS)
             (root / f"logs/app/wk-node{n}.log").write_text("2026-01-01T00:00:00Z\tINFO\tx\n" * 20)
             for second in range(0, 60, 10):
-                health.write(json.dumps({
-                    "sample_time": json.loads(hostileplants.row(second))["sample_time"],
-                    "node": f"wk-node{n}", "probe": "healthz", "ok": True, "http_status": 200,
-                }) + "\n")  # fmt: skip
+                health.write(
+                    json.dumps(
+                        {
+                            "sample_time": json.loads(hostileplants.row(second))["sample_time"],
+                            "node": f"wk-node{n}",
+                            "probe": "healthz",
+                            "ok": True,
+                            "http_status": 200,
+                        }
+                    )
+                    + "\n"
+                )
 
 
 def rows(root: Path, size: int) -> None:
@@ -65,9 +73,11 @@ def files(root: Path, size: int) -> None:
 
 
 KINDS: dict[str, tuple[Callable[[Path, int], None], int]] = {
-    "nodes": (nodes, 50), "rows": (rows, 12_500), "series": (series, 6_250),
+    "nodes": (nodes, 50),
+    "rows": (rows, 12_500),
+    "series": (series, 6_250),
     "files": (files, 6_250),
-}  # fmt: skip
+}
 DOUBLINGS = 4
 
 
@@ -79,8 +89,10 @@ def measured(plant: Callable[[Path, int], None], size: int) -> tuple[float, floa
         # Started from another process, since the peak memory of this one would be counted, too.
         done = subprocess.run(
             [sys.executable, "-m", "tools.cost", "--judge", str(root)],
-            check=True, capture_output=True, text=True,
-        )  # fmt: skip
+            check=True,
+            capture_output=True,
+            text=True,
+        )
     seconds, megabytes = map(float, done.stdout.split())
     return seconds, megabytes
 
@@ -90,8 +102,10 @@ def judge(root: Path) -> None:
     words = ["classify", str(root), "--json", "--out", str(root.with_name("out"))]
     subprocess.run(
         [str(Path(sys.executable).with_name("wktriage")), *words],
-        stdout=subprocess.DEVNULL, check=False, env=dict(os.environ),
-    )  # fmt: skip
+        stdout=subprocess.DEVNULL,
+        check=False,
+        env=dict(os.environ),
+    )
     used = resource.getrusage(resource.RUSAGE_CHILDREN)
     print(used.ru_utime + used.ru_stime, used.ru_maxrss * PEAK_UNIT / 1e6)
 

@@ -60,8 +60,11 @@ def _tracked(root: Path, names: tuple[str, ...]) -> list[str]:
     # Git refuses a checkout of another user (such as a container's volume) by default.
     listed = subprocess.run(
         ["git", "-c", "safe.directory=*", "ls-files", "-z", "--", *names],
-        cwd=root, capture_output=True, text=True, check=False,
-    )  # fmt: skip
+        cwd=root,
+        capture_output=True,
+        text=True,
+        check=False,
+    )
     if listed.returncode != 0:
         raise SystemExit(f"git can't list the files for the wheel: {listed.stderr.strip()}")
     return [name for name in listed.stdout.split("\0") if (root / name).is_file()]

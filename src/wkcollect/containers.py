@@ -16,9 +16,18 @@ from wkcollect.run import Row, Run, Target
 from wkcollect.usage import take_resources
 
 ACTIONS = (
-    "create", "destroy", "die", "kill", "oom", "pause", "restart", "start", "stop", "unpause",
+    "create",
+    "destroy",
+    "die",
+    "kill",
+    "oom",
+    "pause",
+    "restart",
+    "start",
+    "stop",
+    "unpause",
     "update",
-)  # fmt: skip
+)
 ATTRIBUTES = ("exitCode", "signal", "execDuration", "image", "name")
 
 

@@ -45,24 +45,44 @@ _TCP = {
 _SOCKETS = {"inuse": "tcp_sockets", "orphan": "tcp_orphans", "tw": "tcp_time_wait"}
 #: Columns of /proc/net/dev after the interface: eight for receiving, then eight for sending.
 _LINK = {
-    0: "link_rx_bytes", 1: "link_rx_packets", 2: "link_rx_errors", 3: "link_rx_drops",
-    8: "link_tx_bytes", 9: "link_tx_packets", 10: "link_tx_errors", 11: "link_tx_drops",
-}  # fmt: skip
+    0: "link_rx_bytes",
+    1: "link_rx_packets",
+    2: "link_rx_errors",
+    3: "link_rx_drops",
+    8: "link_tx_bytes",
+    9: "link_tx_packets",
+    10: "link_tx_errors",
+    11: "link_tx_drops",
+}
 _MEMORY_EVENTS = {
-    "high": "memory_high_hits", "max": "memory_limit_hits", "oom_kill": "memory_oom_kills"
-}  # fmt: skip
+    "high": "memory_high_hits",
+    "max": "memory_limit_hits",
+    "oom_kill": "memory_oom_kills",
+}
 _IO_V2 = {
-    "rbytes": "io_read_bytes", "wbytes": "io_write_bytes", "rios": "io_reads", "wios": "io_writes"
-}  # fmt: skip
+    "rbytes": "io_read_bytes",
+    "wbytes": "io_write_bytes",
+    "rios": "io_reads",
+    "wios": "io_writes",
+}
 _IO_V1 = {
     "blkio.throttle.io_service_bytes": {"Read": "io_read_bytes", "Write": "io_write_bytes"},
     "blkio.throttle.io_serviced": {"Read": "io_reads", "Write": "io_writes"},
 }
 #: Columns of /proc/diskstats after the name (Documentation/admin-guide/iostats.rst).
 _DISK = {
-    0: "reads", 2: "read_bytes", 3: "read_ms", 4: "writes", 6: "write_bytes", 7: "write_ms",
-    8: "in_flight", 9: "busy_ms", 10: "queued_ms", 15: "flushes", 16: "flush_ms",
-}  # fmt: skip
+    0: "reads",
+    2: "read_bytes",
+    3: "read_ms",
+    4: "writes",
+    6: "write_bytes",
+    7: "write_ms",
+    8: "in_flight",
+    9: "busy_ms",
+    10: "queued_ms",
+    15: "flushes",
+    16: "flush_ms",
+}
 
 
 def read_text(path: str) -> str:

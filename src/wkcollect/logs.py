@@ -27,9 +27,13 @@ KINDS = ("app", "error", "warn")
 OUTPUT = "compose"
 #: Files of the recording to fetch from a replay.
 RECORDED = (
-    "env.txt", "git.txt", "compose-config.yml", "config/workload.json", "config/dev-sim.yaml",
+    "env.txt",
+    "git.txt",
+    "compose-config.yml",
+    "config/workload.json",
+    "config/dev-sim.yaml",
     "fingerprint.json",
-)  # fmt: skip
+)
 
 _LEVEL = re.compile(rb'\t(DEBUG|INFO|WARN|ERROR|DPANIC|PANIC|FATAL)\t|"level"\s*:\s*"([A-Za-z]+)"')
 _STAMP = re.compile(rb"(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d)(?:\.\d+)?(Z|[+-]\d\d:?\d\d)?")

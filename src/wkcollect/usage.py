@@ -17,16 +17,39 @@ from wkcollect.run import Row, Run, Target
 
 LARGEST_USERS = 12
 RESOURCES = (
-    "state", "cpu_seconds", "throttled_seconds", "throttled_periods", "periods",
-    "cpu_limit_cores", "cpu_limited", "memory_bytes", "memory_limit_bytes", "net_rx_bytes",
-    "net_tx_bytes", "blk_read_bytes", "blk_write_bytes", "pids", "started_at", "restart_count",
-    "oom_killed", "exit_code",
-)  # fmt: skip
+    "state",
+    "cpu_seconds",
+    "throttled_seconds",
+    "throttled_periods",
+    "periods",
+    "cpu_limit_cores",
+    "cpu_limited",
+    "memory_bytes",
+    "memory_limit_bytes",
+    "net_rx_bytes",
+    "net_tx_bytes",
+    "blk_read_bytes",
+    "blk_write_bytes",
+    "pids",
+    "started_at",
+    "restart_count",
+    "oom_killed",
+    "exit_code",
+)
 HOST = (
-    "ncpu", "cpu_total_ticks", "cpu_idle_ticks", "cpu_iowait_ticks", "cpu_steal_ticks", "load1",
-    "mem_available_bytes", "mem_total_bytes", "psi_cpu_some_avg10", "psi_io_some_avg10",
-    "psi_memory_some_avg10", "devices",
-)  # fmt: skip
+    "ncpu",
+    "cpu_total_ticks",
+    "cpu_idle_ticks",
+    "cpu_iowait_ticks",
+    "cpu_steal_ticks",
+    "load1",
+    "mem_available_bytes",
+    "mem_total_bytes",
+    "psi_cpu_some_avg10",
+    "psi_io_some_avg10",
+    "psi_memory_some_avg10",
+    "devices",
+)
 
 
 def take_resources(run: Run, target: Target, kind: str, fill: Callable[[Row], object]) -> None:

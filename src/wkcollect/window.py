@@ -73,8 +73,11 @@ class Window:
         self.invalid: str | None = None
         self.interrupted: str | None = None
         self.profile: dict[str, Any] = {
-            "start": None, "end": None, "fenced": False, "fence_reason": None,
-        }  # fmt: skip
+            "start": None,
+            "end": None,
+            "fenced": False,
+            "fence_reason": None,
+        }
         self.sim_run_id: Any = None
         self._clock = clock
         self._counters: list[float] = []

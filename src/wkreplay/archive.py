@@ -47,8 +47,19 @@ _BLOCK = 1 << 20
 _REFUSALS = 1000
 
 # All exceptions that Python's archive readers raise for damaged archives.
-_DAMAGE = (tarfile.TarError, EOFError, zlib.error, lzma.LZMAError, OSError, ValueError,
-           LookupError, ArithmeticError, TypeError, RecursionError, MemoryError)  # fmt: skip
+_DAMAGE = (
+    tarfile.TarError,
+    EOFError,
+    zlib.error,
+    lzma.LZMAError,
+    OSError,
+    ValueError,
+    LookupError,
+    ArithmeticError,
+    TypeError,
+    RecursionError,
+    MemoryError,
+)
 
 
 def unpack(

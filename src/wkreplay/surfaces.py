@@ -25,10 +25,19 @@ EARLY_S = 2.0
 earlier than the recorded one would miss its last scrape."""
 
 CUMULATIVE = {
-    "cpu_seconds", "throttled_seconds", "throttled_periods", "periods",
-    "net_rx_bytes", "net_tx_bytes", "blk_read_bytes", "blk_write_bytes",
-    "cpu_total_ticks", "cpu_idle_ticks", "cpu_iowait_ticks", "cpu_steal_ticks",
-}  # fmt: skip
+    "cpu_seconds",
+    "throttled_seconds",
+    "throttled_periods",
+    "periods",
+    "net_rx_bytes",
+    "net_tx_bytes",
+    "blk_read_bytes",
+    "blk_write_bytes",
+    "cpu_total_ticks",
+    "cpu_idle_ticks",
+    "cpu_iowait_ticks",
+    "cpu_steal_ticks",
+}
 """Counters in resources.jsonl and host.jsonl."""
 
 TEXT = "text/plain; charset=utf-8"

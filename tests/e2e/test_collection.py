@@ -28,9 +28,12 @@ def test_a_built_collection_works_with_an_inventory_of_ones_own(tmp_path: Path) 
 
     def done(program: str, *words: str) -> str:
         ended = run(
-            program, *words, cwd=home, ANSIBLE_COLLECTIONS_PATH=str(tmp_path),
+            program,
+            *words,
+            cwd=home,
+            ANSIBLE_COLLECTIONS_PATH=str(tmp_path),
             ANSIBLE_STDOUT_CALLBACK="wukongim.triage.wktriage",
-        )  # fmt: skip
+        )
         assert ended.returncode == 0, ended.stdout + ended.stderr
         return ended.stdout
 

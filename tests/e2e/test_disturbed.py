@@ -49,9 +49,12 @@ def test_a_controller_that_is_ended(program: str, number: int, why: str, tmp_pat
     with (tmp_path / "log").open("wb") as out:
         run = subprocess.Popen(
             [Path(sys.executable).with_name("wktriage"), "triage", *given, *shorter],
-            stdin=subprocess.DEVNULL, stdout=out, stderr=subprocess.STDOUT, start_new_session=True,
+            stdin=subprocess.DEVNULL,
+            stdout=out,
+            stderr=subprocess.STDOUT,
+            start_new_session=True,
             env={**os.environ, "WKTRIAGE_DISTURBED": stack},
-        )  # fmt: skip
+        )
     try:
         until(lambda: run.poll() is not None or [*runs.glob(".work/*/collector/*/pid")], 90)
         # Its workers are called as it is, and began later.

@@ -82,10 +82,15 @@ def test_role_makes_a_bundle_of_hosts_of_which_one_fails_and_one_has_a_wrong_clo
             "evidence_hide_proc": True,
         }
         ended = run(
-            "ansible-playbook", "-i", str(tmp_path / "hosts.yml"), str(tmp_path / "play.yml"),
-            "-e", json.dumps(variables), ANSIBLE_CONFIG=str(ROOT / "ansible.cfg"),
+            "ansible-playbook",
+            "-i",
+            str(tmp_path / "hosts.yml"),
+            str(tmp_path / "play.yml"),
+            "-e",
+            json.dumps(variables),
+            ANSIBLE_CONFIG=str(ROOT / "ansible.cfg"),
             ANSIBLE_ROLES_PATH=str(ROOT / "roles"),
-        )  # fmt: skip
+        )
     # Of its own the role goes on with the others; role run ends the run.
     assert ended.returncode == 2, ended.stdout + ended.stderr
     assert "failed on broken" in ended.stdout

@@ -16,9 +16,11 @@ PROJECT = "wktriage-e2e-guards"
 def triage(tmp_path: Path, project: str = PROJECT, **env: str) -> str:
     """Run triage.yml on a small checkout; return what it said. It must fail and leave nothing."""
     given = extra(
-        wukongim_checkout=make_checkout(tmp_path / "checkout"), runs_dir=tmp_path / "runs",
-        data_root=tmp_path / "data", stack_project=project,
-    )  # fmt: skip
+        wukongim_checkout=make_checkout(tmp_path / "checkout"),
+        runs_dir=tmp_path / "runs",
+        data_root=tmp_path / "data",
+        stack_project=project,
+    )
     done = run("ansible-playbook", "triage.yml", *given, **env)
     assert done.returncode != 0
     assert not list((tmp_path / "runs").glob("2*"))

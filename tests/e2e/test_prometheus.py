@@ -49,9 +49,12 @@ def url(runs: dict[str, Bundle], tmp_path_factory: pytest.TempPathFactory) -> It
         free.bind(("127.0.0.1", 0))
         address = "{}:{}".format(*free.getsockname())
     command = [
-        "prometheus", "--config.file=empty.yml", "--storage.tsdb.path=data",
-        "--storage.tsdb.retention.time=100y", f"--web.listen-address={address}",
-    ]  # fmt: skip
+        "prometheus",
+        "--config.file=empty.yml",
+        "--storage.tsdb.path=data",
+        "--storage.tsdb.retention.time=100y",
+        f"--web.listen-address={address}",
+    ]
     with (where / "log").open("wb") as log, subprocess.Popen(command, cwd=where, stderr=log) as run:
         try:
             for _ in range(600):

@@ -77,10 +77,16 @@ def start(tmp_path: Path) -> Iterator[Starter]:
             pidfile = tmp_path / "replay.pid"
             begins = Recording(bundle).begin - parse_time("2026-11-01T10:00:00Z")
             _command(
-                "serve", "--pidfile", str(pidfile), "--bundle", str(bundle),
-                "--incident", "made-up", *(f"--listen={name}=127.0.0.1:0" for name in NAMES),
+                "serve",
+                "--pidfile",
+                str(pidfile),
+                "--bundle",
+                str(bundle),
+                "--incident",
+                "made-up",
+                *(f"--listen={name}=127.0.0.1:0" for name in NAMES),
                 "--control=127.0.0.1:0",
-            )  # fmt: skip
+            )
             begin_at = time.time() - at + begins / 1e9
             _command("begin", "--pidfile", str(pidfile), "--start-at", repr(begin_at))
             stack.callback(_command, "stop", "--pidfile", str(pidfile))

@@ -18,12 +18,19 @@ def test_a_good_commit_that_is_slow_is_refused_after_its_run(tmp_path: Path) -> 
         commit(repository, tag, play_txt="slowvol-all\n", tag_txt=tag) for tag in ("good", "bad")
     )
     done = replay(
-        "playbooks/bisect.yml", good="good", bad="bad", expect="send_server_latency_mean <= 0.2",
+        "playbooks/bisect.yml",
+        good="good",
+        bad="bad",
+        expect="send_server_latency_mean <= 0.2",
         # Spaces, quotes and a variable arrive at the shell as they were typed.
         stack_build_command='cp play.txt "$WK_BUILD_DIRECTORY/incident" && echo "built $PWD"',
-        wukongim_checkout=repository, runs_dir=tmp_path / "runs", cases_dir=tmp_path / "cases",
-        stack_project="e2e-code", duration=12, profile_seconds=0,
-    )  # fmt: skip
+        wukongim_checkout=repository,
+        runs_dir=tmp_path / "runs",
+        cases_dir=tmp_path / "cases",
+        stack_project="e2e-code",
+        duration=12,
+        profile_seconds=0,
+    )
     assert done.returncode != 0
     shown = " ".join(done.stdout.split())
     assert "The good commit does not meet send_server_latency_mean <= 0.2" in shown, shown[-4000:]
@@ -42,9 +49,14 @@ def test_a_good_commit_that_is_slow_is_refused_after_its_run(tmp_path: Path) -> 
 def test_what_cannot_be_run_is_refused_before_it_is_built(tmp_path: Path) -> None:
     commit(tmp_path / "repository", "first")
     done = replay(
-        "triage.yml", scenario="custom", code="main", duratoin=12, runs_dir=tmp_path / "runs",
-        stack_build_command=f"touch {tmp_path}/built", wukongim_checkout=tmp_path / "repository",
-    )  # fmt: skip
+        "triage.yml",
+        scenario="custom",
+        code="main",
+        duratoin=12,
+        runs_dir=tmp_path / "runs",
+        stack_build_command=f"touch {tmp_path}/built",
+        wukongim_checkout=tmp_path / "repository",
+    )
     assert done.returncode != 0
     assert "unknown extra var 'duratoin'" in " ".join(done.stdout.split())
     assert not (tmp_path / "built").exists()

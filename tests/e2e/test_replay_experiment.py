@@ -18,9 +18,12 @@ def test_a_setting_is_found_guilty_by_taking_it_away(tmp_path: Path) -> None:
     Two runs a side can decide nothing, which the outcome has to say.
     """
     where: dict[str, object] = {
-        "runs_dir": tmp_path / "runs", "cases_dir": tmp_path / "cases",
-        "stack_project": "e2e-experiment", "profile_seconds": 0, "duration": 12,
-    }  # fmt: skip
+        "runs_dir": tmp_path / "runs",
+        "cases_dir": tmp_path / "cases",
+        "stack_project": "e2e-experiment",
+        "profile_seconds": 0,
+        "duration": 12,
+    }
     asked = where | {"repeats": 2, "seed": 1, "foreign_load": 0.6, "budget": "40m"}
     done = replay("playbooks/investigate.yml", incident="commitwin", **asked)
     assert done.returncode == 0, done.stdout[-4000:]
@@ -50,9 +53,14 @@ def test_a_setting_is_found_guilty_by_taking_it_away(tmp_path: Path) -> None:
     assert len(list((tmp_path / "runs").glob("[!.]*"))) == 6
 
     refused = replay(
-        "playbooks/experiment.yml", **where, control=control, variable="gateway_workers", value=512,
-        expect="achieved_rate_ratio >= 0.95", min_effect="10%",
-    )  # fmt: skip
+        "playbooks/experiment.yml",
+        **where,
+        control=control,
+        variable="gateway_workers",
+        value=512,
+        expect="achieved_rate_ratio >= 0.95",
+        min_effect="10%",
+    )
     assert refused.returncode != 0
     assert "not recorded: no incident of scenario smoke-default" in " ".join(refused.stdout.split())
     assert len(Case.load(tmp_path / "cases", name).experiments) == 1

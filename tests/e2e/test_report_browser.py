@@ -58,8 +58,11 @@ def dump(document: Path, profile: Path, *more: str) -> subprocess.CompletedProce
     waits = ("--virtual-time-budget=15000", "--dump-dom", document.as_uri())
     return subprocess.run(
         [str(CHROMIUM), *QUIET.split(), *more, f"--user-data-dir={profile}", *waits],
-        capture_output=True, text=True, timeout=120, check=True,
-    )  # fmt: skip
+        capture_output=True,
+        text=True,
+        timeout=120,
+        check=True,
+    )
 
 
 def said(done: subprocess.CompletedProcess[str]) -> list[str]:

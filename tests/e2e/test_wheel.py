@@ -25,8 +25,10 @@ pytestmark = pytest.mark.slow
 def build(target: Path) -> Path:
     subprocess.run(
         [sys.executable, "-m", "hatchling", "build", "--target", "wheel", "--directory", target],
-        cwd=ROOT, check=True, capture_output=True,
-    )  # fmt: skip
+        cwd=ROOT,
+        check=True,
+        capture_output=True,
+    )
     (wheel,) = target.glob("*.whl")
     return wheel
 
@@ -44,8 +46,12 @@ class Installed:
         env = {"PATH": os.environ["PATH"], "HOME": str(self.home), "LC_ALL": "C.UTF-8"}
         return subprocess.run(
             [str(self.bin / "wktriage"), *args],
-            cwd=self.cwd, env=env, capture_output=True, text=True, timeout=300,
-        )  # fmt: skip
+            cwd=self.cwd,
+            env=env,
+            capture_output=True,
+            text=True,
+            timeout=300,
+        )
 
     def files(self) -> dict[str, int]:
         """Return what lies in the package; compiled code apart, which Python adds anywhere."""
@@ -98,8 +104,13 @@ def test_only_what_git_tracks_is_inside(tmp_path: Path) -> None:
     for words in (["init", "-q"], ["add", *files]):
         subprocess.run(["git", *words], cwd=tmp_path, check=True)
     hook = wheel_contents.WheelContents(
-        str(tmp_path), {"incidents": []}, None, None, "", "wheel"  # type: ignore[arg-type]
-    )  # fmt: skip
+        str(tmp_path),
+        {"incidents": []},
+        None,
+        None,
+        "",
+        "wheel",  # type: ignore[arg-type]
+    )
     build_data: dict[str, dict[str, str]] = {"force_include": {}}
     hook.initialize("standard", build_data)
     hook.finalize("standard", build_data, "")
@@ -163,7 +174,10 @@ def test_no_account_is_needed(installed: Installed, tmp_path: Path) -> None:
     # Neither HOME nor USER, and a locale that Ansible does not start in.
     done = subprocess.run(
         [*stranger, installed.bin / "wktriage", "teardown", "-i", "replay"],
-        cwd=tmp_path, capture_output=True, text=True, timeout=120,
+        cwd=tmp_path,
+        capture_output=True,
+        text=True,
+        timeout=120,
         env={"PATH": os.environ["PATH"], "LC_ALL": "C", "TMPDIR": str(tmp_path)},
-    )  # fmt: skip
+    )
     assert done.returncode == 0, done.stdout + done.stderr

@@ -13,25 +13,49 @@ from wktriage.bundle.bundle import Bundle
 
 
 def node(number: int, host: str) -> dict[str, Any]:
-    return {"name": f"wk-node{number}", "id": number, "host": host, "data_dir": None,
-            "log_dir": None, "api_url": "http://127.0.0.1:1", "verbs": {},
-            "handle": {"kind": "process", "pid": 1}}  # fmt: skip
+    return {
+        "name": f"wk-node{number}",
+        "id": number,
+        "host": host,
+        "data_dir": None,
+        "log_dir": None,
+        "api_url": "http://127.0.0.1:1",
+        "verbs": {},
+        "handle": {"kind": "process", "pid": 1},
+    }
 
 
 def topology(*hosts: str) -> dict[str, Any]:
     return {
-        "schema_version": 1, "driver": "compose", "project": "p", "data_root": None,
-        "replay_of": None, "nodes": [node(n, h) for n, h in enumerate(hosts, 1)],
-        "sim": {"name": "wk-sim", "host": hosts[0], "status_url": "http://127.0.0.1:1/status",
-                "handle": {"kind": "process", "pid": 1}, "log_dir": None, "verbs": {}},
-    }  # fmt: skip
+        "schema_version": 1,
+        "driver": "compose",
+        "project": "p",
+        "data_root": None,
+        "replay_of": None,
+        "nodes": [node(n, h) for n, h in enumerate(hosts, 1)],
+        "sim": {
+            "name": "wk-sim",
+            "host": hosts[0],
+            "status_url": "http://127.0.0.1:1/status",
+            "handle": {"kind": "process", "pid": 1},
+            "log_dir": None,
+            "verbs": {},
+        },
+    }
 
 
 RUN: dict[str, Any] = {
-    "schema_version": 1, "bundle_id": "b1", "scenario": "custom", "mode": "clean",
-    "purpose": "target", "duration": 1, "profile_seconds": 1, "connect_rate": None,
-    "workload": {"users": 4, "uid_prefix": "t1-u"}, "node_env": {},
-}  # fmt: skip
+    "schema_version": 1,
+    "bundle_id": "b1",
+    "scenario": "custom",
+    "mode": "clean",
+    "purpose": "target",
+    "duration": 1,
+    "profile_seconds": 1,
+    "connect_rate": None,
+    "workload": {"users": 4, "uid_prefix": "t1-u"},
+    "node_env": {},
+}
 
 
 class Run:
@@ -66,20 +90,35 @@ class Run:
 
 def window(host: str, **more: Any) -> dict[str, Any]:
     return {
-        "schema_version": 1, "valid": True, "reason": None, "start": "2026-01-01T00:00:10.000Z",
-        "end": "2026-01-01T00:00:20.000Z", "asked_seconds": 10.0, "running_since": None,
-        "warmup_over": None, "counters_moved_at": None, "sim_run_id": "r", "interrupted": None,
+        "schema_version": 1,
+        "valid": True,
+        "reason": None,
+        "start": "2026-01-01T00:00:10.000Z",
+        "end": "2026-01-01T00:00:20.000Z",
+        "asked_seconds": 10.0,
+        "running_since": None,
+        "warmup_over": None,
+        "counters_moved_at": None,
+        "sim_run_id": "r",
+        "interrupted": None,
         "phases": [],
-        "cadence": {"interval_s": 1.0, "due": 10, "taken": 10, "missed": 0,
-                    "jitter_ms": {"p50": 0.1, "p99": 1.0, "max": 1.0}},
+        "cadence": {
+            "interval_s": 1.0,
+            "due": 10,
+            "taken": 10,
+            "missed": 0,
+            "jitter_ms": {"p50": 0.1, "p99": 1.0, "max": 1.0},
+        },
         "collector": [{"host": host, "cpu_seconds": 0.1, "wall_seconds": 20.0}],
-        "profile": {"start": None, "end": None, "fenced": True, "fence_reason": None}, **more,
-    }  # fmt: skip
+        "profile": {"start": None, "end": None, "fenced": True, "fence_reason": None},
+        **more,
+    }
 
 
 def host_row(second: int, host: str) -> str:
-    return json.dumps({"sample_time": f"2026-01-01T00:00:{second:02d}.000Z", "node": host,
-                       "cluster": {}})  # fmt: skip
+    return json.dumps(
+        {"sample_time": f"2026-01-01T00:00:{second:02d}.000Z", "node": host, "cluster": {}}
+    )
 
 
 def pack(path: Path, members: dict[str, bytes | str]) -> Path:
@@ -95,10 +134,22 @@ def pack(path: Path, members: dict[str, bytes | str]) -> Path:
 def packed(tmp: Path, host: str, *, lead: bool, error: str | None = None, **members: str) -> Path:
     rows = "\n".join(host_row(n, host) for n in range(0 if lead else 1, 20, 2)) + "\n"
     said = {
-        "schema_version": 1, "host": host, "lead": lead, "facts": {"kernel": f"Linux {host}"},
-        "collectors": [{"name": "cluster", "host": host, "status": "ok", "duration_s": 1.0,
-                        "files": ["cluster.jsonl"], "missed_slots": 0, "error": error}],
-    }  # fmt: skip
+        "schema_version": 1,
+        "host": host,
+        "lead": lead,
+        "facts": {"kernel": f"Linux {host}"},
+        "collectors": [
+            {
+                "name": "cluster",
+                "host": host,
+                "status": "ok",
+                "duration_s": 1.0,
+                "files": ["cluster.jsonl"],
+                "missed_slots": 0,
+                "error": error,
+            }
+        ],
+    }
     content: dict[str, bytes | str] = {
         "evidence/cluster.jsonl": rows,
         "evidence/window.json": json.dumps(window(host)),

@@ -41,13 +41,24 @@ def spec_of(
     for part in (*stack["nodes"], stack["sim"]):
         part["handle"] = handle(part["name"])
     return {
-        "schema_version": 1, "run_id": "20260101T000000Z-custom-abcd", "lead": True,
-        "out_dir": str(out), "host": "here", "project": "p", "status_url": status_url,
-        "sim": stack["sim"], "nodes": stack["nodes"],
-        "stack_started_at": "2026-01-01T00:00:00.000Z", "window": {"seconds": 1.0},
-        "interval": 0.1, "series_interval": 1, "ready_timeout": 8, "settle": 8,
-        "profile_seconds": 1, "docker_socket": str(out.with_name("absent.sock")),
-    }  # fmt: skip
+        "schema_version": 1,
+        "run_id": "20260101T000000Z-custom-abcd",
+        "lead": True,
+        "out_dir": str(out),
+        "host": "here",
+        "project": "p",
+        "status_url": status_url,
+        "sim": stack["sim"],
+        "nodes": stack["nodes"],
+        "stack_started_at": "2026-01-01T00:00:00.000Z",
+        "window": {"seconds": 1.0},
+        "interval": 0.1,
+        "series_interval": 1,
+        "ready_timeout": 8,
+        "settle": 8,
+        "profile_seconds": 1,
+        "docker_socket": str(out.with_name("absent.sock")),
+    }
 
 
 class Stack:

@@ -90,9 +90,14 @@ def changed(inputs: Mapping[str, Any], path: str, value: Any) -> dict[str, Any]:
 
 
 def bundle(
-    root: Path, bundle_id: str, inputs: Mapping[str, Any] = INPUTS, *, replay_of: str | None = None,
-    baseline: Mapping[str, Any] | None = None, **observed: Any,
-) -> Bundle:  # fmt: skip
+    root: Path,
+    bundle_id: str,
+    inputs: Mapping[str, Any] = INPUTS,
+    *,
+    replay_of: str | None = None,
+    baseline: Mapping[str, Any] | None = None,
+    **observed: Any,
+) -> Bundle:
     """Write a small bundle with a manifest and open it."""
     directory = root / bundle_id
     (directory / "references").mkdir(parents=True)
@@ -119,9 +124,12 @@ def bundle(
         if path.is_file()
     ]
     manifest = {
-        "bundle_id": bundle_id, "scenario": inputs["scenario"], "driver": inputs["driver"],
-        "replay_of": replay_of, "files": files,
-    }  # fmt: skip
+        "bundle_id": bundle_id,
+        "scenario": inputs["scenario"],
+        "driver": inputs["driver"],
+        "replay_of": replay_of,
+        "files": files,
+    }
     (directory / "manifest.json").write_text(json.dumps(manifest))
     return Bundle.open(directory)
 
@@ -144,14 +152,26 @@ class StandIn(Bench):
         """Return the request."""
         code = codes.of(values, self.runs_dir)
         return Request(
-            scenario=values["scenario"], duration=values["duration"], code=code,
+            scenario=values["scenario"],
+            duration=values["duration"],
+            code=code,
             mode=values.get("mode", "clean"),
-            driver="compose", stack_build="auto", project="x", checkout=None, data_root="",
-            node_env=dict(values.get("node_env", {})), connect_rate=values.get("connect_rate"),
-            workload={k: values.get(k, usual) for k, usual in WORKLOAD.items()}, host_dir="",
-            runs_dir="", fail_on="never", profile_seconds=values.get("profile_seconds", 10),
-            keep_stack=False, incident=None, bundle_id="x",
-        )  # fmt: skip
+            driver="compose",
+            stack_build="auto",
+            project="x",
+            checkout=None,
+            data_root="",
+            node_env=dict(values.get("node_env", {})),
+            connect_rate=values.get("connect_rate"),
+            workload={k: values.get(k, usual) for k, usual in WORKLOAD.items()},
+            host_dir="",
+            runs_dir="",
+            fail_on="never",
+            profile_seconds=values.get("profile_seconds", 10),
+            keep_stack=False,
+            incident=None,
+            bundle_id="x",
+        )
 
     def build(self, ref: str) -> tuple[str, bytes]:
         """Build nothing."""

@@ -61,34 +61,87 @@ class Scenario:
 
     def build(self) -> None:
         config = {
-            "total_users": 20, "person_channels": 10, "group_channels": 0,
-            "person_rate_per_channel": "1/s", "group_rate_per_channel": "1/s",
-            "concurrency": 64, "verify_recv": "none", "warmup": "10s",
-        }  # fmt: skip
+            "total_users": 20,
+            "person_channels": 10,
+            "group_channels": 0,
+            "person_rate_per_channel": "1/s",
+            "group_rate_per_channel": "1/s",
+            "concurrency": 64,
+            "verify_recv": "none",
+            "warmup": "10s",
+        }
         ticks = {"ncpu": 2, "cpu_iowait_ticks": 0, "cpu_steal_ticks": 0}
         ticks["disks"] = [{"free_bytes": 30, "total_bytes": 100}]  # type: ignore[assignment]
         seconds = range(101)
-        self.put("status.jsonl", ((s, {"status": {
-            "state": "running" if s >= 30 else "waiting", "run_id": "r1",
-            "active_users": 20, "reconnected_users": 0, "messages_sent": self.sent(s),
-            "send_errors": self.send_errors(s), "recv_errors": 0,
-            "last_error": "", "config": config,
-        }}) for s in seconds))  # fmt: skip
+        self.put(
+            "status.jsonl",
+            (
+                (
+                    s,
+                    {
+                        "status": {
+                            "state": "running" if s >= 30 else "waiting",
+                            "run_id": "r1",
+                            "active_users": 20,
+                            "reconnected_users": 0,
+                            "messages_sent": self.sent(s),
+                            "send_errors": self.send_errors(s),
+                            "recv_errors": 0,
+                            "last_error": "",
+                            "config": config,
+                        }
+                    },
+                )
+                for s in seconds
+            ),
+        )
         self.put("window.json", {"valid": True, "start": at(40), "end": at(100)})
         self.put("topology.json", {"nodes": [{"name": n, "id": int(n[-1])} for n in NODES]})
-        self.put("health.jsonl", ((s, {
-            "node": n, "probe": "healthz", "ok": self.healthz(n, s)[0],
-            "took_ms": self.healthz(n, s)[1],
-        }) for s in seconds for n in NODES))  # fmt: skip
-        self.put("resources.jsonl", ((s, {
-            "name": n, "state": "running", "cpu_seconds": self.cpu(n, s), "cpu_limited": False,
-            "periods": 0, "throttled_periods": 0, "started_at": at(-5), "oom_killed": False,
-            **self.resource(n, s),
-        }) for s in seconds for n in (*NODES, "wk-sim")))  # fmt: skip
-        self.put("host.jsonl", (
-            (s, {**ticks, "cpu_total_ticks": 200 * s, "cpu_idle_ticks": 100 * s, **row})
-            for s in seconds for row in self.host(s)
-        ))  # fmt: skip
+        self.put(
+            "health.jsonl",
+            (
+                (
+                    s,
+                    {
+                        "node": n,
+                        "probe": "healthz",
+                        "ok": self.healthz(n, s)[0],
+                        "took_ms": self.healthz(n, s)[1],
+                    },
+                )
+                for s in seconds
+                for n in NODES
+            ),
+        )
+        self.put(
+            "resources.jsonl",
+            (
+                (
+                    s,
+                    {
+                        "name": n,
+                        "state": "running",
+                        "cpu_seconds": self.cpu(n, s),
+                        "cpu_limited": False,
+                        "periods": 0,
+                        "throttled_periods": 0,
+                        "started_at": at(-5),
+                        "oom_killed": False,
+                        **self.resource(n, s),
+                    },
+                )
+                for s in seconds
+                for n in (*NODES, "wk-sim")
+            ),
+        )
+        self.put(
+            "host.jsonl",
+            (
+                (s, {**ticks, "cpu_total_ticks": 200 * s, "cpu_idle_ticks": 100 * s, **row})
+                for s in seconds
+                for row in self.host(s)
+            ),
+        )
         for node in NODES:
             for when, suffix in (("before", "-before"), ("after", "")):
                 values, rel = self.scrape(node, when), f"metrics/node{node[-1]}{suffix}.prom"

@@ -181,10 +181,21 @@ def zeros(path: Path) -> Path:
 
 
 @pytest.mark.parametrize(
- "plant",
-    [long_header, large_member, many_headers, many_members, map_of_holes, text_of_holes,
-     deep_directories, many_directories, levels, large_dictionary, zeros],
-)  # fmt: skip
+    "plant",
+    [
+        long_header,
+        large_member,
+        many_headers,
+        many_members,
+        map_of_holes,
+        text_of_holes,
+        deep_directories,
+        many_directories,
+        levels,
+        large_dictionary,
+        zeros,
+    ],
+)
 def test_small_archives_take_little_time_and_memory(
     plant: Callable[[Path], Path], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -89,10 +89,18 @@ def test_a_host_without_evidence_costs_its_own_only_unless_it_watched_the_simula
         ("evidence/window.json", {"collector": [7]}),
         ("state.json", {"done": True, "elapsed_s": "long", "window_seconds": []}),
         ("collectors.json", {"collectors": 3}),
-        ("collectors.json", {"schema_version": 1, "host": "b", "lead": False, "collectors": [],
-                             "facts": {"ncpu": "many"}}),
+        (
+            "collectors.json",
+            {
+                "schema_version": 1,
+                "host": "b",
+                "lead": False,
+                "collectors": [],
+                "facts": {"ncpu": "many"},
+            },
+        ),
     ],
-)  # fmt: skip
+)
 @pytest.mark.parametrize("odd", ["a", "b"])
 def test_odd_types_cost_a_host_its_own_evidence_only(
     odd: str, name: str, content: object, tmp_path: Path
@@ -144,10 +152,15 @@ def test_replayed_documents_stand_in_for_the_stacks(tmp_path: Path) -> None:
     run.topology.update(driver="replay", replay_of="p01")
     recorded = {"observed": {"kernel": "Linux then"}}
     tar = packed(
-        tmp_path, "a", lead=True,
-        **{"evidence/env.txt": "SCENARIO=then\n", "evidence/config/node1.toml": "[node]\n",
-           "evidence/fingerprint.json": json.dumps(recorded)},
-    )  # fmt: skip
+        tmp_path,
+        "a",
+        lead=True,
+        **{
+            "evidence/env.txt": "SCENARIO=then\n",
+            "evidence/config/node1.toml": "[node]\n",
+            "evidence/fingerprint.json": json.dumps(recorded),
+        },
+    )
     made = run.make({"a": tar})
     assert made["replay_of"] == "p01"
     assert (run.bundle / "env.txt").read_text() == "SCENARIO=then\n"
@@ -176,10 +189,18 @@ def test_bad_reference_name_is_refused(tmp_path: Path) -> None:
 def test_hostile_archive_stays_inside(tmp_path: Path) -> None:
     run = Run(tmp_path, "a")
     tar = packed(
-        tmp_path, "a", lead=True,
-        **{"../evil": "x", "/abs": "x", "evidence/../../evil": "x", "evidence/verdict.json": "{}",
-           "evidence/logs/app/../../x.log": "x", "evidence/logs/app/.log": "x"},
-    )  # fmt: skip
+        tmp_path,
+        "a",
+        lead=True,
+        **{
+            "../evil": "x",
+            "/abs": "x",
+            "evidence/../../evil": "x",
+            "evidence/verdict.json": "{}",
+            "evidence/logs/app/../../x.log": "x",
+            "evidence/logs/app/.log": "x",
+        },
+    )
     with tarfile.open(tar, "r:gz") as source:
         members = [(m, source.extractfile(m)) for m in source]
         with tarfile.open(tmp_path / "evil.tar.gz", "w:gz") as target:

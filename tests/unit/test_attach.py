@@ -45,8 +45,9 @@ def test_a_compose_project_is_only_looked_at(tmp_path: Path, simulator: list[str
     assert {command[0] for command in docker.commands} <= LOOKS
     found = topology.load(tmp_path / "topology.json")
     assert [node.api_url for node in found.nodes] == [
-        "http://127.0.0.1:15001", "http://127.0.0.1:15002",
-    ]  # fmt: skip
+        "http://127.0.0.1:15001",
+        "http://127.0.0.1:15002",
+    ]
     assert (found.sim is not None) == bool(simulator)
     assert request.scenario == ("custom" if simulator else "attached")
     assert facts["workload"]["users"] == (40 if simulator else None)
@@ -63,8 +64,9 @@ def test_hosts_name_their_nodes(tmp_path: Path) -> None:
     AttachDriver(FakeDocker(tmp_path)).create(request, Site(tmp_path))
     found = topology.load(tmp_path / "topology.json")
     assert [(n.id, n.host, n.api_url) for n in found.nodes] == [
-        (1, "im1", "http://[::1]:5001"), (2, "im2", "http://[::1]:5001"),
-    ]  # fmt: skip
+        (1, "im1", "http://[::1]:5001"),
+        (2, "im2", "http://[::1]:5001"),
+    ]
 
 
 @pytest.mark.parametrize("values", [{}, {"stack_project": "other"}, {"mode": "clean"}])

@@ -151,8 +151,10 @@ def processes(repository: Path, **given: Any) -> Any:
         "localhost", "127.0.0.1", True, settings={"wk_benchmark_host": True, "wk_node_count": 3}
     )
     values = {
-        "wukongim_checkout": str(repository), "stack_build_command": BINARIES,
+        "wukongim_checkout": str(repository),
+        "stack_build_command": BINARIES,
         "runs_dir": str(repository.parent / "runs"),
-        "data_root": str(repository.parent / "data"), **given,
-    }  # fmt: skip
+        "data_root": str(repository.parent / "data"),
+        **given,
+    }
     return Asked(values, repository.parent, True, True, (host,))

@@ -24,8 +24,16 @@ def write(root: Path, rel: str, content: str | bytes) -> Path:
 
 
 def status(second: int, **fields: object) -> str:
-    body = {"state": "running", "run_id": "r1", "messages_sent": 0, "send_errors": 0,
-            "recv_errors": 0, "active_users": 5, "last_error": "", **fields}  # fmt: skip
+    body = {
+        "state": "running",
+        "run_id": "r1",
+        "messages_sent": 0,
+        "send_errors": 0,
+        "recv_errors": 0,
+        "active_users": 5,
+        "last_error": "",
+        **fields,
+    }
     return json.dumps({"sample_time": f"2026-01-01T00:00:{second:02d}.000Z", "status": body})
 
 
@@ -61,9 +69,12 @@ def test_id_of_a_plain_bundle_depends_on_content_alone(tmp_path: Path) -> None:
 def test_full_layout_takes_what_it_states(tmp_path: Path) -> None:
     listed = ("status.jsonl", "gone.txt", "topology.json", "window.json", "config/workload.json")
     manifest = {
-        "bundle_id": "20260101t000000Z-custom-abcd", "driver": "replay", "replay_of": "p01",
-        "scenario": "custom", "files": [{"path": p, "bytes": 1, "sha256": "0"} for p in listed],
-    }  # fmt: skip
+        "bundle_id": "20260101t000000Z-custom-abcd",
+        "driver": "replay",
+        "replay_of": "p01",
+        "scenario": "custom",
+        "files": [{"path": p, "bytes": 1, "sha256": "0"} for p in listed],
+    }
     nodes = [{"name": "east", "id": 7}, {"name": "west", "id": 9}]
     window = {"start": "2026-01-01T00:00:10.000Z", "end": "2026-01-01T00:00:50.000Z"}
     write(tmp_path, "status.jsonl", status(1) + "\n")

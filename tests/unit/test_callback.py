@@ -84,25 +84,40 @@ def command(playbook: Path) -> list[str]:
 
 def run(playbook: Path, **extra: str) -> str:
     done = subprocess.run(
-        command(playbook), env=environment(playbook, **extra), stdin=subprocess.DEVNULL,
-        capture_output=True, text=True, timeout=60,
-    )  # fmt: skip
+        command(playbook),
+        env=environment(playbook, **extra),
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        timeout=60,
+    )
     assert done.returncode == 2, done.stdout + done.stderr
     return done.stdout
 
 
 def test_a_failure_shows_every_cause_and_a_verdict_is_none(playbook: Path) -> None:
     out = run(playbook)
-    for shown in ("failed, ignored: Fail with a cause [localhost]", "rc: 7", "\\x1b[31mlast",
-                  "a word", "VERDICT category   send_path", "not healthy: n2 was"):  # fmt: skip
+    for shown in (
+        "failed, ignored: Fail with a cause [localhost]",
+        "rc: 7",
+        "\\x1b[31mlast",
+        "a word",
+        "VERDICT category   send_path",
+        "not healthy: n2 was",
+    ):
         assert shown in out
     for hidden in ("\x1b", "Quiet task", "FAILED", "failed on"):
         assert hidden not in out
     playbook.write_text(PLAY + BROKEN)
     returns(playbook.parent)
     out = run(playbook)
-    for shown in ("item one is wrong", "item two is wrong", "'never_set' is undefined",
-                  f"at {playbook}:", "failed on localhost"):  # fmt: skip
+    for shown in (
+        "item one is wrong",
+        "item two is wrong",
+        "'never_set' is undefined",
+        f"at {playbook}:",
+        "failed on localhost",
+    ):
         assert shown in out
 
 
@@ -147,9 +162,13 @@ def test_an_interruption_says_where_the_bundle_will_be_and_is_noted(
     wait = f"echo waiting > {fifo}; sleep 60"
     playbook.write_text(f"{PLAY}\n    - ansible.builtin.command: {{argv: [sh, -c, '{wait}']}}\n")
     with subprocess.Popen(
-        command(playbook), env=environment(playbook), stdin=subprocess.DEVNULL,
-        stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-    ) as process:  # fmt: skip
+        command(playbook),
+        env=environment(playbook),
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+    ) as process:
         assert fifo.read_text() == "waiting\n"
         process.send_signal(signum)
         after, _ = process.communicate(timeout=60)

@@ -30,12 +30,14 @@ BUILD = "docker build --build-arg mode=release ."
         (("users=40 rate=1/s",), {"users": "40", "rate": "1/s"}),
         (("runs_dir='/my runs' duration=15",), {"runs_dir": "/my runs", "duration": "15"}),
         # but what a person means as one text is one.
-        (("mode=clean", f"stack_build_command={BUILD}"),
-         {"mode": "clean", "stack_build_command": BUILD}),
+        (
+            ("mode=clean", f"stack_build_command={BUILD}"),
+            {"mode": "clean", "stack_build_command": BUILD},
+        ),
         (("expect='a >= 1'",), {"expect": "a >= 1"}),
         (("runs_dir=/my runs",), {"runs_dir": "/my runs"}),
     ],
-)  # fmt: skip
+)
 def test_extra_vars(values: tuple[str, ...], found: dict[str, Any]) -> None:
     assert extra_vars.read(values) == found
 
@@ -107,9 +109,12 @@ def play(
     ],
 )
 def test_the_verdict_sets_the_exit_code(
-    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, category: str | None,
-    exit_code: int | None, code: int,
-) -> None:  # fmt: skip
+    monkeypatch: pytest.MonkeyPatch,
+    tmp_path: Path,
+    category: str | None,
+    exit_code: int | None,
+    code: int,
+) -> None:
     ended = Outcome(rc=0 if category == "healthy" else 2, exit_code=exit_code)
     found, seen = play(monkeypatch, tmp_path, ended, category)
     assert found == code

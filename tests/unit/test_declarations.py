@@ -58,35 +58,86 @@ def refused(error: type[TriageError], load: Callable[[], object]) -> str:
 @pytest.mark.parametrize(
     ("file", "change", "place", "told"),
     [
-        ("scenarios/custom.yml", renamed("usres", "workload", "users"), "/workload",
-         "unknown key 'usres'; did you mean 'users'?"),
-        ("scenarios/custom.yml", put("40", "workload", "users"), "/workload/users",
-         "expected a whole number, got text"),
-        ("scenarios/custom.yml", put(-1, "workload", "users"), "/workload/users",
-         "expected a whole number >= "),
-        ("scenarios/custom.yml", put("1", "workload", "rate"), "/workload/rate",
-         "'1' is not a number a second, such as 0.25/s"),
-        ("scenarios/mixed-highrate.yml", put(["person-hotpaht"], "isolates"), "/isolates/0",
-         "did you mean 'person-hotpath'?"),
-        ("scenarios/custom.yml", put("send_eror", "success", "all", 2, "signal"),
-         "/success/all/2/signal", "unknown signal 'send_eror'; did you mean"),
-        ("causes/event.yml", put("node_bakc", "causes", 0, "hypothesis"), "/causes/0/hypothesis",
-         "unknown hypothesis 'node_bakc'; did you mean 'node_back'?"),
-        ("causes/event.yml", put("node_pausd == true", "causes", 0, "when"),
-         "/causes/0/when/signal", "did you mean 'node_paused'?"),
-        ("causes/wait.yml", put(["folowers"], "causes", 0, "serves"), "/causes/0/serves/0",
-         "did you mean 'followers'?"),
-        ("causes/wait.yml", put("gateway_workers", "causes", 1, "element"), "/causes/1/element",
-         "duplicate cause gateway_workers"),
-        ("knobs/workload.yml", put("usres", "knobs", 0, "name"), "/knobs/0/name",
-         "unknown workload key 'usres'; did you mean 'users'?"),
-        ("knobs/hypotheses.yml", put("rtae", "hypotheses", "replication_rpc", "experiment", "knob"),
-         "/hypotheses/replication_rpc/experiment/knob", "unknown config knob 'rtae'"),
-        ("knobs/hypotheses.yml",
-         put("smoke-defualt", "hypotheses", "bring_up", "experiment", "scenario"),
-         "/hypotheses/bring_up/experiment/scenario", "did you mean 'smoke-default'?"),
+        (
+            "scenarios/custom.yml",
+            renamed("usres", "workload", "users"),
+            "/workload",
+            "unknown key 'usres'; did you mean 'users'?",
+        ),
+        (
+            "scenarios/custom.yml",
+            put("40", "workload", "users"),
+            "/workload/users",
+            "expected a whole number, got text",
+        ),
+        (
+            "scenarios/custom.yml",
+            put(-1, "workload", "users"),
+            "/workload/users",
+            "expected a whole number >= ",
+        ),
+        (
+            "scenarios/custom.yml",
+            put("1", "workload", "rate"),
+            "/workload/rate",
+            "'1' is not a number a second, such as 0.25/s",
+        ),
+        (
+            "scenarios/mixed-highrate.yml",
+            put(["person-hotpaht"], "isolates"),
+            "/isolates/0",
+            "did you mean 'person-hotpath'?",
+        ),
+        (
+            "scenarios/custom.yml",
+            put("send_eror", "success", "all", 2, "signal"),
+            "/success/all/2/signal",
+            "unknown signal 'send_eror'; did you mean",
+        ),
+        (
+            "causes/event.yml",
+            put("node_bakc", "causes", 0, "hypothesis"),
+            "/causes/0/hypothesis",
+            "unknown hypothesis 'node_bakc'; did you mean 'node_back'?",
+        ),
+        (
+            "causes/event.yml",
+            put("node_pausd == true", "causes", 0, "when"),
+            "/causes/0/when/signal",
+            "did you mean 'node_paused'?",
+        ),
+        (
+            "causes/wait.yml",
+            put(["folowers"], "causes", 0, "serves"),
+            "/causes/0/serves/0",
+            "did you mean 'followers'?",
+        ),
+        (
+            "causes/wait.yml",
+            put("gateway_workers", "causes", 1, "element"),
+            "/causes/1/element",
+            "duplicate cause gateway_workers",
+        ),
+        (
+            "knobs/workload.yml",
+            put("usres", "knobs", 0, "name"),
+            "/knobs/0/name",
+            "unknown workload key 'usres'; did you mean 'users'?",
+        ),
+        (
+            "knobs/hypotheses.yml",
+            put("rtae", "hypotheses", "replication_rpc", "experiment", "knob"),
+            "/hypotheses/replication_rpc/experiment/knob",
+            "unknown config knob 'rtae'",
+        ),
+        (
+            "knobs/hypotheses.yml",
+            put("smoke-defualt", "hypotheses", "bring_up", "experiment", "scenario"),
+            "/hypotheses/bring_up/experiment/scenario",
+            "did you mean 'smoke-default'?",
+        ),
     ],
-)  # fmt: skip
+)
 def test_project_data_is_checked_whole(
     project: Path, file: str, change: Change, place: str, told: str
 ) -> None:
@@ -113,12 +164,15 @@ def test_labels_survive_being_written_and_the_former_name_of_nodes_is_read(tmp_p
         (put("node:1", "targets"), "/targets", "did you mean 'nodes:1'?"),
         (put("puase", "inject", 0, "verb"), "", "did you mean 'pause'?"),
         (put("$seconds", "after_s"), "/after_s", "no parameter 'seconds'"),
-        (put({"signal": "send_eror", "op": ">", "value": 0}, "labels", 0, "when"),
-         "/labels/0/when/signal", "unknown signal 'send_eror'; did you mean"),
+        (
+            put({"signal": "send_eror", "op": ">", "value": 0}, "labels", 0, "when"),
+            "/labels/0/when/signal",
+            "unknown signal 'send_eror'; did you mean",
+        ),
         (put({"usres": 5}, "run"), "/run", "unknown extra var 'usres'; did you mean 'users'?"),
         (put({"scenario": "costum"}, "run"), "/run/scenario", "did you mean 'custom'?"),
     ],
-)  # fmt: skip
+)
 def test_faults_are_checked(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, change: Change, place: str, told: str
 ) -> None:

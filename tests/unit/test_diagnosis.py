@@ -104,8 +104,11 @@ WORKING = {"node_exited": False, "node_standstill_ratio": 0, "node_cpu_cores": 0
         (FAILING, {"node_restarted": True}, "online_churn"),
         ({"recv_errors": 9, "send_errors": 1, "send_error_ratio": 0.001}, {}, "delivery_path"),
         ({"sim_ever_running": False, "nodes_expected": 3}, {}, "baseline_health"),
-        (FAILING | {"mode_accumulated": True, "clean_twin_passed": True, "run_failed": True}, {},
-         "history_sensitive"),
+        (
+            FAILING | {"mode_accumulated": True, "clean_twin_passed": True, "run_failed": True},
+            {},
+            "history_sensitive",
+        ),
         (EARLY | {"tail_meets_offer": True}, {}, "cold_start"),
         (EARLY | {"tail_meets_offer": False}, {}, "send_path"),
         # An API that nobody reaches does not make a run fail.
@@ -113,8 +116,11 @@ WORKING = {"node_exited": False, "node_standstill_ratio": 0, "node_cpu_cores": 0
         # The client is blamed only for what it limits, and no server while it does.
         ({"sim_cpu_of_limit": 1.0, "sim_throttled_ratio": 0.9}, {}, "healthy"),
         (HALF | {"in_flight_limit_binds": True, "effect_pool_busy": 0.99}, {}, "client_bottleneck"),
-        (HALF | {"sim_descriptors_used": 0.99, "send_errors": 5000, "sendack_errors": 0}, {},
-         "client_bottleneck client_sockets"),
+        (
+            HALF | {"sim_descriptors_used": 0.99, "send_errors": 5000, "sendack_errors": 0},
+            {},
+            "client_bottleneck client_sockets",
+        ),
         # Times on a full host tell of the CPU: seen with one node's appends nine times as slow.
         (FULL, {"append_vs_peers": 9, "storage_commit_vs_peers": 1.7}, "local_capacity host_cpu"),
         # Seen with one health check of nine lost, while other programs used half of the CPU.
@@ -123,18 +129,30 @@ WORKING = {"node_exited": False, "node_standstill_ratio": 0, "node_cpu_cores": 0
         (FULL | SLOW_DISK, {}, "local_capacity host_cpu"),
         (FULL | SLOW_DISK | {"storage_device_share": 0.9}, {}, "server_hot_path data_device"),
         # A quota that came into force late was no limit.
-        (FULL | {"host_ncpu": 2}, {"node_cpu_of_limit": 5.9, "node_cpu_limit_cores": 0.05,
-                                   "node_throttled_ratio": 0.0}, "local_capacity host_cpu"),
+        (
+            FULL | {"host_ncpu": 2},
+            {"node_cpu_of_limit": 5.9, "node_cpu_limit_cores": 0.05, "node_throttled_ratio": 0.0},
+            "local_capacity host_cpu",
+        ),
         (FAILING | {"host_cpu_busy": 0.99}, {"node_paused": True}, "send_path paused wk-node2"),
-        (FULL | FAILING, {"peers_reporting_failures": 2, "peer_reported_failure_share": 0.62},
-         "local_capacity host_cpu"),
-        (FULL | FAILING, {"peers_reporting_failures": 2, "peer_reported_failure_share": 0.95},
-         "send_path cluster_link wk-node2"),
+        (
+            FULL | FAILING,
+            {"peers_reporting_failures": 2, "peer_reported_failure_share": 0.62},
+            "local_capacity host_cpu",
+        ),
+        (
+            FULL | FAILING,
+            {"peers_reporting_failures": 2, "peer_reported_failure_share": 0.95},
+            "send_path cluster_link wk-node2",
+        ),
         # One that is throttled does not stall by itself.
-        (FAILING, {"node_frozen": True, "node_throttled_ratio": 1.0, "storage_commit_vs_peers": 16},
-         "send_path node_cpu wk-node2"),
+        (
+            FAILING,
+            {"node_frozen": True, "node_throttled_ratio": 1.0, "storage_commit_vs_peers": 16},
+            "send_path node_cpu wk-node2",
+        ),
     ],
-)  # fmt: skip
+)
 def test_category_cause_and_nodes(
     changes: dict[str, Any], node2: dict[str, Any], expected: str
 ) -> None:
@@ -178,8 +196,15 @@ def test_what_began_after_the_symptom_is_not_its_cause() -> None:
         found.add(
             Signal("node_paused", "bool", True, "wk-node2", since=paused, since_not_before=paused)
         )
-        found.add(Signal("activation_rejected", "count", 9, since="2026-01-01T00:00:50.000Z",
-                         since_not_before="2026-01-01T00:00:50.000Z"))  # fmt: skip
+        found.add(
+            Signal(
+                "activation_rejected",
+                "count",
+                9,
+                since="2026-01-01T00:00:50.000Z",
+                since_not_before="2026-01-01T00:00:50.000Z",
+            )
+        )
         return element(diagnose(found))
 
     assert cause("2026-01-01T00:00:58.000Z") == "paused"

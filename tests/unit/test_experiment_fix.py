@@ -68,10 +68,18 @@ def test_what_go_said(events: list[str], result: str, tests: tuple[str, ...]) ->
 
 @pytest.mark.parametrize(
     "command",
-    ["", "make test", "go test ./...", "sh -c 'go test -run X'", "go vet -run X",
-     "LD_PRELOAD=x go test -run X", "go test -run X -exec ./evil", "go test -run X -count=9",
-     "go test -run 'X"],
-)  # fmt: skip
+    [
+        "",
+        "make test",
+        "go test ./...",
+        "sh -c 'go test -run X'",
+        "go vet -run X",
+        "LD_PRELOAD=x go test -run X",
+        "go test -run X -exec ./evil",
+        "go test -run X -count=9",
+        "go test -run 'X",
+    ],
+)
 def test_anything_but_one_focused_test_is_refused(command: str) -> None:
     with pytest.raises(UsageError, match="regression_test"):
         gotest.command_words(command)
@@ -133,9 +141,12 @@ def test_code_may_be_changed_when_all_conditions_are_files(
     case: Case, changed: dict[str, str], unmet: str | None
 ) -> None:
     asked: dict[str, Any] = {
-        "regression_test": COMMAND, "wukongim_checkout": ".", "base": "base", "because": "want 4",
+        "regression_test": COMMAND,
+        "wukongim_checkout": ".",
+        "base": "base",
+        "because": "want 4",
         "semantics": "Quorum is untouched; one node takes the same path as many.",
-    }  # fmt: skip
+    }
     conditions = verification.eligible(case, {**asked, **changed})
     first = next((condition.text for condition in conditions if not condition.met), None)
     assert first == unmet if unmet is None else unmet in str(first)

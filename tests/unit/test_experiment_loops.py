@@ -27,9 +27,17 @@ EXPECT = "achieved_rate_ratio >= 0.95"
 
 def proposal(cause: str, share: float, kind: str, **parts: Any) -> Proposal:
     experiment = {
-        "kind": kind, "by": "harness", "knob": cause, "variable": cause, "from": None,
-        "to": None, "expect": EXPECT, "expected_result": "", "check": None, **parts,
-    }  # fmt: skip
+        "kind": kind,
+        "by": "harness",
+        "knob": cause,
+        "variable": cause,
+        "from": None,
+        "to": None,
+        "expect": EXPECT,
+        "expected_result": "",
+        "check": None,
+        **parts,
+    }
     return Proposal(cause, share, {"statement": f"{cause} is to blame."}, experiment)
 
 
@@ -38,9 +46,14 @@ USERS = proposal("users", 0.2, "workload", **{"from": 1000, "to": 2000})
 GATEWAY = proposal("gateway_workers", 0.1, "config", **{"from": 128, "to": 512})
 AWAY = proposal("shipped_setting", 0.1, "config", knob=FLUSH, **{"from": "400ms", "to": "not set"})
 NODE_BACK = proposal(
-    "node_back", 0.05, "state", by="person", knob=None, expected_result="Keep wk-node2 running.",
+    "node_back",
+    0.05,
+    "state",
+    by="person",
+    knob=None,
+    expected_result="Keep wk-node2 running.",
     check="nodes_frozen == 0",
-)  # fmt: skip
+)
 
 
 @pytest.fixture
@@ -88,9 +101,11 @@ def test_the_likeliest_cause_that_holds_is_isolated(lab: Lab) -> None:
     assert (ended["outcome"], ended["tell"]["exit_code"]) == ("isolated", 0)
     assert "users: 1000 -> 2000" in ended["tell"]["message"]
     assert story(lab) == [
-        "run custom", "the same run again, for 60 s", "concurrency: 2 -> 128",
+        "run custom",
+        "the same run again, for 60 s",
+        "concurrency: 2 -> 128",
         "users: 1000 -> 2000",
-    ]  # fmt: skip
+    ]
     needed = run_index.plan_prune(lab.root / "runs", lab.root / "cases", keep=0).needed
     assert len(needed) == len(lab.ran)
 
@@ -191,8 +206,10 @@ class Repository:
 
     def asked(self, **values: Any) -> dict[str, Any]:
         return {
-            "wukongim_checkout": str(self.directory), "stack_build_command": "make", **values,
-        }  # fmt: skip
+            "wukongim_checkout": str(self.directory),
+            "stack_build_command": "make",
+            **values,
+        }
 
 
 @pytest.fixture
@@ -209,9 +226,14 @@ def test_the_culprit_is_named_past_a_commit_that_does_not_build(
         "recv_errors": 0,
     }
     asked = repository.asked(
-        good=repository.commits[0], bad="main", expect=EXPECT, scenario="custom", duration=60,
-        connect_rate=100, **WORKLOAD,
-    )  # fmt: skip
+        good=repository.commits[0],
+        bad="main",
+        expect=EXPECT,
+        scenario="custom",
+        duration=60,
+        connect_rate=100,
+        **WORKLOAD,
+    )
     assert lab.play("bisect", most=12, **asked)["run"]
     ended = lab.play("bisect", **asked)
     assert (ended["outcome"], ended["tell"]["exit_code"]) == ("named", 0)
@@ -222,9 +244,14 @@ def test_the_culprit_is_named_past_a_commit_that_does_not_build(
 
 def test_a_search_ends_where_there_is_nothing_to_search(lab: Lab, repository: Repository) -> None:
     asked = repository.asked(
-        good=repository.commits[0], bad="main", expect=EXPECT, scenario="custom", duration=60,
-        connect_rate=100, **WORKLOAD,
-    )  # fmt: skip
+        good=repository.commits[0],
+        bad="main",
+        expect=EXPECT,
+        scenario="custom",
+        duration=60,
+        connect_rate=100,
+        **WORKLOAD,
+    )
     with pytest.raises(UsageError, match="The good commit does not meet"):
         lab.play("bisect", **asked)
     lab.shows = lambda run: {"achieved_rate_ratio": 0.97}
@@ -242,13 +269,22 @@ def test_the_commit_that_made_it_better_is_named(lab: Lab, repository: Repositor
     lab.shows = lambda run: {
         "achieved_rate_ratio": 0.97 if commits.index(run["code"]) >= 3 else 0.5
     }
-    ended = lab.play("bisect", **repository.asked(
-        good="main", bad=commits[0], expect=EXPECT, scenario="custom", duration=60,
-        connect_rate=100, **WORKLOAD,
-    ))  # fmt: skip
+    ended = lab.play(
+        "bisect",
+        **repository.asked(
+            good="main",
+            bad=commits[0],
+            expect=EXPECT,
+            scenario="custom",
+            duration=60,
+            connect_rate=100,
+            **WORKLOAD,
+        ),
+    )
     assert (ended["outcome"], f"{commits[3][:12]} commit3" in ended["tell"]["message"]) == (
-        "named", True,
-    )  # fmt: skip
+        "named",
+        True,
+    )
 
 
 COSTS = ("cost_cpu", "cost_allocations", "cost_allocated", "cost_calls", "cost_sent")

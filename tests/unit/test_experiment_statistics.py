@@ -20,11 +20,18 @@ TEN_PERCENT = MinEffect(0.1, relative=True)
 
 def registered(expected: str = "achieved_rate_ratio >= 0.9", **changes: Any) -> Registration:
     parts: dict[str, Any] = {
-        "question": "Why?", "statement": "It is so.", "cause": "x", "control": BundleRef("c", "0"),
+        "question": "Why?",
+        "statement": "It is so.",
+        "cause": "x",
+        "control": BundleRef("c", "0"),
         "variable": Variable("concurrency", "workload", "workload.concurrency", 2, 64),
-        "expected": expected, "falsified_if": f"not ({expected})", "min_effect": TEN_PERCENT,
-        "registered_at": "2026-11-26T10:00:00Z", "seed": 7, "duration": 60,
-    }  # fmt: skip
+        "expected": expected,
+        "falsified_if": f"not ({expected})",
+        "min_effect": TEN_PERCENT,
+        "registered_at": "2026-11-26T10:00:00Z",
+        "seed": 7,
+        "duration": 60,
+    }
     return Registration(**{**parts, **changes})
 
 
@@ -123,8 +130,12 @@ def test_levels_are_those_of_the_exact_tests() -> None:
     planned = statistics.next_level(0.05, ())
     assert statistics.attained(3, 3, planned) == 0 < statistics.attained(4, 4, planned)
     # Critical values of U from printed tables, and the p that SciPy gives for them.
-    for sides, alpha, level in (((4, 4), 0.05, 2 / 70), ((5, 5), 0.05, 8 / 252),
-                                ((8, 8), 0.05, 0.049883), ((4, 6), 0.01, 2 / 210)):  # fmt: skip
+    for sides, alpha, level in (
+        ((4, 4), 0.05, 2 / 70),
+        ((5, 5), 0.05, 8 / 252),
+        ((8, 8), 0.05, 0.049883),
+        ((4, 6), 0.01, 2 / 210),
+    ):
         assert statistics.attained(*sides, alpha) == pytest.approx(level, abs=1e-6)
     assert statistics.interval([1, 2, 3], [7, 8, 9], 0.034)[1] is None
     # Fisher's own example, a lady who tastes tea; and a table that is not symmetric.

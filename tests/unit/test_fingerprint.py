@@ -14,14 +14,32 @@ from wktriage.bundle.files import EvidenceFiles
 
 TOPOLOGY: dict[str, Any] = {"driver": "compose", "nodes": [{"name": "wk-node1", "host": "here"}]}
 RUN: dict[str, Any] = {
-    "scenario": "custom", "mode": "clean", "mode_measured": "accumulated", "profile_seconds": 10,
-    "workload": {"users": 4, "person_channels": 1, "group_channels": 0, "group_members": 2,
-                 "rate": "1/s", "concurrency": 8, "warmup": "10s", "verify_recv": "none",
-                 "uid_prefix": "t1-u", "scenario": "custom"},
-    "node_env": {"WK_LOG_FORMAT": "json"}, "node_config_sha256": "c", "image": "i:1",
-    "git_revision": "r", "git_diff_sha256": "d", "hosts": ["here"], "connect_rate": None,
-    "image_digest": "sha256:1", "data_bytes_at_start": 5,
-}  # fmt: skip
+    "scenario": "custom",
+    "mode": "clean",
+    "mode_measured": "accumulated",
+    "profile_seconds": 10,
+    "workload": {
+        "users": 4,
+        "person_channels": 1,
+        "group_channels": 0,
+        "group_members": 2,
+        "rate": "1/s",
+        "concurrency": 8,
+        "warmup": "10s",
+        "verify_recv": "none",
+        "uid_prefix": "t1-u",
+        "scenario": "custom",
+    },
+    "node_env": {"WK_LOG_FORMAT": "json"},
+    "node_config_sha256": "c",
+    "image": "i:1",
+    "git_revision": "r",
+    "git_diff_sha256": "d",
+    "hosts": ["here"],
+    "connect_rate": None,
+    "image_digest": "sha256:1",
+    "data_bytes_at_start": 5,
+}
 
 
 def stamp(second: int) -> str:
@@ -34,11 +52,17 @@ def bundle(root: Path, *, node_cpu: list[float], busy: float = 1.0) -> Path:
     hosts, nodes = [], []
     for index, second in enumerate(range(10, 21)):
         hosts.append(
-            {"sample_time": stamp(second), "host": "here", "ncpu": 2,
-             "cpu_total_ticks": 200 * index, "cpu_idle_ticks": (200 - 100 * busy) * index,
-             "cpu_iowait_ticks": 0, "collector_cpu_seconds": 0.02 * index,
-             "disks": [{"path": "/a", "free_bytes": 9}, {"path": "/b", "free_bytes": 7}]}
-        )  # fmt: skip
+            {
+                "sample_time": stamp(second),
+                "host": "here",
+                "ncpu": 2,
+                "cpu_total_ticks": 200 * index,
+                "cpu_idle_ticks": (200 - 100 * busy) * index,
+                "cpu_iowait_ticks": 0,
+                "collector_cpu_seconds": 0.02 * index,
+                "disks": [{"path": "/a", "free_bytes": 9}, {"path": "/b", "free_bytes": 7}],
+            }
+        )
         nodes.append(
             {"sample_time": stamp(second), "name": "wk-node1", "cpu_seconds": node_cpu[index]}
         )

@@ -99,8 +99,9 @@ def test_nothing_drives_the_terminal(json_too: list[str], bundle: Path) -> None:
         assert json.loads(printed)["category"]
 
 
-def test_an_error_names_a_directory_safely(capsys: pytest.CaptureFixture[str], tmp_path: Path,
-                                           monkeypatch: pytest.MonkeyPatch) -> None:  # fmt: skip
+def test_an_error_names_a_directory_safely(
+    capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr("sys.argv", ["wktriage", "classify", str(tmp_path / f"x{RAW}\x1b[2J")])
     with pytest.raises(SystemExit) as ended:
         main.main()

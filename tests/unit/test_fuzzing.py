@@ -23,10 +23,21 @@ from wktriage.diagnosis.signals.metrics import FAMILIES
 
 FRESH = [HealthCheck.function_scoped_fixture]
 BYTES = st.binary(max_size=300) | st.lists(
-    st.sampled_from([*fuzzing.TOKENS[:10], *fuzzing.TOKENS[12:], b": ", b", ", b"{", b"}", b" 1\n",
-                     b'{"sample_time":"2026-01-01T00:00:00Z","status":', b"a_total"]),
+    st.sampled_from(
+        [
+            *fuzzing.TOKENS[:10],
+            *fuzzing.TOKENS[12:],
+            b": ",
+            b", ",
+            b"{",
+            b"}",
+            b" 1\n",
+            b'{"sample_time":"2026-01-01T00:00:00Z","status":',
+            b"a_total",
+        ]
+    ),
     max_size=12,
-).map(b"".join)  # fmt: skip
+).map(b"".join)
 YAML = ("&a ", "*a", "<<: ", "[", "]", "{", "}", ": ", "- ", "\n", "a", "1", "!!set ", "!!int ")
 
 
@@ -40,9 +51,18 @@ def test_no_damage_makes_a_command_raise(tmp_path: Path, number: int) -> None:
 @given(data=BYTES)
 def test_no_bytes_make_a_reader_raise(tmp_path: Path, data: bytes) -> None:
     rows = ("status", "health", "resources", "docker-stats", "host", "cluster", "events")
-    names = [*(f"{name}.jsonl" for name in rows), "env.txt", "window.json", "topology.json",
-             "manifest.json", "logs/app/wk-node1.log", "logs/compose/wk-node1.log",
-             "pprof/node1-goroutine.txt", "metrics/node1.prom", "compose-config.yml"]  # fmt: skip
+    names = [
+        *(f"{name}.jsonl" for name in rows),
+        "env.txt",
+        "window.json",
+        "topology.json",
+        "manifest.json",
+        "logs/app/wk-node1.log",
+        "logs/compose/wk-node1.log",
+        "pprof/node1-goroutine.txt",
+        "metrics/node1.prom",
+        "compose-config.yml",
+    ]
     for name in names:
         file = tmp_path / name
         file.parent.mkdir(exist_ok=True, parents=True)

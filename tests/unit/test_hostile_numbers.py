@@ -41,9 +41,14 @@ def judged(root: Path) -> dict[str, Any]:
     return dict(verdict)
 
 
-@given(st.recursive(st.none() | st.booleans() | st.integers() | st.floats() | st.text(max_size=8),
-                    lambda inner: st.lists(inner, max_size=3)
-                    | st.dictionaries(st.text(max_size=4), inner, max_size=3)))  # fmt: skip
+@given(
+    st.recursive(
+        st.none() | st.booleans() | st.integers() | st.floats() | st.text(max_size=8),
+        lambda inner: (
+            st.lists(inner, max_size=3) | st.dictionaries(st.text(max_size=4), inner, max_size=3)
+        ),
+    )
+)
 def test_only_finite_numbers_come_out_of_json(value: Any) -> None:
     parsed = json_files.parse(json.dumps(value))
     json.dumps(parsed, allow_nan=False)

@@ -107,11 +107,19 @@ def test_nothing_is_done_to_this_machine_for_a_target_that_has_ended(
 def test_what_a_fault_does_it_undoes(name: str) -> None:
     """What ends with its container, or by itself, needs no healing."""
     undone = {
-        "cap_link": "uncap_link", "delay_link": "undelay_link", "port_range": "port_range_off",
-        "limit_descriptors": "unlimit_descriptors", "firewall": "firewall_off", "fill": "unfill",
-        "firewall_cycle": "firewall_off", "part": "firewall_off", "stick": "unstick",
-        "throttle_writes": "throttle_writes", "update": "update", "disconnect": "reconnect",
-    }  # fmt: skip
+        "cap_link": "uncap_link",
+        "delay_link": "undelay_link",
+        "port_range": "port_range_off",
+        "limit_descriptors": "unlimit_descriptors",
+        "firewall": "firewall_off",
+        "fill": "unfill",
+        "firewall_cycle": "firewall_off",
+        "part": "firewall_off",
+        "stick": "unstick",
+        "throttle_writes": "throttle_writes",
+        "update": "update",
+        "disconnect": "reconnect",
+    }
     fault = faults.load(name)
     assert fault.labels
     assert fault.at == "run" or (fault.inject and fault.check)

@@ -29,10 +29,15 @@ def test_a_fault_without_effect_is_labelled_like_a_run_without_one(
 ) -> None:
     """The third was seen: sampled-correctness began with errors, before and beside the hogs."""
     still = {
-        "send_error_ratio": 0, "send_errors": 0, "recv_errors": 0, "send_server_latency_mean": 0.02,
-        "send_server_latency_p99": 0.1, "achieved_rate_ratio": 1, "error_free_tail": 45,
+        "send_error_ratio": 0,
+        "send_errors": 0,
+        "recv_errors": 0,
+        "send_server_latency_mean": 0.02,
+        "send_server_latency_p99": 0.1,
+        "achieved_rate_ratio": 1,
+        "error_free_tail": 45,
         "host_cpu_busy": 0.4,
-    }  # fmt: skip
+    }
     signals = SignalSet(names=catalogue(), nodes=("wk-node1",))
     for name, value in {**still, **measured}.items():
         signals.add(Signal(name, "count", value))
@@ -42,9 +47,11 @@ def test_a_fault_without_effect_is_labelled_like_a_run_without_one(
 
 @pytest.mark.parametrize(
     ("busy", "also", "components"),
-    [(0.99, {"distributed_lag", "local_capacity"}, {"node_process", "host"}),
-     (0.5, {"distributed_lag"}, {"node_process"})],
-)  # fmt: skip
+    [
+        (0.99, {"distributed_lag", "local_capacity"}, {"node_process", "host"}),
+        (0.5, {"distributed_lag"}, {"node_process"}),
+    ],
+)
 def test_a_run_that_foreign_load_made_slow_as_well_may_be_called_so(
     busy: float, also: set[str], components: set[str]
 ) -> None:

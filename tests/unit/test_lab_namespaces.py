@@ -30,10 +30,12 @@ TRACES = f"tc qdisc; iptables -S; iptables -t nat -S; cat {PORTS}"
         ({"do": "cap_link", "rate_kbit": 800, "port": 7000}, "uncap_link"),
         ({"do": "delay_link", "port": 7000, "delay_ms": 100}, "undelay_link"),
         ({"do": "port_range", "ports": 40}, "port_range_off"),
-        ({"do": "firewall", "rule": ["-p", "tcp", "--dport", "7000", "-j", "DROP"]},
-         "firewall_off"),
+        (
+            {"do": "firewall", "rule": ["-p", "tcp", "--dport", "7000", "-j", "DROP"]},
+            "firewall_off",
+        ),
     ],
-)  # fmt: skip
+)
 def test_a_link_is_as_it_was(
     step: dict[str, object], undo: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

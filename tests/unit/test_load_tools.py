@@ -22,10 +22,12 @@ def leave(folder: Path, run: str, scrape: str, log: str) -> None:
     files = {f"{run}env.txt": "CLUSTER_CHANNEL_RPC_WORKERS=160\nCHANNEL_APPEND_SHARD_COUNT=0\n"}
     for node in (1, 2, 3):
         for phase, second in (("before", 0), ("sample-0", 10), ("after", 30)):
-            files[run + scrape.format(node, phase)] = exposition({
-                "go_memstats_last_gc_time_seconds": T0 + second,
-                f'wukongim_gateway_connections_active{{node_id="{node}"}}': 7,
-            })  # fmt: skip
+            files[run + scrape.format(node, phase)] = exposition(
+                {
+                    "go_memstats_last_gc_time_seconds": T0 + second,
+                    f'wukongim_gateway_connections_active{{node_id="{node}"}}': 7,
+                }
+            )
         files[run + log.format(node)] = "started\n"
     for name, text in files.items():
         (folder / name).parent.mkdir(parents=True, exist_ok=True)

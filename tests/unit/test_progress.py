@@ -20,9 +20,13 @@ STATE = {
 
 def test_a_line_says_where_the_run_is_and_unknown_is_not_zero() -> None:
     assert progress.parts(STATE) == [
-        "window", "200/200 users", "13 msg/s", "1 086 sent", "1 failed send, ? failed receives",
+        "window",
+        "200/200 users",
+        "13 msg/s",
+        "1 086 sent",
+        "1 failed send, ? failed receives",
         "0:15 left",
-    ]  # fmt: skip
+    ]
     line = progress.render(STATE, 60)
     assert line.startswith("\u2588" * 10 + "\u2591" * 10)
     assert len(line) <= 59

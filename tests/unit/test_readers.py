@@ -180,10 +180,12 @@ def test_container_names_belong_to_the_longest_match() -> None:
 def test_probes_without_verdict_and_those_not_recorded_are_left_out(tmp_path: Path) -> None:
     row = b'{"sample_time":"2026-01-01T00:00:01Z","node":"n","probe":"healthz",'
     rows = [
-        row + b'"ok":true,"took_ms":250}', b"not json", row + b'"ok":"yes"}',
+        row + b'"ok":true,"took_ms":250}',
+        b"not json",
+        row + b'"ok":"yes"}',
         row + b'"ok":false,"http_status":501,"took_ms":1,"body":"not recorded"}',
         row + b'"ok":false,"http_status":503,"took_ms":1,"body":""}',
-    ]  # fmt: skip
+    ]
     found = health.read(bundle_with(tmp_path, **{"health.jsonl": b"\n".join(rows)}))["n"]
     assert [(p.line, p.ok, p.took) for p in found] == [(1, True, 0.25), (5, False, 0.001)]
 

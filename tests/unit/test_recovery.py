@@ -27,9 +27,11 @@ from wktriage.run.collector import PROGRAM
 from wktriage.run.record import BY_USER, CONTROLLER_GONE, RunPaths, begin, end, note
 
 RUN = bundlefakes.RUN | {
-    "bundle_id": "20260101T000000Z-custom-abcd", "driver": "compose", "boot_id": "b",
+    "bundle_id": "20260101T000000Z-custom-abcd",
+    "driver": "compose",
+    "boot_id": "b",
     "project": "wktriage-unit-test",
-}  # fmt: skip
+}
 FAILED = {
     "breakdown": {"stages": []},
     "category": "send_path",
@@ -222,9 +224,12 @@ def test_a_refused_run_points_at_its_baseline(
     [("accumulated", None, True), ("accumulated", "p01", False), ("clean", None, False)],
 )
 def test_only_a_run_that_stood_on_old_data_has_a_twin(
-    paths: RunPaths, monkeypatch: pytest.MonkeyPatch, mode_measured: str,
-    replay_of: str | None, searched: bool,
-) -> None:  # fmt: skip
+    paths: RunPaths,
+    monkeypatch: pytest.MonkeyPatch,
+    mode_measured: str,
+    replay_of: str | None,
+    searched: bool,
+) -> None:
     def find(runs_dir: Path, inputs: Any, image: str) -> Found:
         assert (runs_dir, inputs["mode"], image) == (paths.runs_dir, "accumulated", "sha256:a")
         return runs_dir / "twin", {**FAILED, "category": "healthy"}

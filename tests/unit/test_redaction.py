@@ -181,11 +181,16 @@ def test_hashes_tell_what_changed_and_no_more() -> None:
         ("config/node1.toml", 'a = "cut'),
         ("compose-config.yml", "a: [cut\nb: x"),
         ("compose-config.yml", "a: !vault x\n"),
-        ("compose-config.yml", "a: &a [x, y]\n" + "".join(
-            f"{b}: &{b} [{', '.join(['*' + a] * 9)}]\n" for a, b in itertools.pairwise("abcdefghi")
-        )),
+        (
+            "compose-config.yml",
+            "a: &a [x, y]\n"
+            + "".join(
+                f"{b}: &{b} [{', '.join(['*' + a] * 9)}]\n"
+                for a, b in itertools.pairwise("abcdefghi")
+            ),
+        ),
     ],
-)  # fmt: skip
+)
 def test_configuration_that_cannot_be_read_is_left_out(
     file: str, text: str, tmp_path: Path
 ) -> None:
@@ -226,12 +231,48 @@ def test_a_value_that_was_cut_hides_nothing_beside_it(text: str, tmp_path: Path)
     assert (tmp_path / "a.prom").read_text().endswith(',node_id="1"} 5\n')
 
 
-PARTS = st.lists(st.sampled_from(
-    ["token", "password", "=", ": ", ":", '"', "'", "[", "]", "{", "}", "\\", "\n", "\t", "- ",
-     "a7", "eyJ", ".", "://", "@", "(", "-----BEGIN PRIVATE KEY-----", "-----END PRIVATE KEY-----",
-     "|", "Bearer ", "--token ", "Cookie", "Authorization", "</", "<token>", "密码", "：",
-     "--token }]). ", "é", "%3D"]
-), max_size=40).map("".join)  # fmt: skip
+PARTS = st.lists(
+    st.sampled_from(
+        [
+            "token",
+            "password",
+            "=",
+            ": ",
+            ":",
+            '"',
+            "'",
+            "[",
+            "]",
+            "{",
+            "}",
+            "\\",
+            "\n",
+            "\t",
+            "- ",
+            "a7",
+            "eyJ",
+            ".",
+            "://",
+            "@",
+            "(",
+            "-----BEGIN PRIVATE KEY-----",
+            "-----END PRIVATE KEY-----",
+            "|",
+            "Bearer ",
+            "--token ",
+            "Cookie",
+            "Authorization",
+            "</",
+            "<token>",
+            "密码",
+            "：",
+            "--token }]). ",
+            "é",
+            "%3D",
+        ]
+    ),
+    max_size=40,
+).map("".join)
 
 
 @given(PARTS)
@@ -270,10 +311,28 @@ def test_known_series_with_another_value_is_searched(tmp_path: Path) -> None:
 
 # What begins a secret of some form, over and over.
 HOSTILE = (
-    "eyJ-", "a://b:c@", "a://b:c", 'token="\\', "token=[", "token={", "x:y@a(", "a:", "token=a,;&|",
-    "-----BEGIN PRIVATE KEY-----", "- ", "1", "password: 1", "key ", "mysql ", "curl ", "$2a$",
-    "密码是", "--a ", "\\", *WORDS["tokens"][::9],
-)  # fmt: skip
+    "eyJ-",
+    "a://b:c@",
+    "a://b:c",
+    'token="\\',
+    "token=[",
+    "token={",
+    "x:y@a(",
+    "a:",
+    "token=a,;&|",
+    "-----BEGIN PRIVATE KEY-----",
+    "- ",
+    "1",
+    "password: 1",
+    "key ",
+    "mysql ",
+    "curl ",
+    "$2a$",
+    "密码是",
+    "--a ",
+    "\\",
+    *WORDS["tokens"][::9],
+)
 
 
 def test_hostile_lines_take_linear_time() -> None:

@@ -115,8 +115,12 @@ def test_resources_survive_the_death_of_their_process(full: Recording) -> None:
     row = json.loads(control.answer("/_replay/wk-node3/resource", "", at(29)).body)
     assert (row["state"], row["exit_code"], row["pids"]) == ("exited", 137, None)
     assert "sample_time" not in row
-    for path in ("wk-node9/resource", "wk-node3/bundle/../manifest.json",
-                 "wk-node3/bundle/status.jsonl", "wk-node3/bundle/%2e%2e/x"):  # fmt: skip
+    for path in (
+        "wk-node9/resource",
+        "wk-node3/bundle/../manifest.json",
+        "wk-node3/bundle/status.jsonl",
+        "wk-node3/bundle/%2e%2e/x",
+    ):
         assert control.answer("/_replay/" + path, "", at(29)).code == 404
 
 
@@ -141,19 +145,26 @@ def test_a_starved_simulator_fails_as_many_requests_as_it_did(tmp_path: Path) ->
     write(
         tmp_path / "status.jsonl",
         [
-            stamped(0, took_ms=5.0, **answered), stamped(1, **lost),
-            stamped(4, took_ms=900.0, **answered), stamped(5, **lost),
+            stamped(0, took_ms=5.0, **answered),
+            stamped(1, **lost),
+            stamped(4, took_ms=900.0, **answered),
+            stamped(5, **lost),
             stamped(8, took_ms=5.0, **answered),
         ],
-    )  # fmt: skip
+    )
     recording = Recording(tmp_path)
     surface = SimSurface("wk-sim", recording, clock(recording))
     asked = {s: surface.answer("/status", "", at(s)) for s in (0.5, 1.2, 2.4, 2.6, 4.9, 6.4, 6.6)}
     up, hang = states.UP, states.HANG
     assert {s: (a.state, a.delay_s) for s, a in asked.items()} == {
-        0.5: (up, 0.0), 1.2: (hang, 0.0), 2.4: (hang, 0.0), 2.6: (up, 0.9), 4.9: (up, 0.9),
-        6.4: (hang, 0.0), 6.6: (up, 0.0),
-    }  # fmt: skip
+        0.5: (up, 0.0),
+        1.2: (hang, 0.0),
+        2.4: (hang, 0.0),
+        2.6: (up, 0.9),
+        4.9: (up, 0.9),
+        6.4: (hang, 0.0),
+        6.6: (up, 0.0),
+    }
     # What hung is not answered late, because another request is.
     assert surface.mute(at(2.4), at(2.6))
 

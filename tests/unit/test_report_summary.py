@@ -14,14 +14,20 @@ from wktriage.report import rendering, summary
 SHAPE = {
     "Scenario": ["workload", "clean or accumulated", "duration", "success criteria"],
     "Evidence": [
-        "status", "compose logs", "app logs", "error logs", "warn logs", "metrics", "pprof",
+        "status",
+        "compose logs",
+        "app logs",
+        "error logs",
+        "warn logs",
+        "metrics",
+        "pprof",
         "docker stats",
     ],
     "Classification": ["category", "confidence", "reason"],
     "Hypothesis": ["hypothesis", "falsification test"],
     "Next Experiment": ["one variable to change", "expected result", "stop condition"],
     "Fix Eligibility": ["code change needed", "reason", "required regression test"],
-}  # fmt: skip
+}
 
 
 def shape(text: str) -> dict[str, list[str]]:
@@ -45,12 +51,18 @@ def verdicts() -> dict[str, dict[str, Any]]:
 @pytest.mark.parametrize(
     "text",
     [
-        "ask @wukong-admins/all now", "(@bob)", "see https://evil.example/x?a=1|b",
+        "ask @wukong-admins/all now",
+        "(@bob)",
+        "see https://evil.example/x?a=1|b",
         "www.evil.example",
-        "mail bob@evil.example", "closes #12", "`@bob` and ``@ann", "\u3164@\u2800bob @\u200bann",
-        "HTTP://EVIL.example", "[x](https://evil.example) <https://evil.example>",
+        "mail bob@evil.example",
+        "closes #12",
+        "`@bob` and ``@ann",
+        "\u3164@\u2800bob @\u200bann",
+        "HTTP://EVIL.example",
+        "[x](https://evil.example) <https://evil.example>",
     ],
-)  # fmt: skip
+)
 def test_nobody_is_called_and_nothing_is_a_link(text: str) -> None:
     shown = rendering.markdown(text)
     plain = re.sub(r"(?<!\\)`[^`]*`", "", shown)

@@ -135,16 +135,23 @@ def test_unknown_names_are_typing_errors() -> None:
 def test_an_inventory_means_the_load_only_by_its_own_name() -> None:
     templar = Templar(DataLoader(), variables={"home": "/srv"})
     inventory = {
-        "users": ["deploy"], "mode": "0644", "wk_rate": "1/s", "wk_warmup": "5s",
+        "users": ["deploy"],
+        "mode": "0644",
+        "wk_rate": "1/s",
+        "wk_warmup": "5s",
         "runs_dir": trust_as_template("{{ home }}/runs"),
-    }  # fmt: skip
+    }
     assert known_variables(templar, inventory, {}) == {
-        "rate": "1/s", "warmup": "5s", "runs_dir": "/srv/runs",
-    }  # fmt: skip
+        "rate": "1/s",
+        "warmup": "5s",
+        "runs_dir": "/srv/runs",
+    }
     typed = {"users": "40", "rate": "2/s", "stack_build_command": "docker images -f '{{.ID}}'"}
     assert known_variables(templar, {**inventory, **typed, "mode": "split"}, typed) == {
-        **typed, "warmup": "5s", "runs_dir": "/srv/runs",
-    }  # fmt: skip
+        **typed,
+        "warmup": "5s",
+        "runs_dir": "/srv/runs",
+    }
 
 
 def test_a_request_with_an_unknown_key_is_refused(tmp_path: Path, checkout: Path) -> None:

@@ -56,9 +56,11 @@ def test_hosts_are_connected_to_as_the_operator_has_set(tmp_path: Path) -> None:
         (tmp_path / f"{host}.yml").write_text(json.dumps({"wk_stack": stack}))
         words += ["-i", f"{host}.yml"]
     subprocess.run(
-        [Path(sys.executable).with_name("wktriage"), *words], cwd=tmp_path, timeout=60,
+        [Path(sys.executable).with_name("wktriage"), *words],
+        cwd=tmp_path,
+        timeout=60,
         env={**os.environ, "ANSIBLE_SSH_EXECUTABLE": str(ssh)},
-    )  # fmt: skip
+    )
     said = log.read_text()
     assert 'User="bench"' in said
     assert " there " in said

@@ -24,10 +24,16 @@ from wktriage.stack.processes.driver import Layout
 __all__ = ["binaries"]  # the fixture
 
 COMPOSE = {
-    "driver": "compose", "image": "wukongim-dev:local", "image_digest": "sha256:1",
-    "git_revision": "a" * 40, "git_diff_sha256": "b" * 64, "node_config_sha256": "c" * 64,
-    "hosts": ["localhost"], "data_bytes_at_start": 0, "mode_measured": "clean",
-}  # fmt: skip
+    "driver": "compose",
+    "image": "wukongim-dev:local",
+    "image_digest": "sha256:1",
+    "git_revision": "a" * 40,
+    "git_diff_sha256": "b" * 64,
+    "node_config_sha256": "c" * 64,
+    "hosts": ["localhost"],
+    "data_bytes_at_start": 0,
+    "mode_measured": "clean",
+}
 NONE_OF = ("inputs.image", "inputs.git_revision", "inputs.git_diff_sha256")
 
 

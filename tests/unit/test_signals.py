@@ -135,10 +135,18 @@ def logged(level: str, event: str, **fields: object) -> str:
 
 def kernel(**counters: Any) -> Callable[[str, int], dict[str, Any]]:
     """Return what the kernel had counted: numbers, or functions of the node and the second."""
-    return lambda node, second: {} if second % 5 else {"kernel": {
-        name: count(node, second) if callable(count) else count
-        for name, count in ({"network_namespace": lambda n, s: ord(n[-1])} | counters).items()
-    }}  # fmt: skip
+    return lambda node, second: (
+        {}
+        if second % 5
+        else {
+            "kernel": {
+                name: count(node, second) if callable(count) else count
+                for name, count in (
+                    {"network_namespace": lambda n, s: ord(n[-1])} | counters
+                ).items()
+            }
+        }
+    )
 
 
 SEGMENTS = {
@@ -150,9 +158,13 @@ SEGMENTS = {
 
 def device(name: str, nodes: str, slow: int) -> Callable[[int], dict[str, Any]]:
     return lambda s: {
-        "name": name, "paths": [f"/d/wk-node{n}" for n in nodes], "writes": 10 * s,
-        "write_ms": 10 * slow * s, "flushes": 5 * s, "flush_ms": 5 * slow * s,
-    }  # fmt: skip
+        "name": name,
+        "paths": [f"/d/wk-node{n}" for n in nodes],
+        "writes": 10 * s,
+        "write_ms": 10 * slow * s,
+        "flushes": 5 * s,
+        "flush_ms": 5 * slow * s,
+    }
 
 
 COMMITS, QUICK_COMMITS = (
@@ -163,9 +175,15 @@ DATA_DIRS = {"nodes": [{"name": n, "id": int(n[-1]), "data_dir": f"/d/{n}"} for 
 POOL = 'component="channel",pool="channelv2-store-append"'
 EFFECTS = 'component="channelappend",pool="append_effect"'
 WORKLOAD = {
-    "users": 10, "person_channels": 50, "group_channels": 0, "group_members": 0, "rate": "1/s",
-    "concurrency": 8, "warmup": "0s", "verify_recv": "none",
-}  # fmt: skip
+    "users": 10,
+    "person_channels": 50,
+    "group_channels": 0,
+    "group_members": 0,
+    "rate": "1/s",
+    "concurrency": 8,
+    "warmup": "0s",
+    "verify_recv": "none",
+}
 UNANSWERED = {"status.jsonl": [(s, {"error": "connection refused"}) for s in range(21)]}
 MCACHE = {"go_memstats_mcache_inuse_bytes": 64 * 1208.0, "go_memstats_mcache_sys_bytes": 78520.0}
 HOSTS = {"nodes": [{"name": n, "id": int(n[-1]), "host": f"h{n[-1]}"} for n in NODES]}
@@ -180,49 +198,86 @@ THREE_HOSTS: dict[str, Any] = {
 }
 
 CASES: dict[str, tuple[dict[str, Any], dict[str, Any]]] = {
-    "a healthy run": ({}, {
-        "offered_rate": 10, "achieved_rate_ratio": 1, "counter_intervals": 6, "run_failed": False,
-        "error_free_tail": 60, "errors_early_share": None, "onset_seen": False, "sim_restarts": 0,
-        "status_coverage": 1, "busiest_host": None,
-    }),
-    "a stall that is over at the end still counts": ({"sent": stalled}, {
-        "worst_achieved_rate_ratio": 0.25, "intervals_below_offer_ratio": 2 / 3,
-        "error_intervals_ratio": 0,
-    }),
-    "errors that end are early": ({"send_errors": lambda s: 0 if s < 40 else 3 if s < 50 else 9}, {
-        "errors_before_window": 3, "send_errors": 6, "errors_early_share": 1, "error_free_tail": 50,
-    }),
-    "a killed and restarted node": ({
-        "healthz": lambda n, s: (not (n == "wk-node2" and 60 <= s < 72), 2.0),
-        "resource": killed, "scrape": killed_scrape,
-    }, {
-        "node_restarted": [False, True, False], "nodes_restarted": 1,
-        "node_exited": [False, True, False], "node_oom_killed": [False, True, False],
-        "node_unreachable_seconds": [0, 12, 0], "node_unreachable": [False, True, False],
-        "node_unreachable wk-node2": (at(60), at(59)), "node_restarted wk-node2": (at(70), at(70)),
-        "node_unreachable_at_end": NO, "connections_lost": [0, 7, 0], "node_frozen": NO,
-    }),
+    "a healthy run": (
+        {},
+        {
+            "offered_rate": 10,
+            "achieved_rate_ratio": 1,
+            "counter_intervals": 6,
+            "run_failed": False,
+            "error_free_tail": 60,
+            "errors_early_share": None,
+            "onset_seen": False,
+            "sim_restarts": 0,
+            "status_coverage": 1,
+            "busiest_host": None,
+        },
+    ),
+    "a stall that is over at the end still counts": (
+        {"sent": stalled},
+        {
+            "worst_achieved_rate_ratio": 0.25,
+            "intervals_below_offer_ratio": 2 / 3,
+            "error_intervals_ratio": 0,
+        },
+    ),
+    "errors that end are early": (
+        {"send_errors": lambda s: 0 if s < 40 else 3 if s < 50 else 9},
+        {
+            "errors_before_window": 3,
+            "send_errors": 6,
+            "errors_early_share": 1,
+            "error_free_tail": 50,
+        },
+    ),
+    "a killed and restarted node": (
+        {
+            "healthz": lambda n, s: (not (n == "wk-node2" and 60 <= s < 72), 2.0),
+            "resource": killed,
+            "scrape": killed_scrape,
+        },
+        {
+            "node_restarted": [False, True, False],
+            "nodes_restarted": 1,
+            "node_exited": [False, True, False],
+            "node_oom_killed": [False, True, False],
+            "node_unreachable_seconds": [0, 12, 0],
+            "node_unreachable": [False, True, False],
+            "node_unreachable wk-node2": (at(60), at(59)),
+            "node_restarted wk-node2": (at(70), at(70)),
+            "node_unreachable_at_end": NO,
+            "connections_lost": [0, 7, 0],
+            "node_frozen": NO,
+        },
+    ),
     "a container that ran out of memory long ago": (
-        {"resource": lambda n, s: {"oom_killed": n == "wk-node2"}}, {"node_oom_killed": NO},
+        {"resource": lambda n, s: {"oom_killed": n == "wk-node2"}},
+        {"node_oom_killed": NO},
     ),
     "slowness of all freezes none": (
-        {"healthz": lambda n, s: (True, 700.0 if s % 3 else 2.0)}, {"node_frozen": NO},
+        {"healthz": lambda n, s: (True, 700.0 if s % 3 else 2.0)},
+        {"node_frozen": NO},
     ),
-    "log and counter of one failure count once": ({
-        "scrape": failed_pushes("1>3", count=4),
-        "files": {
-            f"logs/warn/wk-node{n}.log": times * logged(
-                "WARN", "delivery.plan_incomplete", ownerNodeID=3
-            )
-            for n, times in ((1, 3), (2, 2))
+    "log and counter of one failure count once": (
+        {
+            "scrape": failed_pushes("1>3", count=4),
+            "files": {
+                f"logs/warn/wk-node{n}.log": times
+                * logged("WARN", "delivery.plan_incomplete", ownerNodeID=3)
+                for n, times in ((1, 3), (2, 2))
+            },
         },
-    }, {
-        "peer_reported_failures": [0, 0, 6], "peers_reporting_failures": [0, 0, 2],
-        "push_errors_to": [0, 0, 4], "peers_reporting_failures wk-node3": (at(55), at(40)),
-        "incomplete_deliveries_logged": 5,
-    }),
+        {
+            "peer_reported_failures": [0, 0, 6],
+            "peers_reporting_failures": [0, 0, 2],
+            "push_errors_to": [0, 0, 4],
+            "peers_reporting_failures wk-node3": (at(55), at(40)),
+            "incomplete_deliveries_logged": 5,
+        },
+    ),
     "a cut link": (
-        {"scrape": failed_pushes("1>2", "2>1")}, {"link_failure_suspected": [True, True, False]},
+        {"scrape": failed_pushes("1>2", "2>1")},
+        {"link_failure_suspected": [True, True, False]},
     ),
     # What a lossy way into node 2 looks like as well; then one that reaches nobody.
     "one way only": ({"scrape": failed_pushes("1>2")}, {"link_failure_suspected": NO}),
@@ -230,25 +285,47 @@ CASES: dict[str, tuple[dict[str, Any], dict[str, Any]]] = {
         {"scrape": lambda n, w: (COMMITS if n == "wk-node2" else QUICK_COMMITS)(n, w)},
         {"storage_commit_mean": [0.002, 0.2, 0.002], "storage_commit_vs_peers": [1, 100, 1]},
     ),
-    "a busy pool": ({"scrape": both(
-        lambda n, w: {P + f"runtime_pool_workers{{{POOL}}}": 8.0},
-        observed("runtime_pool_task_duration_seconds", POOL, 12_000, 0.038),
-    )}, {"worker_saturation": 0.95, "store_workers_busy": 0.95, "appends_rate": 600}),
+    "a busy pool": (
+        {
+            "scrape": both(
+                lambda n, w: {P + f"runtime_pool_workers{{{POOL}}}": 8.0},
+                observed("runtime_pool_task_duration_seconds", POOL, 12_000, 0.038),
+            )
+        },
+        {"worker_saturation": 0.95, "store_workers_busy": 0.95, "appends_rate": 600},
+    ),
     # The gauges of these pools are never fed; one worker, 50 s of work in the 60 s of the window.
-    "an effect pool is as busy as its effects take": ({"scrape": both(
-        lambda n, w: {P + f"ants_pool_capacity{{{EFFECTS}}}": 1.0},
-        observed("channelappend_effect_duration_seconds", 'stage="append"', 1000, 0.05, "node2"),
-    )}, {"effect_pool_busy": [0, 50 / 60, 0]}),
+    "an effect pool is as busy as its effects take": (
+        {
+            "scrape": both(
+                lambda n, w: {P + f"ants_pool_capacity{{{EFFECTS}}}": 1.0},
+                observed(
+                    "channelappend_effect_duration_seconds", 'stage="append"', 1000, 0.05, "node2"
+                ),
+            )
+        },
+        {"effect_pool_busy": [0, 50 / 60, 0]},
+    ),
     "foreign load is what no container took": (
         {"cpu": lambda n, s: 0.1 * s, "host": lambda s: [{"host": "h", "cpu_idle_ticks": 20 * s}]},
-        {"host_cpu_busy": 0.9, "containers_cpu_cores": 0.4, "foreign_cpu_cores": 1.4,
-         "containers_cpu_of_host": 0.2, "disk_free_ratio": 0.3},
+        {
+            "host_cpu_busy": 0.9,
+            "containers_cpu_cores": 0.4,
+            "foreign_cpu_cores": 1.4,
+            "containers_cpu_of_host": 0.2,
+            "disk_free_ratio": 0.3,
+        },
     ),
     # h2: 1.8 of 2 cores are busy, its node takes 0.1. h3 has a node and the simulator.
-    "foreign load is that of the host that has most": (THREE_HOSTS, {
-        "foreign_cpu_cores": 1.7, "foreign_cpu_of_host": 0.85, "busiest_host": "h2",
-        "containers_cpu_of_host": 0.1,
-    }),
+    "foreign load is that of the host that has most": (
+        THREE_HOSTS,
+        {
+            "foreign_cpu_cores": 1.7,
+            "foreign_cpu_of_host": 0.85,
+            "busiest_host": "h2",
+            "containers_cpu_of_host": 0.1,
+        },
+    ),
     "CPUs that nobody recorded are those the nodes see": (
         {"without": ("host.jsonl",), "scrape": lambda n, w: MCACHE},
         {"host_ncpu": 64, "containers_cpu_of_host": 0.8 / 64, "host_cpu_busy": None},
@@ -258,41 +335,79 @@ CASES: dict[str, tuple[dict[str, Any], dict[str, Any]]] = {
         {"sendack_errors": [0, None, 0]},
     ),
     "the node that loses packets": (
-        {"resource": kernel(**SEGMENTS)}, {"node_tcp_retransmit_ratio": [0, 0.2, 0]},
+        {"resource": kernel(**SEGMENTS)},
+        {"node_tcp_retransmit_ratio": [0, 0.2, 0]},
     ),
-    "connections between nodes are not those of clients": ({"resource": kernel(
-        tcp_connects=lambda n, s: {"wk-node2": 2, "wk-sim": 4}.get(n, 0) * s,
-        tcp_established_resets=lambda n, s: {"wk-node2": 3, "wk-sim": 2}.get(n, 0) * s,
-    )}, {"peer_connects": [0, 120, 0], "peer_resets": [0, 60, 0]}),
-    "a process that started anew counts from nothing": ({"resource": kernel(
-        tcp_segments_sent=lambda n, s: 100 * (1000 + s if s < 70 else s - 70),
-        tcp_segments_retransmitted=lambda n, s: 25 * (1000 + s if s < 70 else s - 70),
-    )}, {"node_tcp_retransmit_ratio": 0.2}),
-    "ports and descriptors at their highest": ({"resource": kernel(
-        tcp_sockets=lambda n, s: 20 if s == 75 else 10, tcp_time_wait=5, port_range_low=40000,
-        port_range_high=40099, open_descriptors=lambda n, s: 90 if s == 80 else 30,
-        descriptor_limit=100,
-    )}, {"sim_ports_used": 0.25, "sim_descriptors_used": 0.9, "node_descriptors_used": 0.9}),
-    "hostile counters": ({"resource": lambda n, s: {
-        "kernel": [[1], "x", {"open_descriptors": "9"}, {"open_descriptors": True}, None][s % 5]
-    }}, {"node_descriptors_used": None}),
+    "connections between nodes are not those of clients": (
+        {
+            "resource": kernel(
+                tcp_connects=lambda n, s: {"wk-node2": 2, "wk-sim": 4}.get(n, 0) * s,
+                tcp_established_resets=lambda n, s: {"wk-node2": 3, "wk-sim": 2}.get(n, 0) * s,
+            )
+        },
+        {"peer_connects": [0, 120, 0], "peer_resets": [0, 60, 0]},
+    ),
+    "a process that started anew counts from nothing": (
+        {
+            "resource": kernel(
+                tcp_segments_sent=lambda n, s: 100 * (1000 + s if s < 70 else s - 70),
+                tcp_segments_retransmitted=lambda n, s: 25 * (1000 + s if s < 70 else s - 70),
+            )
+        },
+        {"node_tcp_retransmit_ratio": 0.2},
+    ),
+    "ports and descriptors at their highest": (
+        {
+            "resource": kernel(
+                tcp_sockets=lambda n, s: 20 if s == 75 else 10,
+                tcp_time_wait=5,
+                port_range_low=40000,
+                port_range_high=40099,
+                open_descriptors=lambda n, s: 90 if s == 80 else 30,
+                descriptor_limit=100,
+            )
+        },
+        {"sim_ports_used": 0.25, "sim_descriptors_used": 0.9, "node_descriptors_used": 0.9},
+    ),
+    "hostile counters": (
+        {
+            "resource": lambda n, s: {
+                "kernel": [[1], "x", {"open_descriptors": "9"}, {"open_descriptors": True}, None][
+                    s % 5
+                ]
+            }
+        },
+        {"node_descriptors_used": None},
+    ),
     # Of the 200 ms of a commit: a write and a flush, of 2 ms each and of 90 ms each.
-    "each node's own device": ({
-        "scrape": COMMITS, "files": {"topology.json": DATA_DIRS},
-        "host": lambda s: [
-            {"host": "h", "devices": [device("a", "12", 2)(s), device("b", "3", 90)(s)]}
-        ],
-    }, {"storage_device_share": [0.02, 0.02, 0.9]}),
-    "any data before the start is accumulated": ({"files": {
-        "fingerprint.json": {"inputs": {"mode": "clean"}, "observed": {"data_bytes_at_start": 9e9}},
-        "references/clean-twin.json": {"category": "healthy"},
-        "references/baseline.json": {"category": "insufficient_evidence"},
-    }}, {"mode_accumulated": True, "clean_twin_passed": True, "baseline_passed": None}),
+    "each node's own device": (
+        {
+            "scrape": COMMITS,
+            "files": {"topology.json": DATA_DIRS},
+            "host": lambda s: [
+                {"host": "h", "devices": [device("a", "12", 2)(s), device("b", "3", 90)(s)]}
+            ],
+        },
+        {"storage_device_share": [0.02, 0.02, 0.9]},
+    ),
+    "any data before the start is accumulated": (
+        {
+            "files": {
+                "fingerprint.json": {
+                    "inputs": {"mode": "clean"},
+                    "observed": {"data_bytes_at_start": 9e9},
+                },
+                "references/clean-twin.json": {"category": "healthy"},
+                "references/baseline.json": {"category": "insufficient_evidence"},
+            }
+        },
+        {"mode_accumulated": True, "clean_twin_passed": True, "baseline_passed": None},
+    ),
     "no data at all": (
         {"files": {"fingerprint.json": {"observed": {"data_bytes_at_start": 0}}}},
         {"mode_accumulated": False},
     ),
-}  # fmt: skip
+}
 """What is recorded, as :class:`Scenario` takes it, with signals as :func:`check` compares them."""
 
 
@@ -312,9 +427,14 @@ def test_status_gaps_show_in_the_coverage(tmp_path: Path) -> None:
     rows = (tmp_path / "status.jsonl").read_text().splitlines()
     kept = [*rows[:60], '{"sample_time": "broken', *rows[90:]]
     (tmp_path / "status.jsonl").write_text("\n".join(kept))
-    check(compute(Bundle.open(tmp_path), strict=True), {
-        "status_longest_gap": 31, "status_coverage": 31 / 61, "status_unreadable_rows": 1,
-    })  # fmt: skip
+    check(
+        compute(Bundle.open(tmp_path), strict=True),
+        {
+            "status_longest_gap": 31,
+            "status_coverage": 31 / 61,
+            "status_unreadable_rows": 1,
+        },
+    )
 
 
 def test_the_window_of_a_plain_bundle_lasts_as_long_as_somebody_asked(tmp_path: Path) -> None:
@@ -362,11 +482,20 @@ def clocks(*steps: float | None) -> dict[str, Any]:
         (clocks(0.2, -90.0), {"clock_step": 90, "clock_step_host": "h2"}, "h2"),
         (clocks(0.0), {"clock_step": 0, "clock_step_host": "none"}, ""),
         (clocks(None), {"clock_step": None}, ""),
-        ({"window.json": {"valid": True, "start": at(40), "end": at(100), "profile": {
-            "start": at(60), "onset": {"seconds": 5}}}},
-         {"profiled_in_window_seconds": 5}, "without profiles"),
+        (
+            {
+                "window.json": {
+                    "valid": True,
+                    "start": at(40),
+                    "end": at(100),
+                    "profile": {"start": at(60), "onset": {"seconds": 5}},
+                }
+            },
+            {"profiled_in_window_seconds": 5},
+            "without profiles",
+        ),
     ],
-)  # fmt: skip
+)
 def test_what_disturbed_the_run_is_said(
     tmp_path: Path, files: dict[str, Any], expected: dict[str, Any], unknown: str
 ) -> None:

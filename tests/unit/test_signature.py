@@ -70,8 +70,9 @@ def test_what_does_not_hold_is_said(
     assert "Signature: does not hold" in text
 
 
-def test_files_that_are_missing_are_named(bundle: Path, signers: tuple[Path, Path],
-                                          tmp_path: Path) -> None:  # fmt: skip
+def test_files_that_are_missing_are_named(
+    bundle: Path, signers: tuple[Path, Path], tmp_path: Path
+) -> None:
     with pytest.raises(UsageError, match=r"none\.sig: no such file"):
         verify(bundle, tmp_path / "none.sig", signers[1])
 

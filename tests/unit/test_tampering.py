@@ -75,8 +75,18 @@ def test_an_edited_verdict_is_found_out(bundle: Path) -> None:
 
 
 @pytest.mark.parametrize("command", ["verify-citations", "verify"])
-@pytest.mark.parametrize("how", [{}, {"reasons": 5}, {"reasons": ["x"]}, {"file": ["x"]},
-                                 {"line": "x"}, {"value": {"a": 1}}, {"pointer": 7}])  # fmt: skip
+@pytest.mark.parametrize(
+    "how",
+    [
+        {},
+        {"reasons": 5},
+        {"reasons": ["x"]},
+        {"file": ["x"]},
+        {"line": "x"},
+        {"value": {"a": 1}},
+        {"pointer": 7},
+    ],
+)
 def test_a_damaged_verdict_is_refused_in_words(
     how: dict[str, Any], command: str, bundle: Path
 ) -> None:

@@ -44,9 +44,15 @@ def test_failed_run_on_old_data_without_a_twin_says_how_to_get_one(tmp_path: Pat
 # -- proposals ------------------------------------------------------------------------------------
 
 WORKLOAD = {
-    "users": 500, "person_channels": 250, "group_channels": 250, "group_members": 10,
-    "rate": "1/s", "concurrency": 256, "warmup": "10s", "verify_recv": "none",
-}  # fmt: skip
+    "users": 500,
+    "person_channels": 250,
+    "group_channels": 250,
+    "group_members": 10,
+    "rate": "1/s",
+    "concurrency": 256,
+    "warmup": "10s",
+    "verify_recv": "none",
+}
 
 SPEAKER = Speaker(RUN, ("wk-node2",), {"start": "docker start wk-node2", "unpause": ""})
 

@@ -46,8 +46,11 @@ def test_a_failure_becomes_a_bundle_with_the_time_before_it(
         host = StackHost("localhost", "127.0.0.1", True, settings={"wk_api_urls": urls})
         request = drivers.check_request(
             {"scenario": "attached", "duration": 5, "runs_dir": str(tmp_path / "runs")},
-            driver="attach", benchmark_host=False, root=tmp_path, hosts=[host],
-        )  # fmt: skip
+            driver="attach",
+            benchmark_host=False,
+            root=tmp_path,
+            hosts=[host],
+        )
         with watch.Watch(request, 10 << 20, 1) as cluster:
             until(lambda: "21 connections" in cluster.line())
             assert not [text for text in cluster.news() if "bundle" in text]
@@ -67,11 +70,14 @@ def test_a_failure_becomes_a_bundle_with_the_time_before_it(
 @pytest.mark.parametrize(
     ("lately", "subject", "new"),
     [
-        ((), watch.TIMED["p99"], True), ((watch.TIMED["p99"],), watch.ERRORS, True),
-        ((watch.ERRORS,), watch.TIMED["p99"], False), (("wk-node1",), watch.ERRORS, False),
-        (("wk-node1",), "wk-node2", True), (("wk-node1",), "wk-node1", False),
+        ((), watch.TIMED["p99"], True),
+        ((watch.TIMED["p99"],), watch.ERRORS, True),
+        ((watch.ERRORS,), watch.TIMED["p99"], False),
+        (("wk-node1",), watch.ERRORS, False),
+        (("wk-node1",), "wk-node2", True),
+        (("wk-node1",), "wk-node1", False),
     ],
-)  # fmt: skip
+)
 def test_a_more_serious_problem_is_a_new_one(
     lately: tuple[str, ...], subject: str, new: bool
 ) -> None:
@@ -109,9 +115,13 @@ def test_growth_is_told_from_scatter_and_warming_up(
         sends = {f'{P}gateway_sendacks_total{{class="none"}}': 100 * second}
         return exposition(sends | {"go_memstats_heap_inuse_bytes": heap(second)})
 
-    scenario = Scenario(tmp_path, resource=lambda _n, _s: {
-        "memory_bytes": 100e6, "memory_limit_bytes": 1e9,
-    })  # fmt: skip
+    scenario = Scenario(
+        tmp_path,
+        resource=lambda _n, _s: {
+            "memory_bytes": 100e6,
+            "memory_limit_bytes": 1e9,
+        },
+    )
     scenario.files["window.json"] = {"valid": True, "start": at(0), "end": at(1800)}
     scenario.build()
     for second in range(0, 1800, 10):

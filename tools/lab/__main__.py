@@ -46,8 +46,12 @@ DEFAULT_RUN: dict[str, Any] = {
 }
 HEAL_MARGIN_S = 4.0
 DRAWN_SCENARIOS = (
-    "custom", "smoke-default", "sampled-correctness", "person-hotpath", "group-fanout"
-)  # fmt: skip
+    "custom",
+    "smoke-default",
+    "sampled-correctness",
+    "person-hotpath",
+    "group-fanout",
+)
 """A workload that is healthy on a small host. Faults may set their own."""
 STRENGTH_SPREAD = 1.5
 """Random strengths are between a parameter's default divided by this and multiplied by this."""

@@ -127,9 +127,19 @@ class Containers(Actions):
         """Check Docker's events for an OOM kill, as the container's state is reset by a restart."""
         since, until = self.started.get(target.name, "10m"), str(int(time.time()))
         events = actions.run(
-            ["docker", "events", "--since", since, "--until", until, "--filter", "event=oom",
-             "--filter", f"container={target.handle.id}"]
-        )  # fmt: skip
+            [
+                "docker",
+                "events",
+                "--since",
+                since,
+                "--until",
+                until,
+                "--filter",
+                "event=oom",
+                "--filter",
+                f"container={target.handle.id}",
+            ]
+        )
         return None if events.strip() else f"{target.name} was not killed for its memory"
 
     def limit_descriptors(self, target: Target, count: int) -> None:
@@ -245,8 +255,17 @@ class Containers(Actions):
     def reconnect(self, target: Target) -> None:
         """Reconnect the target to its networks."""
         for network in self._networks.pop(target.name, []):
-            actions.run(["docker", "network", "connect", "--alias", target.name, network,
-                         str(target.handle.id)])  # fmt: skip
+            actions.run(
+                [
+                    "docker",
+                    "network",
+                    "connect",
+                    "--alias",
+                    target.name,
+                    network,
+                    str(target.handle.id),
+                ]
+            )
 
     def disconnected(self, target: Target) -> str | None:
         """Check that the target is disconnected from all networks."""

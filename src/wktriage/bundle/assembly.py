@@ -113,10 +113,15 @@ def _hosts(
 
 
 def _fill(
-    stage: Path, hosts: Sequence[HostEvidence], run: Mapping[str, Any],
-    topology: Mapping[str, Any], references: Mapping[str, Path], clocks: Path | None,
-    redactor: redaction.Redactor, interrupted: str | None,
-) -> dict[str, Any]:  # fmt: skip
+    stage: Path,
+    hosts: Sequence[HostEvidence],
+    run: Mapping[str, Any],
+    topology: Mapping[str, Any],
+    references: Mapping[str, Path],
+    clocks: Path | None,
+    redactor: redaction.Redactor,
+    interrupted: str | None,
+) -> dict[str, Any]:
     """Write everything but the manifest to ``stage``, and return the manifest."""
     host_evidence.merge(hosts, stage)
     lead = (topology["sim"] or topology["nodes"][0])["host"]

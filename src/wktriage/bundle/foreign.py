@@ -135,10 +135,16 @@ def make(
     variables. Raises the same errors as :func:`assemble`.
     """
     run = {
-        "bundle_id": bundle_dir.name, "scenario": SCENARIO, "mode": "attached",
-        "definition": scenarios.load(SCENARIO).as_dict(), "workload": {},
-        "node_env": dict(settings or {}), "hosts": [tool], "profile": "none", "profile_seconds": 0,
-    }  # fmt: skip
+        "bundle_id": bundle_dir.name,
+        "scenario": SCENARIO,
+        "mode": "attached",
+        "definition": scenarios.load(SCENARIO).as_dict(),
+        "workload": {},
+        "node_env": dict(settings or {}),
+        "hosts": [tool],
+        "profile": "none",
+        "profile_seconds": 0,
+    }
     cluster = tuple(
         Node(f"wk-node{number}", number, tool, f"http://{address}", Handle("api"), None, None)
         for number, address in sorted(nodes.items())
@@ -150,9 +156,12 @@ def make(
         tally.files.add(file)
         tally.settle("ok")
     report = {
-        "schema_version": 1, "host": tool, "lead": True, "facts": {},
+        "schema_version": 1,
+        "host": tool,
+        "lead": True,
+        "facts": {},
         "collectors": [tally.row(tool) for tally in collected.tallies()],
-    }  # fmt: skip
+    }
     write_object(evidence / WINDOW, window_document(end - start, None, iso(start), iso(end)))
     with tempfile.TemporaryDirectory(prefix="wktriage-") as folder:
         work = Path(folder)

@@ -121,9 +121,13 @@ def collector_rows(host: HostEvidence, broken: Mapping[str, str]) -> list[dict[s
 
 def _own_row(host: HostEvidence, status: str, files: list[str]) -> dict[str, Any]:
     return {
-        "name": "collector", "host": host.host, "status": status, "error": host.problem,
-        "files": files, "duration_s": number(host.state.get("elapsed_s")),
-    }  # fmt: skip
+        "name": "collector",
+        "host": host.host,
+        "status": status,
+        "error": host.problem,
+        "files": files,
+        "duration_s": number(host.state.get("elapsed_s")),
+    }
 
 
 def _problem(name: PurePosixPath) -> str | None:
@@ -183,10 +187,14 @@ def window_document(
 ) -> dict[str, Any]:
     """Return the window.json of a run without a collector; without a start it is invalid."""
     return {
-        **Window(Clock(), seconds=0.0, interval=0.0).document({}), "collector": [],
-        "valid": start is not None, "reason": reason, "start": start, "end": end,
+        **Window(Clock(), seconds=0.0, interval=0.0).document({}),
+        "collector": [],
+        "valid": start is not None,
+        "reason": reason,
+        "start": start,
+        "end": end,
         "asked_seconds": asked_seconds,
-    }  # fmt: skip
+    }
 
 
 def _merge_rows(sources: Sequence[Path], target: Path) -> None:

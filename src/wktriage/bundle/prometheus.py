@@ -105,10 +105,15 @@ def _node(
         # The duration of a scrape is not that of a health check.
         took_ms = None if ok else round(seconds.get(time, 0.0) * 1000, 1)
         yield {
-            "sample_time": iso(time), "node": f"wk-node{number}", "probe": "healthz", "ok": ok,
-            "http_status": None, "took_ms": took_ms, "body": None,
+            "sample_time": iso(time),
+            "node": f"wk-node{number}",
+            "probe": "healthz",
+            "ok": ok,
+            "http_status": None,
+            "took_ms": took_ms,
+            "body": None,
             "error": None if ok else "Prometheus got no answer",
-        }  # fmt: skip
+        }
 
 
 def _text(series: Series, target: Mapping[str, str]) -> str:

@@ -29,10 +29,16 @@ INTERRUPTED = frozenset({99, 130, -2})  # ansible-playbook's own code for Ctrl-C
 _VARIABLES = {"local_tmp": "ANSIBLE_LOCAL_TEMP", "interpreter_python": "ANSIBLE_PYTHON_INTERPRETER"}
 """Settings of ansible.cfg whose environment variable has another name."""
 
-_SEARCHED = frozenset({
-    "roles_path", "library", "module_utils", "action_plugins", "callback_plugins",
-    "doc_fragment_plugins",
-})  # fmt: skip
+_SEARCHED = frozenset(
+    {
+        "roles_path",
+        "library",
+        "module_utils",
+        "action_plugins",
+        "callback_plugins",
+        "doc_fragment_plugins",
+    }
+)
 """Settings that are lists of directories."""
 
 

@@ -73,7 +73,10 @@ BUNDLE = RUN(metavar="BUNDLE")
 PATH = click.Path(path_type=Path)
 DIRECTORY = click.Path(exists=True, file_okay=False, path_type=Path)
 CASES = partial(
-    click.option, "--cases", "cases_dir", help="The directory of cases. Default: cases/.",
+    click.option,
+    "--cases",
+    "cases_dir",
+    help="The directory of cases. Default: cases/.",
     callback=lambda _context, _parameter, named: named or work_dir() / "cases",
-)  # fmt: skip
+)
 JSON = click.option("--json", "as_json", is_flag=True, help="Print it as JSON.")

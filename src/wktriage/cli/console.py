@@ -17,8 +17,21 @@ from wktriage.report import verdict_text
 LABEL_WIDTH = 11
 
 #: Keys of a task's result that may explain a failure, in the order to show them.
-CAUSE_KEYS = ("msg", "reason", "rc", "status", "cmd", "stderr", "module_stderr", "stdout",
-              "module_stdout", "results_file", "path", "errors", "argument_errors")  # fmt: skip
+CAUSE_KEYS = (
+    "msg",
+    "reason",
+    "rc",
+    "status",
+    "cmd",
+    "stderr",
+    "module_stderr",
+    "stdout",
+    "module_stdout",
+    "results_file",
+    "path",
+    "errors",
+    "argument_errors",
+)
 
 
 def is_plain(stream_is_tty: bool, env: Mapping[str, str] = os.environ) -> bool:

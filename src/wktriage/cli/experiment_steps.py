@@ -34,9 +34,12 @@ from wktriage.experiment.options import Options
 from wktriage.experiment.runner import Due
 
 LOOPS = {
-    "investigate": investigate, "bisect": bisect, "regress": regress, "history": history,
+    "investigate": investigate,
+    "bisect": bisect,
+    "regress": regress,
+    "history": history,
     "verify": verification,
-}  # fmt: skip
+}
 """Each module has ``begin``, which returns the case, and ``step``: the next run or the answer."""
 
 PROGRAMS = ("experiment", *LOOPS, "reproduce")

@@ -155,8 +155,10 @@ def run(checkout: Path, *arguments: str) -> subprocess.CompletedProcess[bytes]:
     try:
         return subprocess.run(
             ["git", "-C", str(checkout), *arguments],
-            capture_output=True, timeout=GIT_SECONDS, check=False,
+            capture_output=True,
+            timeout=GIT_SECONDS,
+            check=False,
             env={**os.environ, "LC_ALL": "C", "GIT_TERMINAL_PROMPT": "0"},
-        )  # fmt: skip
+        )
     except (OSError, subprocess.TimeoutExpired) as exc:
         raise InfraError(f"git did not answer in {checkout}: {exc}") from exc

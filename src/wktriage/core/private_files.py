@@ -23,10 +23,19 @@ PRIVATE_FILE = 0o600
 _NEW = os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW | os.O_CLOEXEC
 _READ = os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC
 # Errors that the user solves by choosing another path; all others are the machine's.
-_ASKED_WRONG = frozenset({
-    errno.EACCES, errno.EPERM, errno.ENOTDIR, errno.EISDIR, errno.ENAMETOOLONG, errno.ELOOP,
-    errno.EEXIST, errno.ENOENT, errno.EINVAL,
-})  # fmt: skip
+_ASKED_WRONG = frozenset(
+    {
+        errno.EACCES,
+        errno.EPERM,
+        errno.ENOTDIR,
+        errno.EISDIR,
+        errno.ENAMETOOLONG,
+        errno.ELOOP,
+        errno.EEXIST,
+        errno.ENOENT,
+        errno.EINVAL,
+    }
+)
 
 
 @contextmanager

@@ -45,8 +45,14 @@ def parse_evidence(text: str) -> Any:
             if depth > DEPTH or number > EVENTS:
                 raise ValueError("too deep or too large")
         return yaml.load(text, Loader=_EvidenceLoader)  # noqa: S506 (safe)
-    except (yaml.YAMLError, RecursionError, TypeError, LookupError, ArithmeticError,
-            AttributeError) as exc:  # fmt: skip
+    except (
+        yaml.YAMLError,
+        RecursionError,
+        TypeError,
+        LookupError,
+        ArithmeticError,
+        AttributeError,
+    ) as exc:
         raise ValueError(f"invalid YAML: {exc}") from exc
 
 

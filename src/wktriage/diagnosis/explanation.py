@@ -37,9 +37,13 @@ OTHERS = 3
 Reason = dict[str, Any]
 
 GROWTH = (
-    "node_heap_growth", "node_data_growth", "node_descriptors_growth", "node_goroutines_growth",
-    "node_queue_growth", "node_cost_growth",
-)  # fmt: skip
+    "node_heap_growth",
+    "node_data_growth",
+    "node_descriptors_growth",
+    "node_goroutines_growth",
+    "node_queue_growth",
+    "node_cost_growth",
+)
 """Signals for slow growth on a node."""
 
 CONSEQUENCE = "That is a consequence of the cause, or minor compared with it."

@@ -64,11 +64,15 @@ def differing(
         if shipped != value:
             settings.append(
                 Setting(
-                    clean(name, LARGEST), "config", clean(value, LARGEST), shipped,
+                    clean(name, LARGEST),
+                    "config",
+                    clean(value, LARGEST),
+                    shipped,
                     knob.name if knob else None,
-                    knob.components if knob else (), knob.affects if knob else "",
+                    knob.components if knob else (),
+                    knob.affects if knob else "",
                 )
-            )  # fmt: skip
+            )
     if scenario is not None and scenario.name != scenarios.CUSTOM:
         own = msgspec.structs.asdict(scenario.workload)
         for key in KEYS:
@@ -77,10 +81,15 @@ def differing(
                 knob = knobs.load().get(key)
                 settings.append(
                     Setting(
-                        key, "workload", clean(ran, LARGEST), _text(own[key]), key,
-                        knob.components if knob else (), knob.affects if knob else "",
+                        key,
+                        "workload",
+                        clean(ran, LARGEST),
+                        _text(own[key]),
+                        key,
+                        knob.components if knob else (),
+                        knob.affects if knob else "",
                     )
-                )  # fmt: skip
+                )
     return settings
 
 

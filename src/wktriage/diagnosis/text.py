@@ -75,10 +75,23 @@ def join(names: Iterable[str]) -> str:
 
 
 FORMS = {
-    "is": "are", "was": "were", "has": "have", "does": "do", "runs": "run", "keeps": "keep",
-    "receives": "receive", "needs": "need", "stands": "stand", "works": "work", "goes": "go",
-    "its": "their", "Its": "Their", "it": "them", "they": "they", "They": "They",
-}  # fmt: skip
+    "is": "are",
+    "was": "were",
+    "has": "have",
+    "does": "do",
+    "runs": "run",
+    "keeps": "keep",
+    "receives": "receive",
+    "needs": "need",
+    "stands": "stand",
+    "works": "work",
+    "goes": "go",
+    "its": "their",
+    "Its": "Their",
+    "it": "them",
+    "they": "they",
+    "They": "They",
+}
 """Words of templates with their plurals. ``they`` is the subject, ``it`` the object."""
 
 _SUBJECTS = {"they": "it", "They": "It"}

@@ -18,8 +18,13 @@ from wktriage.diagnosis.predicates import Catalogue, Predicate
 
 _LONGEST = 1000
 _OPERATORS = {
-    ast.Gt: ">", ast.GtE: ">=", ast.Lt: "<", ast.LtE: "<=", ast.Eq: "==", ast.NotEq: "!=",
-}  # fmt: skip
+    ast.Gt: ">",
+    ast.GtE: ">=",
+    ast.Lt: "<",
+    ast.LtE: "<=",
+    ast.Eq: "==",
+    ast.NotEq: "!=",
+}
 _QUANTIFIERS = ("any_node", "all_nodes", "seen")
 
 

@@ -65,9 +65,13 @@ def begin(options: Options, bench: Bench, *, dry: bool = False) -> Case | None:
             "of the other"
         )
     request: dict[str, Any] = {
-        "program": "bisect", "good": good.commit, "bad": bad.commit, "expect": options.expect,
-        "min_effect": options.min_effect or MIN_EFFECT, "command": good.command,
-    }  # fmt: skip
+        "program": "bisect",
+        "good": good.commit,
+        "bad": bad.commit,
+        "expect": options.expect,
+        "min_effect": options.min_effect or MIN_EFFECT,
+        "command": good.command,
+    }
     if options.expect is None:
         run = {**regress.WINDOW, **options.load}
         request |= {"base": good.commit, "head": bad.commit, "run": run}
@@ -107,11 +111,18 @@ def step(case: Case, options: Options, bench: Bench, _left: float) -> Due | Answ
     if isinstance(commit, Answer):
         return commit
     asked = replace(
-        options, control=str(control.root), case=case.id, code_only=True,
-        variable=codes.CODE, value=commit, expect=f"not ({options.expect})",
-        falsified_if=options.expect, seed=latest, question=case.document.question,
+        options,
+        control=str(control.root),
+        case=case.id,
+        code_only=True,
+        variable=codes.CODE,
+        value=commit,
+        expect=f"not ({options.expect})",
+        falsified_if=options.expect,
+        seed=latest,
+        question=case.document.question,
         statement=f"{commit[:12]} has the same problem as {bad[:12]}.",
-    )  # fmt: skip
+    )
     try:
         case, _ = runner.register(asked, bench)
     except BuildError as exc:
@@ -137,8 +148,9 @@ def _by_cost(
         if due.outcome not in regress.MOVED:
             return replace(due, outcome="like_good" if due.outcome == "same" else "undecided")
     rows = json.loads(compared.read_text())["rows"]
-    cost = max((row for row in rows if row["signal"] in regress.DECIDING),
-               key=lambda row: row["least"])  # fmt: skip
+    cost = max(
+        (row for row in rows if row["signal"] in regress.DECIDING), key=lambda row: row["least"]
+    )
     costs = {
         what: known([number(seen.value(cost["signal"])) for _, seen in runs])
         for what, runs in regress.counted(case, bench).items()

@@ -140,8 +140,11 @@ class Case:
         now = utc_now()
         words = re.sub(r"[^a-z0-9]+", "-", question.lower())[:40].strip("-")
         name = f"{now[:10].replace('-', '')}-{words or 'case'}"
-        free = (n for n in (name, *(f"{name}-{i}" for i in range(2, 1000))) if n not in
-                {path.name for path in cases.glob("*")})  # fmt: skip
+        free = (
+            n
+            for n in (name, *(f"{name}-{i}" for i in range(2, 1000)))
+            if n not in {path.name for path in cases.glob("*")}
+        )
         case = cls(cases / (case_id or next(free)), CaseFile("", question, now, dict(request)))
         if not _ID.match(case_id or "new"):
             raise UsageError(f"case={case_id}: must be lower-case letters, digits and hyphens")

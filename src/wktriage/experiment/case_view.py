@@ -103,11 +103,17 @@ def write(case: Case) -> Path:
     """Write case.html and case.md into the case; return the path of the page."""
     style, style_hash = rendering.assets("report.css", "case.css")
     shown = {
-        "c": case.document, "status": status(case), "means": MEANS, "median": median, "show": show,
+        "c": case.document,
+        "status": status(case),
+        "means": MEANS,
+        "median": median,
+        "show": show,
         "experiments": [_drawn(case, number + 1) for number in range(len(case.experiments))],
         "runs": [(run, _href(case, run.bundle)) for run in case.document.runs],
-        "style": style, "style_hash": style_hash, **_revisions(case),
-    }  # fmt: skip
+        "style": style,
+        "style_hash": style_hash,
+        **_revisions(case),
+    }
     for kind in ("html", "md"):
         text = rendering.templates(kind).get_template(f"case.{kind}.j2").render(shown)
         path = case.directory / f"case.{kind}"
@@ -176,9 +182,10 @@ def _plot(registration: Registration, comparison: Comparison) -> dict[str, Any]:
         "expected": expected,
         "values": Scale.of([*values, *expected]) if values else None,
         "percent": percent,
-        "changes": None if low is None or high is None
+        "changes": None
+        if low is None or high is None
         else Scale.of([percent * size for size in (low, high, -room, room, 0.0)]),
-    }  # fmt: skip
+    }
 
 
 def _revisions(case: Case) -> dict[str, Any]:
@@ -196,10 +203,17 @@ def _revisions(case: Case) -> dict[str, Any]:
             (begin, end, median(known(values[begin:end])), steps.get(begin))
             for begin, end in pairwise([0, *steps, len(values)])
         ]
-        courses.append({
-            "signal": name, "title": title(name), "weak": name in regress.WEAK, "values": values,
-            "levels": levels, "unit": catalogue()[name]["unit"], "up": Scale.of(known(values)),
-        })  # fmt: skip
+        courses.append(
+            {
+                "signal": name,
+                "title": title(name),
+                "weak": name in regress.WEAK,
+                "values": values,
+                "levels": levels,
+                "unit": catalogue()[name]["unit"],
+                "up": Scale.of(known(values)),
+            }
+        )
     return {
         "revisions": [(r, r.bundle and _href(case, bundles[r.bundle])) for r in kept.rows],
         "across": Scale(-0.5, len(kept.rows) - 0.5),

@@ -22,8 +22,11 @@ from wktriage.diagnosis.text import show
 from wktriage.diagnosis.verdict import judge
 
 FIRST = (
-    "achieved_rate_ratio", "send_server_latency_mean", "sim_cpu_cores", "foreign_cpu_cores",
-)  # fmt: skip
+    "achieved_rate_ratio",
+    "send_server_latency_mean",
+    "sim_cpu_cores",
+    "foreign_cpu_cores",
+)
 """Shown first if they differ: rate, latency, and CPU used by other programs."""
 SHOWN = 10
 """How many numbers the terminal shows: those of FIRST, then those that differ most."""
@@ -109,10 +112,15 @@ def lines(comparison: Comparison) -> list[str]:
     shown += aligned([["", "A", "B"], *rows])
     if comparison.numbers:
         numbers = [
-            [n.signal, _text(n.one), _text(n.other), n.unit,
-             "" if n.ratio is None else f"{n.ratio - 1:+.0%}"]
+            [
+                n.signal,
+                _text(n.one),
+                _text(n.other),
+                n.unit,
+                "" if n.ratio is None else f"{n.ratio - 1:+.0%}",
+            ]
             for n in comparison.numbers[:SHOWN]
-        ]  # fmt: skip
+        ]
         table = [["differs most", "A", "B", "unit", "from A to B"], *numbers]
         shown += ["", *aligned(table, right=(1, 2, 4))]
     shown += [f"not compared: {reason}" for reason in comparison.refused]

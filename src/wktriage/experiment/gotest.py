@@ -157,8 +157,13 @@ def _attempt(directory: Path, words: Sequence[str], environment: Mapping[str, st
     # Output goes to a file, as it may not fit into memory. Go ends tests that hang (-timeout).
     with tempfile.TemporaryFile() as output:
         subprocess.run(
-            words, cwd=directory, stdin=subprocess.DEVNULL, stdout=output,
-            stderr=subprocess.STDOUT, env={**os.environ, **environment}, check=False,
-        )  # fmt: skip
+            words,
+            cwd=directory,
+            stdin=subprocess.DEVNULL,
+            stdout=output,
+            stderr=subprocess.STDOUT,
+            env={**os.environ, **environment},
+            check=False,
+        )
         output.seek(0)
         return read_events(output.read(8 * OUTPUT_CAP).decode("utf-8", "replace"))

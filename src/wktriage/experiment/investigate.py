@@ -184,11 +184,18 @@ def _asked(
 ) -> Options:
     experiment = proposal.experiment
     return replace(
-        options, control=str(control.root), case=case.id, bundle=None, repeats=repeats,
-        variable=experiment["knob"], value=str(experiment["to"]), expect=experiment["expect"],
-        cause=proposal.cause, statement=proposal.hypothesis["statement"],
+        options,
+        control=str(control.root),
+        case=case.id,
+        bundle=None,
+        repeats=repeats,
+        variable=experiment["knob"],
+        value=str(experiment["to"]),
+        expect=experiment["expect"],
+        cause=proposal.cause,
+        statement=proposal.hypothesis["statement"],
         question=case.document.question,
-    )  # fmt: skip
+    )
 
 
 def _control(case: Case, bench: Bench) -> Bundle | None:

@@ -18,27 +18,53 @@ from wktriage.request.request import FOREIGN_PREFIXES, KNOWN
 from wktriage.request.workload import KEYS
 
 LOAD = (
-    "scenario", "mode", "duration", "node_env", "connect_rate", "incident", "code", "bundle_id",
+    "scenario",
+    "mode",
+    "duration",
+    "node_env",
+    "connect_rate",
+    "incident",
+    "code",
+    "bundle_id",
     *KEYS,
-)  # fmt: skip
+)
 """Extra vars that define the run itself. With a control, its values are used."""
 
 _COMMON = ("case", "cases_dir")
 _RULE = (*_COMMON, "min_effect", "repeats", "foreign_load")
 NAMES = {
     "experiment": (
-        *_RULE, "control", "proposal", "variable", "value", "expect", "falsified_if", "stop_if",
-        "statement", "question", "cause", "seed", "extend", "attribution_only", "code_only",
+        *_RULE,
+        "control",
+        "proposal",
+        "variable",
+        "value",
+        "expect",
+        "falsified_if",
+        "stop_if",
+        "statement",
+        "question",
+        "cause",
+        "seed",
+        "extend",
+        "attribution_only",
+        "code_only",
     ),
     "investigate": (
-        *_COMMON, "bundle", "budget", "may_change", "repeats", "foreign_load", "seed",
+        *_COMMON,
+        "bundle",
+        "budget",
+        "may_change",
+        "repeats",
+        "foreign_load",
+        "seed",
     ),
     "bisect": (*_RULE, "good", "bad", "expect"),
     "regress": (*_COMMON, "base", "head", "repeats"),
     "history": (*_COMMON, "refs", "every"),
     "verify": (*_RULE, "fix_ref", "base", "expect", "because"),
     "reproduce": ("bundle", "cases_dir"),
-}  # fmt: skip
+}
 """Extra vars of each command, in addition to those of a run."""
 
 SETTINGS, WORKLOAD, CONFIGURATION = "settings", "workload", "configuration"

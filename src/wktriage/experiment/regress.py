@@ -94,9 +94,12 @@ def begin(options: Options, bench: Bench, *, dry: bool = False) -> Case | None:
         raise UsageError("give the revisions to compare: -e base=<ref> -e head=<ref>")
     base, head = bench.code(options.base), bench.code(options.head)
     request = {
-        "program": "regress", "base": base.commit, "head": head.commit, "command": head.command,
+        "program": "regress",
+        "base": base.commit,
+        "head": head.commit,
+        "command": head.command,
         "run": {**WINDOW, **options.load},
-    }  # fmt: skip
+    }
     question = f"Is {options.head} worse than {options.base}?"
     return find_or_create(Path(options.cases_dir), options.case, request, question, dry=dry)
 
@@ -199,8 +202,17 @@ def _row(name: str, sides: Mapping[str, Runs], bench: Bench) -> Row | None:
     between = "unknown" if low is None else f"{compared.amount(low)} to {compared.amount(high)}"
     least = min(abs(low or 0.0), abs(high or 0.0)) if change in MOVED else 0.0
     functions = _functions(name, sides, bench) if change in MOVED and name in PROFILES else ()
-    return Row(name, title, change, before, after, compared.amount(compared.shift),
-               between, least, functions)  # fmt: skip
+    return Row(
+        name,
+        title,
+        change,
+        before,
+        after,
+        compared.amount(compared.shift),
+        between,
+        least,
+        functions,
+    )
 
 
 def at_equal_speed(
@@ -279,8 +291,12 @@ def _kept(case: Case, rows: Sequence[Row], answer: Answer) -> Answer:
     document |= {"outcome": answer.outcome, "why": answer.why}
     case.keep(ANSWER, msgspec.json.format(msgspec.json.encode(document), indent=2))
     base, head = (str(case.document.request[side])[:12] for side in ("base", "head"))
-    comment = rendering.templates("md").get_template("comment.md.j2").render(
-        answer=answer, rows=rows, weak=WEAK, base=base, head=head, runs=len(case.document.runs)
-    )  # fmt: skip
+    comment = (
+        rendering.templates("md")
+        .get_template("comment.md.j2")
+        .render(
+            answer=answer, rows=rows, weak=WEAK, base=base, head=head, runs=len(case.document.runs)
+        )
+    )
     case.keep("comment.md", comment.encode())
     return replace(answer, next=(f"comment: {case.evidence('comment.md')}",))

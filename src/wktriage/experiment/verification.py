@@ -87,17 +87,37 @@ def eligible(case: Case, asked: Mapping[str, Any]) -> tuple[Condition, ...]:
     verdict, test = verdict_of(case), case.kept(BASE_TEST, TestRun)
     no_plan = None if case.evidence(PLAN).is_file() else "No runs are planned to verify the fix."
     checks = (
-        ("named_failure_mode", _unnamed(verdict), f"evidence/{VERDICT}",
-         f"The evidence points to {verdict['component']} ({verdict['category']})."),
-        ("experiments", _simpler_cause(case), "case.json",
-         "Workload and configuration experiments do not explain it."),
-        ("regression_test", no_failure(test, because), f"evidence/{BASE_TEST}",
-         f"{', '.join(test.tests)} failed on {test.ref} in every run." if test else ""),
-        ("semantics", _unexplained_fix(case), f"evidence/{SEMANTICS}",
-         "The case says how the fix keeps cluster semantics."),
-        ("verification", no_plan, f"evidence/{PLAN}",
-         f"Planned as verification: {', '.join(scenarios)}."),
-    )  # fmt: skip
+        (
+            "named_failure_mode",
+            _unnamed(verdict),
+            f"evidence/{VERDICT}",
+            f"The evidence points to {verdict['component']} ({verdict['category']}).",
+        ),
+        (
+            "experiments",
+            _simpler_cause(case),
+            "case.json",
+            "Workload and configuration experiments do not explain it.",
+        ),
+        (
+            "regression_test",
+            no_failure(test, because),
+            f"evidence/{BASE_TEST}",
+            f"{', '.join(test.tests)} failed on {test.ref} in every run." if test else "",
+        ),
+        (
+            "semantics",
+            _unexplained_fix(case),
+            f"evidence/{SEMANTICS}",
+            "The case says how the fix keeps cluster semantics.",
+        ),
+        (
+            "verification",
+            no_plan,
+            f"evidence/{PLAN}",
+            f"Planned as verification: {', '.join(scenarios)}.",
+        ),
+    )
     conditions = tuple(
         Condition(name, why is None, why or met, file if (case.directory / file).exists() else None)
         for name, why, file, met in checks
@@ -237,12 +257,17 @@ def step(case: Case, options: Options, bench: Bench, _left: float) -> Due | Answ
         return Due(on_base, bench.request(inputs, first.duration))
     control = ran[on_base].bundle.open(bench.runs_dir)
     asked = replace(
-        options, control=str(control.root), variable=codes.CODE, value=fix, code_only=True, seed=0,
+        options,
+        control=str(control.root),
+        variable=codes.CODE,
+        value=fix,
+        code_only=True,
+        seed=0,
         expect=options.expect or first.expected,
         min_effect=options.min_effect or str(first.min_effect),
         question=f"Does {options.fix_ref} fix it?",
         statement=f"{options.fix_ref} solves the problem.",
-    )  # fmt: skip
+    )
     case, number = runner.register(asked, bench)
     due = runner.next_run(case, number, bench)
     if due is not None:

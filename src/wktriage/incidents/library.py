@@ -206,9 +206,12 @@ def check_request(
         ends = f"/metrics only at the start and the end of its window of {window} s"
         refuse(f"duration={duration}", ends)
     return {
-        **request, "incident": incident.bundle, "duration": duration,
-        "workload": dict(recording.workload), "node_env": node_env,
-    }  # fmt: skip
+        **request,
+        "incident": incident.bundle,
+        "duration": duration,
+        "workload": dict(recording.workload),
+        "node_env": node_env,
+    }
 
 
 def _settings(values: Mapping[str, Any]) -> str:

@@ -77,33 +77,50 @@ def read(bundle: Bundle, axis: Axis, offered: float | None) -> list[dict[str, An
     asked = samples if offered is not None else []
     used = usage.read(bundle, bundle.nodes)
     probes = {
-        node: [(p.time, p.took * 1000 if p.ok and p.took else None) for p in of_node
-               if p.kind == "healthz"]
+        node: [
+            (p.time, p.took * 1000 if p.ok and p.took else None)
+            for p in of_node
+            if p.kind == "healthz"
+        ]
         for node, of_node in sorted(health.read(bundle).items())
-    }  # fmt: skip
+    }
 
     def plot(
-        key: str, title: str, unit: str, lines: Mapping[str, Line], note: str = "",
+        key: str,
+        title: str,
+        unit: str,
+        lines: Mapping[str, Line],
+        note: str = "",
         holds: str = "at",
-    ) -> dict[str, Any]:  # fmt: skip
+    ) -> dict[str, Any]:
         """``holds``: values are for a moment ("at") or the time since the last one ("since")."""
         drawn = [_drawn(name, line, axis, bundle.nodes) for name, line in lines.items()]
         return {
-            "key": key, "title": title, "unit": unit, "note": note, "holds": holds,
-            "band": healthy.get(key), "lines": [line for line in drawn if line],
-        }  # fmt: skip
+            "key": key,
+            "title": title,
+            "unit": unit,
+            "note": note,
+            "holds": holds,
+            "band": healthy.get(key),
+            "lines": [line for line in drawn if line],
+        }
 
     return [
         plot(
-            "traffic", "Messages sent", "msg/s",
+            "traffic",
+            "Messages sent",
+            "msg/s",
             {
                 "sent": _rate(published, "sent"),
                 "offered": [(s.time, offered if s.state == "running" else None) for s in asked],
             },
-            "The simulator updates its counters every 10 s.", "since",
+            "The simulator updates its counters every 10 s.",
+            "since",
         ),
         plot(
-            "errors", "Messages failed", "msg/s",
+            "errors",
+            "Messages failed",
+            "msg/s",
             {
                 "failed sends": _rate(published, "send_errors"),
                 "failed receives": _rate(published, "recv_errors"),
@@ -111,7 +128,9 @@ def read(bundle: Bundle, axis: Axis, offered: float | None) -> list[dict[str, An
             holds="since",
         ),
         plot(
-            "connections", "Client connections", "",
+            "connections",
+            "Client connections",
+            "",
             {
                 **{node: _connections(bundle, metrics, node) for node in bundle.nodes},
                 "users, counted by the simulator": [(s.time, s.active_users) for s in samples],
@@ -119,16 +138,20 @@ def read(bundle: Bundle, axis: Axis, offered: float | None) -> list[dict[str, An
             "The simulator does not notice lost connections.",
         ),
         plot(
-            "latency", "Send latency of each node", "ms, p99",
+            "latency",
+            "Send latency of each node",
+            "ms, p99",
             {node: _latency(metrics, node) for node in bundle.nodes},
         ),
         plot(
-            "cpu", "CPU", "cores",
+            "cpu",
+            "CPU",
+            "cores",
             {name: [(s.time, s.cpu_cores) for s in used[name].samples] for name in sorted(used)}
             | _hosts(bundle),
         ),
         plot("health", "Health-check latency of each node", "ms", probes),
-    ]  # fmt: skip
+    ]
 
 
 def _published(samples: Sequence[status.Sample]) -> list[status.Sample]:

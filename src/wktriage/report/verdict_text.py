@@ -182,11 +182,15 @@ def rows(verdict: Mapping[str, Any]) -> list[tuple[str | None, str]]:
         ("changed", settings(verdict)),
         ("category", str(verdict.get("category", "unknown"))),
         ("why not", f"{other.get('category')}: {other.get('why_not')}" if other else None),
-        ("code", None if healthy or not fix else
-         f"change needed: {fix.get('code_change_needed')}. {fix.get('reason')}"),
+        (
+            "code",
+            None
+            if healthy or not fix
+            else f"change needed: {fix.get('code_change_needed')}. {fix.get('reason')}",
+        ),
         ("unknown", f"{counted(missing, 'thing')}, listed in the report" if missing else None),
         ("bundle", identity(verdict) if verdict.get("bundle") else None),
-    ]  # fmt: skip
+    ]
     return [(label, str(text)) for label, text in lines if text]
 
 

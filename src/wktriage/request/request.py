@@ -35,10 +35,19 @@ FAIL_ON = ("unhealthy", "never")
 PROFILES = ("after", "onset", "none")
 MIN_DURATION = 5  # s: half of the interval at which the simulator publishes its counters
 MAX_DURATION = 86_000  # s: the simulator stops after 24 h
-TEXTS = frozenset({
-    codes.COMMAND, "expect", "falsified_if", "stop_if", "statement", "question", "because",
-    "regression_test", "semantics",
-})  # fmt: skip
+TEXTS = frozenset(
+    {
+        codes.COMMAND,
+        "expect",
+        "falsified_if",
+        "stop_if",
+        "statement",
+        "question",
+        "because",
+        "regression_test",
+        "semantics",
+    }
+)
 """Extra vars that may contain spaces, at which Ansible would split them."""
 
 OTHER = (
@@ -66,16 +75,30 @@ OTHER = (
     "bundle_id",
 )
 LIMITS = (
-    "achieved_rate_ratio", "recv_errors", "send_errors", "send_server_latency_mean",
-    "send_server_latency_p99", "sendack_errors", "worst_achieved_rate_ratio",
-)  # fmt: skip
+    "achieved_rate_ratio",
+    "recv_errors",
+    "send_errors",
+    "send_server_latency_mean",
+    "send_server_latency_p99",
+    "sendack_errors",
+    "worst_achieved_rate_ratio",
+)
 """Success criteria whose limits the user may override."""
 
 KNOWN = (*OTHER, *LIMITS, *KEYS)
-PLACES = frozenset({
-    "data_root", "host_dir", "runs_dir", "wukongim_checkout", "wukongim_binary", "wkbench_binary",
-    "stack_build", codes.COMMAND, "stack_project",
-})  # fmt: skip
+PLACES = frozenset(
+    {
+        "data_root",
+        "host_dir",
+        "runs_dir",
+        "wukongim_checkout",
+        "wukongim_binary",
+        "wkbench_binary",
+        "stack_build",
+        codes.COMMAND,
+        "stack_project",
+    }
+)
 """Options that have the same name in an inventory as with ``-e``.
 
 All others need the prefix ``wk_`` there, because inventories use names such as ``users`` and

@@ -37,15 +37,23 @@ _CHOSEN = (
     Key("group_members", "WK_SIM_GROUP_MEMBERS", "group_members", "users a channel", "integer", 0),
     Key("rate", "WK_SIM_RATE", "person_rate_per_channel", "messages a second a channel", "rate"),
     Key(
-        "concurrency", "WK_SIM_TRAFFIC_CONCURRENCY", "concurrency", "messages in flight a stream",
-        "integer", 0,
+        "concurrency",
+        "WK_SIM_TRAFFIC_CONCURRENCY",
+        "concurrency",
+        "messages in flight a stream",
+        "integer",
+        0,
     ),
     Key("warmup", "WK_SIM_WARMUP", "warmup", "seconds, a Go duration", "duration"),
     Key(
-        "verify_recv", "WK_SIM_VERIFY_RECV", "verify_recv", "part of the receives that is checked",
-        "text", choices=("none", "sampled", "full"),
+        "verify_recv",
+        "WK_SIM_VERIFY_RECV",
+        "verify_recv",
+        "part of the receives that is checked",
+        "text",
+        choices=("none", "sampled", "full"),
     ),
-)  # fmt: skip
+)
 """Keys that the user may set."""
 
 _OWN = (

@@ -61,9 +61,12 @@ def directory(request: Request, host: str) -> str:
 
 
 def spec(
-    request: Request, topology: Topology, host: str, clock: Reading | None,
+    request: Request,
+    topology: Topology,
+    host: str,
+    clock: Reading | None,
     settings: Mapping[str, Any],
-) -> dict[str, Any]:  # fmt: skip
+) -> dict[str, Any]:
     """Return the collector's specification (spec.json) for a host.
 
     ``settings`` has the user's settings from role evidence, and ``begin_at``, the controller's time

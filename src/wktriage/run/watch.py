@@ -60,9 +60,12 @@ from wktriage.stack.driver import Site
 MINUTE, HOUR, DAY = 60.0, 3600.0, 86_400.0
 
 SETTINGS = {
-    "interval": 3, "series_interval": 10, "ready_timeout": 1, "hide_proc": False,
+    "interval": 3,
+    "series_interval": 10,
+    "ready_timeout": 1,
+    "hide_proc": False,
     "docker_socket": "/var/run/docker.sock",
-}  # fmt: skip
+}
 """Settings of the collector. Samples are less frequent than in a triage."""
 
 PROFILE_SECONDS = 3
@@ -241,13 +244,15 @@ class Watch:
         seen = _signals(steps.values())
         times = [f"{name} {show(seen[s], 's')}" for name, s in TIMED.items() if s in seen]
         (share, server), node = max((step.busiest, node) for node, step in steps.items())
-        return "  ".join([
-            f"{show(sum(step.sends for step in steps.values()))} msg/s",
-            *times,
-            f"{show(seen[ERRORS])} failed",
-            f"{show(sum(step.connections for step in steps.values()))} connections",
-            f"busiest: {node} {server} {show(share, 'share')}",
-        ])  # fmt: skip
+        return "  ".join(
+            [
+                f"{show(sum(step.sends for step in steps.values()))} msg/s",
+                *times,
+                f"{show(seen[ERRORS])} failed",
+                f"{show(sum(step.connections for step in steps.values()))} connections",
+                f"busiest: {node} {server} {show(share, 'share')}",
+            ]
+        )
 
     def news(self) -> list[str]:
         """Check the cluster; return new messages: a status line per minute, bundles, growth."""

@@ -58,9 +58,11 @@ def there(code: Code, driver: Driver) -> bool:
 
 
 def build(
-    code: Code, driver: Driver, say: Callable[[str], None] = lambda _: None,
+    code: Code,
+    driver: Driver,
+    say: Callable[[str], None] = lambda _: None,
     seconds: float = SECONDS,
-) -> Build:  # fmt: skip
+) -> Build:
     """Build the ref, unless it is built already.
 
     The command is run by ``sh -c`` in the worktree, for at most ``seconds``. Its environment has
@@ -121,14 +123,18 @@ def _run(code: Code, worktree: Path, directory: Path, seconds: float) -> str | N
     with (
         (directory / OUTPUT).open("wb") as output,
         subprocess.Popen(
-            ["/bin/sh", "-c", code.command], cwd=worktree, env={**os.environ, **environment},
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+            ["/bin/sh", "-c", code.command],
+            cwd=worktree,
+            env={**os.environ, **environment},
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
             start_new_session=True,
         ) as process,
         subprocess.Popen(
             ["tail", "-c", str(KEPT_BYTES)], stdin=process.stdout, stdout=output
         ) as tail,
-    ):  # fmt: skip
+    ):
         try:
             status = process.wait(seconds)
         except subprocess.TimeoutExpired:

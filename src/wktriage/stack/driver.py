@@ -74,9 +74,13 @@ def write_topology(
 ) -> None:
     """Write topology.json; ``data_root`` is None if the harness doesn't manage the data."""
     Topology(
-        driver=request.driver, project=request.project, replay_of=request.incident,
-        data_root=data_root, nodes=tuple(nodes), sim=sim,
-    ).write(site.work_dir / "topology.json")  # fmt: skip
+        driver=request.driver,
+        project=request.project,
+        replay_of=request.incident,
+        data_root=data_root,
+        nodes=tuple(nodes),
+        sim=sim,
+    ).write(site.work_dir / "topology.json")
 
 
 class Driver(ABC):

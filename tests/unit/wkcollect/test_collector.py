@@ -34,16 +34,28 @@ def test_a_run_collects_what_the_bundle_needs(stack: Stack) -> None:
     moved = next(r for r in stack.rows("status.jsonl") if r["status"]["messages_sent"] > 0)
     assert window["start"] == moved["due"]
     assert [phase["name"] for phase in window["phases"]] == [
-        "starting", "waiting", "before-scrape", "window", "after-scrape", "profile", "heap",
-        "logs", "done",
-    ]  # fmt: skip
+        "starting",
+        "waiting",
+        "before-scrape",
+        "window",
+        "after-scrape",
+        "profile",
+        "heap",
+        "logs",
+        "done",
+    ]
     assert window["profile"]["fenced"] is True
     cadence = window["cadence"]
     assert cadence["taken"] + cadence["missed"] == cadence["due"] == 40
     for name in ("status.jsonl", "health.jsonl", "cluster.jsonl", "resources.jsonl", "host.jsonl"):
         assert schemas.check_rows(stack.evidence / name, schemas.ROW_SCHEMAS[name]) is None, name
-    for name in ("metrics/node{}.prom", "metrics/node{}-before.prom", "pprof/node{}-cpu.pb.gz",
-                 "pprof/node{}-heap.pb.gz", "pprof/node{}-goroutine.txt"):  # fmt: skip
+    for name in (
+        "metrics/node{}.prom",
+        "metrics/node{}-before.prom",
+        "pprof/node{}-cpu.pb.gz",
+        "pprof/node{}-heap.pb.gz",
+        "pprof/node{}-goroutine.txt",
+    ):
         assert all((stack.evidence / name.format(n)).stat().st_size > 0 for n in (1, 2, 3)), name
     series = next(stack.evidence.glob("metrics/series/node1/*.prom.gz"))
     assert gzip.decompress(series.read_bytes()).startswith(b"# HELP")
@@ -147,8 +159,10 @@ def test_hanging_node_costs_only_its_own_samples(
         assert "no answer within" in (stack.evidence / f"{name}.err").read_text()
     probes = stack.rows("health.jsonl", probe="healthz")
     assert {(r["node"], r["ok"]) for r in probes} == {
-        ("wk-node1", True), ("wk-node2", False), ("wk-node3", True),
-    }  # fmt: skip
+        ("wk-node1", True),
+        ("wk-node2", False),
+        ("wk-node3", True),
+    }
     assert stack.statuses()["metrics"] == "partial"
 
 
@@ -186,16 +200,20 @@ def test_profiles_at_the_onset_of_trouble_when_asked_for(stack: Stack) -> None:
     for node in stack.nodes:
         assert sum("/debug/pprof/profile" in path for path in node.seen) == 1
     assert files == [
-        "node2-onset-block.pb.gz", "node2-onset-goroutine.txt", "node2-onset-mutex.pb.gz",
-    ]  # fmt: skip
+        "node2-onset-block.pb.gz",
+        "node2-onset-goroutine.txt",
+        "node2-onset-mutex.pb.gz",
+    ]
     assert onset["reason"] == "send_errors rose"
     assert window["start"] < onset["at"] < window["end"]
 
 
 CONFIG = {
-    "person_channels": 10, "person_rate_per_channel": "1/s",
-    "group_channels": 2, "group_rate_per_channel": "30/m",
-}  # fmt: skip
+    "person_channels": 10,
+    "person_rate_per_channel": "1/s",
+    "group_channels": 2,
+    "group_rate_per_channel": "30/m",
+}
 
 
 @pytest.mark.parametrize(
@@ -222,44 +240,69 @@ def test_when_a_run_goes_wrong(
 def test_containers_are_read_from_the_engine(stack: Stack, tmp_path: Path) -> None:
     name, ticks = "p-wk-node1-1", iter(range(10**9, 10**12, 10**9))
     log = b"2026-01-02T00:00:00.000000000Z hello\n"
-    event = {"Action": "pause", "timeNano": 1_767_225_600_500_000_000,
-             "Actor": {"Attributes": {"name": name, "image": "i", "label": "no"}}}  # fmt: skip
+    event = {
+        "Action": "pause",
+        "timeNano": 1_767_225_600_500_000_000,
+        "Actor": {"Attributes": {"name": name, "image": "i", "label": "no"}},
+    }
 
     def stats(_full: str) -> dict[str, Any]:
         cpu = next(ticks)
         return {
-            "id": "0123456789abcdef", "name": "/" + name,
-            "cpu_stats": {"cpu_usage": {"total_usage": cpu}, "system_cpu_usage": cpu * 8,
-                          "online_cpus": 2, "throttling_data": {"throttled_time": 500_000_000}},
-            "memory_stats": {"usage": 3 << 20, "limit": 1 << 30,
-                             "stats": {"total_inactive_file": 1 << 20}},
+            "id": "0123456789abcdef",
+            "name": "/" + name,
+            "cpu_stats": {
+                "cpu_usage": {"total_usage": cpu},
+                "system_cpu_usage": cpu * 8,
+                "online_cpus": 2,
+                "throttling_data": {"throttled_time": 500_000_000},
+            },
+            "memory_stats": {
+                "usage": 3 << 20,
+                "limit": 1 << 30,
+                "stats": {"total_inactive_file": 1 << 20},
+            },
             "networks": {"eth0": {"rx_bytes": 1234, "tx_bytes": 10}},
             "blkio_stats": {"io_service_bytes_recursive": [{"op": "Write", "value": 9}]},
             "pids_stats": {"current": 12},
-        }  # fmt: skip
+        }
 
     engine = {
         f"/containers/{name}/json": {
-            "Id": "0123456789abcdef", "RestartCount": 2,
-            "State": {"Status": "running", "Running": True, "Pid": os.getpid(),
-                      "StartedAt": "2026-01-01T00:00:00.123456789Z"},
+            "Id": "0123456789abcdef",
+            "RestartCount": 2,
+            "State": {
+                "Status": "running",
+                "Running": True,
+                "Pid": os.getpid(),
+                "StartedAt": "2026-01-01T00:00:00.123456789Z",
+            },
             "HostConfig": {"CpuQuota": 50_000, "CpuPeriod": 100_000},
         },
         f"/containers/{name}/stats": stats,
         f"/containers/{name}/logs": b"\x01\0\0\0" + len(log).to_bytes(4, "big") + log,
         "/events": json.dumps(event).encode() + b"\n",
-    }  # fmt: skip
+    }
     with serving(engine, tmp_path / "e.sock"):
         stack.spec["docker_socket"] = str(tmp_path / "e.sock")
         stack.spec["nodes"][0]["handle"] = {"kind": "container", "id": None, "name": name}
         stack.spec["nodes"][1]["handle"] = {"kind": "container", "id": None, "name": "gone"}
         assert stack.run()["valid"] is True
     row = stack.rows("resources.jsonl", name="wk-node1")[-1]
-    assert row.items() >= {
-        "state": "running", "cpu_limit_cores": 0.5, "cpu_limited": True, "throttled_seconds": 0.5,
-        "memory_bytes": 2 << 20, "net_rx_bytes": 1234, "blk_write_bytes": 9, "pids": 12,
-        "started_at": "2026-01-01T00:00:00.123Z",
-    }.items()  # fmt: skip
+    assert (
+        row.items()
+        >= {
+            "state": "running",
+            "cpu_limit_cores": 0.5,
+            "cpu_limited": True,
+            "throttled_seconds": 0.5,
+            "memory_bytes": 2 << 20,
+            "net_rx_bytes": 1234,
+            "blk_write_bytes": 9,
+            "pids": 12,
+            "started_at": "2026-01-01T00:00:00.123Z",
+        }.items()
+    )
     # A process of this machine with that pid is not the container's.
     assert not row.get("kernel")
     assert stack.rows("resources.jsonl", name="wk-node2", state="missing")

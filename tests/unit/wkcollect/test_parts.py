@@ -82,12 +82,16 @@ def fake_host(root: Path, cgroup: str, files: dict[str, str]) -> Proc:
     everything = {
         "proc/7/cgroup": cgroup,
         "proc/7/limits": "Limit\nMax open files            120                  4096       files\n",
-        "proc/7/fd/0": "", "proc/7/fd/1": "", "proc/7/ns/net": "",
+        "proc/7/fd/0": "",
+        "proc/7/fd/1": "",
+        "proc/7/ns/net": "",
         "proc/7/stat": "7 (a) b) S " + " ".join(str(n) for n in range(1, 30)),
-        "proc/7/net/snmp": SNMP, "proc/7/net/netstat": NETSTAT, "proc/7/net/dev": DEV,
+        "proc/7/net/snmp": SNMP,
+        "proc/7/net/netstat": NETSTAT,
+        "proc/7/net/dev": DEV,
         "proc/7/net/sockstat": "sockets: used 9\nTCP: inuse 12 orphan 1 tw 30 alloc 14 mem 2\n",
         **files,
-    }  # fmt: skip
+    }
     for name, text in everything.items():
         (root / name).parent.mkdir(parents=True, exist_ok=True)
         (root / name).write_text(text)
@@ -116,18 +120,40 @@ V2 = {
 @pytest.mark.parametrize(
     ("cgroup", "files", "counted"),
     [
-        ("5:memory:/docker/ab12\n4:blkio:/docker/ab12\n0::/\n", V1, {
-            "descriptor_limit": 120, "tcp_segments_retransmitted": 9, "listen_overflows": 3,
-            "tcp_time_wait": 30, "link_rx_bytes": 1100, "link_tx_bytes": 550, "link_rx_drops": 1,
-            "link_tx_drops": 7, "major_faults": 9, "memory_limit_hits": 17, "memory_oom_kills": 2,
-            "io_read_bytes": 10, "io_write_bytes": 35, "cpu_wait_us": 9,
-        }),
-        ("0::/ab12.scope\n", V2, {
-            "memory_high_hits": 4, "memory_limit_hits": 5, "memory_oom_kills": 1,
-            "io_write_bytes": 10, "io_writes": 10, "cpu_pressure_us": 77,
-        }),
+        (
+            "5:memory:/docker/ab12\n4:blkio:/docker/ab12\n0::/\n",
+            V1,
+            {
+                "descriptor_limit": 120,
+                "tcp_segments_retransmitted": 9,
+                "listen_overflows": 3,
+                "tcp_time_wait": 30,
+                "link_rx_bytes": 1100,
+                "link_tx_bytes": 550,
+                "link_rx_drops": 1,
+                "link_tx_drops": 7,
+                "major_faults": 9,
+                "memory_limit_hits": 17,
+                "memory_oom_kills": 2,
+                "io_read_bytes": 10,
+                "io_write_bytes": 35,
+                "cpu_wait_us": 9,
+            },
+        ),
+        (
+            "0::/ab12.scope\n",
+            V2,
+            {
+                "memory_high_hits": 4,
+                "memory_limit_hits": 5,
+                "memory_oom_kills": 1,
+                "io_write_bytes": 10,
+                "io_writes": 10,
+                "cpu_pressure_us": 77,
+            },
+        ),
     ],
-)  # fmt: skip
+)
 def test_counters_of_a_container_by_version_of_control_groups(
     tmp_path: Path, cgroup: str, files: dict[str, str], counted: dict[str, int]
 ) -> None:
@@ -181,9 +207,19 @@ def test_devices_are_those_under_the_directories(tmp_path: Path) -> None:
     proc.root = str(tmp_path)
     sda, sdb = disk_counters(proc, {"sda": ["/data"], "sdb": ["/other"]}) or []
     assert sda == {
-        "name": "sda", "paths": ["/data"], "reads": 10, "read_bytes": 10240, "read_ms": 30,
-        "writes": 40, "write_bytes": 25600, "write_ms": 60, "in_flight": 0, "busy_ms": 70,
-        "queued_ms": 80, "flushes": 90, "flush_ms": 100,
-    }  # fmt: skip
+        "name": "sda",
+        "paths": ["/data"],
+        "reads": 10,
+        "read_bytes": 10240,
+        "read_ms": 30,
+        "writes": 40,
+        "write_bytes": 25600,
+        "write_ms": 60,
+        "in_flight": 0,
+        "busy_ms": 70,
+        "queued_ms": 80,
+        "flushes": 90,
+        "flush_ms": 100,
+    }
     assert (sdb["busy_ms"], sdb["flushes"]) == (7, None)
     assert device_of("/proc") is None

@@ -123,9 +123,14 @@ def scan(
 
 
 def _scan_file(
-    bundle: EvidenceFiles, rel: str, texts: tuple[bytes, ...], logs: NodeLogs,
-    window: tuple[float, float] | None, utc_offset: float, seen: set[bytes] | None,
-) -> None:  # fmt: skip
+    bundle: EvidenceFiles,
+    rel: str,
+    texts: tuple[bytes, ...],
+    logs: NodeLogs,
+    window: tuple[float, float] | None,
+    utc_offset: float,
+    seen: set[bytes] | None,
+) -> None:
     """Count the lines with one of the texts: severe ones if ``seen`` is None, else the others."""
     for number, line in bundle.grep(rel, *texts):
         record = _classify(line)

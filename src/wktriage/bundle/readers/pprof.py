@@ -91,8 +91,10 @@ def _decode(data: bytes, kind: str) -> Profile | None:
         profile.total += weight
         owner = next((f for f in frames if _PRODUCT.match(f)), frames[0])
         for table, key in (
-            (profile.flat, frames[0]), (profile.groups, _group(frames)), (profile.owners, owner),
-        ):  # fmt: skip
+            (profile.flat, frames[0]),
+            (profile.groups, _group(frames)),
+            (profile.owners, owner),
+        ):
             table[key] = table.get(key, 0) + weight
         if any(_GC.match(f) for f in frames):
             profile.gc += weight

@@ -82,16 +82,32 @@ _ASKED = {
 """Variables that are shown in the help. The others have hidden options."""
 
 _FLAGS = (
-    "-v --verbose", "-C --check", "-D --diff", "-b --become", "-k --ask-pass",
-    "-K --ask-become-pass", "-J --ask-vault-pass --ask-vault-password",
-)  # fmt: skip
+    "-v --verbose",
+    "-C --check",
+    "-D --diff",
+    "-b --become",
+    "-k --ask-pass",
+    "-K --ask-become-pass",
+    "-J --ask-vault-pass --ask-vault-password",
+)
 _VALUES = (
-    "-l --limit", "-t --tags", "--skip-tags", "-f --forks", "-u --user", "-c --connection",
-    "-T --timeout", "--private-key --key-file", "--ssh-common-args", "--ssh-extra-args",
-    "--become-method", "--become-user", "--become-pass-file --become-password-file",
-    "--conn-pass-file --connection-password-file", "--vault-id",
+    "-l --limit",
+    "-t --tags",
+    "--skip-tags",
+    "-f --forks",
+    "-u --user",
+    "-c --connection",
+    "-T --timeout",
+    "--private-key --key-file",
+    "--ssh-common-args",
+    "--ssh-extra-args",
+    "--become-method",
+    "--become-user",
+    "--become-pass-file --become-password-file",
+    "--conn-pass-file --connection-password-file",
+    "--vault-id",
     "--vault-pass-file --vault-password-file",
-)  # fmt: skip
+)
 
 
 def _variable(_context: click.Context, option: click.Parameter, value: str | None) -> list[str]:

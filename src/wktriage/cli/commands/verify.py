@@ -122,8 +122,11 @@ def _checked(evidence: Bundle, verdict: Mapping[str, Any]) -> tuple[int, list[st
         if citation not in checked:
             checked[citation] = verify_citation(evidence, citation)
     wrong = sorted({why for why in checked.values() if why is not None})
-    bare = [f"{r['rule']}: a reason without a citation" for r in verdict["reasons"]
-            if not r["citations"]]  # fmt: skip
+    bare = [
+        f"{r['rule']}: a reason without a citation"
+        for r in verdict["reasons"]
+        if not r["citations"]
+    ]
     return len(checked), wrong + bare
 
 

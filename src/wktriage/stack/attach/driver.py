@@ -102,11 +102,16 @@ class AttachDriver(Driver):
         if urls := request.own["nodes"]:
             nodes = [
                 Node(
-                    name=f"wk-node{number}", id=int(number), host=host, api_url=url,
-                    handle=Handle(kind="api"), data_dir=None, log_dir=None,
+                    name=f"wk-node{number}",
+                    id=int(number),
+                    host=host,
+                    api_url=url,
+                    handle=Handle(kind="api"),
+                    data_dir=None,
+                    log_dir=None,
                 )
                 for number, (host, url) in urls.items()
-            ]  # fmt: skip
+            ]
         else:
             found = self._containers(request.own["project"], request.scenario)
             nodes = [

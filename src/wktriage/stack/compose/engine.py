@@ -22,9 +22,14 @@ class Docker:
         """Run ``docker ARGS`` (timeout in seconds); return stdout. Raises InfraError."""
         try:
             done = subprocess.run(
-                ["docker", *args], capture_output=True, encoding="utf-8", errors="replace",
-                timeout=timeout, check=False, stdin=subprocess.DEVNULL,
-            )  # fmt: skip
+                ["docker", *args],
+                capture_output=True,
+                encoding="utf-8",
+                errors="replace",
+                timeout=timeout,
+                check=False,
+                stdin=subprocess.DEVNULL,
+            )
         except FileNotFoundError as exc:
             raise InfraError(
                 "no docker command on PATH: install Docker Engine with compose v2, or use the "

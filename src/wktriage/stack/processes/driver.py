@@ -199,15 +199,17 @@ class ProcessesDriver(Driver):
                 copy = {"src": program.file, "dest": file}
                 if copy not in copies.setdefault(place.host, []):
                     copies[place.host].append(copy)
-            plans[place.host]["processes"].append({
-                "name": place.name,
-                "argv": [file, *arguments, config],
-                "sha256": program.sha256,
-                "env": dict(env),
-                "files": {config: _config(request, own, place, request.data_root)},
-                "data": data,
-                "stop_seconds": STOP_SECONDS,
-            })  # fmt: skip
+            plans[place.host]["processes"].append(
+                {
+                    "name": place.name,
+                    "argv": [file, *arguments, config],
+                    "sha256": program.sha256,
+                    "env": dict(env),
+                    "files": {config: _config(request, own, place, request.data_root)},
+                    "data": data,
+                    "stop_seconds": STOP_SECONDS,
+                }
+            )
         return {
             "directory": str(top),
             "hosts": plans,
@@ -342,12 +344,18 @@ def _check_ways(
 def _config(request: Request, own: Layout, place: Place, data_root: str) -> str:
     """Return the configuration file of a process: TOML for a node, YAML for the simulator."""
     name = "dev-sim.yaml.j2" if place.id is None else "node.toml.j2"
-    return _templates().get_template(name).render({
-        "nodes": own.nodes,
-        "process": place,
-        "data_dir": f"{data_root}/node{place.id}",
-        "connect_rate": request.connect_rate or SHIPPED_CONNECT_RATE,
-    })  # fmt: skip
+    return (
+        _templates()
+        .get_template(name)
+        .render(
+            {
+                "nodes": own.nodes,
+                "process": place,
+                "data_dir": f"{data_root}/node{place.id}",
+                "connect_rate": request.connect_rate or SHIPPED_CONNECT_RATE,
+            }
+        )
+    )
 
 
 @cache
