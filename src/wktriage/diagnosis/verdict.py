@@ -25,6 +25,7 @@ from wktriage.diagnosis import (
     drilldown,
     eligibility,
     explanation,
+    hard_stops,
     next_experiment,
     predicates,
     settings,
@@ -35,7 +36,6 @@ from wktriage.diagnosis.breakdown import Breakdown
 from wktriage.diagnosis.causes import State
 from wktriage.diagnosis.drilldown import Diagnosis
 from wktriage.diagnosis.evidence_summary import evidence_lines
-from wktriage.diagnosis.signals.window import NO_TWIN
 from wktriage.diagnosis.symptom import Symptom
 from wktriage.diagnosis.text import POSSIBLE, Speaker, clean, criteria
 from wktriage.request import scenarios
@@ -195,7 +195,16 @@ def judge(bundle: Bundle) -> dict[str, Any]:
         "unknown": explanation.unknowns(
             diagnosis, reading.states, signal_set, at_gateways=reading.symptom.at_gateways
         ),
-        "hard_stops": _hard_stops(reading, isolate=suspect is None),
+        "hard_stops": hard_stops.of(
+            signal_set,
+            category=category,
+            scenario=run.scenario,
+            client_limited=any(
+                s.cause.kind == "client" and s.tri is Tri.YES for s in reading.states
+            ),
+            # A suspect setting is tested before the isolated scenarios.
+            isolate=reading.isolate and suspect is None,
+        ),
         "hypothesis": hypothesis,
         "next_experiment": experiment,
         "fix_eligibility": eligibility.assess(category, component, sure, nodes),
@@ -299,68 +308,6 @@ def _where(bundle: Bundle, diagnosis: Diagnosis) -> tuple[str, tuple[str, ...]]:
         if isinstance(named, list):
             nodes = tuple(clean(n, 80) for n in named[:50])
     return component, nodes
-
-
-def _hard_stops(reading: Reading, *, isolate: bool) -> list[dict[str, Any]]:
-    """Return what must not be done after this verdict.
-
-    ``isolate`` is false if a setting must be tested before the isolated scenarios.
-    """
-    signal_set, category = reading.signals, reading.diagnosis.category
-    holding = [s.cause.kind for s in reading.states if s.tri is Tri.YES]
-    errors = [n for n in ("send_errors", "recv_errors") if signal_set.value(n)]
-    baseline = reading.run.scenario == "smoke-default" and category != HEALTHY
-    clean_twin = (
-        ""
-        if category == HEALTHY or signal_set.value("clean_twin_passed") is not None
-        else f" There is none yet: {NO_TWIN}."
-    )
-    stops = (
-        (
-            baseline or category == "baseline_health",
-            "baseline_failed",
-            "Start no high-rate run before smoke-default is healthy on this stack.",
-            ("baseline_passed", "sim_ever_running", "send_errors"),
-        ),
-        (
-            bool(errors) or signal_set.value("last_error_seen") is True,
-            "classify_before_optimisation",
-            "Messages failed. Fix that before you optimise anything.",
-            (*errors, "last_error_seen"),
-        ),
-        (
-            signal_set.value("mode_accumulated") is True,
-            "evidence_class",
-            f"This run used existing data. Compare only pass or fail with a clean run.{clean_twin}",
-            ("mode_accumulated",),
-        ),
-        (
-            category == "client_bottleneck" or ("client" in holding and category != HEALTHY),
-            "client_is_the_limit",
-            "The simulator was the bottleneck, so this run says nothing about the servers.",
-            ("achieved_rate_ratio", "in_flight_limit_binds", "sim_cpu_of_limit"),
-        ),
-        (
-            isolate and reading.isolate,
-            "isolate_before_mixed",
-            "Person and group traffic ran together. Run the isolated scenarios first.",
-            ("offered_rate",),
-        ),
-    )
-    return [
-        {
-            "id": name,
-            "text": text,
-            "citations": [
-                c.as_dict()
-                for signal in names
-                if (s := signal_set.get(signal)) is not None
-                for c in s.citations[:2]
-            ],
-        }
-        for applies, name, text, names in stops
-        if applies
-    ]
 
 
 def _signal_table(signal_set: SignalSet) -> dict[str, Any]:
