@@ -19,6 +19,7 @@ build_ignore:
   - bench
   - build
   - causes
+  - collections
   - dist
   - docs
   - faults

@@ -7,7 +7,7 @@
   tasks:
     - name: Check the request
       ansible.builtin.import_role:
-        name: preflight
+        name: wukongim.triage.preflight
         tasks_from: request
       vars:
         preflight_only_check: true

@@ -7,5 +7,5 @@
   tasks:
     - name: Check whether a run can start
       ansible.builtin.import_role:
-        name: preflight
+        name: wukongim.triage.preflight
         tasks_from: check

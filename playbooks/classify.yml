@@ -17,7 +17,7 @@
 
     - name: Judge the bundle and write the reports
       ansible.builtin.include_role:
-        name: report
+        name: wukongim.triage.report
       vars:
         report_bundle: "{{ bundle }}"
         report_out: "{{ out | default('') }}"

@@ -6,7 +6,7 @@
   tasks:
     - name: Run the scenario
       ansible.builtin.import_role:
-        name: triage
+        name: wukongim.triage.triage
         rolespec_validate: false
       vars:
         triage_judge: false

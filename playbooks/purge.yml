@@ -7,21 +7,21 @@
   tasks:
     - name: Check the request and finish interrupted runs
       ansible.builtin.include_role:
-        name: preflight
+        name: wukongim.triage.preflight
         tasks_from: claim
       vars:
         preflight_needs_stack: false
 
     - name: Remove a stack that still runs
       ansible.builtin.include_role:
-        name: stack
+        name: wukongim.triage.stack
       vars:
         stack_state: absent
         stack_request: "{{ wk_request }}"
       when: purge_confirmed | default(false) | bool
 
     - name: Remove what runs left
-      wk_purge:
+      wukongim.triage.wk_purge:
         data_root: "{{ wk_request.data_root }}"
         host_dir: "{{ wk_request.host_dir }}"
       register: purge_left

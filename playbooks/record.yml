@@ -17,7 +17,7 @@
         quiet: true
 
     - name: Write the finding
-      wk_experiment_record:
+      wukongim.triage.wk_experiment_record:
         case: "{{ case }}"
         checkout: "{{ wukongim_checkout }}"
         cases_dir: "{{ cases_dir | default('') }}"

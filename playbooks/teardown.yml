@@ -6,14 +6,14 @@
   tasks:
     - name: Check the request and finish interrupted runs
       ansible.builtin.include_role:
-        name: preflight
+        name: wukongim.triage.preflight
         tasks_from: claim
       vars:
         preflight_needs_stack: false
 
     - name: Remove the stack
       ansible.builtin.include_role:
-        name: stack
+        name: wukongim.triage.stack
       vars:
         stack_state: absent
         stack_forget: true

@@ -6,5 +6,5 @@
   tasks:
     - name: Triage the stack
       ansible.builtin.import_role:
-        name: triage
+        name: wukongim.triage.triage
         rolespec_validate: false

@@ -12,6 +12,6 @@
       when: ansible_connection | default('ssh') != 'local'
 
     - name: Check what was asked
-      wk_request:
+      wukongim.triage.wk_request:
         attached: true
       run_once: true

@@ -27,7 +27,7 @@ from tests.hostprograms import oldest_python
 hypothesis.settings.register_profile("any_machine", deadline=None)
 hypothesis.settings.load_profile("any_machine")
 
-# Modules find their helpers there, as ansible.cfg says.
+# Lets tests import plugins without Ansible's collection loader.
 for package, folder in (
     (ansible.modules, "modules"),
     (ansible.module_utils, "module_utils"),

@@ -16,9 +16,11 @@ from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
 CARRIED = (
     *("ansible.cfg", "triage.yml"),
-    *("playbooks", "roles", "plugins", "inventory"),
+    *("playbooks", "inventory"),
     *("scenarios", "causes", "knobs", "schemas"),
 )
+IN_COLLECTION = ("meta", "plugins", "roles")
+COLLECTION = "wktriage/project/collections/ansible_collections/wukongim/triage"
 LABELS = "labels.jsonl"
 INCIDENTS = "wktriage/project/incidents"
 
@@ -37,6 +39,7 @@ class WheelContents(BuildHookInterface):  # type: ignore[type-arg]
             else f"wktriage/project/{name}"
             for name in _tracked(root, ("src", *CARRIED))
         }
+        inside |= {root / name: f"{COLLECTION}/{name}" for name in _tracked(root, IN_COLLECTION)}
         incidents = root / "incidents"
         rows = _with_baselines(incidents / LABELS, self.config["incidents"])
         for row in rows:

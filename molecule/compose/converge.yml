@@ -14,7 +14,7 @@
   tasks:
     - name: Check the request and the hosts
       ansible.builtin.include_role:
-        name: preflight
+        name: wukongim.triage.preflight
 
     - name: Make the run's own folder
       ansible.builtin.file:

@@ -66,11 +66,11 @@
   tasks:
     - name: Check the request and the hosts
       ansible.builtin.include_role:
-        name: preflight
+        name: wukongim.triage.preflight
 
     - name: Run the scenario
       ansible.builtin.include_role:
-        name: run
+        name: wukongim.triage.run
       vars:
         run_request: "{{ wk_request }}"
 

@@ -10,10 +10,10 @@
   tasks:
     - name: Check the request and the hosts
       ansible.builtin.include_role:
-        name: preflight
+        name: wukongim.triage.preflight
 
     - name: Open the run
-      wk_run:
+      wukongim.triage.wk_run:
         state: opened
         request: "{{ wk_request }}"
         boot_id: "{{ wk_boot_id }}"
@@ -21,21 +21,21 @@
 
     - name: Create the stand-ins
       ansible.builtin.include_role:
-        name: stack
+        name: wukongim.triage.stack
       vars:
         stack_state: created
         stack_request: "{{ wk_request }}"
 
     - name: Start the collector
       ansible.builtin.include_role:
-        name: evidence
+        name: wukongim.triage.evidence
         tasks_from: start
       vars: &evidence
         evidence_request: "{{ wk_request }}"
 
     - name: Start the stand-ins
       ansible.builtin.include_role:
-        name: stack
+        name: wukongim.triage.stack
       vars:
         stack_state: started
         stack_request: "{{ wk_request }}"
@@ -57,7 +57,7 @@
 
     - name: Watch the run and collect what is there
       ansible.builtin.include_role:
-        name: evidence
+        name: wukongim.triage.evidence
       vars: *evidence
 
     - name: Read the manifest

@@ -62,7 +62,7 @@
   tasks:
     - name: Check the request and the hosts
       ansible.builtin.include_role:
-        name: preflight
+        name: wukongim.triage.preflight
 
     - name: Make the run's own folder
       ansible.builtin.file:
@@ -112,4 +112,4 @@
 
     - name: Look at the host while the stack runs
       ansible.builtin.include_role:
-        name: preflight
+        name: wukongim.triage.preflight

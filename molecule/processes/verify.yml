@@ -20,7 +20,7 @@
         quiet: true
 
     - name: Wait for every node
-      wk_ready:
+      wukongim.triage.wk_ready:
         nodes: "{{ topology.nodes }}"
         timeout: 30
 
@@ -88,11 +88,11 @@
 
     - name: Check the request and the hosts
       ansible.builtin.include_role:
-        name: preflight
+        name: wukongim.triage.preflight
 
     - name: Run the scenario
       ansible.builtin.include_role:
-        name: run
+        name: wukongim.triage.run
       vars:
         run_request: "{{ wk_request }}"
 

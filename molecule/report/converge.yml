@@ -5,7 +5,7 @@
   tasks:
     - name: Judge and report
       ansible.builtin.include_role:
-        name: report
+        name: wukongim.triage.report
       vars:
         report_bundle: "{{ runs_dir }}/{{ item }}"
         report_out: "{{ runs_dir }}/out/{{ item }}"

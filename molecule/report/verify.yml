@@ -36,7 +36,7 @@
 
     - name: Judge it again
       ansible.builtin.include_role:
-        name: report
+        name: wukongim.triage.report
       vars:
         report_bundle: "{{ elsewhere }}"
         report_out: "{{ runs_dir }}/out/elsewhere"
@@ -50,7 +50,7 @@
       block:
         - name: Judge
           ansible.builtin.include_role:
-            name: report
+            name: wukongim.triage.report
           vars:
             report_bundle: "{{ elsewhere }}"
 

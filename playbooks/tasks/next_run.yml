@@ -1,7 +1,7 @@
 ---
 # Run after run, until the program has its answer: this file includes itself.
 - name: Find the run that is due
-  wk_experiment:
+  wukongim.triage.wk_experiment:
     program: "{{ experiment_program }}"
     last: "{{ experiment_step | default({}) }}"
   register: experiment_step
@@ -9,7 +9,7 @@
 
 - name: Do that run
   ansible.builtin.include_role:
-    name: triage
+    name: wukongim.triage.triage
     rolespec_validate: false
   vars:
     triage_extra_vars: "{{ experiment_step.run }}"

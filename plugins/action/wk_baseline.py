@@ -7,9 +7,9 @@ from __future__ import annotations
 import os
 from typing import Any
 
-from wktriage.cli.action_base import REQUEST, TriageAction
-from wktriage.cli.ansible import tell
-from wktriage.cli.exit_codes import HARD_STOP
+from wktriage.plugin_support.action_base import REQUEST, TriageAction
+from wktriage.plugin_support.exit_codes import HARD_STOP
+from wktriage.plugin_support.result_file import tell
 from wktriage.run import planning, recovery
 from wktriage.run.baseline import gate
 

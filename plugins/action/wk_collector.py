@@ -19,11 +19,11 @@ from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure, AnsibleE
 
 from wktriage.bundle.clocks import SUFFIX, Reading
 from wktriage.bundle.host_evidence import PROBLEM, fell_silent
-from wktriage.cli import progress
-from wktriage.cli.action_base import PLAIN, REQUEST, WIDTH, TriageAction
 from wktriage.core import topology, zipapps
 from wktriage.core.errors import TriageError
 from wktriage.core.json_files import parse_object, read_object, write_object
+from wktriage.plugin_support import progress
+from wktriage.plugin_support.action_base import PLAIN, REQUEST, WIDTH, TriageAction
 from wktriage.run import collector
 from wktriage.run.record import BY_USER, CONTROLLER_GONE, process_start
 

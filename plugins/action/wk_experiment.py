@@ -6,12 +6,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from wktriage.cli import experiment_steps
-from wktriage.cli.action_base import TriageAction, known_variables
-from wktriage.cli.ansible import tell
-from wktriage.cli.extra_vars import typed_variables
 from wktriage.core.paths import work_dir
 from wktriage.experiment.bench import Bench
+from wktriage.plugin_support import experiment_steps
+from wktriage.plugin_support.action_base import TriageAction, known_variables
+from wktriage.plugin_support.extra_vars import typed_variables
+from wktriage.plugin_support.result_file import tell
 
 
 class ActionModule(TriageAction):

@@ -7,10 +7,10 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from wktriage.cli.action_base import TriageAction
 from wktriage.core.paths import work_dir
 from wktriage.experiment import case_view, finding
 from wktriage.experiment.case import Case
+from wktriage.plugin_support.action_base import TriageAction
 
 
 class ActionModule(TriageAction):

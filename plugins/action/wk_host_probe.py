@@ -7,7 +7,7 @@ from __future__ import annotations
 import time
 from typing import Any
 
-from wktriage.cli.action_base import TriageAction
+from wktriage.plugin_support.action_base import TriageAction
 
 
 class ActionModule(TriageAction):

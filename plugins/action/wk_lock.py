@@ -17,10 +17,10 @@ from typing import Any
 from ansible.errors import AnsibleError
 from ansible.utils.display import Display
 
-from wktriage.cli.action_base import REQUEST, TriageAction
 from wktriage.core.errors import InfraError
 from wktriage.core.json_files import parse_object
 from wktriage.core.times import utc_now
+from wktriage.plugin_support.action_base import REQUEST, TriageAction
 from wktriage.run.record import LOCK_LOST, interrupted, process_start
 
 RENEW_SECONDS = 10

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from wktriage.cli.action_base import REQUEST, TriageAction
+from wktriage.plugin_support.action_base import REQUEST, TriageAction
 from wktriage.run import preflight
 from wktriage.stack import drivers
 

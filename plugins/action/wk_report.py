@@ -9,12 +9,12 @@ from typing import Any
 
 from wktriage import report
 from wktriage.bundle.bundle import Bundle
-from wktriage.cli.action_base import TriageAction
 from wktriage.core.categories import HEALTHY
 from wktriage.core.paths import runs_dir
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.verdict import judge
 from wktriage.experiment import case_view
+from wktriage.plugin_support.action_base import TriageAction
 from wktriage.report.verdict_text import headline
 
 NAMES = ("verdict.json", "summary.md", "report.html")

@@ -7,12 +7,12 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from wktriage.cli.action_base import TriageAction, known_variables
-from wktriage.cli.ansible import tell
-from wktriage.cli.extra_vars import typed_variables
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import note_runs_dir, runs_dir, work_dir
 from wktriage.diagnosis.project_data import check_project_data
+from wktriage.plugin_support.action_base import TriageAction, known_variables
+from wktriage.plugin_support.extra_vars import typed_variables
+from wktriage.plugin_support.result_file import tell
 from wktriage.request import code as codes
 from wktriage.request.request import check_names
 from wktriage.run.record import RunPaths

@@ -10,9 +10,14 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from wktriage.cli.action_base import REQUEST, TriageAction, finishing_command, stack_hosts
-from wktriage.cli.extra_vars import typed_variables
 from wktriage.core.errors import InfraError
+from wktriage.plugin_support.action_base import (
+    REQUEST,
+    TriageAction,
+    finishing_command,
+    stack_hosts,
+)
+from wktriage.plugin_support.extra_vars import typed_variables
 from wktriage.run import planning, record, recovery
 from wktriage.stack.driver import Findings
 

@@ -7,8 +7,8 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from wktriage.cli.action_base import REQUEST, TriageAction
 from wktriage.core.json_files import write_object
+from wktriage.plugin_support.action_base import REQUEST, TriageAction
 from wktriage.run.planning import sim_env
 from wktriage.stack import drivers
 from wktriage.stack.driver import Site

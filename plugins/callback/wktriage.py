@@ -37,11 +37,11 @@ from ansible import constants, context
 from ansible.executor.task_result import CallbackTaskResult
 from ansible.plugins.callback.default import CallbackModule as DefaultCallback
 
-from wktriage.cli import console, inventories
-from wktriage.cli.ansible import RESULT_FILE, tell
 from wktriage.core.errors import UsageError
 from wktriage.core.json_files import read_object
 from wktriage.core.terminal import visible
+from wktriage.plugin_support import console, inventories
+from wktriage.plugin_support.result_file import RESULT_FILE, tell
 from wktriage.run.record import RunPaths, interrupt
 
 #: Roles without a heading, since they only call others.
@@ -132,7 +132,7 @@ class CallbackModule(DefaultCallback):
         self._clear_live()
         took = time.monotonic() - self._task_started
         if self._task is not None and took >= SLOW_TASK_S:
-            self._say(f"        {self._task.get_name()} ({took:.1f} s)")
+            self._say(f"        {self._task.get_name(include_role_fqcn=False)} ({took:.1f} s)")
         self._task = None
 
     def _default(self, event: str, *arguments: Any) -> bool:
@@ -188,7 +188,7 @@ class CallbackModule(DefaultCallback):
         # Following a collector shows its own progress.
         if not self._plain and task.args.get("state") != "followed":
             clock = console.elapsed(time.monotonic() - self._started)
-            self._put_live(f"[{clock}]     {task.get_name()} ...")
+            self._put_live(f"[{clock}]     {task.get_name(include_role_fqcn=False)} ...")
 
     def v2_runner_on_ok(self, result: CallbackTaskResult) -> None:
         self._remember(result.result)
@@ -259,7 +259,7 @@ class CallbackModule(DefaultCallback):
         color = constants.COLOR_UNREACHABLE if how == "UNREACHABLE" else constants.COLOR_ERROR
         lines = console.cause_lines(result.result)
         how = "failed, ignored" if ignored else how
-        self._head(f"  {how}: {task.get_name()} [{host}]{item}", color)
+        self._head(f"  {how}: {task.get_name(include_role_fqcn=False)} [{host}]{item}", color)
         self._say(f"        at {task.get_path()}")
         self._say("\n".join(f"        {line}" for line in lines), color)
         if self._display.verbosity >= 3:

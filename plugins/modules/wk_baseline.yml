@@ -27,6 +27,6 @@ DOCUMENTATION:
       default: []
 EXAMPLES: |
   - name: Find a healthy baseline
-    wk_baseline:
+    wukongim.triage.wk_baseline:
       request: "{{ baseline_request }}"
       boot_id: "{{ baseline_boot_id }}"

@@ -36,6 +36,6 @@ DOCUMENTATION:
       type: str
 EXAMPLES: |
   - name: Fetch the evidence from this host
-    wk_collector:
+    wukongim.triage.wk_collector:
       state: collected
       request: "{{ evidence_request }}"

@@ -22,5 +22,5 @@ DOCUMENTATION:
       default: {}
 EXAMPLES: |
   - name: Get the next run
-    wk_experiment:
+    wukongim.triage.wk_experiment:
       program: bisect

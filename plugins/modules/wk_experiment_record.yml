@@ -22,6 +22,6 @@ DOCUMENTATION:
       default: ""
 EXAMPLES: |
   - name: Write the finding into the checkout
-    wk_experiment_record:
+    wukongim.triage.wk_experiment_record:
       case: "{{ case }}"
       checkout: "{{ wukongim_checkout }}"

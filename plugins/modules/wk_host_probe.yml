@@ -33,7 +33,7 @@ DOCUMENTATION:
       default: ''
 EXAMPLES: |
   - name: Check the host
-    wk_host_probe:
+    wukongim.triage.wk_host_probe:
       directories: {data_root: /srv/wktriage/data}
       ports: [15001, 19091]
 RETURN:

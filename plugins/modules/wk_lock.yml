@@ -28,5 +28,5 @@ DOCUMENTATION:
       default: false
 EXAMPLES: |
   - name: Take the stack's lock
-    wk_lock:
+    wukongim.triage.wk_lock:
       request: "{{ wk_request }}"

@@ -17,6 +17,6 @@ DOCUMENTATION:
       required: true
 EXAMPLES: |
   - name: Check whether the run can start
-    wk_preflight:
+    wukongim.triage.wk_preflight:
       request: "{{ wk_request }}"
       answers: "{{ preflight_answers }}"

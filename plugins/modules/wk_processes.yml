@@ -61,7 +61,7 @@ DOCUMENTATION:
       default: []
 EXAMPLES: |
   - name: Start the nodes of this host, all at once
-    wk_processes:
+    wukongim.triage.wk_processes:
       state: started
       directory: /srv/runs/.processes/wktriage
       names: [wk-node1]

@@ -18,7 +18,7 @@ DOCUMENTATION:
       required: true
 EXAMPLES: |
   - name: Remove what runs left
-    wk_purge:
+    wukongim.triage.wk_purge:
       data_root: /srv/wktriage/data
       host_dir: /srv/wktriage/runs
 RETURN:

@@ -20,5 +20,5 @@ DOCUMENTATION:
       default: 60
 EXAMPLES: |
   - name: Wait for the node of this host
-    wk_ready:
+    wukongim.triage.wk_ready:
       nodes: [{name: wk-node1, api_url: "http://127.0.0.1:5001"}]

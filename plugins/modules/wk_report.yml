@@ -26,5 +26,5 @@ DOCUMENTATION:
       default: never
 EXAMPLES: |
   - name: Judge a bundle
-    wk_report:
+    wukongim.triage.wk_report:
       bundle: runs/20261224-101500-smoke-default

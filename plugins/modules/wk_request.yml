@@ -28,5 +28,5 @@ DOCUMENTATION:
       default: false
 EXAMPLES: |
   - name: Check the request
-    wk_request:
+    wukongim.triage.wk_request:
       needs_stack: true

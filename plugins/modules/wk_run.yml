@@ -37,6 +37,6 @@ DOCUMENTATION:
       type: path
 EXAMPLES: |
   - name: Find interrupted runs
-    wk_run:
+    wukongim.triage.wk_run:
       state: found
       request: "{{ wk_request }}"

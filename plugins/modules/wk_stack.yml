@@ -46,6 +46,6 @@ DOCUMENTATION:
       default: {}
 EXAMPLES: |
   - name: Bring up the stack
-    wk_stack:
+    wukongim.triage.wk_stack:
       state: started
       request: "{{ stack_request }}"

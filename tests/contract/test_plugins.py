@@ -58,14 +58,19 @@ def test_what_runs_on_hosts_needs_only_the_standard_library() -> None:
 
 
 def test_the_package_does_not_import_ansible() -> None:
-    names = ("ansible.py", "action_base.py", "extra_vars.py")
-    glue = {ROOT / "src/wktriage/cli" / name for name in names}
+    names = ("cli/ansible.py", "plugin_support/action_base.py", "plugin_support/extra_vars.py")
+    glue = {ROOT / "src/wktriage" / name for name in names}
     offenders = [
         str(path.relative_to(ROOT))
         for path in sorted((ROOT / "src").rglob("*.py"))
         if path not in glue and any(n.split(".")[0].startswith("ansible") for n in imports(path))
     ]
     assert offenders == []
+
+
+def test_plugins_do_not_import_the_command() -> None:
+    used = {name for path in ROOT.glob("plugins/*/*.py") for name in imports(path)}
+    assert [name for name in used if name.startswith("wktriage.cli")] == []
 
 
 def test_collections_used_are_those_required() -> None:
@@ -77,4 +82,4 @@ def test_collections_used_are_those_required() -> None:
         for path in sorted(ROOT.glob(f"{folder}/**/*.yml"))
     )
     used = set(re.findall(r"^\s+(?:- )?([a-z_]+\.[a-z_]+)\.[a-z0-9_]+:", text, re.M))
-    assert used - {"ansible.builtin"} == required
+    assert used - {"ansible.builtin", "wukongim.triage"} == required

@@ -27,8 +27,8 @@ PLAYBOOK = """
 - hosts: all
   gather_facts: false
   tasks:
-    - ansible.builtin.include_role: {name: evidence, tasks_from: start}
-    - ansible.builtin.include_role: {name: evidence}
+    - ansible.builtin.include_role: {name: wukongim.triage.evidence, tasks_from: start}
+    - ansible.builtin.include_role: {name: wukongim.triage.evidence}
 """
 AHEAD = """\
 #!PYTHON
@@ -89,7 +89,6 @@ def test_role_makes_a_bundle_of_hosts_of_which_one_fails_and_one_has_a_wrong_clo
             "-e",
             json.dumps(variables),
             ANSIBLE_CONFIG=str(ROOT / "ansible.cfg"),
-            ANSIBLE_ROLES_PATH=str(ROOT / "roles"),
         )
     # Of its own the role goes on with the others; role run ends the run.
     assert ended.returncode == 2, ended.stdout + ended.stderr

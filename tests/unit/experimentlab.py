@@ -15,7 +15,6 @@ from typing import Any
 import pytest
 
 from wktriage.bundle.bundle import Bundle
-from wktriage.cli import experiment_steps
 from wktriage.core.model import Signal, SignalSet
 from wktriage.core.times import iso, parse_time
 from wktriage.diagnosis import signals as catalogue_of
@@ -23,6 +22,7 @@ from wktriage.experiment import case as cases
 from wktriage.experiment import case_view, investigate, runner
 from wktriage.experiment.bench import BETWEEN_SECONDS, Bench
 from wktriage.experiment.case import Case
+from wktriage.plugin_support import experiment_steps
 from wktriage.request import code as codes
 from wktriage.request.request import Request, StackHost
 from wktriage.stack.builds import BuildError

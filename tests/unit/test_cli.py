@@ -10,11 +10,12 @@ from typing import Any
 import pytest
 from tests.incidents import wktriage
 
-from wktriage.cli import extra_vars, inventories, main
+from wktriage.cli import main
 from wktriage.cli.ansible import Outcome
 from wktriage.cli.arguments import run_path
 from wktriage.cli.commands import triage
 from wktriage.core.errors import UsageError
+from wktriage.plugin_support import extra_vars, inventories
 
 BUILD = "docker build --build-arg mode=release ."
 

@@ -18,8 +18,8 @@ from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 from ansible.plugins.action import wk_collector, wk_run
 from ansible.utils.display import Display
 
-from wktriage.cli import progress
 from wktriage.core.errors import InfraError
+from wktriage.plugin_support import progress
 from wktriage.run import collector
 
 DATA = random.Random(1).randbytes(10_000)

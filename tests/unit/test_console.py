@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from wktriage.cli import console
+from wktriage.plugin_support import console
 
 
 @pytest.mark.parametrize(

@@ -13,10 +13,10 @@ from click.testing import CliRunner
 from tests.unit.experimentlab import INPUTS, Lab, bundle, changed
 from tests.unit.experimentlab import lab as lab
 
-from wktriage.cli import experiment_steps
 from wktriage.cli.main import group
 from wktriage.core.errors import UsageError
 from wktriage.experiment import run_index
+from wktriage.plugin_support import experiment_steps
 from wktriage.request import code as codes
 
 

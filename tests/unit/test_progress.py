@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from wktriage.cli import progress
+from wktriage.plugin_support import progress
 
 STATE = {
     "phase": "window",

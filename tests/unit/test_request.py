@@ -10,8 +10,8 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar, trust_as_template
 from tests.unit.stackfakes import make_checkout
 
-from wktriage.cli.action_base import known_variables
 from wktriage.core.errors import UsageError
+from wktriage.plugin_support.action_base import known_variables
 from wktriage.request.request import Request, check_names, from_dict
 from wktriage.stack.drivers import check_request
 

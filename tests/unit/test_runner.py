@@ -75,11 +75,11 @@ def test_a_setting_of_the_operator_is_never_replaced(
     monkeypatch.delenv("ANSIBLE_CONFIG", raising=False)
     monkeypatch.chdir(tmp_path)
     (tmp_path / "ansible.cfg").write_text(
-        "[defaults]\nhost_key_checking = no\naction_plugins = mine\ninventory = hosts\n"
+        "[defaults]\nhost_key_checking = no\ncollections_path = mine\ninventory = hosts\n"
         "[ssh_connection]\nssh_args = -o Tunnel=no\n"
     )
     given = ansible.environment("/tmp")
     assert not {"ANSIBLE_HOST_KEY_CHECKING", "ANSIBLE_SSH_ARGS", "ANSIBLE_INVENTORY"} & set(given)
     assert given["ANSIBLE_PIPELINING"] == "True"
-    actions = [str(ansible.PROJECT / "plugins/action"), str(tmp_path / "mine")]
-    assert given["ANSIBLE_ACTION_PLUGINS"].split(":") == actions
+    searched = [str(ansible.PROJECT / "collections"), str(tmp_path / "mine")]
+    assert given["ANSIBLE_COLLECTIONS_PATH"].split(":") == searched

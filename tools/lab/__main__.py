@@ -21,12 +21,12 @@ from tools.lab.injector import Injector
 from wktriage.bundle.layout import MANIFEST
 from wktriage.cli.ansible import run_playbook
 from wktriage.cli.commands.triage import INVENTORY
-from wktriage.cli.extra_vars import read
 from wktriage.cli.main import main
 from wktriage.cli.output import say
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.paths import work_dir
 from wktriage.core.tables import aligned
+from wktriage.plugin_support.extra_vars import read
 from wktriage.request.request import new_bundle_id
 from wktriage.request.workload import KEYS
 from wktriage.run.record import RunPaths

@@ -4,7 +4,7 @@
   block:
     - name: Ask
       ansible.builtin.include_role:
-        name: preflight
+        name: wukongim.triage.preflight
       vars: # noqa: var-naming[no-role-prefix]
         wk_scenario: "{{ request.scenario | default('smoke-default') }}"
         wk_duration: "{{ request.duration | default(5) }}"

@@ -3,7 +3,7 @@
 # expects it to say whether that changes something, as `wanted.changed` says.
 - name: "State {{ wanted.state }}"
   ansible.builtin.include_role:
-    name: stack
+    name: wukongim.triage.stack
     apply:
       check_mode: "{{ wanted.check | default(false) }}"
   vars:

@@ -1,13 +1,13 @@
 ---
 - name: Identify the stack
   ansible.builtin.include_role:
-    name: stack
+    name: wukongim.triage.stack
   vars:
     stack_state: identified
     stack_request: "{{ baseline_request }}"
 
 - name: Look for a healthy baseline
-  wk_baseline:
+  wukongim.triage.wk_baseline:
     request: "{{ baseline_request }}"
     boot_id: "{{ baseline_boot_id }}"
   register: baseline_found

@@ -1,7 +1,7 @@
 ---
 - name: Run smoke-default
   ansible.builtin.include_role:
-    name: run
+    name: wukongim.triage.run
   vars:
     run_request: "{{ baseline_found.run }}"
     run_purpose: baseline
@@ -9,12 +9,12 @@
 
 - name: Judge the baseline
   ansible.builtin.include_role:
-    name: report
+    name: wukongim.triage.report
   vars:
     report_bundle: "{{ baseline_found.run.runs_dir }}/{{ baseline_found.run.bundle_id }}"
 
 - name: Look at the baseline
-  wk_baseline:
+  wukongim.triage.wk_baseline:
     request: "{{ baseline_request }}"
     boot_id: "{{ baseline_boot_id }}"
     ran: "{{ baseline_found.ran }}"

@@ -1,6 +1,6 @@
 ---
 - name: Watch the window
-  wk_collector:
+  wukongim.triage.wk_collector:
     state: followed
     request: "{{ evidence_request }}"
     python: "{{ evidence_python }}"

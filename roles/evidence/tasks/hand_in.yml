@@ -1,6 +1,6 @@
 ---
 - name: Collect the evidence
-  wk_collector:
+  wukongim.triage.wk_collector:
     state: collected
     request: "{{ evidence_request }}"
     python: "{{ evidence_python }}"

@@ -1,6 +1,6 @@
 ---
 - name: Make the bundle
-  wk_run:
+  wukongim.triage.wk_run:
     state: packed
     request: "{{ evidence_request }}"
     secrets_file: "{{ evidence_secrets_file }}"

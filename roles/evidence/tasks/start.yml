@@ -7,7 +7,7 @@
   run_once: true
 
 - name: Start the collector
-  wk_collector:
+  wukongim.triage.wk_collector:
     state: started
     request: "{{ evidence_request }}"
     python: "{{ evidence_python }}"

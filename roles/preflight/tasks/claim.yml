@@ -5,7 +5,7 @@
 
 # Who has the first host has the stack: two that each hold some hosts would wait for each other.
 - name: Take the lock of the first host
-  wk_lock:
+  wukongim.triage.wk_lock:
     request: "{{ wk_request }}"
     brief: "{{ not preflight_needs_stack }}"
   run_once: true
@@ -13,7 +13,7 @@
   ignore_unreachable: true
 
 - name: Take the stack's lock
-  wk_lock:
+  wukongim.triage.wk_lock:
     request: "{{ wk_request }}"
     brief: "{{ not preflight_needs_stack }}"
   any_errors_fatal: true
@@ -21,7 +21,7 @@
   ignore_unreachable: true
 
 - name: Look for interrupted runs on other machines
-  wk_run:
+  wukongim.triage.wk_run:
     state: found
     request: "{{ wk_request }}"
   register: preflight_interrupted
@@ -35,7 +35,7 @@
     label: "{{ preflight_run.request.bundle_id }}"
 
 - name: Finish interrupted runs
-  wk_run:
+  wukongim.triage.wk_run:
     state: finished
     request: "{{ wk_request }}"
   run_once: true

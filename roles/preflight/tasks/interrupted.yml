@@ -2,7 +2,7 @@
 # An interrupted run on other machines: what they have of it, as far as they can be reached.
 - name: Fetch its evidence
   ansible.builtin.include_role:
-    name: evidence
+    name: wukongim.triage.evidence
     tasks_from: hand_in
   vars:
     evidence_request: "{{ wk_request | combine(preflight_run.request) }}"
@@ -13,7 +13,7 @@
   block:
     - name: Take down its stack
       ansible.builtin.include_role:
-        name: stack
+        name: wukongim.triage.stack
       vars:
         stack_state: absent
         stack_request: "{{ wk_request | combine(preflight_run.request) }}"

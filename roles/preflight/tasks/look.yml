@@ -1,6 +1,6 @@
 ---
 - name: Check the host
-  wk_host_probe:
+  wukongim.triage.wk_host_probe:
     directories: "{{ {'data_root': wk_request.data_root, 'host_dir': wk_request.host_dir} }}"
     wipe: "{{ wk_request.mode == 'clean' }}"
     ports: "{{ preflight_checked.ports }}"
@@ -16,7 +16,7 @@
   ignore_unreachable: true
 
 - name: Evaluate the checks
-  wk_preflight:
+  wukongim.triage.wk_preflight:
     request: "{{ wk_request }}"
     answers: >-
       {{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, 'preflight_host'))) }}

@@ -7,7 +7,7 @@
   when: ansible_connection | default('ssh') != 'local'
 
 - name: Check the request
-  wk_request:
+  wukongim.triage.wk_request:
     needs_stack: "{{ preflight_needs_stack }}"
     only_check: "{{ preflight_only_check }}"
     extra_vars: "{{ preflight_extra_vars }}"

@@ -1,6 +1,6 @@
 ---
 - name: Judge the bundle and write the reports
-  wk_report:
+  wukongim.triage.wk_report:
     bundle: "{{ report_bundle }}"
     out: "{{ report_out }}"
     runs_dir: "{{ report_runs_dir }}"

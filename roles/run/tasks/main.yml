@@ -1,6 +1,6 @@
 ---
 - name: Open the run
-  wk_run:
+  wukongim.triage.wk_run:
     state: opened
     request: "{{ run_request }}"
     purpose: "{{ run_purpose }}"
@@ -21,26 +21,26 @@
       block:
         - name: Bring up the stack
           ansible.builtin.import_role:
-            name: stack
+            name: wukongim.triage.stack
             rolespec_validate: false
           vars:
             stack_state: created
 
         - name: Start the collector
           ansible.builtin.import_role:
-            name: evidence
+            name: wukongim.triage.evidence
             tasks_from: start
             rolespec_validate: false
 
         - name: Start the nodes
           ansible.builtin.import_role:
-            name: stack
+            name: wukongim.triage.stack
             rolespec_validate: false
           vars:
             stack_state: started
 
         - name: Wait for the nodes
-          wk_ready:
+          wukongim.triage.wk_ready:
             nodes: >-
               {{ (lookup('ansible.builtin.file', run_opened.paths.work ~ '/topology.json') | from_json).nodes
                  | selectattr('host', 'equalto', inventory_hostname) }}
@@ -49,14 +49,14 @@
 
         - name: Start the workload
           ansible.builtin.import_role:
-            name: stack
+            name: wukongim.triage.stack
             rolespec_validate: false
           vars:
             stack_state: loaded
 
         - name: Watch the run
           ansible.builtin.import_role:
-            name: evidence
+            name: wukongim.triage.evidence
             tasks_from: follow
             rolespec_validate: false
   rescue:
@@ -66,7 +66,7 @@
       changed_when: false
 
     - name: Note what failed, and where
-      wk_run:
+      wukongim.triage.wk_run:
         state: failed
         request: "{{ run_request }}"
       run_once: true
@@ -80,21 +80,21 @@
         - name: Fetch the evidence
           block:
             - name: Check that this run held the lock to the end
-              wk_lock:
+              wukongim.triage.wk_lock:
                 state: kept
                 request: "{{ run_request }}"
               register: run_lock
 
             - name: Hand in
               ansible.builtin.import_role:
-                name: evidence
+                name: wukongim.triage.evidence
                 tasks_from: hand_in
                 rolespec_validate: false
           always:
             # Whatever becomes of the evidence, no node and no load goes on running.
             - name: Take down the stack
               ansible.builtin.import_role:
-                name: stack
+                name: wukongim.triage.stack
                 rolespec_validate: false
               vars:
                 stack_state: absent
@@ -106,13 +106,13 @@
         # This takes a few seconds of CPU time, and several times as long beside a loaded cluster.
         - name: Make the bundle
           ansible.builtin.import_role:
-            name: evidence
+            name: wukongim.triage.evidence
             tasks_from: pack
             rolespec_validate: false
       rescue:
         # The run stays open: the next command finishes its bundle, and this is why it had to.
         - name: Note why there is no bundle yet
-          wk_run:
+          wukongim.triage.wk_run:
             state: failed
             request: "{{ run_request }}"
           register: run_failed
@@ -123,7 +123,7 @@
             msg: "The bundle could not be finished. The next command finishes it. {{ run_failed.msg }}"
 
     - name: Close the run
-      wk_run:
+      wukongim.triage.wk_run:
         state: closed
         request: "{{ run_request }}"
       run_once: true

@@ -1,6 +1,6 @@
 ---
 - name: "Compose stack: {{ stack_state }}"
-  wk_stack:
+  wukongim.triage.wk_stack:
     state: "{{ stack_state }}"
     request: "{{ stack_request }}"
     work_dir: "{{ stack_work_dir }}"

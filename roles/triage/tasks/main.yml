@@ -1,21 +1,21 @@
 ---
 - name: Check the request and the hosts
   ansible.builtin.import_role:
-    name: preflight
+    name: wukongim.triage.preflight
     rolespec_validate: false
   vars:
     preflight_extra_vars: "{{ triage_extra_vars }}"
 
 - name: Ask for a healthy baseline
   ansible.builtin.include_role:
-    name: baseline
+    name: wukongim.triage.baseline
   vars:
     baseline_request: "{{ wk_request }}"
   when: wk_request.scenario != 'smoke-default'
 
 - name: Run the scenario
   ansible.builtin.import_role:
-    name: run
+    name: wukongim.triage.run
     rolespec_validate: false
   vars:
     run_request: "{{ wk_request }}"
@@ -24,7 +24,7 @@
 
 - name: Judge the bundle and write the reports
   ansible.builtin.import_role:
-    name: report
+    name: wukongim.triage.report
     rolespec_validate: false
   vars:
     report_bundle: "{{ wk_request.runs_dir }}/{{ wk_request.bundle_id }}"

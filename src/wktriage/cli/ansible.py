@@ -19,27 +19,15 @@ from typing import Any
 from ansible.config.manager import find_ini_config_file
 
 from wktriage.core.errors import InfraError
-from wktriage.core.json_files import read_object, write_object
+from wktriage.core.json_files import read_object
 from wktriage.core.paths import PROJECT, cache_dir
+from wktriage.plugin_support.result_file import RESULT_FILE
 
-RESULT_FILE = "WKTRIAGE_RESULT_FILE"
 INTERRUPTIONS = (signal.SIGINT, signal.SIGTERM)
 INTERRUPTED = frozenset({99, 130, -2})  # ansible-playbook's own code for Ctrl-C, and the shell's
 
 _VARIABLES = {"local_tmp": "ANSIBLE_LOCAL_TEMP", "interpreter_python": "ANSIBLE_PYTHON_INTERPRETER"}
 """Settings of ansible.cfg whose environment variable has another name."""
-
-_SEARCHED = frozenset(
-    {
-        "roles_path",
-        "library",
-        "module_utils",
-        "action_plugins",
-        "callback_plugins",
-        "doc_fragment_plugins",
-    }
-)
-"""Settings that are lists of directories."""
 
 
 @dataclass(frozen=True)
@@ -54,15 +42,6 @@ class Outcome:
     exit_code: int | None = None
     bundle: Path | None = None
     request: dict[str, Any] | None = None
-
-
-def tell(**facts: Any) -> None:
-    """Pass facts from a plugin to the ``wktriage`` command; later ones replace earlier ones.
-
-    Does nothing if ansible-playbook was started directly.
-    """
-    if where := os.environ.get(RESULT_FILE):
-        write_object(Path(where), {**(read_object(Path(where)) or {}), **facts})
 
 
 def run_playbook(playbook: str, options: Sequence[str] = ()) -> Outcome:
@@ -118,7 +97,7 @@ def environment(temporary: str) -> dict[str, str]:
 
     Ansible reads only one ansible.cfg, the user's (ANSIBLE_CONFIG, ./ansible.cfg, ~/.ansible.cfg,
     /etc/ansible/ansible.cfg). Settings that it lacks are passed as variables from the project's.
-    The project's plugins and roles come first in search paths, and its output callback is always
+    The project's collection comes first in the search path, and its output callback is always
     used. ``temporary`` is a directory for Ansible's temporary files.
     """
     env = dict(os.environ)
@@ -127,8 +106,9 @@ def environment(temporary: str) -> dict[str, str]:
     theirs = _settings(Path(found)) if found and not own.samefile(found) else {}
     for key, value in {**_settings(own), "local_tmp": temporary}.items():
         name = _VARIABLES.get(key, f"ANSIBLE_{key.upper()}")
-        if key in _SEARCHED:
-            env[name] = ":".join(filter(None, [value, env.get(name) or theirs.get(key)]))
+        if key == "collections_path":
+            ours, _, default = value.partition(":")
+            env[name] = f"{ours}:{env.get(name) or theirs.get(key) or default}"
         elif key == "stdout_callback":
             env[name] = value
         elif key not in theirs:
@@ -148,7 +128,7 @@ def _settings(file: Path) -> dict[str, str]:
     with contextlib.suppress(ConfigError):  # Ansible will report it
         parser.read(file)
     found = {key: value for section in parser.sections() for key, value in parser.items(section)}
-    for key in found.keys() & {*_SEARCHED, "inventory"}:
+    for key in found.keys() & {"collections_path", "inventory"}:
         places = found[key].split(":")
         found[key] = ":".join(p if p[:1] in "~/{$" else str(file.parent / p) for p in places)
     return found

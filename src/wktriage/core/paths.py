@@ -23,7 +23,10 @@ INSTALLED = _CARRIED.is_dir()
 """Whether this is an installed wheel, not a checkout."""
 
 PROJECT = _CARRIED if INSTALLED else _PACKAGE.parents[1]
-"""Holds playbooks, roles, plugins, inventories, scenarios, causes, knobs and schemas."""
+"""Holds playbooks, inventories, scenarios, causes, knobs and schemas."""
+
+COLLECTION = PROJECT / "collections/ansible_collections/wukongim/triage"
+"""Holds roles and plugins, where Ansible looks for them. In a checkout these are links."""
 
 
 _NOTED = "runs-dirs"

@@ -21,7 +21,7 @@ from msgspec import Meta
 from wktriage.core.declarations import Declared, convert
 from wktriage.core.errors import UsageError
 from wktriage.core.json_files import parse_object
-from wktriage.core.paths import PROJECT
+from wktriage.core.paths import COLLECTION
 from wktriage.core.suggestions import require_known
 from wktriage.core.text import HIDDEN
 from wktriage.request import code as codes
@@ -107,7 +107,7 @@ All others need the prefix ``wk_`` there, because inventories use names such as 
 # Variables of Ansible, roles and playbooks, which are not checked here.
 FOREIGN_PREFIXES = (
     *("ansible_", "wk_", "experiment_", "lab_", "purge_"),
-    *(f"{role.name}_" for role in (PROJECT / "roles").iterdir()),
+    *(f"{role.name}_" for role in (COLLECTION / "roles").iterdir()),
 )
 # The harness sets these itself, to find data and logs.
 HARNESS_ENV = frozenset({"WK_NODE_DATA_DIR", "WK_LOG_DIR", "WK_NODE_ID", "WK_API_LISTEN_ADDR"})

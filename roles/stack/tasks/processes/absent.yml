@@ -1,6 +1,6 @@
 ---
 - name: Stop and remove the processes
-  wk_processes:
+  wukongim.triage.wk_processes:
     state: absent
     forget_binaries: "{{ stack_forget }}"
     directory: "{{ stack_request.host_dir }}/.processes/{{ stack_request.project }}"

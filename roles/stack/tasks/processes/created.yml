@@ -1,13 +1,13 @@
 ---
 - name: Assign processes to hosts
-  wk_stack:
+  wukongim.triage.wk_stack:
     state: placed
     request: "{{ stack_request }}"
   register: stack_processes_plan
   run_once: true
 
 - name: Make directories, configuration and data
-  wk_processes:
+  wukongim.triage.wk_processes:
     state: created
     directory: "{{ stack_processes_plan.placement.directory }}"
     plan: "{{ stack_processes_plan.placement.hosts[inventory_hostname] }}"
@@ -27,7 +27,7 @@
   when: not ansible_check_mode # nothing made their directory then
 
 - name: Export the topology
-  wk_stack:
+  wukongim.triage.wk_stack:
     state: created
     request: "{{ stack_request }}"
     work_dir: "{{ stack_work_dir }}"

@@ -1,13 +1,13 @@
 ---
 - name: Assign processes to hosts
-  wk_stack:
+  wukongim.triage.wk_stack:
     state: placed
     request: "{{ stack_request }}"
   register: stack_processes_plan
   run_once: true
 
 - name: Check the binaries that are on the hosts already
-  wk_processes:
+  wukongim.triage.wk_processes:
     state: identified
     directory: "{{ stack_processes_plan.placement.directory }}"
     programs: "{{ stack_processes_plan.placement.on_hosts }}"
@@ -16,7 +16,7 @@
   when: stack_processes_plan.placement.on_hosts | length > 0
 
 - name: Identify the stack
-  wk_stack:
+  wukongim.triage.wk_stack:
     state: identified
     request: "{{ stack_request }}"
     work_dir: "{{ stack_work_dir }}"

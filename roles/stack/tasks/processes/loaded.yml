@@ -1,6 +1,6 @@
 ---
 - name: Start the simulator
-  wk_processes:
+  wukongim.triage.wk_processes:
     state: started
     directory: "{{ stack_processes_plan.placement.directory }}"
     names: [wk-sim]

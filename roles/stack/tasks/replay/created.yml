@@ -1,6 +1,6 @@
 ---
 - name: Find the incident
-  wk_stack:
+  wukongim.triage.wk_stack:
     state: placed
     request: "{{ stack_request }}"
     hosts: "{{ ansible_play_hosts_all }}"
@@ -47,7 +47,7 @@
       when: inventory_hostname in stack_replay_plan.placement.hosts
 
 - name: Export the topology
-  wk_stack:
+  wukongim.triage.wk_stack:
     state: created
     request: "{{ stack_request }}"
     hosts: "{{ ansible_play_hosts_all }}"

@@ -1,6 +1,6 @@
 ---
 - name: Identify the recorded stack
-  wk_stack:
+  wukongim.triage.wk_stack:
     state: identified
     request: "{{ stack_request }}"
     hosts: "{{ ansible_play_hosts_all }}"

@@ -9,10 +9,10 @@ from pathlib import Path
 import click
 import msgspec
 
-from wktriage.cli import console
 from wktriage.cli.arguments import CASES, DIRECTORY, JSON
 from wktriage.cli.output import say
 from wktriage.core.tables import aligned
+from wktriage.plugin_support import console
 
 
 @click.group()
@@ -90,9 +90,9 @@ def eligible_command(case_id: str, cases_dir: Path, extra: tuple[str, ...]) -> i
     keeps cluster semantics.
     Exit codes: 0 eligible, 3 not.
     """
-    from wktriage.cli.extra_vars import read
     from wktriage.experiment import case_view, verification
     from wktriage.experiment.case import Case
+    from wktriage.plugin_support.extra_vars import read
 
     opened = Case.load(cases_dir, case_id)
     conditions = verification.eligible(opened, read(extra))

@@ -7,12 +7,12 @@ from pathlib import Path
 
 import click
 
-from wktriage.cli import console
 from wktriage.cli.arguments import JSON
 from wktriage.cli.output import say
 from wktriage.core.paths import INSTALLED, PROJECT, cache_dir
 from wktriage.core.tables import aligned
 from wktriage.incidents import library
+from wktriage.plugin_support import console
 from wktriage.report import verdict_text
 
 INCIDENTS = PROJECT / "incidents"

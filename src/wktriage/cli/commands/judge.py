@@ -15,7 +15,6 @@ import msgspec
 from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.layout import MANIFEST
-from wktriage.cli import console, exit_codes
 from wktriage.cli.arguments import BUNDLE, JSON, RUN, directory, moment
 from wktriage.cli.output import say
 from wktriage.core import budget, paths
@@ -24,6 +23,7 @@ from wktriage.core.suggestions import did_you_mean
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.text import clean, show
 from wktriage.diagnosis.verdict import judge, verdict_of
+from wktriage.plugin_support import console, exit_codes
 from wktriage.report import breakdown, verdict_text
 
 MARKS = {"cause": "+", "holds": "+", "no": "-", "unknown": "?"}

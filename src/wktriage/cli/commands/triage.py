@@ -8,11 +8,11 @@ from functools import partial
 
 import click
 
-from wktriage.cli import exit_codes, extra_vars, inventories
 from wktriage.cli.ansible import INTERRUPTED, Outcome, run_playbook
 from wktriage.cli.output import say
 from wktriage.core.errors import InfraError
 from wktriage.core.json_files import read_object
+from wktriage.plugin_support import exit_codes, extra_vars, inventories
 from wktriage.request.request import KNOWN
 from wktriage.run import recovery
 from wktriage.run.record import BY_USER, RunPaths

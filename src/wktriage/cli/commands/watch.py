@@ -10,11 +10,11 @@ from datetime import UTC, datetime
 
 import click
 
-from wktriage.cli import console
 from wktriage.cli.commands.triage import code_of, playbook_command, run_to_end
 from wktriage.cli.output import say
 from wktriage.core.private_files import umask
 from wktriage.core.terminal import visible
+from wktriage.plugin_support import console
 from wktriage.request.request import from_dict
 
 

@@ -13,13 +13,13 @@ from ansible import constants, context
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
-from wktriage.cli import console
-from wktriage.cli.ansible import tell
 from wktriage.core.errors import TriageError
 from wktriage.core.json_files import write_object
 from wktriage.core.paths import do_without_account
 from wktriage.core.private_files import umask
 from wktriage.core.terminal import visible
+from wktriage.plugin_support import console
+from wktriage.plugin_support.result_file import tell
 from wktriage.request.request import (
     FOREIGN_PREFIXES,
     HOST_SETTINGS,

@@ -7,8 +7,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from wktriage.cli.console import elapsed
 from wktriage.core.terminal import visible
+from wktriage.plugin_support.console import elapsed
 
 PLAIN_INTERVAL_S = 10.0
 # Seconds without a new state after which the collector counts as dead or hanging. It writes its

@@ -12,7 +12,6 @@ import msgspec
 
 from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
-from wktriage.cli import exit_codes
 from wktriage.core import private_files
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis import verdict_files
@@ -32,6 +31,7 @@ from wktriage.experiment.bench import Bench
 from wktriage.experiment.case import Answer, Case
 from wktriage.experiment.options import Options
 from wktriage.experiment.runner import Due
+from wktriage.plugin_support import exit_codes
 
 LOOPS = {
     "investigate": investigate,

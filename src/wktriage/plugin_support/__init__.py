@@ -1,0 +1,1 @@
+"""What the Ansible plugins share with each other and with the command."""
