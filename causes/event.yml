@@ -46,7 +46,10 @@ causes:
     category:
       {failed_sends: online_churn, failed_receives: online_churn, capacity: online_churn, no_impact: online_churn}
     message:
-      - "{nodes} restarted{at}. {Its} users did not reconnect."
+      - {if: not seen(any_node(node_restarts > 1)), say: "{nodes} restarted{at}."}
+      - if: any_node(node_restarts > 1)
+        say: "{nodes} kept restarting, first{at}: {node_restarts:restart} of one node were seen."
+      - {if: sim_restarts == 0, say: "The simulator does not reconnect {its} users."}
     incidents: [restart1]
     hypothesis: node_restart
 
@@ -75,6 +78,29 @@ causes:
       - "{nodes} {was} paused{at} and stayed paused until the end."
     incidents: [late-pause]
     hypothesis: unpause
+
+  - element: already_down
+    title: a node that was already down
+    component: node_process
+    node: true
+    when: node_down_throughout == true
+    category: {any: send_path}
+    message:
+      - "{nodes} {was} already down or unreachable when the window began, and never answered."
+    incidents: []
+    hypothesis: node_answers
+
+  - element: host_unreachable
+    title: a node whose host cannot be reached
+    component: node_process
+    node: true
+    # Without a simulator, nothing else shows whether its users are served.
+    when: node_host_silent == true and not known(sim_ever_running)
+    category: {any: send_path}
+    message:
+      - "{nodes} {is} missing: {hosts_lost} could not be reached."
+    incidents: []
+    hypothesis: node_answers
 
   - element: exited
     title: a node that went down
@@ -152,6 +178,25 @@ causes:
     incidents: [p01, q03]
     hypothesis: peer_stalls
 
+  - element: silent
+    title: a node that stopped answering
+    component: node_process
+    node: true
+    inferred: true
+    # The other nodes' metrics say nothing about its users. Only if its process works and a simulator counts their
+    # messages, it can be just the API that is out of reach. The shares are those of cut_off.
+    when: >-
+      node_unreachable == true
+      and (node_unreachable_at_end == true or node_unreachable_ratio >= 0.3
+      or node_unreachable_ratio >= 0.1 and node_unreachable_seconds >= 10 and not seen(host_cpu_busy >= 0.9))
+      and not seen(known(sim_ever_running) and (node_unreachable_at_end == false or node_standstill_ratio == 0))
+    category: {any: send_path}
+    message:
+      - "{nodes} stopped answering{at}."
+      - "There was no answer for {node_unreachable_seconds} of the window."
+    incidents: []
+    hypothesis: node_answers
+
   - element: corrupt_state
     title: a corrupt replica
     component: replication
@@ -179,3 +224,14 @@ causes:
       - {if: sim_restarts == 0, say: The simulator does not reopen them.}
     incidents: [gateway-reset3, o01]
     hypothesis: connection_path
+
+  - element: restarted_before
+    title: a restart shortly before the window
+    component: node_process
+    node: true
+    when: node_restarted_before == true
+    category: {any: online_churn}
+    message:
+      - "{nodes} restarted{at}, {node_recent_start} before the window."
+    incidents: []
+    hypothesis: node_restart

@@ -194,6 +194,18 @@ hypotheses:
       check: nodes_unreachable == 0 and nodes_restarted == 0
     expected_result: The same run is healthy.
     stop_condition: Stop when {they} {goes} down again.
+  node_answers:
+    statement: The users of {nodes} and the channels led there are cut off, because {they} {does} not answer.
+    falsification_test: "{nodes} {runs} and can be reached, and messages still fail."
+    experiment:
+      kind: state
+      variable: state of {nodes}
+      from: not answering
+      to: answering throughout
+      person: "Check that {nodes} {runs}, and that {its} host and API address can be reached."
+      check: nodes_unreachable == 0 and nodes_restarted == 0
+    expected_result: The same run is healthy.
+    stop_condition: Stop when {they} {goes} down again.
   more_memory:
     statement: "{nodes} {needs} more memory than {they} may use."
     falsification_test: With twice the memory {they} {is} killed again.
@@ -212,7 +224,7 @@ hypotheses:
     experiment:
       kind: state
       variable: state of {nodes}
-      from: restarted during the run
+      from: restarted
       to: running throughout
       person: Find out what restarted {nodes}. The last log lines before the restart and the exit code say why.
       check: nodes_restarted == 0

@@ -14,15 +14,18 @@ import re
 import shutil
 import sys
 import tempfile
+from bisect import bisect_right
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 from tools import score
 from wktriage.bundle import layout, manifest
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import PROJECT
+from wktriage.core.times import parse_time
 from wktriage.diagnosis.verdict import verdict_of
 
 LINES = ("lose lines", "double lines", "shuffle lines")
@@ -32,7 +35,7 @@ PLAIN = "plain"
 
 PLAIN_KEEPS = re.compile(
     r"(env\.txt|git\.txt|compose-config\.yml|docker-stats\.jsonl|(logs|pprof)/.*"
-    r"|metrics/[^/]+\.prom(\.err)?)$"
+    r"|metrics/node\d+\.prom(\.err)?)$"
 )
 PLAIN_STATUS = ("sample_time", "status", "error")
 
@@ -143,15 +146,31 @@ def _lines(lines: list[bytes], damage: str, source: random.Random) -> list[bytes
 
 
 def plain(root: Path) -> None:
-    """Keep only what WuKongIM's script collects, with the status every two seconds."""
+    """Keep only what WuKongIM's script collects.
+
+    That is one scrape, and every four seconds the status and then container stats without a time.
+    """
     for path in [p for p in root.rglob("*") if p.is_file()]:
         name = path.relative_to(root).as_posix()
         if name != "status.jsonl" and not PLAIN_KEEPS.match(name):
             path.unlink()
-    status = root / "status.jsonl"
-    rows = [json.loads(line) for line in status.read_text("utf-8").splitlines()[::2]]
-    kept = [{k: row[k] for k in PLAIN_STATUS if k in row} for row in rows]
-    status.write_text("".join(json.dumps(row) + "\n" for row in kept), "utf-8")
+    status, stats = root / "status.jsonl", root / "docker-stats.jsonl"
+    slots = {(parse_time(row["sample_time"]) or 0) // 4: row for row in _rows(status)}
+    samples = list(slots.values())
+    times = [sample["sample_time"] for sample in samples]
+    by_round: dict[int, dict[str, Any]] = {}
+    for row in _rows(stats):
+        index = bisect_right(times, row.pop("sample_time"))
+        by_round.setdefault(index, {}).setdefault(row["Name"], row)
+    rounds = [row for index in sorted(by_round) if index for row in by_round[index].values()]
+    samples = [{k: row[k] for k in PLAIN_STATUS if k in row} for row in samples]
+    for file, rows in ((status, samples), (stats, rounds)):
+        file.write_text("".join(json.dumps(row) + "\n" for row in rows), "utf-8")
+
+
+def _rows(file: Path) -> list[dict[str, Any]]:
+    lines = file.read_text("utf-8").splitlines() if file.exists() else []
+    return [json.loads(line) for line in lines]
 
 
 def _judge(trial: Trial, path: Path) -> Finding:

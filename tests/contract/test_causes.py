@@ -10,13 +10,22 @@ from wktriage.diagnosis import causes
 
 HALF = {"achieved_rate_ratio": 0.5, "worst_achieved_rate_ratio": 0.5}
 SLOW = {"send_server_latency_mean": 0.6, "send_server_latency_p99": 2.0, "sends_slow_share": 0.7}
+NEVER_RECORDED: dict[str, dict[str, bool]] = {
+    "already_down": {"node_down_throughout": True},
+    "host_unreachable": {"node_host_silent": True},
+    "silent": {"node_unreachable": True, "node_unreachable_at_end": True},
+    "restarted_before": {"node_restarted_before": True},
+}
+"""Signals of a node that show a cause. These need a cluster that was not started for the run."""
 
 
 def test_every_cause_is_shown_by_a_recorded_run() -> None:
     alone = {name for name, cause in causes.load().items() if not cause.entry.incidents}
     # A run that is refused after its baseline leaves nothing to replay.
-    assert alone == {"baseline_failed"}
+    assert alone == {"baseline_failed", *NEVER_RECORDED}
     assert element(diagnose(run(baseline_passed=False))) == "baseline_failed"
+    for name, signs in NEVER_RECORDED.items():
+        assert element(diagnose(run({"wk-node2": signs}, sim_ever_running=None))) == name
 
 
 @pytest.mark.parametrize(

@@ -29,6 +29,8 @@ CASES = {case.name: case for case in (*OWN, *SHARED)}
 #: broken connections, and they are not left.
 KINDS = {(case.label, case.components): case.name for case in OWN if case.name != "severed3"}
 PLAIN = [*KINDS.values(), "freeze1"]
+#: WuKongIM's script records neither other programs on the host nor a quota that is set later.
+BEYOND_PLAIN = ("s20261124-11", "quotaall")
 
 
 @functools.cache
@@ -64,7 +66,12 @@ def test_what_the_plain_layout_leaves_is_enough(name: str, tmp_path: Path) -> No
     with score.opened(CASES[name]) as path:
         bundle = Path(shutil.copytree(path, tmp_path / "b"))
     robustness.plain(bundle)
-    check(name, verdict_of(bundle), "/plain")
+    verdict = verdict_of(bundle)
+    if name in BEYOND_PLAIN and not CASES[name].accepts(verdict["category"]):
+        assert verdict["symptom"]["kind"] == "capacity"
+        assert verdict["confidence"] < robustness.CONFIDENT
+    else:
+        check(name, verdict, "/plain")
 
 
 @pytest.mark.parametrize("name", ["p01", "slowvol2", "delivery-off"])

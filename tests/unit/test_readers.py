@@ -204,3 +204,34 @@ def test_times_survive_the_round_trip_and_reject_the_rest() -> None:
     assert iso(parse_time("2026-11-24T06:06:24.355Z")) == "2026-11-24T06:06:24.355Z"
     assert parse_time("2026-11-24T06:06:24.342160343Z") == pytest.approx(1795500384.34216)
     assert [parse_time("9999999999999999"), parse_time(5), iso(float("nan"))] == [None] * 3
+
+
+@pytest.mark.parametrize(
+    ("classic", "other"),
+    [
+        (b"\n", b"\r\n"),
+        (b"} 7\n", b'} 7 # {trace_id="a b"} 1.0 1767225600.5\n'),
+        (b'"0.1"} 10\n', b'"0.1"} 10 1767225600.5 # {trace_id="}"} 0.05\n'),
+        (b'{c="bad"}', b'{"service.name"="im","c"="bad"}'),
+        (b"b_total counter\n", b'b counter\n# UNIT b x\nb_created{c="bad"} 1.7e+09\n'),
+        (b"# HELP z", b'# TYPE "my.metric" gauge\n{"my.metric"} 1\n# HELP z'),
+    ],
+)
+def test_every_valid_form_of_a_scrape_has_the_same_values(classic: bytes, other: bytes) -> None:
+    assert classic in BEFORE
+    parsed = prom.parse(BEFORE.replace(classic, other), WANTED)
+    assert parsed.whole
+    assert [point.value for point in parsed.points("b_total", c="bad")] == [7]
+    expected = prom.histogram(None, prom.parse(BEFORE, WANTED), "a_seconds", {})
+    assert prom.histogram(None, parsed, "a_seconds", {}) == expected
+
+
+@pytest.mark.parametrize(("form", "cores"), [("arrays", 0.1018), ("rows", 0.0228)])
+def test_stats_of_podman(tmp_path: Path, form: str, cores: float) -> None:
+    """Both forms were printed by Podman 4.3. Its percentages are means since the start."""
+    stats = (PAUSED.parents[1] / "podman" / f"{form}.txt").read_bytes()
+    status = b'{"sample_time":"2026-01-01T00:00:00Z"}\n{"sample_time":"2026-01-01T00:00:02Z"}\n'
+    bundle = bundle_with(tmp_path, **{"docker-stats.jsonl": stats, "status.jsonl": status})
+    idle, busy = (u.samples[-1] for u in usage.read(bundle, ["wk-node1", "wk-node2"]).values())
+    assert (idle.cpu_cores, busy.cpu_cores) == (0, pytest.approx(cores, rel=0.01))
+    assert busy.memory_limit == pytest.approx(256 << 20, rel=0.001)

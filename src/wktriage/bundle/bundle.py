@@ -53,7 +53,6 @@ class Bundle(EvidenceFiles):
     scenario: str = "unknown"
     workload: dict[str, Any] = field(default_factory=dict)
     window: tuple[float, float] | None = None
-    inferred: list[str] = field(default_factory=list)
     added: tuple[str, ...] = ()
 
     @classmethod
@@ -120,17 +119,26 @@ class Bundle(EvidenceFiles):
         collected = {str(c.get("name")): number(c.get("files")) or 0.0 for c in collectors}
         rows = [f for f in layout.ROWS if collected.get(f.removesuffix(".jsonl"))]
         keys = [self.metrics_key(node) for node in self.nodes]
+        ends = ("",) if self.scraped_once else ("", "-before")
         shares = [
             sum(not (self.exists(f) or self.exists(f"{f}.err")) for f in kind) / len(kind)
             for kind in (
                 rows if collected else ["status.jsonl", "docker-stats.jsonl"],
-                [f"metrics/{key}{when}.prom" for key in keys for when in ("", "-before")],
+                [f"metrics/{key}{when}.prom" for key in keys for when in ends],
             )
             if kind
         ]
         logs = sum(count for name, count in collected.items() if name.startswith("logs-"))
         left = sum(f.startswith("logs/") for f in self.files)
         return sum(shares) + (max(0.0, 1 - left / logs) if logs else float(not (left or collected)))
+
+    @cached_property
+    def scraped_once(self) -> bool:
+        """Whether nodes were only scraped after the window, as WuKongIM's script does."""
+        scrapes = [file for file in self.files if file.startswith("metrics/")]
+        earlier = any("-before." in file or "/series/" in file for file in scrapes)
+        ours = self.exists(layout.MANIFEST) or self.exists("window.json")
+        return bool(scrapes) and not earlier and not ours
 
     @cached_property
     def bundle_id(self) -> str:
@@ -219,6 +227,8 @@ class Bundle(EvidenceFiles):
         self.nodes = self._find_nodes()
         self._load_workload(manifest)
         self._load_window()
+        if self.scraped_once:
+            self.inferred.append("metrics: one scrape, so counted since each node started")
 
     def _leave_out_added(self) -> None:
         """Ignore files that the manifest does not list."""

@@ -51,6 +51,7 @@ class EvidenceFiles:
     budget: Budget = field(default_factory=Budget, repr=False)
     files: tuple[str, ...] = ()
     too_large: tuple[str, ...] = ()
+    inferred: list[str] = field(default_factory=list)
     problems: list[str] = field(default_factory=list)
     _file_set: frozenset[str] = field(default_factory=frozenset, repr=False)
     _read: dict[str, Any] = field(default_factory=dict, repr=False)

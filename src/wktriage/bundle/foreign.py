@@ -28,10 +28,6 @@ from wktriage.request.request import new_bundle_id
 SCENARIO, ATTACH = "attached", "attach"
 """Scenario and driver of these bundles."""
 
-COLLECTED = "go_memstats_last_gc_time_seconds"
-"""Approximates the time of a scrape, which the tools do not record: a busy node runs a garbage
-collection about every second."""
-
 _ENDED = re.compile(r"((?:[^/]+/)*?)metrics/(?:[^/]+/)?[^/]+-after\.prom$")
 LONGEST_S = 86_400.0
 """Longest window to read from Prometheus, in seconds."""
@@ -83,8 +79,10 @@ def left(folder: Path, runs_dir: Path) -> Path | None:
     times: dict[str, float] = {}
     for file, named, ours in found:
         if ours.startswith("metrics/"):
-            scrape = prom.parse(files.read_bytes(file, prom.SCRAPE_CAP) or b"", (NODES, COLLECTED))
-            own, collected = scrape.first(NODES), scrape.first(COLLECTED)
+            scrape = prom.parse(
+                files.read_bytes(file, prom.SCRAPE_CAP) or b"", (NODES, prom.LAST_GC)
+            )
+            own, collected = scrape.first(NODES), scrape.first(prom.LAST_GC)
             if own and own.labels.get("node_id", "")[:9].isdecimal():
                 ids[named["node"]] = int(own.labels["node_id"][:9])
             # Skip truncated scrapes from during the run.

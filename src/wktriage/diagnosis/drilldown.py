@@ -8,7 +8,7 @@ are slow, so causes there need more evidence than times to blame a single node.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.core.model import SignalSet, Tri
@@ -60,7 +60,22 @@ class Diagnosis:
     @property
     def nodes(self) -> tuple[str, ...]:
         """The nodes at fault, if any."""
-        return self.cause.nodes if self.cause is not None else ()
+        states = (self.cause, *self.other_failures) if self.cause is not None else ()
+        return tuple(node for state in states for node in state.nodes)
+
+    @property
+    def other_failures(self) -> tuple[State, ...]:
+        """Failures of further nodes, each node once: one dead node must not hide another."""
+        if self.cause is None or self.kind not in ("run", "event") or self.cause.everywhere:
+            return ()
+        named, failures = set(self.cause.nodes), []
+        for state in self.others:
+            if state.cause.kind != "event" or state.component != "node_process":
+                continue
+            if nodes := tuple(node for node in state.evaluation.nodes if node not in named):
+                failures.append(replace(state, nodes=nodes))
+                named.update(nodes)
+        return tuple(failures)
 
     @property
     def kind(self) -> str:
@@ -115,8 +130,11 @@ def find(
 def _evidence_is_whole(signal_set: SignalSet) -> bool:
     """Return whether there is enough evidence to call a run healthy that meets its criteria."""
     covered = signal_set.value("publication_coverage")
-    # None means that there was no simulator: with one, the criteria would not be met.
-    seen = covered is None or (isinstance(covered, int | float) and covered >= COVERED)
+    # None means that there was no simulator. Then only each node knows about its own users.
+    if covered is None:
+        seen = all(signal_set.value("sendack_errors", n) is not None for n in signal_set.nodes)
+    else:
+        seen = isinstance(covered, int | float) and covered >= COVERED
     return seen and signal_set.value("last_error_seen") is not True
 
 

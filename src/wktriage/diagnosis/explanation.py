@@ -124,7 +124,8 @@ def message(state: State, signal_set: SignalSet) -> list[Sentence]:
 def headline(bundle: Bundle, diagnosis: Diagnosis, signal_set: SignalSet) -> str:
     """Return what happened in one sentence; for a failed baseline, add its own headline."""
     if diagnosis.cause is not None:
-        said = message(diagnosis.cause, signal_set)[0].text
+        states = (diagnosis.cause, *diagnosis.other_failures)
+        said = " ".join(message(state, signal_set)[0].text for state in states)
         return f"{said} {of_baseline(bundle, diagnosis, 'headline')}".strip()
     where = f", in this stage: {STAGES[diagnosis.stage]}" if diagnosis.stage else ""
     return {
@@ -169,6 +170,8 @@ def reasons(
         said = message(state, signal_set)
         extra = _refused_starts(signal_set) + _of_baseline(bundle) if gate else []
         stated = [*extra[:1], *stated, _reason(state.element, said, _cited(state)), *extra[1:]]
+    for other in diagnosis.other_failures:
+        stated.append(_reason(other.element, message(other, signal_set), _cited(other)))
     # Claims without a citation are left out.
     return [r for r in stated if r["citations"]] or stated[:1]
 
@@ -244,6 +247,8 @@ def _unexplained(diagnosis: Diagnosis, signal_set: SignalSet) -> Reason:
 def _undecided(bundle: Bundle, signal_set: SignalSet) -> Reason:
     names = ("send_errors", "achieved_rate_ratio", "send_server_latency_mean", "workload_ran")
     missing = [signals.title(n) for n in names if signal_set.value(n) is None]
+    if unread := [n for n in signal_set.nodes if signal_set.value("sendack_errors", n) is None]:
+        missing.insert(0, f"the metrics of {join(unread)}")
     text = f"There is not enough evidence to decide. Missing: {join(missing) or 'the cause'}."
     known = tuple(c for n in names if (s := signal_set.get(n)) for c in s.citations[:1])
     if not known:
@@ -345,7 +350,8 @@ def alternatives(
     stated: dict[str, str] = {}
     category = diagnosis.category
     if diagnosis.cause is not None:
-        for other in diagnosis.others:
+        failures = {state.element for state in diagnosis.other_failures}
+        for other in (state for state in diagnosis.others if state.element not in failures):
             name = other.category(kind)
             if name not in (None, category) and other.cause.kind not in ("run", "wait"):
                 title = other.cause.entry.title

@@ -59,6 +59,12 @@ disturbances:
   - signal: hosts_lost
     what: "what happened on {hosts_lost}"
     why: Nothing could be fetched from there, or the collector there died.
+  - signal: metrics_since_start
+    what: what the nodes measured in the window alone
+    why: Each was scraped only once, so its metrics cover all the time since it started, with the warm-up.
+  - signal: node_recent_start
+    what: what happened before the last start of a node
+    why: "That was only {node_recent_start} before the window."
   - signal: clock_step
     what: "the order of events on {clock_step_host} and on other hosts"
     why: "Its clock was set by {clock_step} during the run."

@@ -98,6 +98,9 @@ class Reading:
         failed = self.symptom.missed[symptom.FAILED_SENDS] is Tri.YES
         if full and inferred and (failed or self.diagnosis.category != "local_capacity"):
             sure = min(sure, SURE_BESIDE_FULL_HOST)
+        # Times since the nodes started are a mix of the window and what came before it.
+        if kind == "wait" and self.bundle.scraped_once:
+            sure = min(sure, POSSIBLE)
         return round(max(SURE_OF_NOTHING, sure * (1 - self._damage)), 2)
 
     @property

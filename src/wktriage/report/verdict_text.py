@@ -15,8 +15,13 @@ from typing import Any
 from wktriage.diagnosis.text import sure
 
 NODES_SHOWN, REASONS_SHOWN, MISMATCHES_SHOWN, DIGEST_SHOWN = 6, 3, 5, 16
-UNDELIVERED = ("failed_sends", "failed_receives", "displaced", "not_sent")
-"""Kinds of messages that were never delivered."""
+IMPACTS = {
+    "failed": ("failed_sends",),
+    "not received": ("failed_receives",),
+    "not sent": ("displaced", "not_sent"),
+    "late": ("slow",),
+}
+"""What happened to messages, with the kinds of the symptom that count for it."""
 
 CHECKOUT = "wukongim_checkout=PATH"
 NOTES = {
@@ -48,16 +53,25 @@ def percent(share: float | None) -> str:
 
 
 def impact(verdict: Mapping[str, Any]) -> str:
-    """Return the impact on users: the share of messages that were not delivered, or late."""
-    shares = {k: s for k, s in (verdict["symptom"]["shares"]).items() if s is not None}
-    lost = sum(shares.get(kind, 0.0) for kind in UNDELIVERED)
-    groups = ((lost, "not delivered"), (shares.get("slow", 0.0), "late"))
-    parts = [f"{_rounded(share)} {group}" for share, group in groups if share >= 0.001]
+    """Return the impact on users as shares of the messages; "none" only if that was measured."""
+    symptom, signals = verdict["symptom"], verdict.get("signals") or {}
+    shares = {kind: share for kind, share in symptom["shares"].items() if share is not None}
+    parts = []
+    for words, kinds in IMPACTS.items():
+        share = sum(shares.get(kind, 0.0) for kind in kinds)
+        if share >= 0.001 or (share > 0 and symptom.get("kind") in kinds):
+            parts.append(f"{_rounded(share)} {words}")
     if parts:
         return ", ".join(parts).replace("%", "% of messages", 1)
-    if (verdict.get("signals") or {}).get("workload_ran", {}).get("value") is False:
+    simulated = signals.get("workload_ran", {}).get("value")
+    if simulated is False and signals.get("sim_ever_running", {}).get("value") is not None:
         return "no message was sent"
-    return "none" if shares else "unknown"
+    # Only a simulator also counts the messages of users whose node has failed.
+    counted_all = simulated and verdict.get("category") != "insufficient_evidence"
+    unharmed = verdict.get("category") == "healthy" or (
+        counted_all and symptom.get("kind") == "none"
+    )
+    return "none" if unharmed else "unknown"
 
 
 def _rounded(share: float) -> str:

@@ -16,16 +16,24 @@ from itertools import pairwise
 SCRAPE_CAP = 16 * 1024 * 1024
 """Bytes read of one scrape (WuKongIM's own client stops at 8 MiB)."""
 
+LAST_GC = "go_memstats_last_gc_time_seconds"
+"""Approximates the time of a scrape, which WuKongIM's tools do not record: a busy node runs a
+garbage collection about every second."""
+
 _HEADER = b"\n# TYPE "
 _SAMPLE_CAP, _SCRAPE_SAMPLES_CAP = 50_000, 150_000
 """Most series in one family, and in all selected families of a scrape."""
 
-LABEL = re.compile(r'([A-Za-z_]\w*)="((?:[^"\\]|\\.)*+)",?')
+_QUOTED = r'"(?:[^"\\]|\\.)*+"'
+_NUMBER = r"[+-]?(?:\d++\.?+\d*+|\.\d++)(?:e[+-]?\d++)?"
+LABEL = re.compile(rf'([A-Za-z_]\w*|{_QUOTED})="((?:[^"\\]|\\.)*+)",? ?')
+"""Name and value of a label. Since Prometheus 3, a name in quotes may have any characters."""
 SAMPLE = re.compile(
-    rf"(?P<series>(?P<name>[A-Za-z_:][\w:]*)(?:\{{(?P<labels>(?:{LABEL.pattern})*+)\}})?) "
-    r"(?P<value>[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?)(?: -?\d+)?",
+    rf"(?P<series>(?P<name>[A-Za-z_:][\w:]*)(?:\{{(?P<labels>(?:{LABEL.pattern})*+)\}})?) ++"
+    rf"(?P<value>{_NUMBER})(?: {_NUMBER})?(?: # \{{.*)?\r?",
     re.I | re.A,
 )
+"""A line with a sample; its timestamp and exemplar are ignored."""
 
 POINT_BYTES, SERIES_BYTES = 120, 1000
 """Estimated memory of a point, and of the name and labels of a new series, in bytes."""
@@ -89,7 +97,9 @@ def parse(
     """
     series = {} if known is None else known
     scrape = Scrape(file, cut=not data.endswith(b"\n"))
-    parts = (b"\n" + data).split(_HEADER)[1:]
+    parts = (b"\n" + data.replace(b"\r\n", b"\n")).split(_HEADER)[1:]
+    # WuKongIM has no family whose name needs quotes.
+    parts = [_classic(part) for part in parts if not part.startswith(b'"')]
     names = [part.partition(b" ")[0] for part in parts]
     if not names:
         return scrape
@@ -111,6 +121,20 @@ def parse(
             scrape.families[family] = points
             scrape.size += len(points)
     return scrape
+
+
+def _classic(part: bytes) -> bytes:
+    """Convert a family from OpenMetrics, the format that has exemplars, to the classic one.
+
+    There, the TYPE of a counter lacks ``_total``, and units and creation times are added.
+    """
+    name, _, rest = part.partition(b" ")
+    added = (name + b"_created", b"# UNIT ")
+    if any(b"\n" + start in rest for start in added):
+        rest = b"\n".join(line for line in rest.split(b"\n") if not line.startswith(added))
+    if rest.startswith(b"counter\n" + name + b"_total"):
+        name += b"_total"
+    return name + b" " + rest
 
 
 def _ends(name: bytes, part: bytes) -> bool:
@@ -147,7 +171,8 @@ def _parse_block(
         series = sample["series"]
         if series not in known:
             labels = {
-                name: _unescaped(said) for name, said in LABEL.findall(sample["labels"] or "")
+                name.strip('"'): _unescaped(escaped)
+                for name, escaped in LABEL.findall(sample["labels"] or "")
             }
             known[series] = Point(sample["name"], labels, value, series)
         before = known[series]
@@ -216,6 +241,15 @@ class Histogram:
             above += inside if lower >= bound - 1e-9 else 0.0
             lower = upper
         return min(1.0, above / self.count)
+
+    def without(self, stage: Histogram) -> Histogram:
+        """Remove the observations that went through a stage; each took at least as long as it."""
+        buckets, removed = [], 0.0
+        for upper, inside in self.buckets:
+            due = sum(count for bound, count in stage.buckets if bound <= upper) - removed
+            removed += min(inside, due)
+            buckets.append((upper, max(0.0, inside - due)))
+        return Histogram(self.count - removed, max(0.0, self.total - stage.total), tuple(buckets))
 
     def __add__(self, other: Histogram) -> Histogram:
         """Add two histograms; their buckets may have different bounds."""

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
+import re
 from bisect import bisect_left
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cache, lru_cache
 from typing import TypeVar
 
-from wkreplay.surfaces import parse_size
 from wktriage.bundle.files import EvidenceFiles
+from wktriage.bundle.readers import container_stats
 from wktriage.bundle.readers.jsonl import Row, number, rows
 from wktriage.core import schemas
 
@@ -83,14 +84,6 @@ class Busy:
         return False
 
 
-def parse_percent(text: object) -> float | None:
-    """Convert a percentage such as ``12.5%`` to a fraction; None for anything else."""
-    try:
-        return number(float(text.rstrip("%")) / 100) if isinstance(text, str) else None
-    except ValueError:
-        return None
-
-
 @lru_cache(maxsize=10_000)
 def owner(name: str, known: frozenset[str]) -> str | None:
     """Return the node or simulator in a container name such as ``wk-wk-node1-1``.
@@ -115,17 +108,17 @@ def read(bundle: EvidenceFiles, nodes: Iterable[str]) -> dict[str, Usage]:
 def events(bundle: EvidenceFiles, nodes: Iterable[str]) -> dict[str, list[Row]]:
     """Return the container events of ``nodes`` and ``wk-sim`` by name."""
     found = rows(bundle, "events.jsonl")
-    return bundle.once("events", lambda: _by_name(found, "name", nodes, lambda _, row: row))
+    return bundle.once("events", lambda: _by_name(found, nodes, lambda _, row: row))
 
 
 def _by_name(
-    found: Iterable[Row], column: str, nodes: Iterable[str], read_row: Callable[[str, Row], T]
+    found: Iterable[Row], nodes: Iterable[str], read_row: Callable[[str, Row], T]
 ) -> dict[str, list[T]]:
-    """Convert the rows that have a time, grouped by the node or simulator in a column."""
+    """Convert the rows that have a time, grouped by the node or simulator that they name."""
     known = frozenset((*nodes, SIM))
     by_name: dict[str, list[T]] = {}
     for row in found:
-        name = row.data.get(column)
+        name = row.data.get("name")
         if row.time is not None and isinstance(name, str) and (whose := owner(name, known)):
             by_name.setdefault(whose, []).append(read_row(whose, row))
     return by_name
@@ -134,20 +127,36 @@ def _by_name(
 def _read(bundle: EvidenceFiles, nodes: Iterable[str]) -> dict[str, Usage]:
     last: dict[str, tuple[float, float]] = {}
 
-    def resources(name: str, row: Row) -> UsageSample:
-        time, total = row.time or 0.0, number(row.data.get("cpu_seconds"))
-        cores = None
-        if total is not None:
-            before, used = last.get(name, (time, total))
-            cores = (total - used) / (time - before) if time > before and total >= used else None
-            last[name] = (time, total)
-        return _sample(row, cores)
+    def cores(name: str, time: float, total: float | None) -> float | None:
+        if total is None:
+            return None
+        before, used = last.get(name, (time, total))
+        last[name] = (time, total)
+        return (total - used) / (time - before) if time > before and total >= used else None
 
-    full = bundle.size("resources.jsonl") > 0
-    file, column = ("resources.jsonl", "name") if full else ("docker-stats.jsonl", "Name")
-    read_row = resources if full else _docker_stats
-    by_name = _by_name(rows(bundle, file, whole=False), column, nodes, read_row)
-    return {name: Usage(file, samples) for name, samples in by_name.items()}
+    def resources(name: str, row: Row) -> UsageSample:
+        return _sample(row, cores(name, row.time or 0.0, number(row.data.get("cpu_seconds"))))
+
+    if bundle.size(file := "resources.jsonl"):
+        by_name = _by_name(rows(bundle, file, whole=False), nodes, resources)
+        return {name: Usage(file, samples) for name, samples in by_name.items()}
+    usage: dict[str, Usage] = {}
+    known = frozenset((*nodes, SIM))
+    for row in _of_project(bundle, container_stats.read(bundle)):
+        if row.time is not None and (name := owner(row.name, known)):
+            cpu = cores(name, row.time, row.cpu_seconds) if row.cpu_cores is None else row.cpu_cores
+            sample = UsageSample(row.time, row.line, cpu, row.memory, row.memory_limit, None)
+            usage.setdefault(name, Usage(container_stats.FILE)).samples.append(sample)
+    return usage
+
+
+def _of_project(
+    bundle: EvidenceFiles, stats: list[container_stats.Stats]
+) -> list[container_stats.Stats]:
+    """Leave out other clusters on the same host: the stats have all of its containers."""
+    project = re.match(r"name: (\S+)", bundle.read_text("compose-config.yml", _NAME_CAP) or "")
+    prefixes = (f"{project[1]}-wk-", f"{project[1]}_wk-") if project else ()
+    return [row for row in stats if row.name.startswith(prefixes)] or stats
 
 
 def _sample(row: Row, cores: float | None) -> UsageSample:
@@ -188,9 +197,3 @@ def _counters(row: Row) -> dict[str, float]:
     # Use the schema's strings for the names, so that they are in memory only once.
     known = ((_counter_names().get(k), number(v)) for k, v in values.items())
     return {name: value for name, value in known if name is not None and value is not None}
-
-
-def _docker_stats(_name: str, row: Row) -> UsageSample:
-    used, _, limit = str(row.data.get("MemUsage", "")).partition(" / ")
-    cores = parse_percent(row.data.get("CPUPerc"))
-    return UsageSample(row.time or 0.0, row.line, cores, parse_size(used), parse_size(limit), None)

@@ -438,6 +438,30 @@ signals:
       Share of samples in the window in which the node used less than 0.5 % of a core, while a peer
       used more than 5 %
     source: resources.jsonl, docker-stats.jsonl
+  - name: node_down_throughout
+    title: a node that was down in the whole window
+    unit: "bool"
+    scope: node
+    meaning: Requests to the node failed, and no answer or running process of it was seen in the window
+    source: health.jsonl, metrics/, resources.jsonl, docker-stats.jsonl
+  - name: node_recent_start
+    title: age of a node that started recently
+    unit: "s"
+    scope: both
+    meaning: How long before the window a node of an attached cluster started; 0 if that was over five minutes
+    source: metrics/
+  - name: node_restarted_before
+    title: a node that restarted shortly before the window
+    unit: "bool"
+    scope: node
+    meaning: The node started recently, and it had answered before or its peers are over a minute older
+    source: metrics/, health.jsonl
+  - name: node_restarts
+    title: restarts of a node
+    unit: "count"
+    scope: node
+    meaning: Starts of the process in the window, according to the source that saw most of them
+    source: metrics/, health.jsonl, resources.jsonl, events.jsonl, logs/
   - name: node_restarted
     title: a node that restarted
     unit: "bool"
@@ -1127,6 +1151,12 @@ signals:
     scope: node
     meaning: The node's host became unreachable during the run, and stayed so until after the end
     source: manifest.json
+  - name: metrics_since_start
+    title: metrics that count since the nodes started
+    unit: "bool"
+    scope: cluster
+    meaning: There is only a scrape from after the window, so the nodes' metrics include the time before it
+    source: metrics/
   - name: clock_step
     title: change of a host's clock during the run
     unit: "s"

@@ -91,8 +91,8 @@ def _cores(ctx: Context, entity: str) -> Found:
     grown = ctx.metrics.increase(entity, family)
     if isinstance(grown, str):
         return NO_CPU
-    seconds = ctx.window[1] - ctx.window[0]
-    return Seen(grown[0] / seconds, ctx.metrics.cite_counter(entity, family, grown[1]))
+    cores = ratio(grown[0], ctx.metrics.seconds(entity))
+    return Seen(cores, ctx.metrics.cite_counter(entity, family, grown[1]))
 
 
 @of_nodes("node_cpu_max_cores", cluster="max", why=NO_CPU)

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from wktriage.bundle.readers import prom
 from wktriage.bundle.readers.prom import Histogram, Point, Scrape
+from wktriage.core.durations import parse_duration
 from wktriage.core.model import Citation
 from wktriage.diagnosis.signals.catalogue import sources
 
@@ -51,11 +52,15 @@ TASK = P + "channelv2_worker_task_duration_seconds"
 ALLOCATED = "go_memstats_alloc_bytes_total"
 COLLECTIONS = "go_gc_duration_seconds"
 MCACHE_IN_USE, MCACHE_SYS = "go_memstats_mcache_inuse_bytes", "go_memstats_mcache_sys_bytes"
+OPENED = P + "gateway_connections_total"
+
+CREATION = "meta_create_write"
+"""The append stage in which a channel is created, including all waits (slot_meta.go)."""
 
 FAMILIES = (
     *SERIES_FAMILIES,
     *(ANTS_CAPACITY, APPEND_STAGE, APPEND_WAIT, EFFECT, POOL_TASK, POOL_WORKERS, RPC, TASK),
-    *(ALLOCATED, COLLECTIONS, MCACHE_IN_USE, MCACHE_SYS),
+    *(ALLOCATED, COLLECTIONS, MCACHE_IN_USE, MCACHE_SYS, OPENED, prom.LAST_GC),
     *(f for s in sources().values() for f in (s.family, s.behind, s.over) if f),
 )
 """Families that are read from the scrapes before and after the window. Never use the channel_
@@ -80,6 +85,9 @@ class Metrics:
     def __init__(self, bundle: Bundle) -> None:
         """List the scrapes of a bundle, without parsing them."""
         self.bundle = bundle
+        self.with_warmup = bundle.scraped_once and bool(
+            parse_duration(bundle.workload.get("warmup"))
+        )
         self._series_files: dict[str, list[tuple[float, str]]] = {}
         self._failed: dict[str, list[str]] = {}
         self._known: dict[str, Point] = {}
@@ -164,7 +172,8 @@ class Metrics:
     def ends(self, node: str, family: str) -> tuple[Scrape | None, Scrape] | str:
         """Return the first and last scrape of the window for a family, or why there are none.
 
-        The first is None if the process started in the window, so that its counters started at 0.
+        The first is None if counters count from 0: the process started in the window, or the bundle
+        has no earlier scrapes at all.
         """
         series = [s for _, s in self.series(node)] if family in SERIES_FAMILIES else []
         after = self.after(node) or (series[-1] if series else None)
@@ -176,6 +185,8 @@ class Metrics:
             return f"no scrape of {node} at the end" + (f": {reason}" if reason else "")
         if not after.known(family):
             return f"{after.file} does not have {family}"
+        if self.bundle.scraped_once:
+            return None, after
         started = _start_time(after)
         window = self.bundle.window
         if before is None:
@@ -191,6 +202,17 @@ class Metrics:
             return f"{before.file} does not have {family}"
         return before, after
 
+    def seconds(self, node: str) -> float | None:
+        """Return the time in which a node's counters grew, None if it is unknown."""
+        window, after = self.bundle.window, self.after(node)
+        if window is None or not self.bundle.scraped_once:
+            return window[1] - window[0] if window else None
+        if after is None or (started := _start_time(after)) is None:
+            return None
+        # The script scrapes each node only after it has profiled the one before.
+        scraped = max([window[1], *(point.value for point in after.points(prom.LAST_GC))])
+        return scraped - started if scraped > started else None
+
     def start_times(self, node: str) -> list[float]:
         """Return the different start times of a node's process, in the order of the scrapes."""
         scrapes = [self.before(node), *(s for _, s in self.series(node)), self.after(node)]
@@ -203,6 +225,11 @@ class Metrics:
         if isinstance(ends, str):
             return ends
         result = prom.histogram(*ends, family, labels)
+        creations = {"stage": CREATION}
+        if result is not None and self.with_warmup and (family == SEND or labels == creations):
+            # The warm-up creates the channels. That takes up to a second each on a healthy cluster,
+            # and would be the p99 of the sends.
+            result = result.without(prom.histogram(*ends, APPEND_STAGE, creations) or prom.EMPTY)
         return f"{ends[1].file}: {family} is damaged" if result is None else result
 
     def histograms_by(self, node: str, family: str, label: str) -> dict[str, Histogram]:

@@ -11,7 +11,7 @@ from typing import TypeVar
 from wktriage.bundle.readers import health
 from wktriage.bundle.readers.health import Probe
 from wktriage.bundle.readers.jsonl import Row
-from wktriage.bundle.readers.usage import SIM, Busy, UsageSample
+from wktriage.bundle.readers.usage import Busy, UsageSample
 from wktriage.core.model import Citation
 from wktriage.core.times import parse_time
 from wktriage.diagnosis.signals.context import (
@@ -46,6 +46,14 @@ BUSY_CORES = 0.05
 
 IDLE_SHARE = 0.1
 """Least share of samples without CPU usage, while peers are busy, to count as frozen."""
+
+RECENT_S = 300.0
+"""A start at most so many seconds before the window is recent. That is the longest pause of
+Kubernetes between two restarts, so that a crash loop can't hide between two windows."""
+
+TOGETHER_S = 60.0
+"""Nodes that start within so many seconds were started together: a node waits 30 s for its peers
+(lifecycle.go), and may need a second attempt."""
 
 STARTED = "process_start_time_seconds"
 NOT_PROBED = "the node was neither probed nor scraped"
@@ -106,10 +114,31 @@ def _never_up(ctx: Context, node: str) -> Found:
     answers = answers or ctx.cite_templates(ctx.logs[node].matching("internal.app.started")[:1])
     if answers:
         return Seen(False, answers)
-    if ctx.document("fingerprint.json", "/inputs/mode")[0] == "attached":
+    if _attached(ctx):
         return "the cluster was running before the collector started"
     failed = [ctx.bundle.cite(rel) for rel in metrics.failed_scrapes(node)[:2]]
     return Seen(True, failed + _cite_probes(ctx, [p for p in probes if p.kind == "healthz"][-1:]))
+
+
+def _attached(ctx: Context) -> bool:
+    return bool(ctx.document("fingerprint.json", "/inputs/mode")[0] == "attached")
+
+
+@of_nodes("node_down_throughout", why=NOT_PROBED)
+def _down_throughout(ctx: Context, node: str) -> Found:
+    """A node was down if requests to it failed, and nothing shows it alive in the window."""
+    probes = _probes(ctx, node) if ctx.window else ctx.health.get(node, [])
+    samples = ctx.usage[node].within(*ctx.span) if node in ctx.usage and ctx.span else []
+    running = [s for s in samples if s.state not in GONE_STATES and s.memory]
+    files = [ctx.metrics.file(node), ctx.metrics.file(node, before=True)]
+    scrapes = [] if probes else [ctx.bundle.cite(rel) for rel in files if ctx.bundle.size(rel)]
+    answers = _cite_probes(ctx, [p for p in probes if p.ok][:1])
+    if alive := answers or scrapes or ctx.cite_usage(node, running[:1]):
+        return Seen(False, alive)
+    if ctx.bundle.scraped_once and not ctx.usage:
+        return "the node was only asked after the window"
+    failed = [ctx.bundle.cite(rel) for rel in ctx.metrics.failed_scrapes(node)[:2]]
+    return Seen(True, _cite_probes(ctx, [*probes[:1], *probes[-1:]]) + failed)
 
 
 @of_nodes("node_absent", why="processes are not recorded")
@@ -305,7 +334,7 @@ def _vanished(ctx: Context, node: str) -> Seen:
     cites = ctx.cite_usage(node, mine[-1:])
     last = mine[-1].time if mine else ctx.span[0]
     listed = ctx.bundle.once("listed", lambda: _listed(ctx))
-    if not listed or not set(ctx.usage) - {node, SIM}:
+    if not listed or not set(ctx.usage) - {node}:
         return Seen(None)
     newest = listed[-1]
     if newest.time - last <= GONE_S:
@@ -315,8 +344,8 @@ def _vanished(ctx: Context, node: str) -> Seen:
 
 
 def _listed(ctx: Context) -> list[UsageSample]:
-    """Return the samples of all nodes in the window, ordered by time."""
-    samples = [s for n in ctx.nodes if n in ctx.usage for s in ctx.usage[n].samples]
+    """Return the samples of all containers in the window, ordered by time."""
+    samples = [s for usage in ctx.usage.values() for s in usage.samples]
     inside = [s for s in samples if within(ctx.span, s.time)]
     return sorted(inside, key=lambda s: (s.time, -s.line))
 
@@ -324,7 +353,7 @@ def _listed(ctx: Context) -> list[UsageSample]:
 # -- restarted ------------------------------------------------------------------------------------
 
 
-@of_nodes("node_restarted", why="no start of the process is recorded")
+@of_nodes("node_restarted", "node_restarts", why="no start of the process is recorded")
 def _restarted(ctx: Context, node: str) -> Found:
     """Return whether a node started in the window, from scrapes, probes, its container and log."""
     scraped = [
@@ -347,21 +376,74 @@ def _restarted(ctx: Context, node: str) -> Found:
     whose = {boots[0][1]: n for n, boots in all_boots.items() if boots}
     # Ignore responses of another node at this node's address.
     boots = [entry for entry in all_boots[node] if whose.get(entry[1], node) == node]
-    signs += _changes(ctx, boots, lambda probes: _cite_probes(ctx, probes))
+    probed = _changes(ctx, boots, lambda probes: _cite_probes(ctx, probes))
     samples = ctx.usage[node].samples if node in ctx.usage else []
     starts = [(s, s.started_at, s.started_at) for s in samples if s.started_at]
-    signs += _changes(ctx, starts, lambda some: ctx.cite_usage(node, some, "started_at"))
+    sampled = _changes(ctx, starts, lambda some: ctx.cite_usage(node, some, "started_at"))
     looked = [
         *(c for seen in scraped[:1] for c in seen.cites),
         *_cite_probes(ctx, [probe for probe, _, _ in boots[:1]]),
         *ctx.cite_usage(node, [sample for sample, _, _ in starts[:1]], "started_at"),
     ]
+    logged = []
     for time, file, line in ctx.log_starts.get(node, []):
         cites = [ctx.bundle.cite(file, line=line)]
         if start < time <= end:
-            signs.append(Seen(True, cites, time, time))
+            logged.append(Seen(True, cites, time, time))
         looked = looked or cites
-    return _event(signs, looked)
+    events = [
+        Seen(True, [_cite_event(ctx, event)], event.time, event.time)
+        for event in ctx.events(node)
+        if event.data.get("action") == "start" and within(ctx.window, event.time)
+    ]
+    sources = (signs, probed, sampled, logged, events)
+    restarted = _event([sign for source in sources for sign in source], looked)
+    # Each source can miss a start.
+    most = max(map(_distinct, sources), key=len)
+    restarts = Seen(len(most), [sign.cites[-1] for sign in most] or looked)
+    return {"node_restarted": restarted, "node_restarts": restarts}
+
+
+def _distinct(starts: Sequence[Seen]) -> list[Seen]:
+    """Return each start once: the time of one start can vary by a second between scrapes."""
+    later = [b for a, b in pairwise(starts) if abs((b.since or 0) - (a.since or 0)) > 1]
+    return [*starts[:1], *later]
+
+
+def _first_starts(ctx: Context) -> dict[str, tuple[float, Citation]]:
+    """Return when the process in each node's first scrape started."""
+    return {
+        node: (point.value, ctx.metrics.cite(scrape, point))
+        for node in ctx.nodes
+        for scrape in ctx.metrics.scrapes(node, STARTED)[:1]
+        for point in scrape.points(STARTED)[:1]
+    }
+
+
+@of_nodes("node_recent_start", cluster="max", why="no start of the process is recorded")
+def _recent_start(ctx: Context, node: str) -> Found:
+    starts = ctx.bundle.once("first starts", lambda: _first_starts(ctx))
+    if node not in starts or ctx.window is None:
+        return Seen(None)
+    started, cite = starts[node]
+    age = ctx.window[0] - started
+    # Other clusters were started for their run.
+    return Seen(age if _attached(ctx) and 0 < age <= RECENT_S else 0, [cite])
+
+
+@of_nodes("node_restarted_before", why="no start of the process is recorded")
+def _restarted_before(ctx: Context, node: str) -> Found:
+    """A recent start is a restart if the node answered before it, or its peers are older."""
+    recent = ctx.seen("node_recent_start", node)
+    if not recent.value:
+        return Seen(False, recent.cites)
+    starts = ctx.bundle.once("first starts", lambda: _first_starts(ctx))
+    started = starts[node][0]
+    answered = [p for p in ctx.health.get(node, []) if p.ok and p.time < started - 1]
+    older = [cite for time, cite in starts.values() if time < started - TOGETHER_S]
+    earlier = _cite_probes(ctx, answered[-1:]) or older[:1]
+    signs = [Seen(True, [*recent.cites, *earlier], started, started)] if earlier else []
+    return _event(signs, recent.cites)
 
 
 def _boots(ctx: Context, node: str) -> list[tuple[Probe, str, object]]:

@@ -21,7 +21,7 @@ from wktriage.diagnosis.signals.context import (
     ratio,
 )
 from wktriage.diagnosis.signals.logs import most_frequent
-from wktriage.diagnosis.signals.metrics import ACTIVE, PUSH_TIME, RPC, SENDACKS, P
+from wktriage.diagnosis.signals.metrics import ACTIVE, OPENED, PUSH_TIME, RPC, SENDACKS, P
 
 PUSHES = P + "delivery_push_rpc_total"
 
@@ -208,8 +208,19 @@ def _active(ctx: Context, scrape: Scrape | None) -> Seen | None:
 
 
 def _at_start(ctx: Context, node: str) -> Seen | None:
+    if ctx.bundle.scraped_once:
+        return _opened(ctx, node)
     series = ctx.metrics.series(node)
     return _active(ctx, ctx.metrics.before(node) or (series[0][1] if series else None))
+
+
+def _opened(ctx: Context, node: str) -> Seen | None:
+    """Return how many connections were opened; beyond its share of users they are of older runs."""
+    scrape, users = ctx.metrics.after(node), number(ctx.asked("total_users", "users"))
+    if scrape is None or not users or not (points := scrape.points(OPENED, event="open")):
+        return None
+    opened = min(sum(point.value for point in points), users // len(ctx.nodes))
+    return Seen(opened, [ctx.metrics.cite(scrape, points[0])])
 
 
 @of_nodes("connections_after", cluster="sum", why="no scrape at the end")
@@ -285,7 +296,8 @@ def _sends_missing(ctx: Context) -> tuple[dict[str, float], list[Citation]]:
         # For a node that no longer answers, only a part of the window is known.
         whole = ctx.metrics.after(node) is not None
         if whole and not isinstance(grown, str) and users is not None and users.value:
-            answered[node], rates[node] = grown[0], grown[0] / float(users.value)
+            seconds = ctx.metrics.seconds(node) or 1.0
+            answered[node], rates[node] = grown[0], grown[0] / float(users.value) / seconds
             cites += ctx.metrics.cite_counter(node, SENDACKS, grown[1])[:2]
     peers, answers = beside(rates), beside(answered)
     evenly = len(ctx.nodes) % 2 == 1 and sum(channels) >= SENDERS * len(ctx.nodes)

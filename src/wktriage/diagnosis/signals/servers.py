@@ -14,6 +14,7 @@ from wktriage.diagnosis.signals.metrics import (
     APPEND_STAGE,
     APPEND_WAIT,
     COLLECTIONS,
+    CREATION,
     EFFECT,
     HEAP,
     POOL_TASK,
@@ -30,9 +31,6 @@ SENDS = {"frame_type": "SEND"}
 
 EFFECT_POOLS = {"append": "append_effect", "post_commit": "post_commit"}
 """The goroutine pool for each stage of the append's effects."""
-
-CREATION = "meta_create_write"
-"""The append stage in which a channel is created, including all waits (slot_meta.go)."""
 
 FEW = 5
 """Least number of garbage collections to compute their interval."""
@@ -119,13 +117,13 @@ def _worst_step(ctx: Context, node: str) -> Found:
 
 def _worked(ctx: Context, node: str, workers: Point, family: str, labels: Labels) -> Seen:
     """Return the utilisation of a worker pool: task seconds over available worker seconds."""
-    start, end = ctx.window or (0.0, 0.0)
+    seconds = ctx.metrics.seconds(node)
     worked = ctx.metrics.histogram(node, family, labels)
     after = ctx.metrics.after(node)
-    if isinstance(worked, str) or after is None or not workers.value > 0 or end <= start:
+    if isinstance(worked, str) or after is None or not workers.value > 0 or not seconds:
         return Seen(None)
     cites = [ctx.metrics.cite(after, workers), *ctx.metrics.cite_histogram(node, family, labels)]
-    return Seen(worked.total / ((end - start) * workers.value), cites)
+    return Seen(worked.total / (seconds * workers.value), cites)
 
 
 def _busiest(pools: list[Seen]) -> Seen:
@@ -157,9 +155,9 @@ def _pools(ctx: Context, node: str) -> Found:
 @of_nodes("appends_rate", cluster="sum", why=NOT_SCRAPED)
 def _appends(ctx: Context, node: str) -> Found:
     """Return how many appends per second a node handles as leader."""
-    tasks, (start, end) = _observed(ctx, node, POOL_TASK, STORE_WORKERS), ctx.window or (0.0, 0.0)
+    tasks = _observed(ctx, node, POOL_TASK, STORE_WORKERS)
     cites = ctx.metrics.cite_histogram(node, POOL_TASK, STORE_WORKERS)
-    return Seen(ratio(tasks.count or None, end - start), cites)
+    return Seen(ratio(tasks.count or None, ctx.metrics.seconds(node)), cites)
 
 
 @of_nodes("store_task_mean", "store_workers", "store_workers_busy", cluster="max", why=NOT_SCRAPED)
@@ -197,6 +195,8 @@ def _creation_p99(ctx: Context, node: str) -> Found:
 
 @of_run("channel_metadata_created_ratio", why="creations or the number of channels are unknown")
 def _created_ratio(ctx: Context) -> Found:
+    if ctx.metrics.with_warmup:
+        return "the only scrape also counts the channels that the warm-up created"
     counts = (number(ctx.asked(f"{kind}_channels")) for kind in ("person", "group"))
     created, channels = ctx.number("channel_metadata_created"), exact_sum(n or 0.0 for n in counts)
     if not channels:

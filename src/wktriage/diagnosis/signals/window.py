@@ -80,6 +80,12 @@ def _profiled(ctx: Context) -> Found:
     return Seen(number(seconds) or 0, cites or ctx.document("window.json", "/profile/start")[1])
 
 
+@of_run("metrics_since_start", why="there is no scrape")
+def _since_start(ctx: Context) -> Found:
+    scrapes = [file for node in ctx.nodes if ctx.bundle.size(file := ctx.metrics.file(node))]
+    return Seen(ctx.bundle.scraped_once, [ctx.bundle.cite(file) for file in scrapes[:1]])
+
+
 @of_run("collection_interrupted", "interruption", "ended_by", "is_baseline", why="no manifest")
 def _manifest(ctx: Context) -> Found:
     if ctx.bundle.manifest is None:
