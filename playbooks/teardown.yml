@@ -18,3 +18,11 @@
         stack_state: absent
         stack_forget: true
         stack_request: "{{ wk_request }}"
+
+    - name: Say where evidence is left
+      ansible.builtin.fail:
+        msg: >-
+          Evidence is left on {{ preflight_finished.left_on | join(', ') }}.
+          Mend what failed above, then run: wktriage fetch
+      when: preflight_finished.left_on | length > 0
+      run_once: true # noqa: run-once[task]

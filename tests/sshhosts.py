@@ -39,6 +39,8 @@ PasswordAuthentication no
 KbdInteractiveAuthentication no
 PermitRootLogin prohibit-password
 MaxStartups 200
+# The default takes a tenth of a second of CPU time for each connection.
+KexAlgorithms curve25519-sha256
 Subsystem sftp internal-sftp
 """
 
@@ -142,7 +144,7 @@ def up(base: Path, nodes: int) -> list[Host]:
     base = base.resolve()
     base.mkdir(parents=True, exist_ok=True)
     base.chmod(0o755)
-    hosts = Hosts(base, _free_subnet())
+    hosts = Hosts(base, _claim_subnet())
     (base / "subnet").write_text(str(hosts.subnet))
     run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "bench", "-f", str(base / "key"))
     _make_switch(hosts)
@@ -170,7 +172,8 @@ def down(base: Path) -> None:
         Host(pid_file.parent.name, "", pid_file.parent).stop()
     subprocess.run(["ip", "link", "delete", f"{hosts.switch}c"], capture_output=True)
     listed = subprocess.run(["ip", "netns", "list"], capture_output=True, text=True).stdout
-    for name in [line.split()[0] for line in listed.splitlines() if line.strip()]:
+    # That of the bridge goes last: with it, the subnet is free for others.
+    for name in sorted((line.split()[0] for line in listed.splitlines() if line), reverse=True):
         if name == hosts.switch or name.startswith(f"{hosts.switch}-"):
             subprocess.run(["ip", "netns", "delete", name], capture_output=True)
 
@@ -185,15 +188,17 @@ def running(base: Path, nodes: int) -> Iterator[list[Host]]:
             down(base)
 
 
-def _free_subnet() -> int:
-    listed = subprocess.run(["ip", "netns", "list"], capture_output=True, text=True).stdout
-    taken = {line.split()[0] for line in listed.splitlines() if line.strip()}
-    return next(n for n in range(1, 255) if f"wkt{n}" not in taken)
+def _claim_subnet() -> int:
+    """Create the namespace of a bridge. Of two tests that try the same at once, one succeeds."""
+    for number in range(1, 255):
+        with contextlib.suppress(RuntimeError):
+            run("ip", "netns", "add", f"wkt{number}")
+            return number
+    raise RuntimeError("no network namespace can be created: see `ip netns list`")
 
 
 def _make_switch(hosts: Hosts) -> None:
     switch, link = hosts.switch, f"{hosts.switch}c"
-    run("ip", "netns", "add", switch)
     inside = ("ip", "-n", switch)
     run(*inside, "link", "add", "bridge", "type", "bridge")
     run(*inside, "link", "set", "bridge", "up")
@@ -254,6 +259,8 @@ def _write_inventory(base: Path, members: list[Host]) -> None:
                 "wk_benchmark_host": True,
                 "ansible_user": "root",
                 "ansible_python_interpreter": "/usr/bin/python3",
+                # Not the open connections to earlier hosts with the same addresses.
+                "ansible_control_path": f"%(directory)s/{os.urandom(4).hex()}-%%h-%%r",
                 "ansible_ssh_private_key_file": str(base / "key"),
                 "ansible_ssh_common_args": (
                     f"-o UserKnownHostsFile={base}/known_hosts -o StrictHostKeyChecking=yes"

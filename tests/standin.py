@@ -43,24 +43,38 @@ class _Handler(BaseHTTPRequestHandler):
         return
 
 
+class _TcpServer(ThreadingHTTPServer):
+    block_on_close = False
+    # With the default of 5, a busy machine drops connections, and they are retried a second later.
+    request_queue_size = 128
+
+    def server_bind(self) -> None:
+        # Without asking a name server, which hosts in namespaces don't have.
+        socketserver.TCPServer.server_bind(self)
+
+
 class _UnixServer(socketserver.ThreadingMixIn, socketserver.UnixStreamServer):
     daemon_threads = True
     block_on_close = False
+    request_queue_size = 128
 
 
 class StandIn:
     """One server; ``answers`` maps a path to bytes, a JSON value or a function of the full path."""
 
-    def __init__(self, answers: dict[str, Any], socket_path: Path | None = None) -> None:
+    def __init__(
+        self,
+        answers: dict[str, Any],
+        socket_path: Path | None = None,
+        address: tuple[str, int] = ("127.0.0.1", 0),
+    ) -> None:
         self.answers = answers
         self.seen: list[str] = []
         self.hung = threading.Event()
         self.closing = threading.Event()
         self._server: Any
         if socket_path is None:
-            self._server = ThreadingHTTPServer(("127.0.0.1", 0), _Handler)
-            self._server.daemon_threads = True
-            self._server.block_on_close = False
+            self._server = _TcpServer(address, _Handler)
             self.url = f"http://127.0.0.1:{self._server.server_address[1]}"
         else:
             self._server = _UnixServer(str(socket_path), _Handler)
@@ -156,7 +170,7 @@ def serving(answers: dict[str, Any], socket_path: Path | None = None) -> Iterato
 
 @contextmanager
 def dripping(head: bytes) -> Iterator[str]:
-    """Answer with ``head``, and from then on with a byte every 50 ms, for at most 5 s."""
+    """Answer with ``head``, and from then on with a byte every 50 ms, for at most a minute."""
     server = socket.create_server(("127.0.0.1", 0))
 
     def answer() -> None:
@@ -165,7 +179,7 @@ def dripping(head: bytes) -> Iterator[str]:
             with connection:
                 connection.recv(4096)
                 connection.sendall(head)
-                for _ in range(100):
+                for _ in range(1200):
                     connection.sendall(b"x")
                     time.sleep(0.05)
 

@@ -5,7 +5,6 @@
 from __future__ import annotations
 
 import json
-import os
 import re
 import shlex
 import signal
@@ -24,8 +23,8 @@ from wktriage.core.errors import TriageError
 from wktriage.core.json_files import parse_object, read_object, write_object
 from wktriage.plugin_support import progress
 from wktriage.plugin_support.action_base import PLAIN, REQUEST, WIDTH, TriageAction
-from wktriage.run import collector
-from wktriage.run.record import BY_USER, CONTROLLER_GONE, process_start
+from wktriage.run import collector, record
+from wktriage.run.record import BY_USER, CONTROLLER_GONE
 
 QUIET_SECONDS = 10
 """Seconds between polls of a host whose progress is not shown."""
@@ -36,13 +35,20 @@ OPENED = "window-opened"
 MAKE = """\
 umask 077; first={out}
 while [ ! -e "$(dirname "$first")" ]; do first=$(dirname "$first"); done
-mkdir -p {out} && printf %s "$first" > {out}/made"""
+mkdir -p {out} && printf '%s\\n' "$first" > {out}/made"""
 REMOVE = """\
-[ -f {out}/made ] || exit 0
-first=$(cat {out}/made); rm -rf {out}; above=$(dirname {out})
-while [ "${{#above}}" -ge "${{#first}}" ] && rmdir "$above" 2>/dev/null; do
-above=$(dirname "$above"); done; true"""
+above=$(dirname {out})
+{{ read -r first < {out}/made; }} 2>/dev/null || first=${{above%/*/collector}}
+rm -rf {out} || exit
+while [ "${{#above}}" -ge "${{#first}}" ] && {{ rmdir "$above" || [ ! -e "$above" ]; }}; do
+above=$(dirname "$above"); done 2>/dev/null; true"""
 """Shell code for hosts: removes the collector's directory, and empty parents created for it."""
+
+PACK = """\
+if [ ! -d {out}/evidence ]; then cat > /dev/null; echo {nothing}; exit; fi
+if [ -f {program} ] && [ $(wc -c < {program}) -eq {size} ]
+then cat > /dev/null; else cat > {program}; fi; {pack}"""
+"""Shell code for hosts that packs the evidence. Standard input replaces a damaged program."""
 
 POLL = """\
 n=0; while [ $n -lt {seconds} ] && ! grep -q '"done":true' {out}/state.json; do
@@ -55,7 +61,7 @@ for name, size in (("{collector.PROGRAM}", int(sys.argv[1])), ("spec.json", -1))
     open(sys.argv[2] + "/" + name, "wb").write(sys.stdin.buffer.read(size))"""
 """Python code for hosts that reads the program and its spec from standard input."""
 
-SSH_ENDED = re.compile(r"^Shared connection to \S+ closed\.\s*$", re.MULTILINE)
+SSH_ENDED = re.compile(r"^(?:Shared c|C)onnection to \S+ closed\.\s*$", re.MULTILINE)
 
 
 class ActionModule(TriageAction):
@@ -133,16 +139,13 @@ class ActionModule(TriageAction):
         if spec is None:
             return {"changed": False, "skipped": True}
         self._heard, self._answered = time.time(), True
-        watch, controller = progress.Watch(time.monotonic()), os.getppid()
+        watch = progress.Watch(time.monotonic())
         for signum in (signal.SIGINT, signal.SIGTERM):
-            signal.signal(signum, signal.default_int_handler)
+            signal.signal(signum, self._interrupt)
         try:
             self._watch(watch, lead=spec["lead"], seconds=collector.deadline_seconds(spec))
         except KeyboardInterrupt:
-            for signum in (signal.SIGINT, signal.SIGTERM):
-                signal.signal(signum, signal.SIG_IGN)
-            # getppid() may still return a process that has just died, so check if it is alive.
-            reason = BY_USER if process_start(controller) is not None else CONTROLLER_GONE
+            reason = record.facts(self.paths).get("interrupted") or CONTROLLER_GONE
             self._low_level_execute_command(self._collector("stop", self._out, "--reason", reason))
             raise
         finally:
@@ -153,6 +156,14 @@ class ActionModule(TriageAction):
             if not (self.paths.packed / OPENED).exists():
                 raise AnsibleActionFail(f"{silent}, before the window began")
         return {"changed": False, "done": watch.done}
+
+    def _interrupt(self, signum: int, _frame: object) -> None:
+        for number in (signal.SIGINT, signal.SIGTERM):
+            signal.signal(number, signal.SIG_IGN)
+        # Our callback notes this, too, but the user may have chosen another.
+        if signum == signal.SIGINT:
+            record.note(self.paths, interrupted=BY_USER)
+        raise KeyboardInterrupt
 
     def _watch(self, watch: progress.Watch, *, lead: bool, seconds: float) -> None:
         poll = POLL.format(out=shlex.quote(self._out), seconds=0 if lead else QUIET_SECONDS)
@@ -193,24 +204,34 @@ class ActionModule(TriageAction):
     # -- collect -------------------------------------------------------------------------------
 
     def _collect(self, reason: str) -> dict[str, Any]:
-        archive, packed = self.paths.packed / f"{self._host}.tar.gz", f"{self._out}/evidence.tar.gz"
-        out = shlex.quote(self._out)
-        pack = self._collector("pack", self._out, packed, "--stop", reason)
-        offer = self._shell(
-            f"if [ -e {out}/state.json ]; then {pack}; else echo {collector.NOTHING}; fi"
+        archive, cleared = self.paths.archive(self._host), self.paths.cleared(self._host)
+        if cleared.exists():
+            return {"changed": False}
+        # Never fetched twice: an interrupted removal may have left only a part on the host.
+        arrived = not archive.exists() and self._fetch(archive, reason)
+        # Long after the run, a clock says nothing about it.
+        if arrived and not self.paths.waiting_file.exists():
+            self._read_clock("after")
+        self._shell(REMOVE.format(out=shlex.quote(self._out)))
+        cleared.touch()
+        return {"changed": archive.exists()}
+
+    def _fetch(self, archive: Path, reason: str) -> bool:
+        """Fetch this host's evidence; return False if it has none."""
+        packed, program = f"{self._out}/evidence.tar.gz", zipapps.content("wkcollect")
+        pack = PACK.format(
+            out=shlex.quote(self._out),
+            nothing=collector.NOTHING,
+            program=shlex.quote(f"{self._out}/{collector.PROGRAM}"),
+            size=len(program),
+            pack=self._collector("pack", self._out, packed, "--stop", reason),
         )
 
         def ask(offset: int, length: int) -> str:
             argv = [self._python, "-c", collector.SEND, packed, str(offset), str(length)]
             return self._shell(shlex.join(argv))
 
-        if not collector.fetch(offer, ask, archive, AnsibleError):
-            return {"changed": False}
-        self._read_clock("after")
-        # On the controller, this directory also has the run's work files.
-        if not self.request.keep_stack and self._connection.transport != "local":
-            self._shell(REMOVE.format(out=out))
-        return {"changed": True}
+        return collector.fetch(self._shell(pack, program), ask, archive, AnsibleError) > 0
 
     def _collector(self, *words: str) -> str:
         return shlex.join([self._python, f"{self._out}/{collector.PROGRAM}", *words])
@@ -218,7 +239,8 @@ class ActionModule(TriageAction):
     def _shell(self, command: str, data: bytes | None = None) -> str:
         done = self._low_level_execute_command(command, in_data=data)
         if done["rc"] != 0:
-            # With a terminal, ssh prints errors to stdout, and "connection closed" to stderr.
-            said = SSH_ENDED.sub("", done["stderr"]).strip() or done["stdout"].strip()
-            raise AnsibleActionFail(said[-500:] or "no message")
+            # Both, since with a terminal the command's errors are in stdout, and ssh's in stderr.
+            streams = (SSH_ENDED.sub("", done[name]).strip() for name in ("stdout", "stderr"))
+            message = "\n".join(text[-500:] for text in streams if text)
+            raise AnsibleActionFail(message or f"a command ended with status {done['rc']}")
         return str(done["stdout"])

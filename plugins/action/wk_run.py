@@ -10,7 +10,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from wktriage.core.errors import InfraError
+from wktriage.core.errors import InfraError, UsageError
+from wktriage.core.paths import note_runs_dir
 from wktriage.plugin_support.action_base import (
     REQUEST,
     TriageAction,
@@ -18,6 +19,7 @@ from wktriage.plugin_support.action_base import (
     stack_hosts,
 )
 from wktriage.plugin_support.extra_vars import typed_variables
+from wktriage.report import verdict_text
 from wktriage.run import planning, record, recovery
 from wktriage.stack.driver import Findings
 
@@ -51,25 +53,41 @@ class ActionModule(TriageAction):
             return {"changed": True, "msg": why}
         places = {"bundle": str(paths.bundle), "work": str(paths.work)}
         if self.dry:
-            return {"changed": state != "finished", "paths": places}
+            return {"changed": state != "finished", "paths": places, "left_on": []}
         if state == "finished":
             finished = recovery.finalise_all(paths.runs_dir, asked=reached(task_vars))
-            return {"changed": bool(finished)}
+            for bundle in filter(Path.exists, finished):
+                self.say(f"The bundle of an earlier run is written: see {bundle / 'summary.md'}")
+            left_on = self._mention(recovery.unfetched(paths.runs_dir))
+            return {"changed": bool(finished), "left_on": sorted(left_on & set(hosts))}
         if state == "opened":
-            self._open(arguments["purpose"], arguments["boot_id"], task_vars)
+            self._open(arguments, task_vars)
             return {"changed": True, "paths": places, "checkout": self.request.checkout}
         if state == "packed":
             return self._pack(arguments["secrets_file"], arguments["interrupted"], task_vars)
         failed = record.failure(paths)
-        record.end(paths)
+        recovery.close(paths)
+        self._mention([paths])
         if failed is not None:
             raise InfraError(failed)
         return {"changed": True}
 
-    def _open(self, purpose: str, boot_id: str | None, task_vars: Mapping[str, Any]) -> None:
+    def _mention(self, runs: list[record.RunPaths]) -> set[str]:
+        """Say what hosts still have of these runs; return their names."""
+        left = [host for paths in runs for host in recovery.left_on_hosts(paths)]
+        if left:
+            # So that `wktriage fetch` finds it.
+            note_runs_dir(self.paths.runs_dir)
+            self.say(f"{verdict_text.left_on_hosts(left)} Run: wktriage fetch")
+        return {host["host"] for host in left}
+
+    def _open(self, arguments: Mapping[str, Any], task_vars: Mapping[str, Any]) -> None:
+        purpose, boot_id = arguments["purpose"], arguments["boot_id"]
         document = planning.run_document(self.request, purpose=purpose, boot_id=boot_id)
         remote = [host.name for host in stack_hosts(task_vars) if host.in_play and not host.local]
         pid = os.getppid()
+        # For whoever has to make the bundle if this process can't.
+        document |= {"cwd": str(Path.cwd()), "secrets": read_secrets(arguments["secrets_file"])}
         record.begin(self.paths, document, pid=pid, remote=remote)
         typed = typed_variables(self._loader)
         finish = finishing_command(typed, self.request, self.paths.work / "typed.json")
@@ -85,9 +103,17 @@ class ActionModule(TriageAction):
             reason = f"{record.LOCK_LOST}; no host could be reached"
             record.note(self.paths, interrupted=reason)
             raise InfraError("the evidence can't be fetched, because no host can be reached")
-        secrets = Path(secrets_file).read_text("utf-8").splitlines() if secrets_file else ()
+        secrets = read_secrets(secrets_file)
         recovery.make_bundle(self.paths, secrets=secrets, interrupted=interrupted or None)
         return {"changed": True}
+
+
+def read_secrets(file: str | None) -> list[str]:
+    """Return the lines of the user's file of secrets. Raises UsageError if it can't be read."""
+    try:
+        return Path(file).read_text("utf-8").splitlines() if file else []
+    except (OSError, UnicodeDecodeError) as exc:
+        raise UsageError(f"evidence_secrets_file can't be read: {exc}") from exc
 
 
 def reached(task_vars: Mapping[str, Any]) -> list[str]:

@@ -102,6 +102,7 @@ class CallbackModule(DefaultCallback):
         self._outcome: dict[str, Any] = {}
         self._hidden = False
         self._broken = False
+        self._noting = False
         self._run: RunPaths | None = None
         self._checkout: str | None = None
         self._pid = os.getpid()
@@ -268,7 +269,13 @@ class CallbackModule(DefaultCallback):
     def _interrupt(self, previous: Any, signum: int, frame: Any) -> None:
         """Print what happens to the run's evidence, then let Ansible handle the signal."""
         if os.getpid() == self._pid:  # new processes of tasks inherit this handler
-            lines = interrupt(self._run)
+            if self._noting:  # a second Ctrl-C would wait for the lock that the first one holds
+                return
+            self._noting = True
+            try:
+                lines = interrupt(self._run)
+            finally:
+                self._noting = False
             # Printing fails if the signal interrupts another print.
             with contextlib.suppress(RuntimeError):
                 self._say("\n".join(lines), constants.COLOR_ERROR)

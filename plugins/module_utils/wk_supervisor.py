@@ -19,6 +19,7 @@ import signal
 import subprocess
 import sys
 import time
+from collections.abc import Iterator
 from typing import Any
 
 MARKER = ".wktriage-processes"
@@ -71,13 +72,28 @@ class Process:
             return int(pid.read()) if self.alive() else None
         return None
 
+    @contextlib.contextmanager
+    def _turn(self) -> Iterator[None]:
+        """Let one caller at a time start or stop the process, so that it has one supervisor."""
+        directory = os.open(self.directory, os.O_RDONLY)
+        try:
+            fcntl.flock(directory, fcntl.LOCK_EX)
+            yield
+        finally:
+            os.close(directory)
+
     def start(self) -> bool:
         """Start the process if it isn't running; return whether it was started.
 
         Raises ProcessError if it can't be executed. Dying at once is evidence, not an error.
         """
-        if self.alive():
-            return False
+        with self._turn():
+            if self.alive():
+                return False
+            self._launch()
+        return True
+
+    def _launch(self) -> None:
         program = os.path.join(os.path.dirname(self.directory), PROGRAM)
         done = subprocess.run(
             [sys.executable, program, "supervise", self.directory],
@@ -92,7 +108,6 @@ class Process:
         if done.stdout:
             said = done.stdout.decode("utf-8", "replace").strip()
             raise ProcessError("%s did not start: %s" % (self.name, said.splitlines()[-1]))
-        return True
 
     def supervise(self) -> None:
         """Run the process in the background, and restart it when it ends, until it is stopped.
@@ -146,7 +161,7 @@ class Process:
 
     def begin_stop(self, number: int = signal.SIGTERM) -> None:
         """Signal the process to end, and tell its supervisor not to restart it."""
-        with contextlib.suppress(FileNotFoundError):
+        with contextlib.suppress(FileNotFoundError), self._turn():
             os.remove(self.path("wanted"))
         with contextlib.suppress(ProcessError):
             self.send(number)
@@ -167,7 +182,7 @@ class Process:
 
 
 def write(path: str, text: str, mode: int = 0o644) -> None:
-    """Write a small file in one step."""
+    """Write a small file in one step. Only the holder of the stack's lock may call this."""
     fresh = path + ".new"
     with open(os.open(fresh, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, mode), "w") as out:
         out.write(text)

@@ -11,7 +11,7 @@ DOCUMENTATION:
       V(followed) waits until it is done, and shows its progress on the simulator's host. On Ctrl-C, the collector
       finishes early. Losing a host is an error before the window, but not later.
     - >-
-      V(collected) fetches the evidence, resuming interrupted transfers, and removes it from remote hosts.
+      V(collected) fetches the evidence, resuming interrupted transfers, and only then removes it from the host.
     - Role C(evidence) calls it.
   options:
     request:

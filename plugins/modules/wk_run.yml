@@ -14,8 +14,8 @@ DOCUMENTATION:
     state:
       description:
         - >-
-          V(found) returns the interrupted runs with evidence on these hosts. V(finished) creates the bundles of all
-          interrupted runs.
+          V(found) returns the earlier runs with evidence on these hosts. V(finished) creates the bundles of all
+          interrupted runs, completes those whose evidence came late, and returns the hosts that still have some.
         - >-
           V(opened) starts a run, V(failed) records which task failed on which hosts, V(packed) creates the bundle from
           the hosts' evidence, V(closed) ends the run.
@@ -33,7 +33,7 @@ DOCUMENTATION:
       description: Why the run ended early (V(packed)).
       type: str
     secrets_file:
-      description: File on the controller with one secret per line, to remove from all evidence (V(packed)).
+      description: File on the controller with one secret per line, to remove from all evidence (V(opened), V(packed)).
       type: path
 EXAMPLES: |
   - name: Find interrupted runs

@@ -28,6 +28,7 @@ class Collector:
         self.run = Run(spec)
         self._profiles = Profiles(self.run)
         self._done = False
+        self._publishing = threading.Lock()
 
     def collect(self) -> None:
         """Run all phases; window.json and collectors.json are written even after an error."""
@@ -67,6 +68,12 @@ class Collector:
 
     def publish(self) -> None:
         """Write state.json, which ``poll`` prints. Raises OSError."""
+        # Read and written in one turn, or an older state could replace the final one.
+        with self._publishing:
+            state = compact_json(self._state()).encode()
+            write_atomic(os.path.join(self.run.out, "state.json"), state)
+
+    def _state(self) -> dict[str, Any]:
         run, window = self.run, self.run.window
         now = time.monotonic()
         with window.changed:
@@ -78,7 +85,7 @@ class Collector:
             left = None
             if window.start is not None and window.end is None:
                 left = round(max(0.0, window.start + window.seconds - now), 1)
-            state = {
+            return {
                 "schema_version": SCHEMA_VERSION,
                 "host": run.host,
                 "lead": run.lead,
@@ -98,7 +105,6 @@ class Collector:
                 # Becomes window.json if the collector dies.
                 "window": window.document(self._cost()),
             }
-        write_atomic(os.path.join(run.out, "state.json"), compact_json(state).encode())
 
     def _publish_until_over(self) -> None:
         """Publish the state and check for a stop request, every second."""

@@ -1,7 +1,13 @@
-"""The commands of the collector: start, poll, stop and pack."""
+"""The commands of the collector: start, poll, stop and pack.
+
+A collector keeps its directory locked while it lives, and whatever is in ``evidence`` gets packed.
+So no other file in that directory decides whether evidence is delivered.
+"""
 
 from __future__ import annotations
 
+import fcntl
+import gzip
 import hashlib
 import json
 import logging
@@ -9,11 +15,13 @@ import os
 import signal
 import tarfile
 import time
+import zlib
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from typing import Any
 
 from wkcollect.collector import Collector
-from wkcollect.evidence import Reserve, compact_json, read_json, write_atomic
-from wkcollect.kernel import start_ticks
+from wkcollect.evidence import PARTIAL, Reserve, compact_json, read_json, replacing, write_atomic
 
 WRONG, FAILED, STILL_RUNNING = 2, 1, 3
 ENDED = "the collector was ended by a signal"
@@ -40,19 +48,21 @@ def start(spec_file: str) -> str:
     out = spec["out_dir"] = os.path.abspath(spec["out_dir"])
     if _running(out):
         raise CommandError(f"a collector already runs in {out}: stop it first")
-    if os.path.exists(os.path.join(out, "state.json")):
+    if has_evidence(out):
         raise CommandError(f"{out} contains an earlier run: use another out_dir")
-    os.makedirs(os.path.join(out, "evidence"), exist_ok=True)
+    os.makedirs(out, exist_ok=True)
     reader, writer = os.pipe()
-    if os.fork() == 0:
-        try:
-            os.close(reader)
-            _detach(spec, writer)
-        except BaseException:
-            logging.exception("the collector ended")
-        finally:
-            # Does not wait for threads, which may still be in a request.
-            os._exit(1)
+    with _locked(out, fcntl.LOCK_EX):
+        os.mkdir(os.path.join(out, "evidence"))
+        if os.fork() == 0:
+            try:
+                os.close(reader)
+                _detach(spec, writer)
+            except BaseException:
+                logging.exception("the collector ended")
+            finally:
+                # Does not wait for threads, which may still be in a request.
+                os._exit(1)
     os.close(writer)
     with os.fdopen(reader, "rb") as pipe:
         answer = pipe.read().decode()
@@ -77,7 +87,7 @@ def _detach(spec: dict[str, Any], writer: int) -> None:
     signal.signal(signal.SIGHUP, signal.SIG_IGN)
     collector = Collector(spec)
     signal.signal(signal.SIGTERM, lambda _signum, _frame: collector.run.stop(ENDED))
-    mark = {"pid": os.getpid(), "start_ticks": start_ticks(os.getpid()), "out_dir": out}
+    mark = {"pid": os.getpid(), "out_dir": out}
     write_atomic(os.path.join(out, "pid"), compact_json(mark).encode())
     collector.publish()
     os.write(writer, compact_json(mark).encode())
@@ -85,21 +95,34 @@ def _detach(spec: dict[str, Any], writer: int) -> None:
     collector.collect()
 
 
-def _running(out: str) -> int | None:
-    """Return the pid of the collector that writes to ``out``, None if it is not running."""
-    mark = read_json(os.path.join(out, "pid"))
+@contextmanager
+def _locked(directory: str, how: int) -> Iterator[None]:
+    """Hold a ``flock`` on a directory. A process that is forked meanwhile keeps it."""
+    file = os.open(directory, os.O_RDONLY)
     try:
-        os.kill(mark["pid"], 0)
-    except (OSError, KeyError, TypeError):
-        return None
-    # Another process may have the same pid by now.
-    ticks = start_ticks(mark["pid"])
-    return mark["pid"] if ticks is None or mark.get("start_ticks") in (None, ticks) else None
+        fcntl.flock(file, how)
+        yield
+    finally:
+        os.close(file)
+
+
+def _running(out: str) -> bool:
+    try:
+        with suppress(FileNotFoundError), _locked(out, fcntl.LOCK_SH | fcntl.LOCK_NB):
+            pass
+    except BlockingIOError:
+        return True
+    return False
+
+
+def has_evidence(out: str) -> bool:
+    """Return whether a collector was ever started in this directory."""
+    return os.path.isdir(os.path.join(out, "evidence"))
 
 
 def poll(out: str) -> str:
     """Return the collector's state as JSON."""
-    return compact_json({**_state(out), "alive": _running(out) is not None})
+    return compact_json({**_state(out), "alive": _running(out)})
 
 
 def stop(out: str, reason: str) -> str:
@@ -112,33 +135,37 @@ def stop(out: str, reason: str) -> str:
             write_atomic(path, reason.encode("utf-8", "replace")[:300])
     except OSError:
         # The disk is full: send a signal instead.
-        pid = _running(out)
-        if pid:
-            os.kill(pid, signal.SIGTERM)
-    return compact_json({"alive": _running(out) is not None, "out_dir": out})
+        mark = read_json(os.path.join(out, "pid"))
+        if mark and _running(out):
+            with suppress(ProcessLookupError):
+                os.kill(mark["pid"], signal.SIGTERM)
+    return compact_json({"alive": _running(out), "out_dir": out})
 
 
 def pack(out: str, tar_file: str, reason: str | None = None) -> str:
     """Pack the evidence of a finished or dead collector; return path, size and hash as JSON.
 
-    With a ``reason``, a running collector is stopped first. An existing tar is not changed, so that
+    With a ``reason``, a running collector is stopped first. An intact tar is not changed, so that
     an interrupted download can be resumed.
     """
     end = time.monotonic() + _FINISH_SECONDS
-    while not _state(out).get("done") and _running(out):
-        if reason is None or time.monotonic() > end:
+    while _running(out):
+        if time.monotonic() > end or (reason is None and not _state(out).get("done")):
             message = "the collector is still running: wait for it, or stop it first"
             raise CommandError(message, STILL_RUNNING)
-        stop(out, reason)
+        if reason is not None:
+            stop(out, reason)
         time.sleep(0.2)
     state = _state(out)
     window_file = os.path.join(out, "evidence", "window.json")
     reserve = Reserve(out)
-    if not os.path.exists(window_file):
-        window = compact_json(_window_of_the_dead(state)).encode()
-        reserve.use(lambda: write_atomic(window_file, window))
-    if not os.path.exists(tar_file):
-        reserve.use(lambda: _archive(out, tar_file))
+    # The pack command of an interrupted controller may still be at work.
+    with _locked(os.path.join(out, "evidence"), fcntl.LOCK_EX):
+        if read_json(window_file) is None and "window" in state:
+            window = compact_json(_last_window(state)).encode()
+            reserve.use(lambda: write_atomic(window_file, window))
+        if not _intact(tar_file):
+            reserve.use(lambda: _archive(out, tar_file))
     total = hashlib.sha256()
     with open(tar_file, "rb") as source:
         for block in iter(lambda: source.read(1 << 20), b""):
@@ -148,24 +175,36 @@ def pack(out: str, tar_file: str, reason: str | None = None) -> str:
     return compact_json({**answer, "done": bool(state.get("done"))})
 
 
-def _window_of_the_dead(state: dict[str, Any]) -> dict[str, Any]:
-    """Return window.json for a collector that died, from its last state.json."""
-    window, reason = state["window"], f"the collector died in phase {state['phase']}"
+def _last_window(state: dict[str, Any]) -> dict[str, Any]:
+    """Return window.json from a collector's last state.json."""
+    window, reason = dict(state["window"]), f"the collector died in phase {state['phase']}"
+    if state["done"]:
+        return window
     if window["start"] and not window["end"]:
         window["end"] = state["sample_time"]
     return {**window, "valid": False, "reason": reason, "interrupted": reason}
 
 
+def _intact(tar_file: str) -> bool:
+    """Return whether an archive is complete, which it may not be after a power failure."""
+    with suppress(OSError, EOFError, zlib.error), gzip.open(tar_file) as archive:
+        return archive.seek(0, os.SEEK_END) > 0
+    return False
+
+
 def _archive(out: str, tar_file: str) -> None:
-    with tarfile.open(tar_file + ".part", "w:gz", compresslevel=1) as archive:
+    def complete(member: tarfile.TarInfo) -> tarfile.TarInfo | None:
+        return None if member.name.endswith(PARTIAL) else member
+
+    with replacing(tar_file) as file, tarfile.open(None, "w:gz", file, compresslevel=1) as archive:
         for name in _PACKED:
             if os.path.exists(os.path.join(out, name)):
-                archive.add(os.path.join(out, name), name)
-    os.replace(tar_file + ".part", tar_file)
+                archive.add(os.path.join(out, name), name, filter=complete)
 
 
 def _state(out: str) -> dict[str, Any]:
-    state = read_json(os.path.join(out, "state.json"))
-    if not isinstance(state, dict):
+    """Return state.json, empty if it is damaged. Raises CommandError without evidence."""
+    if not has_evidence(out):
         raise CommandError(f"nothing was collected in {out}")
-    return state
+    state = read_json(os.path.join(out, "state.json"))
+    return state if isinstance(state, dict) else {}

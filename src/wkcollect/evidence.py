@@ -7,8 +7,8 @@ import json
 import os
 import threading
 import time
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from typing import IO, Any
 
 from wkcollect.http import NOT_RECORDED, Unanswered, describe, parse_json
@@ -16,13 +16,30 @@ from wkcollect.http import NOT_RECORDED, Unanswered, describe, parse_json
 SCHEMA_VERSION = 1
 RESERVE_BYTES = 4 << 20
 FULL = (errno.ENOSPC, errno.EDQUOT)
+PARTIAL = ".part"
+
+
+@contextmanager
+def replacing(path: str) -> Iterator[IO[bytes]]:
+    """Open a file that replaces ``path`` once it is complete. Raises OSError.
+
+    Each writer has a file of its own, so two at once never mix their contents.
+    """
+    partial = f"{path}.{os.urandom(8).hex()}{PARTIAL}"
+    try:
+        with open(partial, "xb") as handle:
+            yield handle
+        os.replace(partial, path)
+    except BaseException:
+        with suppress(OSError):
+            os.remove(partial)
+        raise
 
 
 def write_atomic(path: str, data: bytes) -> None:
-    """Write a file atomically."""
-    with open(path + ".part", "wb") as handle:
+    """Write a file so that readers see all of it or nothing. Raises OSError."""
+    with replacing(path) as handle:
         handle.write(data)
-    os.replace(path + ".part", path)
 
 
 def read_json(path: str) -> Any:

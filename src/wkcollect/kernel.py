@@ -157,12 +157,6 @@ class Proc:
         return directories
 
 
-def start_ticks(pid: int) -> int | None:
-    """Return a process's start in clock ticks since boot; -1 for a zombie, None if unknown."""
-    stat = Proc().stat(pid)
-    return None if stat is None else -1 if stat[1][0] in "ZX" else int(stat[1][19])
-
-
 def cpu_quota(groups: dict[str, str]) -> dict[str, Any]:
     """Return the columns of resources.jsonl about a process's CPU quota and throttling."""
     group = groups.get("cpu", groups.get(""))

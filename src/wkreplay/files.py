@@ -5,6 +5,7 @@ from __future__ import annotations
 import bisect
 import contextlib
 import json
+import os
 from pathlib import Path
 from typing import Any, Dict, NamedTuple
 
@@ -67,7 +68,7 @@ def read_object(path: Path) -> Row:
 
 
 def write_object(path: Path, content: Row) -> None:
-    """Write a JSON object atomically."""
-    temporary = path.with_suffix(".new")
+    """Write a JSON object atomically, even if another process writes it, too."""
+    temporary = path.with_suffix(f".{os.urandom(8).hex()}.new")
     temporary.write_text(json.dumps(content))
     temporary.replace(path)

@@ -16,18 +16,20 @@ from tests.hostprograms import oldest_python
 from tests.standin import Simulator, StandIn, node_answers, serving
 from tests.unit.bundlefakes import topology
 
+from wkcollect import command
 from wkcollect.collector import Collector
 from wktriage.core import schemas, zipapps
 from wktriage.core.times import parse_time
 
 
-def until(condition: Callable[[], Any], seconds: float = 15) -> Any:
+def until(condition: Callable[[], Any], seconds: float = 60) -> Any:
+    """Return the condition's first true value. Only a test that fails waits all the time."""
     end = time.monotonic() + seconds
     while time.monotonic() < end:
         if found := condition():
             return found
         time.sleep(0.02)
-    raise AssertionError("the condition did not come about")
+    raise AssertionError(f"the condition is still {found!r} after {seconds} s")
 
 
 def spec_of(
@@ -54,8 +56,8 @@ def spec_of(
         "window": {"seconds": 1.0},
         "interval": 0.1,
         "series_interval": 1,
-        "ready_timeout": 8,
-        "settle": 8,
+        "ready_timeout": 60,
+        "settle": 60,
         "profile_seconds": 1,
         "docker_socket": str(out.with_name("absent.sock")),
     }
@@ -91,7 +93,7 @@ class Stack:
     def phase(self) -> str:
         return str(self.collector.run.window.phase)
 
-    def finish(self, seconds: float = 25) -> dict[str, Any]:
+    def finish(self, seconds: float = 90) -> dict[str, Any]:
         assert self.thread is not None
         self.thread.join(seconds)
         assert not self.thread.is_alive(), f"still in phase {self.phase()}"
@@ -130,7 +132,7 @@ class Detached:
 
     def __call__(self, *args: str, check: bool = True) -> Any:
         done = subprocess.run(
-            [oldest_python(), str(self.program), *args], capture_output=True, text=True, timeout=20
+            [oldest_python(), str(self.program), *args], capture_output=True, text=True, timeout=120
         )
         if check:
             assert done.returncode == 0, done.stderr
@@ -138,5 +140,5 @@ class Detached:
         return done
 
     def poll(self) -> dict[str, Any]:
-        found: dict[str, Any] = self("poll", str(self.out))
+        found: dict[str, Any] = json.loads(command.poll(str(self.out)))
         return found

@@ -138,7 +138,9 @@ def test_what_failed_names_the_hosts_and_their_reasons() -> None:
     assert "no route to host" in second
 
 
-@pytest.mark.parametrize("stderr", ["", "Shared connection to 10.0.0.4 closed.\r\n"])
+@pytest.mark.parametrize(
+    "stderr", ["", "Shared connection to 10.0.0.4 closed.\r\n", "Connection to h closed.\r\n"]
+)
 def test_what_a_host_said_is_not_hidden_by_the_end_of_its_connection(
     stderr: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -146,6 +148,9 @@ def test_what_a_host_said_is_not_hidden_by_the_end_of_its_connection(
     answer = {"rc": 2, "stdout": "collector: nothing was collected\r\n", "stderr": stderr}
     monkeypatch.setattr(action, "_low_level_execute_command", lambda *_, **__: answer)
     with pytest.raises(AnsibleActionFail, match=r"^collector: nothing was collected$"):
+        action._shell("pack")
+    answer["stderr"] = f"Authorized users only\n{stderr}"
+    with pytest.raises(AnsibleActionFail, match=r"^collector: nothing was collected"):
         action._shell("pack")
 
 

@@ -119,12 +119,12 @@ def node(runs_dir: Path) -> wk_supervisor.Process:
 def test_a_lease_that_runs_out_ends_the_stack_and_keeps_what_it_wrote(
     files: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(wk_lease, "LEASE_SECONDS", 1.5)
+    monkeypatch.setattr(wk_lease, "LEASE_SECONDS", 4.0)
     process = node(tmp_path)
     try:
         assert take(files, ANNA, tmp_path)
-        for _ in range(5):
-            time.sleep(0.5)
+        for _ in range(55):
+            time.sleep(0.1)
             os.utime(files[0])
         assert process.pid()
         until(lambda: not process.alive())

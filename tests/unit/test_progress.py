@@ -43,3 +43,10 @@ def test_a_collector_that_no_longer_changes_is_stalled() -> None:
     watch.update({**STATE, "phase": "logs", "elapsed_s": 2.0}, 20.0)
     assert not watch.stalled(21.0)
     assert watch.line(20.0) is not None
+
+
+def test_the_final_state_counts_even_if_it_follows_another_at_once() -> None:
+    watch = progress.Watch(0.0)
+    for done in (False, True):
+        watch.update({"elapsed_s": 20.7, "done": done}, 1.0)
+    assert watch.done

@@ -86,6 +86,8 @@ def test_only_a_run_whose_process_is_gone_is_interrupted(paths: RunPaths) -> Non
     assert record.interrupted(paths.runs_dir) == []
     assert recovery.finalise_all(paths.runs_dir) == []
     assert paths.pending_file.exists()
+    paths.run_file.write_text("{")
+    assert record.interrupted(paths.runs_dir) == []
     paths.pending_file.write_text("{")  # torn, it still names its run
     assert [run.bundle for run in record.interrupted(paths.runs_dir)] == [paths.bundle]
 
@@ -155,7 +157,11 @@ def test_a_run_on_other_machines_waits_for_a_command_that_can_ask_them(paths: Ru
     assert recovery.to_fetch(paths.runs_dir, ["elsewhere"]) == []
     (run,) = recovery.to_fetch(paths.runs_dir, ["there", "elsewhere"])
     stack = {"driver": "compose", "project": "wktriage-unit-test"}
-    assert run == {"request": {"bundle_id": paths.bundle_id, **stack}, "reason": BY_USER}
+    assert run == {
+        "request": {"bundle_id": paths.bundle_id, **stack},
+        "reason": BY_USER,
+        "interrupted": True,
+    }
     assert recovery.finalise_all(paths.runs_dir, asked=["there"]) == [paths.bundle]
     assert recovery.to_fetch(paths.runs_dir, ["there"]) == []
 

@@ -15,6 +15,7 @@ from typing import Any
 import pytest
 from ansible.module_utils import wk_supervisor
 from tests.unit.collectstack import until
+from tests.unit.test_delivery import overtake
 
 PROGRAM = Path(wk_supervisor.__file__)
 #: Says what it got, then waits; with "deaf" it hears no SIGTERM.
@@ -66,19 +67,30 @@ def test_it_runs_with_its_own_environment_and_nothing_of_ours(
     top: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("WK_SIM_USERS", "5")
-    process = make(top, "wk-node1", "one", env={"WK_SECRET": "hunter2"})
+    secret = os.urandom(8).hex()  # ps also shows what other tests run
+    process = make(top, "wk-node1", "one", env={"WK_SECRET": secret})
     assert process.start()
     said = output(process)
     assert (said["argv"], said["cwd"]) == (["one"], process.directory)
-    assert said["env"]["WK_SECRET"] == "hunter2"
+    assert said["env"]["WK_SECRET"] == secret
     assert "WK_SIM_USERS" not in said["env"]
     shown = subprocess.run(["ps", "-axo", "args"], capture_output=True, text=True).stdout
-    assert "hunter2" not in shown
+    assert secret not in shown
     pid = process.pid()
     assert pid is not None
     assert os.getpgid(pid) == pid
     assert not process.start()
     assert process.pid() == pid
+
+
+def test_two_starts_at_once_make_one_supervisor(top: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    process, started = make(top), []
+
+    def start() -> None:
+        started.append(process.start())
+
+    overtake(monkeypatch, process, "_launch", start, start)
+    assert sorted(started) == [False, True]
 
 
 def test_one_that_ends_by_itself_is_started_again(top: Path) -> None:

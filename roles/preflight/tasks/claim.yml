@@ -38,4 +38,5 @@
   wukongim.triage.wk_run:
     state: finished
     request: "{{ wk_request }}"
+  register: preflight_finished
   run_once: true

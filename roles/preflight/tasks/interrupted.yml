@@ -1,5 +1,5 @@
 ---
-# An interrupted run on other machines: what they have of it, as far as they can be reached.
+# An earlier run on other machines: what they have of it, as far as they can be reached.
 - name: Fetch its evidence
   ansible.builtin.include_role:
     name: wukongim.triage.evidence
@@ -9,6 +9,7 @@
     evidence_interrupted: "{{ preflight_run.reason }}"
 
 - name: Take down what it left
+  when: preflight_run.interrupted
   ignore_unreachable: true
   block:
     - name: Take down its stack

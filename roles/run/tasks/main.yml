@@ -5,6 +5,7 @@
     request: "{{ run_request }}"
     purpose: "{{ run_purpose }}"
     boot_id: "{{ run_boot_id }}"
+    secrets_file: "{{ evidence_secrets_file | default('') }}"
   register: run_opened
   run_once: true
 

@@ -6,6 +6,7 @@ manifest last. So a bundle with a manifest is complete, and never contained a se
 
 from __future__ import annotations
 
+import json
 import re
 import secrets as random
 import shutil
@@ -41,6 +42,7 @@ def assemble(
     clocks: Path | None = None,
     secrets: Iterable[str] = (),
     interrupted: str | None = None,
+    left_on_hosts: Sequence[Mapping[str, Any]] = (),
 ) -> dict[str, Any]:
     """Write the bundle of a run and return its manifest.
 
@@ -48,12 +50,14 @@ def assemble(
     ``run_file`` is run.json. ``references`` are more files for ``references/``, by name, beside
     those in run.json. ``clocks`` is the folder with the hosts' clock readings and problems.
     ``secrets`` are values to redact, beside those found in the configuration. ``interrupted`` says
-    why the run ended early.
+    why the run ended early. ``left_on_hosts`` goes into the manifest: only a bundle that has it may
+    be written again, with what has arrived since.
 
     Raises UsageError when the bundle exists already, InfraError for an invalid topology, and
     SchemaError when a generated document is invalid.
     """
-    if (bundle_dir / layout.MANIFEST).exists():
+    earlier = read_object(bundle_dir / layout.MANIFEST) or {}
+    if (bundle_dir / layout.MANIFEST).exists() and not earlier.get(manifest.LEFT):
         raise UsageError(f"{bundle_dir} is a finished bundle: a bundle is written once")
     run, topology = read_object(run_file) or {}, read_object(topology_file) or {}
     topologies.load(topology_file)
@@ -68,6 +72,10 @@ def assemble(
         stage = scratch / "bundle"
         stage.mkdir()
         document = _fill(stage, hosts, run, topology, references, clocks, redactor, interrupted)
+        # A late fetch does not make a run, or a baseline, any younger.
+        document["created"] = earlier.get("created", document["created"])
+        if left_on_hosts:
+            document[manifest.LEFT] = redactor.document(list(left_on_hosts))
         write_object(stage / layout.MANIFEST, document)
         _move_in(stage, bundle_dir)
     finally:
@@ -86,7 +94,7 @@ def _hash_key(runs: Path) -> bytes:
     It is empty if the file can't be read or written; secrets are then redacted without a hash.
     """
     file = runs / HASH_KEY
-    with suppress(OSError, TriageError):
+    with suppress(OSError, TriageError), private_files.locked(runs):
         if not file.exists():
             private_files.write(file, random.token_hex(32).encode())
         return private_files.read(file, 1024) or b""
@@ -108,8 +116,13 @@ def _hosts(
     hosts = []
     for number, name in enumerate(sorted(names)):
         why = host_evidence.known_problem(name, clocks)
-        hosts.append(host_evidence.read(name, tars.get(name), inbox / f"host-{number}", why))
+        root, lead = inbox / f"host-{number}", name == _lead(topology)
+        hosts.append(host_evidence.read(name, tars.get(name), root, why, lead=lead))
     return sorted(hosts, key=lambda h: not h.lead)
+
+
+def _lead(topology: Mapping[str, Any]) -> str:
+    return str((topology["sim"] or topology["nodes"][0])["host"])
 
 
 def _fill(
@@ -124,8 +137,11 @@ def _fill(
 ) -> dict[str, Any]:
     """Write everything but the manifest to ``stage``, and return the manifest."""
     host_evidence.merge(hosts, stage)
-    lead = (topology["sim"] or topology["nodes"][0])["host"]
-    window = host_evidence.merged_window(stage, hosts, _why_no_window(run, hosts, lead))
+    window = host_evidence.merged_window(stage, hosts, _why_no_window(run, hosts, _lead(topology)))
+    if manifest.ENDED_BY["user"] in (interrupted, window["interrupted"]):
+        interrupted, window = _by_user(interrupted), _by_user(window)
+        for host in hosts:
+            host.report = _by_user(host.report)
     write_object(stage / host_evidence.WINDOW, window)
     recorded = read_object(stage / "fingerprint.json")
     own = ControllerFiles(str(stage))
@@ -151,12 +167,16 @@ def _fill(
         "driver": topology["driver"],
         "purpose": str(run.get("purpose") or "target"),
         "replay_of": topology.get("replay_of"),
-        "complete": interruption is None
-        and bool(hosts)
-        and all(h.state.get("done") for h in hosts),
+        "complete": interruption is None and bool(hosts) and all(h.done for h in hosts),
         "interrupted": interruption,
     }
     return manifest.build(stage, redactor.document(identity), redactor.document(collectors))
+
+
+def _by_user(document: Any) -> Any:
+    """Correct the reason of those who missed a Ctrl-C, and only saw the controller go."""
+    ended_by = manifest.ENDED_BY
+    return json.loads(json.dumps(document).replace(ended_by["controller"], ended_by["user"]))
 
 
 def _why_no_window(
@@ -201,6 +221,8 @@ def failure_text(failed: Mapping[str, Any]) -> str:
 def _move_in(stage: Path, bundle_dir: Path) -> None:
     """Move a finished bundle into place, its manifest last."""
     private_files.directory(bundle_dir)
+    for outdated in (*layout.DERIVED, layout.MANIFEST):
+        (bundle_dir / outdated).unlink(missing_ok=True)
     children = sorted(stage.iterdir(), key=lambda p: (p.name == layout.MANIFEST, p.name))
     for child in children:
         target = bundle_dir / child.name

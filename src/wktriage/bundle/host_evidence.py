@@ -48,11 +48,13 @@ class HostEvidence:
     report: dict[str, Any] = field(default_factory=dict)
     state: dict[str, Any] = field(default_factory=dict)
     problem: str | None = None
+    lead: bool = False
+    """Whether this is the evidence of the collector that watched the simulator."""
 
     @property
-    def lead(self) -> bool:
-        """Whether this host's collector watched the simulator."""
-        return bool(self.report.get("lead") or self.state.get("lead"))
+    def done(self) -> bool:
+        """Whether its collector finished; it writes its report only then."""
+        return bool(self.report or self.state.get("done"))
 
     @property
     def evidence(self) -> Path:
@@ -71,11 +73,13 @@ def known_problem(host: str, folder: Path | None) -> str | None:
     return " ".join((data or b"").decode("utf-8", "replace").split())[:PROBLEM_CHARS] or None
 
 
-def read(host: str, archive: Path | None, root: Path, why: str | None = None) -> HostEvidence:
+def read(
+    host: str, archive: Path | None, root: Path, why: str | None = None, *, lead: bool = False
+) -> HostEvidence:
     """Unpack a host's archive into the new directory ``root``.
 
     ``why`` is the reason for a missing archive, if known. A missing or damaged archive is not an
-    error, but becomes the ``problem``.
+    error, but becomes the ``problem``. ``lead`` counts if the collector's own files don't tell.
     """
     root.mkdir(parents=True)
     evidence = HostEvidence(host, root)
@@ -91,10 +95,11 @@ def read(host: str, archive: Path | None, root: Path, why: str | None = None) ->
     report = read_object(root / REPORT) or {}
     if schemas.problem("collectors", report) is None:
         evidence.report = report
+    evidence.lead = bool((evidence.report or evidence.state).get("lead", lead))
     if refused:
         entries = "entry" if len(refused) == 1 else "entries"
         evidence.problem = f"left out {len(refused)} {entries}, first {refused[0]}"
-    elif report and not evidence.report:
+    elif (report or evidence.done) and not evidence.report:
         evidence.problem = f"its {REPORT} is invalid"
     elif not report:
         phase = evidence.state.get("phase", "unknown")

@@ -18,6 +18,8 @@ ENDED_BY = {
     "controller": "the controller ended before the run did",
 }
 """Start of ``interrupted`` for runs that did not end with a failed task."""
+LEFT = "left_on_hosts"
+"""Key of the list of hosts that still have evidence of the run."""
 _BLOCK = 1 << 20
 
 

@@ -7,6 +7,7 @@ device or directory is refused. Other hard links to the old file keep the old co
 from __future__ import annotations
 
 import errno
+import fcntl
 import itertools
 import os
 import secrets
@@ -46,6 +47,20 @@ def umask(mask: int) -> Iterator[None]:
         yield
     finally:
         os.umask(before)
+
+
+@contextmanager
+def locked(folder: Path) -> Iterator[None]:
+    """Let one process or thread at a time change files in a directory. Raises OSError.
+
+    It needs no disk space, and is not reentrant.
+    """
+    file = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
+    try:
+        fcntl.flock(file, fcntl.LOCK_EX)
+        yield
+    finally:
+        os.close(file)
 
 
 def write(path: Path, data: bytes, *, mode: int = PRIVATE_FILE, synced: bool = True) -> None:

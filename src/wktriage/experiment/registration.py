@@ -13,6 +13,7 @@ from typing import Annotated, Literal
 import msgspec
 
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.manifest import LEFT
 from wktriage.core.errors import TriageError, UsageError
 from wktriage.core.model import SignalSet
 from wktriage.diagnosis import signals, typed_predicates
@@ -81,9 +82,11 @@ class BundleRef(msgspec.Struct, frozen=True):
 
     @classmethod
     def of(cls, bundle: Bundle) -> BundleRef:
-        """Return the reference to a bundle. Raises UsageError when it has no manifest."""
+        """Return the reference to a bundle. Raises UsageError when it has no final manifest."""
         if bundle.manifest is None or bundle.manifest_sha256 is None:
             raise UsageError(f"{bundle.root} has no usable manifest: record the run again")
+        if bundle.manifest.get(LEFT):
+            raise UsageError(f"{bundle.root} has evidence left on hosts: run wktriage fetch first")
         return cls(bundle.bundle_id, bundle.manifest_sha256, str(bundle.root.resolve()))
 
     def open(self, runs_dir: Path) -> Bundle:

@@ -88,7 +88,7 @@ class Watch:
 
     def update(self, state: Mapping[str, Any] | None, now: float) -> None:
         """Update the state; None if it could not be read."""
-        if state is not None and state.get("elapsed_s") != self.state.get("elapsed_s"):
+        if state is not None and state != self.state:
             self.state, self.changed = dict(state), now
 
     @property

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.manifest import LEFT
 from wktriage.core import private_files
 
 
@@ -35,8 +36,9 @@ def write_all(
     # Imported late: commands that only print do not need templates and plots.
     from wktriage.report import page, summary
 
+    left = (bundle.manifest or {}).get(LEFT)
     for name, text in (
-        ("summary.md", summary.render(verdict, cases)),
+        ("summary.md", summary.render(verdict, cases, left)),
         ("report.html", page.render(bundle, dict(verdict), cases)),
     ):
         data = text.encode("utf-8", errors="backslashreplace")

@@ -8,6 +8,7 @@ from typing import Any
 from urllib.parse import quote
 
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.manifest import LEFT
 from wktriage.bundle.readers import pprof, usage
 from wktriage.bundle.readers.jsonl import number
 from wktriage.diagnosis import signals
@@ -35,6 +36,7 @@ def read(bundle: Bundle, verdict: Mapping[str, Any]) -> dict[str, Any]:
         "fingerprint": flat(bundle.shown_json("fingerprint.json") or {}),
         "collectors": collectors(bundle),
         "files": files(bundle),
+        "left": (bundle.manifest or {}).get(LEFT),
     }
 
 

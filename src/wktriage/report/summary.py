@@ -37,12 +37,14 @@ def reason_line(verdict: Mapping[str, Any]) -> str:
     return "; ".join(filter(None, [*parts, more, end])) or "no cause was found"
 
 
-def render(verdict: Mapping[str, Any], cases: Sequence[Any] = ()) -> str:
+def render(verdict: Mapping[str, Any], cases: Sequence[Any] = (), left: object = None) -> str:
     """Return summary.md for a verdict. Text from evidence is never evaluated as a template.
 
-    ``cases`` are :class:`wktriage.report.CaseLink`.
+    ``cases`` are :class:`wktriage.report.CaseLink`, ``left`` is the manifest's ``left_on_hosts``.
     """
     template = rendering.templates("md").get_template("summary.md.j2")
     step = verdict_text.next_step(verdict).change
     reason = reason_line(verdict)
-    return template.render(v=verdict, text=verdict_text, reason=reason, step=step, cases=cases)
+    return template.render(
+        v=verdict, text=verdict_text, reason=reason, step=step, cases=cases, left=left
+    )

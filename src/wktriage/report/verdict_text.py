@@ -12,7 +12,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from wktriage.diagnosis.text import sure
+from wktriage.diagnosis.text import clean, sure
 
 NODES_SHOWN, REASONS_SHOWN, MISMATCHES_SHOWN, DIGEST_SHOWN = 6, 3, 5, 16
 IMPACTS = {
@@ -223,3 +223,18 @@ def tampered(verdict: Mapping[str, Any]) -> list[str]:
 def counted(number: int, noun: str) -> str:
     """Return a number with its noun, such as ``1 file`` or ``2 files``."""
     return f"{number} {noun}" + ("" if number == 1 else "s")
+
+
+def left_on_hosts(entries: object) -> str:
+    """Say which host still has what, and where, from that list of a manifest; empty if none has."""
+    hosts = [e for e in entries if isinstance(e, Mapping)] if isinstance(entries, list) else []
+    sentences = [
+        f"{clean(host.get('host'), 60)} still has "
+        f"{'a copy of ' if host.get('fetched') else ''}its samples, logs and profiles, "
+        f"not redacted, in {clean(host.get('directory'), 200)}."
+        for host in hosts[:2]
+    ]
+    if hosts[2:]:
+        others = ", ".join(str(host.get("host")) for host in hosts[2:])
+        sentences.append(f"The same goes for {clean(others, 200)}.")
+    return " ".join(sentences)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import binascii
 import hashlib
+import os
 import re
 import time
 from collections.abc import Callable, Mapping
@@ -56,8 +57,13 @@ GOOD_SECONDS = 0.05
 
 def directory(request: Request, host: str) -> str:
     """Return the collector's directory on a host. Inventory hosts may share a machine."""
+    return directory_in(request.host_dir, request.bundle_id, host)
+
+
+def directory_in(host_dir: str, bundle_id: str, host: str) -> str:
+    """Return :func:`directory` for an earlier run, whose request is gone."""
     name = re.sub(r"[^A-Za-z0-9_.-]", "_", host)
-    return f"{request.host_dir.rstrip('/')}/.work/{request.bundle_id}/collector/{name}"
+    return f"{host_dir.rstrip('/')}/.work/{bundle_id}/collector/{name}"
 
 
 def spec(
@@ -157,6 +163,9 @@ def fetch(offer: str, ask: Callable[[int, int], str], target: Path, broken: type
     with part.open("ab") as out:
         while (have := out.tell()) < size:
             out.write(_piece(ask, have, min(PIECE_BYTES, size - have), broken))
+        # The host's copy is deleted next.
+        out.flush()
+        os.fsync(out.fileno())
     with part.open("rb") as source:
         if hashlib.file_digest(source, "sha256").hexdigest() != sha256:
             part.unlink()

@@ -2,7 +2,9 @@
 
 ``runs_dir/<bundle_id>/`` is the bundle, and ``runs_dir/.work/<bundle_id>/`` has the run's work
 files. ``runs_dir/.pending/<bundle_id>.json`` exists from before the stack starts until the bundle
-is complete.
+is written. The work files stay longer if a host still has evidence.
+
+The pending file and ``run.json`` among the work files have the same facts, so either may be lost.
 """
 
 from __future__ import annotations
@@ -19,7 +21,7 @@ from wktriage.bundle.assembly import failure_text, scratch_prefix
 from wktriage.bundle.manifest import ENDED_BY
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.json_files import read_object, write_object
-from wktriage.core.private_files import PRIVATE_DIRECTORY, directory, write
+from wktriage.core.private_files import PRIVATE_DIRECTORY, directory, locked, write
 from wktriage.core.times import utc_now
 from wktriage.request.request import Request
 
@@ -53,7 +55,8 @@ class RunPaths:
     ``work`` has the work files: ``run_file`` with the request and the stack's facts,
     ``topology_file`` from the driver, and ``packed`` with the evidence and clock offsets of the
     hosts. ``pending_file`` marks an unfinished run. ``reserve_file`` reserves space, and is deleted
-    on a full disk to record why the run failed.
+    on a full disk to record why the run failed. The pending file becomes ``waiting_file`` if the
+    run ends while a host still has evidence.
     """
 
     def __init__(self, runs_dir: Path, bundle_id: str) -> None:
@@ -63,8 +66,17 @@ class RunPaths:
         self.run_file = self.work / "run.json"
         self.topology_file = self.work / "topology.json"
         self.packed = self.work / "packed"
+        self.waiting_file = self.work / "waiting.json"
         self.pending_file = runs_dir / ".pending" / f"{bundle_id}.json"
         self.reserve_file = runs_dir / ".pending" / f".{bundle_id}.reserve"
+
+    def archive(self, host: str) -> Path:
+        """Return the file that exists once a host's evidence has arrived completely."""
+        return self.packed / f"{host}.tar.gz"
+
+    def cleared(self, host: str) -> Path:
+        """Return the file that exists once a host is known to have nothing of the run any more."""
+        return self.packed / f"{host}.cleared"
 
     @classmethod
     def of(cls, request: Request) -> RunPaths:
@@ -86,66 +98,71 @@ def begin(paths: RunPaths, run: Mapping[str, Any], *, pid: int, remote: Sequence
         raise UsageError(f"{paths.bundle} exists already: bundles are never overwritten") from exc
     for path in (paths.work.parent, paths.work, paths.pending_file.parent):
         directory(path)
-    write_object(paths.run_file, run)
     write(paths.reserve_file, b"\1" * RESERVE_BYTES)
-    pending = {
-        "bundle_id": paths.bundle_id,
-        "project": run.get("project"),
-        "driver": run.get("driver"),
+    document = {
+        **run,
         "remote": list(remote),
         "pid": pid,
         "pid_start": process_start(pid),
         "started": utc_now(),
     }
-    write_object(paths.pending_file, pending)
+    for file in (paths.pending_file, paths.run_file):
+        write_object(file, document)
 
 
-def _update(paths: RunPaths, file: Path, facts: Mapping[str, Any]) -> bool:
-    """Add facts to a file of the run if it exists. Uses the reserved space on a full disk."""
-    document = read_object(file)
-    if document is None:
-        return False
-    try:
-        write_object(file, {**document, **facts})
-    except InfraError:
-        if not paths.reserve_file.exists():
-            raise
-        paths.reserve_file.unlink(missing_ok=True)
-        write_object(file, {**document, **facts})
-    return True
+def _files(paths: RunPaths) -> tuple[Path, Path]:
+    mark = paths.waiting_file if paths.waiting_file.exists() else paths.pending_file
+    return paths.run_file, mark
 
 
-def note(paths: RunPaths, **facts: Any) -> bool:
-    """Add facts to a run's pending file; return whether the run is still unfinished.
+def facts(paths: RunPaths) -> dict[str, Any]:
+    """Return all that was recorded about a run; nothing once it is finished."""
+    run, mark = (read_object(file) or {} for file in _files(paths))
+    return mark | run
+
+
+def note(paths: RunPaths, **news: Any) -> bool:
+    """Add facts to a run's record; return False if it is finished, which it then stays.
 
     ``interrupted`` is why it ends early, ``finish`` the command that finishes a run on other
-    machines, ``guard`` the pid of the guard process.
+    machines, ``cwd`` where to run that, ``guard`` the pid of the guard process. Uses the reserved
+    space on a full disk, and raises InfraError when that is gone, too.
     """
-    return _update(paths, paths.pending_file, facts)
+    if not paths.runs_dir.is_dir():
+        return False
+    with locked(paths.runs_dir):
+        run, mark = _files(paths)
+        if not run.exists() and not mark.exists():
+            return False
+        document = facts(paths) | news
+        for file in (run, mark) if mark.exists() else (run,):
+            try:
+                write_object(file, document)
+            except InfraError:
+                if not paths.reserve_file.exists():
+                    raise
+                paths.reserve_file.unlink()
+                write_object(file, document)
+    return True
 
 
 def note_failure(paths: RunPaths, task: str, message: str) -> None:
     """Record which task of a run failed, and why. Raises InfraError if it can't be written."""
-    _update(paths, paths.run_file, {"failed": {"task": task, "message": message[:2000]}})
-
-
-def note_stack(paths: RunPaths) -> None:
-    """Copy the driver's facts about the stack (stack.json) into run.json."""
-    _update(paths, paths.run_file, read_object(paths.work / "stack.json") or {})
+    note(paths, failed={"task": task, "message": message[:2000]})
 
 
 def failure(paths: RunPaths) -> str | None:
     """Return what failed in a run and on which hosts, or None."""
-    failed = (read_object(paths.run_file) or {}).get("failed")
+    failed = facts(paths).get("failed")
     return str(failed.get("message")) if isinstance(failed, Mapping) else None
 
 
 def why_unfinished(paths: RunPaths) -> str | None:
     """Return the recorded reason why a run ended early, or None."""
-    noted = (read_object(paths.pending_file) or {}).get("interrupted")
+    run = facts(paths)
+    noted, failed = run.get("interrupted"), run.get("failed")
     if isinstance(noted, str):
         return noted
-    failed = (read_object(paths.run_file) or {}).get("failed")
     return failure_text(failed) if isinstance(failed, Mapping) else None
 
 
@@ -166,18 +183,24 @@ def interrupt(paths: RunPaths | None) -> list[str]:
     ]
 
 
-def end(paths: RunPaths) -> None:
+def end(paths: RunPaths, *, waits: bool = False) -> None:
     """Mark a run as finished: remove its work files, its pending file, and an empty bundle.
 
-    Removes partial bundles of killed processes, too.
+    Removes partial bundles of killed processes, too. A run that ``waits`` for a host keeps its work
+    files, from which its bundle can be made again.
     """
     with suppress(OSError):
         paths.bundle.rmdir()
     halves = paths.runs_dir.glob(f"{glob.escape(scratch_prefix(paths.bundle))}*")
-    for folder in (paths.work, *halves):
+    for folder in halves:
         shutil.rmtree(folder, ignore_errors=True)
-    paths.reserve_file.unlink(missing_ok=True)
-    paths.pending_file.unlink(missing_ok=True)
+    with locked(paths.runs_dir):
+        paths.reserve_file.unlink(missing_ok=True)
+        if waits:
+            write_object(paths.waiting_file, facts(paths))
+        else:
+            shutil.rmtree(paths.work, ignore_errors=True)
+        paths.pending_file.unlink(missing_ok=True)
 
 
 def under_way(runs_dir: Path) -> bool:
@@ -187,12 +210,21 @@ def under_way(runs_dir: Path) -> bool:
 
 def interrupted(runs_dir: Path) -> list[RunPaths]:
     """Return the unfinished runs whose process is gone, oldest first."""
+    # Ids are taken from the names of files, since their contents may be damaged.
+    marked = {mark.stem for mark in runs_dir.glob(".pending/*.json")}
+    ids = marked | {file.parent.name for file in runs_dir.glob(".work/*/run.json")}
     runs = []
-    for mark in sorted((runs_dir / ".pending").glob("*.json")):
-        pending = read_object(mark) or {}
-        pid = pending.get("pid")
+    for paths in (RunPaths(runs_dir, name) for name in sorted(ids)):
+        run = facts(paths)
+        pid = run.get("pid")
         start = process_start(pid) if isinstance(pid, int) else None
-        # The id is taken from the file's name, since its contents may be damaged.
-        if start is None or start != pending.get("pid_start"):
-            runs.append(RunPaths(runs_dir, mark.stem))
+        unfinished = paths.pending_file.exists() or (pid and not paths.waiting_file.exists())
+        if unfinished and (start is None or start != run.get("pid_start")):
+            runs.append(paths)
     return runs
+
+
+def waiting(runs_dir: Path) -> list[RunPaths]:
+    """Return the runs that have ended while a host still had evidence, oldest first."""
+    marks = sorted(runs_dir.glob(".work/*/waiting.json"))
+    return [RunPaths(runs_dir, mark.parent.name) for mark in marks]

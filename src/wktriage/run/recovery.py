@@ -5,6 +5,9 @@ background, and if process PID dies before the run is finished, it creates the b
 it finishes a run whose evidence is already on this machine. Evidence on other machines is fetched
 with the teardown playbook. If the guard is gone, too (reboot), or hosts can't be reached, the next
 command finishes the run.
+
+If a host's evidence can't be fetched, the bundle says so and the run waits: every later command on
+that host asks again, and then makes and judges the bundle anew.
 """
 
 from __future__ import annotations
@@ -19,26 +22,24 @@ import time
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
-from typing import Any
+from typing import Any, BinaryIO
 
+from wkcollect import command as collector_command
 from wktriage import report
-from wktriage.bundle import assembly, fingerprint, layout
+from wktriage.bundle import assembly, fingerprint, layout, manifest
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.host_evidence import PROBLEM
+from wktriage.core import private_files
+from wktriage.core import topology as topologies
 from wktriage.core.errors import TriageError
 from wktriage.core.json_files import read_object, write_object
 from wktriage.diagnosis.verdict import verdict_of
 from wktriage.diagnosis.verdict_files import write_verdict
 from wktriage.run import record
 from wktriage.run.baseline import find_twin, in_short, reference
-from wktriage.run.collector import PROGRAM
+from wktriage.run.collector import directory_in
 from wktriage.run.record import CONTROLLER_GONE, RunPaths, process_start
 from wktriage.stack import drivers
-
-ARCHIVE = ".tar.gz"
-"""Suffix of the files with the hosts' evidence, after the host's name."""
-
-PACK_SECONDS = 150
-"""Maximum seconds for a collector to stop and to pack its evidence."""
 
 WATCH_SECONDS = 1.0
 HUNG_SECONDS = 60.0
@@ -54,12 +55,14 @@ def make_bundle(
     addition to those found in configurations; ``interrupted`` says why the run ended early. Raises
     the errors of :func:`assembly.assemble`.
     """
-    record.note_stack(paths)
-    tars = {tar.name.removesuffix(ARCHIVE): tar for tar in paths.packed.glob(f"*{ARCHIVE}")}
-    for spec in (paths.work / "collector").glob("*/spec.json"):
-        host = str((read_object(spec) or {}).get("host"))
-        if host not in tars and (tar := _pack(spec.parent, interrupted or "the run ended")):
-            tars[host] = tar
+    earlier = record.facts(paths)
+    # Recorded, since a bundle that is made again needs the same.
+    secrets = sorted({*secrets, *earlier.get("secrets", ())})
+    interrupted = earlier.get("ended_early", interrupted)
+    stack = read_object(paths.work / "stack.json") or {}
+    record.note(paths, **stack, secrets=secrets, ended_early=interrupted)
+    _pack_here(paths, interrupted)
+    tars = {host: paths.archive(host) for host in _directories(paths)}
     baseline = paths.work / "baseline.json"
     return assembly.assemble(
         paths.bundle,
@@ -70,17 +73,53 @@ def make_bundle(
         clocks=paths.packed,
         secrets=secrets,
         interrupted=interrupted,
+        left_on_hosts=left_on_hosts(paths),
     )
 
 
-def _pack(directory: Path, reason: str) -> Path | None:
-    """Stop a collector on this machine and pack its evidence; None if there is none."""
-    target = directory / f"evidence{ARCHIVE}"
-    pack = [str(directory / PROGRAM), "pack", str(directory), str(target), "--stop", reason]
-    packed = subprocess.run(
-        [sys.executable, *pack], capture_output=True, timeout=PACK_SECONDS, check=False
-    )
-    return target if packed.returncode == 0 else None
+def _directories(paths: RunPaths) -> dict[str, str]:
+    """Return the collector's directory on each host of a run."""
+    if not paths.topology_file.exists():
+        return {}
+    stack = topologies.load(paths.topology_file)
+    top = str(record.facts(paths).get("host_dir") or paths.runs_dir)
+    hosts = sorted({stack.lead, *(node.host for node in stack.nodes)})
+    return {host: directory_in(top, paths.bundle_id, host) for host in hosts}
+
+
+def left_on_hosts(paths: RunPaths) -> list[dict[str, Any]]:
+    """Return ``host`` and ``directory`` of evidence still on hosts, and if it was ``fetched``.
+
+    Another machine counts until it has answered that it has nothing.
+    """
+    remote, left = remote_hosts(paths), []
+    for host, directory in _directories(paths).items():
+        fetched = paths.archive(host).exists()
+        if host in remote:
+            there = not paths.cleared(host).exists()
+        else:
+            there = not fetched and collector_command.has_evidence(directory)
+        if there:
+            left.append({"host": host, "directory": directory, "fetched": fetched})
+    return left
+
+
+def _pack_here(paths: RunPaths, reason: str | None) -> None:
+    """Stop the collectors on this machine that no playbook has asked, and pack their evidence."""
+    remote = remote_hosts(paths)
+    for left in left_on_hosts(paths):
+        if (host := left["host"]) not in remote:
+            private_files.directory(paths.packed)
+            try:
+                archive = str(paths.archive(host))
+                collector_command.pack(left["directory"], archive, reason or "the run ended")
+            except (collector_command.CommandError, OSError) as exc:
+                private_files.write(paths.packed / f"{host}{PROBLEM}", str(exc).encode())
+
+
+def close(paths: RunPaths) -> None:
+    """End a run whose bundle is written. It waits if a host still has evidence."""
+    record.end(paths, waits=bool(left_on_hosts(paths)))
 
 
 def _twin(paths: RunPaths) -> dict[str, Path]:
@@ -127,7 +166,8 @@ def finalise_all(
     Each gets a bundle with the evidence so far, marked as interrupted, and its stack is removed.
     Runs on other machines are skipped unless one of their hosts is in ``asked``, which means that
     its evidence was fetched. Only one process does this at a time, so that no stack is removed
-    during a new run. Raises TriageError when a run can't be finished; the next call tries again.
+    during a new run. Bundles of waiting runs get what has arrived since, and are judged again.
+    Raises TriageError when a run can't be finished; the next call tries again.
     """
     marks = runs_dir / ".pending"
     if not marks.is_dir():
@@ -139,48 +179,92 @@ def finalise_all(
             for paths in record.interrupted(runs_dir)
             if not (remote := remote_hosts(paths)) or set(remote) & set(asked)
         ]
-        return [_finalise(paths, reason) for paths in runs]
+        late = [paths for paths in record.waiting(runs_dir) if not paths.pending_file.exists()]
+        completed = [paths.bundle for paths in late if _complete(paths)]
+        return [*completed, *(_finalise(paths, reason) for paths in runs)]
+
+
+def _outdated(paths: RunPaths) -> bool:
+    """Return whether a run's bundle is missing, or hosts have delivered since it was made."""
+    document = read_object(paths.bundle / layout.MANIFEST)
+    if document is None:
+        return not (paths.bundle / layout.MANIFEST).exists()
+    if not document.get(manifest.LEFT):
+        return False
+    then, now = document[manifest.LEFT], left_on_hosts(paths)
+    return [host["fetched"] for host in then] != [host["fetched"] for host in now]
+
+
+def _complete(paths: RunPaths) -> bool:
+    """Add late evidence to the bundle of a waiting run; return whether there was any."""
+    _pack_here(paths, None)
+    # A bundle that the user has removed stays removed.
+    if outdated := paths.bundle.is_dir() and _outdated(paths):
+        make_bundle(paths)
+        _judge(paths.bundle)
+    close(paths)
+    return outdated
+
+
+def _judge(bundle: Path) -> None:
+    verdict = read_object(write_verdict(bundle, bundle)) or {}
+    report.write_all(Bundle.open(bundle), verdict, bundle)
 
 
 def _finalise(paths: RunPaths, reason: str | None) -> Path:
     bundle = paths.bundle
-    evidence = paths.topology_file.exists()
+    evidence = any(p.exists() for p in (paths.topology_file, bundle / layout.MANIFEST))
     try:
-        if evidence and not (bundle / layout.MANIFEST).exists():
+        if evidence and _outdated(paths):
             make_bundle(paths, interrupted=record.why_unfinished(paths) or reason)
     finally:
         # Remove the stack even if the bundle could not be created.
-        run = read_object(paths.run_file) or {}
+        run = record.facts(paths)
         if run.get("driver") in drivers.names():
             with suppress(*() if evidence else (TriageError,)):
                 drivers.named(run["driver"]).remove(str(run["project"]), paths.runs_dir)
     if not evidence and bundle.is_dir() and any(bundle.iterdir()):
         raise TriageError(f"{bundle} is neither empty nor finished: move it away")
-    record.end(paths)
+    if not evidence and any(paths.packed.glob("*.spec.json")):
+        raise TriageError(f"{paths.work} has evidence, but no topology.json: move it away")
+    close(paths)
     if evidence:
-        verdict = read_object(write_verdict(bundle, bundle)) or {}
-        report.write_all(Bundle.open(bundle), verdict, bundle)
+        _judge(bundle)
     return bundle
 
 
-def to_fetch(runs_dir: Path, hosts: Sequence[str]) -> list[dict[str, Any]]:
-    """Return the interrupted runs with evidence on some of these hosts.
+def unfetched(runs_dir: Path) -> list[RunPaths]:
+    """Return the waiting and the interrupted runs with evidence on hosts."""
+    runs = {p.bundle_id: p for p in (*record.waiting(runs_dir), *record.interrupted(runs_dir))}
+    return [paths for paths in runs.values() if left_on_hosts(paths)]
 
-    Each has the values for its ``request``, and the ``reason`` why it ended early.
+
+def to_fetch(runs_dir: Path, hosts: Sequence[str]) -> list[dict[str, Any]]:
+    """Return the runs that have evidence or a stack on some of these hosts.
+
+    Each has the values for its ``request``, the ``reason`` why it ended early, and whether it was
+    ``interrupted``, so that its stack is still there.
     """
+    places = [(p, [x["host"] for x in left_on_hosts(p)]) for p in record.waiting(runs_dir)]
+    places += [(paths, remote_hosts(paths)) for paths in record.interrupted(runs_dir)]
     runs = []
-    for paths in record.interrupted(runs_dir):
-        pending = read_object(paths.pending_file) or {}
-        if set(remote_hosts(paths)) & set(hosts) and paths.topology_file.exists():
-            stack = {name: pending.get(name) for name in ("bundle_id", "driver", "project")}
-            reason = str(pending.get("interrupted") or CONTROLLER_GONE)
-            runs.append({"request": stack, "reason": reason})
+    for paths, names in places:
+        if set(names) & set(hosts) and paths.topology_file.exists():
+            run = record.facts(paths)
+            stack = {name: run[name] for name in ("driver", "project", "host_dir") if name in run}
+            runs.append(
+                {
+                    "request": {"bundle_id": paths.bundle_id, **stack},
+                    "reason": str(run.get("interrupted") or CONTROLLER_GONE),
+                    "interrupted": not paths.waiting_file.exists(),
+                }
+            )
     return runs
 
 
 def remote_hosts(paths: RunPaths) -> list[str]:
     """Return the hosts of an unfinished run that are other machines."""
-    names = (read_object(paths.pending_file) or {}).get("remote")
+    names = record.facts(paths).get("remote")
     return [str(name) for name in names] if isinstance(names, list) else []
 
 
@@ -204,11 +288,12 @@ def watch(paths: RunPaths, pid: int) -> None:
     while paths.pending_file.exists():
         if start is None or process_start(pid) != start:
             if remote_hosts(paths):
-                _fetch_and_finish(paths)
+                with (paths.work / "finish.log").open("wb") as log:
+                    fetch_and_finish(paths, log)
             else:
                 finalise_all(paths.runs_dir)
             return
-        if hung_at is None and (read_object(paths.pending_file) or {}).get("interrupted"):
+        if hung_at is None and record.facts(paths).get("interrupted"):
             hung_at = time.monotonic() + HUNG_SECONDS
         if hung_at is not None and time.monotonic() > hung_at:
             with suppress(OSError):
@@ -216,20 +301,24 @@ def watch(paths: RunPaths, pid: int) -> None:
         time.sleep(WATCH_SECONDS)
 
 
-def _fetch_and_finish(paths: RunPaths) -> None:
-    """Run the command that finishes a run on other machines. If it fails, the next command will."""
-    command = (read_object(paths.pending_file) or {}).get("finish")
-    if command:
-        with (paths.work / "finish.log").open("wb") as log:
-            subprocess.run(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, check=False)
+def fetch_and_finish(paths: RunPaths, log: BinaryIO | None = None) -> None:
+    """Run the teardown of a run with its inventory and options; output goes to ``log`` if given.
+
+    If it fails, the next command tries again.
+    """
+    run = record.facts(paths)
+    if command := run.get("finish"):
+        # Options may have relative paths.
+        cwd = run["cwd"] if "cwd" in run and Path(run["cwd"]).is_dir() else None
+        subprocess.run(command, cwd=cwd, stdout=log, stderr=log, check=False)
 
 
 def await_guard(paths: RunPaths) -> bool:
     """Wait until the guard of an interrupted run has ended; return whether the run is finished."""
-    guard = (read_object(paths.pending_file) or {}).get("guard")
+    guard = record.facts(paths).get("guard")
     while isinstance(guard, int) and process_start(guard) is not None:
         time.sleep(WATCH_SECONDS / 2)
-    return not paths.pending_file.exists()
+    return not record.facts(paths)
 
 
 if __name__ == "__main__":

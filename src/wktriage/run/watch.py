@@ -420,7 +420,8 @@ class Watch:
             cut.run.follow(self._run)
             clock = cut.run.clock
             cut.conclude(trouble, lambda: clock.mono(self._ring.bring(since, cut.run.evidence)))
-            command.pack(out, str(directory(paths.packed) / f"{host}{recovery.ARCHIVE}"))
+            directory(paths.packed)
+            command.pack(out, str(paths.archive(host)))
             # In another process, since this one would keep the memory that the diagnosis needs.
             finish = [sys.executable, "-m", recovery.__name__, str(paths.runs_dir), paths.bundle_id]
             done = subprocess.run(

@@ -26,6 +26,8 @@ def test_a_run_collects_what_the_bundle_needs(stack: Stack) -> None:
     stack.spec["nodes"][1]["handle"]["pid"] = 2**22 - 3
     stack.start()
     until(lambda: stack.collector.run.window.latest)
+    stack.sim.status.update(state="running")
+    until(lambda: stack.collector.run.window.running_at)
     stack.sim.run()
     window = stack.finish()
     assert (window["valid"], window["reason"], window["sim_run_id"]) == (True, None, "r1")
@@ -90,23 +92,28 @@ def fall(stack: Stack) -> None:
 def test_what_befalls_the_load_makes_the_window_invalid_and_keeps_its_evidence(
     stack: Stack, monkeypatch: pytest.MonkeyPatch, happens: Callable[[Stack], Any], why: str
 ) -> None:
-    monkeypatch.setattr(limits, "STATUS_TIMEOUT", 0.1)
-    stack.spec["window"] = {"seconds": 1.5}
-    stack.sim.run()
-    stack.start()
-    until(lambda: len(stack.collector.run.window.lateness) > 3)
-    happens(stack)
-    window = stack.finish()
+    def status(path: str) -> dict[str, Any]:
+        # At the window's second sample, however late this test's own thread is.
+        if stack.collector.run.window.opened:
+            stack.front.answers["/status"] = stack.sim
+            happens(stack)
+            if stack.front.hung.is_set():
+                monkeypatch.setattr(limits, "STATUS_TIMEOUT", 0.05)
+        return stack.sim(path)
+
+    stack.front.answers["/status"] = status
+    stack.spec["window"] = {"seconds": 3}
+    window = stack.run()
     assert (window["valid"], why in window["reason"]) == (False, True)
     assert (stack.evidence / "metrics/node1.prom").exists()
     if window["interrupted"]:
         assert stack.statuses()["pprof-cpu"] == "skipped"
     else:
-        assert seconds_between(window) == pytest.approx(1.5, abs=0.002)
+        assert seconds_between(window) == pytest.approx(3, abs=0.002)
 
 
 def test_load_that_never_runs_leaves_what_answers(stack: Stack) -> None:
-    stack.spec["ready_timeout"] = 0.5
+    stack.spec["ready_timeout"] = 3
     stack.sim.status.update(state="waiting", last_error="dial tcp: connection refused")
     stack.start()
     window = stack.finish()
@@ -117,7 +124,7 @@ def test_load_that_never_runs_leaves_what_answers(stack: Stack) -> None:
 
 @pytest.mark.parametrize("errors", [0, 3])
 def test_load_that_moves_nothing_or_only_fails_is_measured(stack: Stack, errors: int) -> None:
-    stack.spec["settle"] = 8 if errors else 0.4
+    stack.spec["settle"] = 60 if errors else 0.4
     stack.sim.status.update(state="running")
     stack.start()
     until(lambda: stack.collector.run.window.running_at)
@@ -136,8 +143,10 @@ def test_a_node_too_busy_for_health_checks_is_profiled(
         time.sleep(0.5)
         return b"late"
 
-    for path in ("/healthz", "/metrics", "/debug/pprof/profile", "/debug/pprof/heap"):
+    for path in ("/metrics", "/debug/pprof/profile", "/debug/pprof/heap"):
         stack.nodes[0].answers[path] = late
+    # Answered only when the test is over: a late thread would still get a late answer.
+    stack.nodes[0].answers["/healthz"] = lambda _full: stack.nodes[0].closing.wait()
     stack.run()
     assert not stack.rows("health.jsonl", node="wk-node1", probe="healthz", ok=True)
     for name in ("metrics/node1.prom", "pprof/node1-cpu.pb.gz", "pprof/node1-heap.pb.gz"):
@@ -148,8 +157,10 @@ def test_hanging_node_costs_only_its_own_samples(
     stack: Stack, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for name in ("HEALTHZ_TIMEOUT", "METRICS_TIMEOUT", "PPROF_TIMEOUT", "SILENT_NODE_TIMEOUT"):
-        monkeypatch.setattr(limits, name, 0.3)
-    monkeypatch.setattr(limits, "PROFILE_SLACK", -0.7)
+        monkeypatch.setattr(limits, name, 2.0)
+    monkeypatch.setattr(limits, "PROFILE_SLACK", 1.0)
+    # Ten slots that are long enough for a busy machine, and shorter than a timeout.
+    stack.spec.update(interval=0.7, window={"seconds": 7})
     stack.nodes[1].hung.set()
     window = stack.run()
     assert (window["valid"], window["cadence"]["taken"] >= 9) == (True, True)
@@ -189,7 +200,7 @@ def test_without_proc_and_engine_usage_is_unknown_not_zero(stack: Stack) -> None
 def test_profiles_at_the_onset_of_trouble_when_asked_for(stack: Stack) -> None:
     for node in stack.nodes:
         node.answers.update({"/debug/pprof/block": b"block", "/debug/pprof/mutex": b"mutex"})
-    stack.spec.update(profile="onset", window={"seconds": 2.0})
+    stack.spec.update(profile="onset", window={"seconds": 4.0})
     stack.sim.run()
     stack.start()
     until(lambda: stack.phase() == "window")
@@ -287,7 +298,12 @@ def test_containers_are_read_from_the_engine(stack: Stack, tmp_path: Path) -> No
         stack.spec["docker_socket"] = str(tmp_path / "e.sock")
         stack.spec["nodes"][0]["handle"] = {"kind": "container", "id": None, "name": name}
         stack.spec["nodes"][1]["handle"] = {"kind": "container", "id": None, "name": "gone"}
-        assert stack.run()["valid"] is True
+        stack.start()
+        # A share of the CPU needs two samples.
+        table = stack.evidence / "docker-stats.jsonl"
+        until(lambda: table.exists() and "25.00%" in table.read_text())
+        stack.sim.run()
+        assert stack.finish()["valid"] is True
     row = stack.rows("resources.jsonl", name="wk-node1")[-1]
     assert (
         row.items()

@@ -5,7 +5,6 @@ from __future__ import annotations
 import hashlib
 import json
 import os
-import shutil
 import signal
 import subprocess
 from contextlib import suppress
@@ -37,7 +36,7 @@ def test_detached_run_from_start_to_pack(stack: Stack) -> None:
     assert run("pack", str(run.out), str(stack.tmp / "e.tar"), check=False).returncode == 3
     # Until the load runs, the collector waits, however busy this machine is.
     stack.sim.run()
-    state = until(lambda: (s := run.poll())["done"] and s, 20)
+    state = until(lambda: (s := run.poll())["done"] and s)
     assert (state["window"]["valid"], state["users_connected"]) == (True, 4)
     assert "Traceback" not in (run.out / "collector.log").read_text()
     archive = stack.tmp / "e.tar"
@@ -46,7 +45,7 @@ def test_detached_run_from_start_to_pack(stack: Stack) -> None:
     assert packed["sha256"] == hashlib.sha256(archive.read_bytes()).hexdigest()
     # Packed again, it would be another file, and a part that was fetched would be lost.
     assert run("pack", str(run.out), str(archive)) == packed
-    until(lambda: not run.poll()["alive"])
+    assert run("poll", str(run.out))["alive"] is False
 
 
 def test_killed_collector_leaves_a_window_that_says_so(stack: Stack) -> None:
@@ -68,6 +67,8 @@ def test_a_run_that_goes_on_can_be_ended(stack: Stack, command: str) -> None:
     run = endless(stack)
     run("start", str(run.spec))
     if command == "pack":
+        # That it still runs does not depend on this file.
+        (run.out / "pid").write_text("")
         packed = run("pack", str(run.out), str(stack.tmp / "e.tar"), "--stop", "enough")
         assert packed["done"] is True
     else:
@@ -89,11 +90,11 @@ def test_a_full_disk_neither_keeps_a_run_going_nor_loses_what_it_has(stack: Stac
             while True:
                 filler.write(bytes(4096))
         # What fits into the last page of a file is still written.
-        sizes = [-1]
+        asked_at: dict[int, int] = {}
 
         def stands_still() -> bool:
-            sizes.append((stack.evidence / "status.jsonl").stat().st_size)
-            return len(sizes) > 20 and len(set(sizes[-20:])) == 1
+            size, asked = (stack.evidence / "status.jsonl").stat().st_size, len(stack.front.seen)
+            return asked > asked_at.setdefault(size, asked) + 3
 
         until(stands_still)
         packed = run("pack", str(run.out), str(run.out / "e.tar"), "--stop", "enough")
@@ -113,7 +114,8 @@ def test_a_collector_whose_directory_is_gone_ends_and_leaves_none(stack: Stack) 
     run = endless(stack)
     pid = run("start", str(run.spec))["pid"]
     until(lambda: run.poll()["window"]["cadence"]["taken"] > 1)
-    shutil.rmtree(run.out)
+    # In one step: removing it file by file fails when the collector adds one meanwhile.
+    run.out.rename(stack.tmp / "gone")
     until(lambda: process_start(pid) is None)
     assert not run.out.exists()
 

@@ -7,7 +7,7 @@ import time
 from pathlib import Path
 
 import pytest
-from tests.unit.collectstack import Stack
+from tests.unit.collectstack import Stack, until
 
 from wkcollect import limits, logs
 from wkcollect.clock import iso
@@ -93,9 +93,8 @@ def test_who_serves_no_log_in_time_is_not_waited_for_again(
     node["handle"] = {"kind": "http", "logs_url": stack.nodes[0].url + "/logs"}
     stack.nodes[0].hung.set()
     stack.evidence.mkdir(parents=True)
-    began = time.monotonic()
     logs.collect(Run(stack.spec))
-    assert time.monotonic() - began < 1.5
+    assert len(until(lambda: stack.nodes[0].seen)) == 1
     errors = sorted(stack.evidence.glob("logs/*/wk-node1.log.err"))
     assert [file.parent.name for file in errors] == ["app", "compose", "error", "warn"]
 

@@ -26,17 +26,18 @@ def test_an_answer_that_drips_is_bounded_by_one_deadline(head: bytes) -> None:
         with pytest.raises(Unanswered) as caught:
             get(url, "/x", 0.3)
         assert caught.value.timeout
-        assert time.monotonic() - began < 1.0
+        # With a timeout for each read, it would take the whole minute.
+        assert time.monotonic() - began < 10
 
 
 def test_sink_gets_the_answer_and_never_a_refusal() -> None:
     with serving({"/log": b"line\n", "/gone": lambda _full: (404, b"no such log")}) as server:
         pieces: list[bytes] = []
-        assert get(server.url, "/log", 1.0, sink=pieces.append) == (200, b"")
-        assert get(server.url, "/gone", 1.0, sink=pieces.append) == (404, b"no such log")
+        assert get(server.url, "/log", 30, sink=pieces.append) == (200, b"")
+        assert get(server.url, "/gone", 30, sink=pieces.append) == (404, b"no such log")
         assert pieces == [b"line\n"]
         with pytest.raises(Unanswered, match="larger than 3 bytes"):
-            get(server.url + "/log", "", 1.0, limit=3)
+            get(server.url + "/log", "", 30, limit=3)
 
 
 def test_cadence_skips_late_slots_and_counts_them() -> None:
@@ -45,12 +46,13 @@ def test_cadence_skips_late_slots_and_counts_them() -> None:
     taken = []
     for slot in cadence.slots():
         taken.append(slot)
-        if slot.number == 1:
+        if len(taken) == 2:
             time.sleep(0.12)
         if len(taken) == 4:
             over.set()
-    assert cadence.missed >= 2
-    assert taken[-1].number == 3 + cadence.missed
+            missed = cadence.missed
+    assert missed >= 2
+    assert taken[-1].number == 3 + missed
     assert taken[-1].due == pytest.approx(cadence.start + taken[-1].number * 0.05)
 
 

@@ -11,7 +11,7 @@ MODULES = {
     "experiment": "bisect experiment history investigate regress reproduce verify-fix",
     "incidents": "incidents",
     "judge": "classify explain",
-    "runs": "compare runs",
+    "runs": "compare fetch runs",
     "show": "export open scenarios",
     "triage": "check collect purge teardown triage",
     "verify": "verify verify-citations",

@@ -1,4 +1,4 @@
-"""``wktriage runs|compare``: list, remove and compare runs."""
+"""``wktriage runs|fetch|compare``: list, remove, complete and compare runs."""
 
 from __future__ import annotations
 
@@ -13,10 +13,11 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.cli.arguments import CASES, DIRECTORY, JSON, PATH, run_path
 from wktriage.cli.output import say
 from wktriage.core.categories import CATEGORIES
+from wktriage.core.errors import InfraError
 from wktriage.core.paths import runs_dirs, work_dir
 from wktriage.core.tables import aligned
 from wktriage.diagnosis.text import show, sure
-from wktriage.report.verdict_text import counted
+from wktriage.report.verdict_text import counted, left_on_hosts
 
 PURPOSES = ("target", "baseline", "experiment", "lab")
 CLASSES = (*CATEGORIES, "not classified")
@@ -111,6 +112,27 @@ def _remove(path: Path) -> None:
         shutil.rmtree(path)
     else:
         path.unlink(missing_ok=True)
+
+
+@click.command()
+@_RUNS
+def fetch(runs_dir: Path | None) -> None:
+    """Fetch evidence that runs had to leave on hosts.
+
+    Does a teardown with the inventory and options of each such run, which completes its bundle and
+    judges it again.
+    """
+    from wktriage.run import recovery
+
+    places = runs_dirs() if runs_dir is None else [runs_dir]
+    problems = []
+    for paths in [paths for place in places for paths in recovery.unfetched(place)]:
+        recovery.fetch_and_finish(paths)
+        if left := left_on_hosts(recovery.left_on_hosts(paths)):
+            problems.append(f"{left} Try again later, or give it up by removing {paths.work}")
+    if problems:
+        raise InfraError("\n".join(problems))
+    say("No evidence is left on hosts.")
 
 
 @click.command()

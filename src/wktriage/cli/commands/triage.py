@@ -29,7 +29,7 @@ def run_to_end(playbook: str, options: Mapping[str, Sequence[str]], **own: str) 
         if ended.bundle is not None:
             recovery.finalise_all(ended.bundle.parent, reason=BY_USER)
             if not recovery.await_guard(RunPaths(ended.bundle.parent, ended.bundle.name)):
-                say("The next command on these hosts fetches their part of the evidence.", err=True)
+                say("Some evidence is still on the hosts. Run: wktriage fetch", err=True)
             elif (ended.bundle / "summary.md").exists():
                 say(f"The bundle is finished: see {ended.bundle / 'summary.md'}", err=True)
         raise click.exceptions.Exit(130)
