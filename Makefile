@@ -7,8 +7,10 @@ PYTHON ?= python3
 VENV := .venv
 BIN := $(VENV)/bin
 INCIDENT ?=
-# Twice as many as a small machine has cores: the long tests mostly wait for a replay.
-JOBS ?= 4
+# More than a small machine has cores: the long tests mostly wait for a replay.
+JOBS ?= 6
+# Many images set this. Then every command, and every task of a playbook, compiles its code again.
+unexport PYTHONDONTWRITEBYTECODE
 
 # The code that is shipped to hosts.
 HOST_CODE = plugins/modules plugins/module_utils src/wkcollect src/wkreplay
@@ -30,8 +32,9 @@ triage: $(VENV)/.run ## Triage a recorded incident, no Docker needed: make triag
 	  code=$$?; [ $$code -ge 3 -a $$code -le 5 ] || exit $$code
 
 test: $(VENV)/.dev ## Run every gate and every test that this machine can run
-	@gates=0; $(MAKE) --no-print-directory lint || gates=1; \
-	  $(BIN)/python -m pytest -n $(JOBS) --dist loadgroup --no-loadscope-reorder $(PYTEST_ARGS) && exit $$gates
+	@log=$$(mktemp); nice $(MAKE) --no-print-directory lint JOBS=1 >$$log 2>&1 & gates=$$!; \
+	  $(BIN)/python -m pytest -n $(JOBS) --dist loadgroup --no-loadscope-reorder $(PYTEST_ARGS); \
+	  code=$$?; wait $$gates || code=1; cat $$log; rm $$log; exit $$code
 
 lint: $(VENV)/.dev ## Run the static gates: ruff, mypy, rooms, yamllint, ansible-lint
 	@$(MAKE) --no-print-directory --keep-going --jobs=$(JOBS) --output-sync=target \

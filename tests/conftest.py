@@ -8,10 +8,14 @@ skip into a failure.
 from __future__ import annotations
 
 import functools
+import gc
 import os
+import re
 import shutil
 import subprocess
 from collections import Counter
+from collections.abc import Generator
+from contextlib import suppress
 from pathlib import Path
 
 import ansible.module_utils
@@ -23,8 +27,14 @@ import pytest
 from tests import sshhosts
 from tests.hostprograms import oldest_python
 
-# How long an example takes says how busy the machine is.
-hypothesis.settings.register_profile("any_machine", deadline=None)
+# How long an example takes says how busy the machine is. Every run tries the same examples;
+# `pytest --hypothesis-profile=default` looks for new ones.
+hypothesis.settings.register_profile(
+    "any_machine",
+    deadline=None,
+    derandomize=True,
+    suppress_health_check=[hypothesis.HealthCheck.too_slow],
+)
 hypothesis.settings.load_profile("any_machine")
 
 # Lets tests import plugins without Ansible's collection loader.
@@ -82,14 +92,53 @@ def pytest_report_header() -> str:
     return f"host programs run under {shown.stdout.strip()}: {oldest_python()}"
 
 
+LONGEST = ("test_replay_experiment", "[remote]", "test_wheel", "[processes]", "[compose]")
+"""Tests that take minutes. Each begins at once, on a worker of its own."""
+
+
+# Before xdist reads the groups.
+@pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Run the long tests first; keep those that share an engine, ports or a lock on one worker."""
-    items.sort(key=lambda item: item.path.parent.name != "e2e")
+    """Run the long tests first; keep those that share an engine, a lock or a fixture together."""
+    ranks = {}
     for item in items:
+        e2e = item.path.parent.name == "e2e"
+        longest = [at for at, name in enumerate(LONGEST) if e2e and name in item.nodeid]
+        # A worker reserves its next test, too: short ones wait behind the longest.
+        early = item.path.parent.name == "contract"
+        ranks[item] = (not longest, longest, not early, not e2e)
+        fixtures = item._fixtureinfo.name2fixturedefs.values()
+        shares = any(each[-1].scope == "module" for each in fixtures)
         if item.get_closest_marker("docker"):
             item.add_marker(pytest.mark.xdist_group("docker"))
-        elif item.path.parent.name == "e2e" and not item.get_closest_marker("molecule"):
+        elif shares or (e2e and not item.get_closest_marker("molecule")):
             item.add_marker(pytest.mark.xdist_group(item.path.stem))
+    items.sort(key=ranks.__getitem__)
+
+
+def pytest_collection_finish() -> None:
+    """Spare the garbage collector all that is imported: it would stop every thread to look."""
+    gc.freeze()
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport(
+    item: pytest.Function,
+) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+    """Keep the output, logs and bundles of a failed end-to-end test in build/failed."""
+    report = yield
+    if report.failed and item.path.parent.name == "e2e":
+        kept = item.config.rootpath / "build" / "failed" / re.sub(r"\W+", "-", item.name)[:100]
+        shutil.rmtree(kept, ignore_errors=True)
+        kept.mkdir(parents=True)
+        (kept / "output.txt").write_text(f"{report.longreprtext}\n{report.capstdout}")
+        for name, value in (item.funcargs or {}).items():
+            folder = value if name == "tmp_path" else getattr(value, "folder", None)
+            if folder:
+                with suppress(OSError):  # sockets can't be copied; all else is
+                    shutil.copytree(folder, kept / name, symlinks=True)
+        report.sections.append(("logs and bundles are kept", str(kept)))
+    return report
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:

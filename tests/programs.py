@@ -14,7 +14,7 @@ def run(
     program: str, *words: str, cwd: Path = ROOT, **env: str
 ) -> subprocess.CompletedProcess[str]:
     """Run ``wktriage``, ``ansible-playbook`` or another that lies beside Python, in plain text."""
-    return subprocess.run(
+    done = subprocess.run(
         [str(Path(sys.executable).with_name(program)), *words],
         cwd=cwd,
         umask=0,
@@ -23,6 +23,9 @@ def run(
         text=True,
         env={**os.environ, "WKTRIAGE_PLAIN": "1", **env},
     )
+    # pytest shows this if the test fails.
+    sys.stdout.write(f"$ {program} {' '.join(words)}\n{done.stdout}{done.stderr}")
+    return done
 
 
 def extra(**values: object) -> list[str]:

@@ -15,6 +15,7 @@
           - topology.nodes | map(attribute='handle.kind') | unique == ['container']
           - topology.sim.status_url == 'http://127.0.0.1:25004/status'
           - stack.mode_measured == 'clean'
+        fail_msg: "{{ topology }}; {{ stack }}"
         quiet: true
 
     - name: Ask every node for its health
@@ -42,6 +43,7 @@
           - "'WK_SIM_' not in env_of.results[0].stdout"
           - "'WK_SIM_USERS=20' in env_of.results[1].stdout"
           - "'WK_LOG_LEVEL' not in env_of.results[1].stdout"
+        fail_msg: "{{ env_of.results | map(attribute='stdout') }}"
         quiet: true
 
     - name: Look for what a user's own stack would have
@@ -53,6 +55,7 @@
     - name: Nothing of it was touched
       ansible.builtin.assert:
         that: not users_own.results | map(attribute='stat.exists') is any
+        fail_msg: "{{ users_own.results }}"
         quiet: true
 
 - name: Run a scenario on what was left running
@@ -106,4 +109,5 @@
         that:
           - left.stdout == ''
           - data.stat.exists
+        fail_msg: "{{ left.stdout }}; {{ data.stat }}"
         quiet: true

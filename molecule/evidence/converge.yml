@@ -71,4 +71,5 @@
           - not evidence_result.done
           - not (manifest.content | b64decode | from_json).complete
           - "'status.jsonl' in ((manifest.content | b64decode | from_json).files | map(attribute='path'))"
+        fail_msg: "{{ evidence_result }}; {{ manifest.content | b64decode }}"
         quiet: true

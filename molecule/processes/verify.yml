@@ -17,6 +17,7 @@
           - topology.sim.status_url == 'http://127.0.0.1:25100/status'
           - stack.mode_measured == 'clean'
           - "'compose-config.yml' in stack.cannot_tell"
+        fail_msg: "{{ topology }}; {{ stack }}"
         quiet: true
 
     - name: Wait for every node
@@ -46,6 +47,7 @@
           - env_of.results[0].stdout == 'WK_LOG_LEVEL=debug'
           - "'WK_SIM_USERS=20' in env_of.results[1].stdout_lines"
           - "'WK_LOG_LEVEL' not in env_of.results[1].stdout"
+        fail_msg: "{{ env_of.results | map(attribute='stdout') }}"
         quiet: true
 
     - name: Freeze a node, wake it up, kill it, start it, restart it
@@ -64,6 +66,7 @@
     - name: It is gone and has left a log
       ansible.builtin.assert:
         that: acted.results[1].stdout | length > 0
+        fail_msg: "{{ acted.results }}"
         quiet: true
 
     - name: Nothing listens on its port any more
@@ -120,4 +123,5 @@
           - not stack_result.changed
           - (runs_dir ~ '/.processes/' ~ stack_project) is not exists
           - (data_root ~ '/node1/logs/app.log') is exists
+        fail_msg: "{{ stack_result }}; {{ lookup('ansible.builtin.pipe', 'ls -AR ' ~ runs_dir | dirname) }}"
         quiet: true

@@ -17,6 +17,7 @@
     - name: It made nothing
       ansible.builtin.assert:
         that: (base ~ '/bench-node1/srv/runs') is not exists
+        fail_msg: "{{ lookup('ansible.builtin.pipe', 'ls -AR ' ~ base ~ '/bench-node1/srv') }}"
         quiet: true
 
     - name: Put a stranger's file where a host's data would go
@@ -81,6 +82,7 @@
           - (base ~ '/' ~ item ~ '/srv/runs/.processes/.binaries') is exists
           - (base ~ '/' ~ item ~ '/srv/runs/.processes/wktriage-remote') is not exists
           - (base ~ '/' ~ item ~ '/srv/runs/.work') is not exists
+        fail_msg: "{{ lookup('ansible.builtin.pipe', 'ls -AR ' ~ base ~ '/' ~ item ~ '/srv') }}"
         quiet: true
       loop: [bench-node1, bench-node2, bench-node3, bench-sim]
 
@@ -89,12 +91,14 @@
       vars:
         ask:
           interrupted: true
+          anew: true
           end: interrupted in its window
-          more: [-e, bundle_id=20260101T000000Z-smoke-default-0003, -e, duration=30]
+          more: [-e, bundle_id=20260101T000000Z-smoke-default-0003, -e, duration=300]
 
     - name: The other was told who has them
       ansible.builtin.assert:
         that: asked.stdout is search('in use by \\w+@\\S+, run 20260101T000000Z-smoke-default-0003')
+        fail_msg: "{{ asked.stdout }}"
         quiet: true
 
     - name: Tear down what it left, and what is down
@@ -106,9 +110,10 @@
     - name: Look at the bundle that is finished by now
       ansible.builtin.assert:
         that:
-          - manifest.interrupted is truthy
+          - manifest.interrupted == 'interrupted by the user'
           - own | map(attribute='status') | unique == ['ok']
           - own | map(attribute='host') | sort == ['bench-node1', 'bench-node2', 'bench-node3', 'bench-sim']
+        fail_msg: "{{ manifest.interrupted }}; {{ own }}"
         quiet: true
       vars:
         bundle: "{{ base }}/here/runs/20260101T000000Z-smoke-default-0003"
@@ -120,6 +125,7 @@
         that:
           - "'changed=0' in asked.stdout"
           - (base ~ '/' ~ item ~ '/srv/runs') is not exists
+        fail_msg: "{{ asked.stdout }}; {{ lookup('ansible.builtin.pipe', 'ls -AR ' ~ base ~ '/' ~ item ~ '/srv') }}"
         quiet: true
       loop: [bench-node1, bench-node2, bench-node3, bench-sim]
 
@@ -139,6 +145,7 @@
         that:
           - (base ~ '/' ~ item ~ '/srv/runs/.processes/wktriage-remote') is not exists
           - (base ~ '/bench-node2/srv/runs/.processes/.binaries/precious') is exists
+        fail_msg: "{{ lookup('ansible.builtin.pipe', 'ls -AR ' ~ base ~ '/' ~ item ~ '/srv') }}"
         quiet: true
       loop: [bench-node1, bench-node2, bench-node3, bench-sim]
 
@@ -150,4 +157,4 @@
     - name: Ask for a run with it
       ansible.builtin.include_tasks: tasks/asked.yml
       vars:
-        ask: {says: "bench-node3: Failed to connect"}
+        ask: {says: "bench-node3: Failed to connect", anew: true}

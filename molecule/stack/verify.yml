@@ -18,6 +18,7 @@
         that:
           - topology.driver == 'replay'
           - answers.results | map(attribute='x_replay_of') | unique == [topology.replay_of]
+        fail_msg: "{{ topology }}; {{ answers.results }}"
         quiet: true
 
     - name: Ask for what nobody recorded
@@ -30,6 +31,7 @@
     - name: It is not made up
       ansible.builtin.assert:
         that: "'not recorded' in unknown.content"
+        fail_msg: "{{ unknown.content }}"
         quiet: true
 
     - name: Tear down
@@ -48,4 +50,5 @@
     - name: That changes nothing
       ansible.builtin.assert:
         that: not stack_result.changed
+        fail_msg: "{{ stack_result }}"
         quiet: true

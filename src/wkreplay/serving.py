@@ -57,6 +57,8 @@ class Port:
                 with self._bind(socket.SOCK_STREAM, (match[1], number)) as sock:
                     self.address = (match[1], int(sock.getsockname()[1]))
                     self._claim = self._bind(socket.SOCK_DGRAM, self.address)
+                    # Kept, or the kernel may give the port to another before the replay begins.
+                    self._bound = [sock.dup()]
                 return
             except OSError as caught:
                 error = caught
@@ -79,7 +81,7 @@ class Port:
 
     def bind(self) -> socket.socket:
         """Return a TCP socket that is bound to the port, but does not listen yet."""
-        return self._bind(socket.SOCK_STREAM, self.address)
+        return self._bound.pop() if self._bound else self._bind(socket.SOCK_STREAM, self.address)
 
 
 class Listener(threading.Thread):

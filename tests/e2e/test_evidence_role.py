@@ -110,13 +110,14 @@ def test_role_makes_a_bundle_of_hosts_of_which_one_fails_and_one_has_a_wrong_clo
     # The clock of one host was 90 s ahead: its rows stand where they belong all the same.
     clocks = json.loads((bundle / "clocks.json").read_text())["hosts"]
     (wrong,) = [host for host in clocks if host["host"] == "ahead"]
-    assert wrong["corrected_s"] == pytest.approx(90, abs=0.5)
-    assert wrong["step_s"] == pytest.approx(5, abs=0.5)
+    before, after = (wrong[when]["uncertainty_s"] for when in ("before", "after"))
+    assert wrong["corrected_s"] == pytest.approx(90, abs=before)
+    assert wrong["step_s"] == pytest.approx(5, abs=before + after)
     rows = [json.loads(line) for line in (bundle / "host.jsonl").read_text().splitlines()]
     begin = {row["host"]: parse_time(row["sample_time"]) for row in reversed(rows)}
     assert begin["ahead"] == pytest.approx(begin["first"], abs=10)
     (moved,) = [row for row in document["collectors"] if row["name"] == "clocks"]
-    assert re.search(r"ahead .*\b[45]\.\d+ s forward", moved["error"])
+    assert re.search(f"ahead .* {wrong['step_s']:.3f} s forward", moved["error"])
     errors = {f.name: f.read_text() for f in bundle.rglob("*.err")}
     for number in (1, 2, 4):
         for name in (f"metrics/node{number}.prom", f"pprof/node{number}-cpu.pb.gz"):

@@ -5,11 +5,12 @@ from __future__ import annotations
 import fcntl
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 import pytest
@@ -38,23 +39,43 @@ def alone(scenario: str) -> Iterator[None]:
 @pytest.mark.molecule
 @pytest.mark.slow
 @pytest.mark.parametrize("scenario", [pytest.param(s, marks=needs(s)) for s in SCENARIOS])
-def test_scenario(scenario: str) -> None:
+def test_scenario(scenario: str, tmp_path: Path) -> None:
     tools = Path(sys.executable).parent
     env = os.environ | {
         "PATH": f"{tools}{os.pathsep}{os.environ['PATH']}",
         "MOLECULE_COMMAND_BORDERS": "0",
+        "MOLECULE_EPHEMERAL_DIRECTORY": str(tmp_path / "molecule"),
         "NO_COLOR": "1",
     }
+
+    def molecule(*words: str) -> None:
+        log = tmp_path / f"{words[0]}.log"
+        with log.open("wb") as out:
+            done = subprocess.run(
+                [str(tools / "molecule"), *words, "--scenario-name", scenario],
+                cwd=ROOT,
+                env=env,
+                stdin=subprocess.DEVNULL,
+                stdout=out,
+                stderr=out,
+                timeout=900,
+            )
+        shown = COLOUR.sub("", log.read_text(errors="replace"))
+        # The last lines before the failure, since records of long outputs leave out the middle.
+        assert done.returncode == 0, shown.partition("Executed: Failed")[0][-6000:]
+
     with alone(scenario):
-        done = subprocess.run(
-            [str(tools / "molecule"), "test", "--scenario-name", scenario],
-            cwd=ROOT,
-            env=env,
-            stdin=subprocess.DEVNULL,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            timeout=600,
-        )
-    shown = COLOUR.sub("", done.stdout.decode("utf-8", errors="replace"))
-    # The last lines before the failure, since records of long outputs leave out the middle.
-    assert done.returncode == 0, shown.partition("Executed: Failed")[0][-4000:]
+        try:
+            molecule("test", "--destroy=never")
+        except BaseException:
+            with suppress(OSError):
+                shutil.copytree(tmp_path / "molecule/stack", tmp_path / "stack", symlinks=True)
+            raise
+        finally:
+            molecule("destroy")
+
+
+def test_every_assertion_shows_its_values() -> None:
+    for file in ROOT.glob("molecule/**/*.yml"):
+        text = file.read_text()
+        assert text.count("builtin.assert:") == text.count("fail_msg:"), file

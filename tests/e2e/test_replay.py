@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import errno
 import json
+import os
 import re
 import socket
 import subprocess
@@ -11,6 +13,7 @@ import time
 import urllib.error
 import urllib.request
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import ExitStack
 from dataclasses import dataclass
 from http.client import RemoteDisconnected
@@ -30,6 +33,14 @@ FULL = ROOT / "tests" / "fixtures" / "replay" / "full"
 PROGRAM = [sys.executable, str(zipapps.build("wkreplay"))]
 SERVE = ["serve", "--bundle", str(FULL), "--incident", "made-up"]
 NAMES = ("wk-node1", "wk-node2", "wk-node3", "wk-sim")
+ZERO = parse_time("2026-11-01T10:00:00Z")
+STEPPED = """\
+import os, sys
+from wkreplay import __main__, surfaces
+surfaces.Clock.moment = lambda _self: os.stat(__file__).st_mtime_ns
+sys.exit(__main__.main())
+"""
+"""A replay whose clock stands still at the time of its own file, which the test sets."""
 
 
 @dataclass
@@ -40,27 +51,31 @@ class Replay:
     shift_ms: int
     pidfile: Path
 
-    def get(self, name: str, path: str, timeout: float = 1.0) -> tuple[int, bytes, Any]:
+    def get(self, name: str, path: str, timeout: float = 30) -> tuple[int, bytes, Any]:
         """Return (status, body, headers)."""
         url = f"http://127.0.0.1:{self.ports[name]}{path}"
         with urllib.request.urlopen(url, timeout=timeout) as answer:
             return answer.status, answer.read(), answer.headers
 
-    def second(self) -> float:
-        """Return where the recording's clock is, in seconds since its stack started."""
-        return time.time() - self.shift_ms / 1e3 - parse_time("2026-11-01T10:00:00Z") / 1e9
+    def go_to(self, second: float) -> None:
+        """Set the clock of a stepped replay, in seconds since the recorded stack started."""
+        _set_clock(self.pidfile.with_name("wkreplay_stepped.py"), second)
 
-    def wait_until(self, second: float) -> None:
-        """Wait until the recording's clock is there."""
-        time.sleep(max(0, second - self.second()))
-
-
-def _run(*args: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([*PROGRAM, *args], capture_output=True, text=True, timeout=30)
+    def listens(self, name: str) -> bool:
+        with socket.socket() as probe:
+            return probe.connect_ex(("127.0.0.1", self.ports[name])) != errno.ECONNREFUSED
 
 
-def _command(*args: str) -> str:
-    done = _run(*args)
+def _set_clock(program: Path, second: float) -> None:
+    os.utime(program, ns=(0, ZERO + int(second * 1e9)))
+
+
+def _run(*args: str, program: list[str] = PROGRAM) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([*program, *args], capture_output=True, text=True, timeout=120)
+
+
+def _command(*args: str, program: list[str] = PROGRAM) -> str:
+    done = _run(*args, program=program)
     assert done.returncode == 0, done.stderr
     return done.stdout
 
@@ -73,9 +88,12 @@ def start(tmp_path: Path) -> Iterator[Starter]:
     """Start a replay of a bundle whose clock begins at a second of the recording."""
     with ExitStack() as stack:
 
-        def begin(at: float, bundle: Path = FULL) -> Replay:
+        def begin(at: float, bundle: Path = FULL, *, stepped: bool = False) -> Replay:
+            program = tmp_path / "wkreplay_stepped.py"
+            program.write_text(STEPPED)
+            _set_clock(program, at)
             pidfile = tmp_path / "replay.pid"
-            begins = Recording(bundle).begin - parse_time("2026-11-01T10:00:00Z")
+            begins = Recording(bundle).begin - ZERO
             _command(
                 "serve",
                 "--pidfile",
@@ -86,6 +104,7 @@ def start(tmp_path: Path) -> Iterator[Starter]:
                 "made-up",
                 *(f"--listen={name}=127.0.0.1:0" for name in NAMES),
                 "--control=127.0.0.1:0",
+                program=[sys.executable, str(program)] if stepped else PROGRAM,
             )
             begin_at = time.time() - at + begins / 1e9
             _command("begin", "--pidfile", str(pidfile), "--start-at", repr(begin_at))
@@ -97,21 +116,23 @@ def start(tmp_path: Path) -> Iterator[Starter]:
 
 
 def test_failures_feel_as_they_did(start: Starter) -> None:
-    replay = start(23.0)
+    replay = start(23.0, stepped=True)
+    until(lambda: all(map(replay.listens, replay.ports)))
     assert replay.get("wk-node2", "/healthz")[0] == 200
-    replay.wait_until(25.1)
+    replay.go_to(25.1)
     with pytest.raises((ConnectionResetError, RemoteDisconnected, urllib.error.URLError)) as reset:
         replay.get("wk-sim", "/status")
     assert classify_error(str(reset.value)) == RESET
-    replay.wait_until(26.2)
+    replay.go_to(26.2)
     _code, _body, headers = replay.get("wk-sim", "/status")
     assert (headers["X-Replay-Of"], headers["X-Replay"]) == ("made-up", None)
     # Paused: the connection is taken, and nothing comes.
     for path in ("/healthz", "/metrics"):
         with pytest.raises(TimeoutError):
             replay.get("wk-node2", path, timeout=0.5)
-    replay.wait_until(28.2)
+    replay.go_to(28.2)
     # Killed: the port is closed, and still ours.
+    until(lambda: not replay.listens("wk-node3"))
     with pytest.raises(urllib.error.URLError, match="refused"):
         replay.get("wk-node3", "/healthz")
     with socket.socket() as other, pytest.raises(OSError, match="in use"):
@@ -120,7 +141,7 @@ def test_failures_feel_as_they_did(start: Starter) -> None:
     assert json.loads(replay.get("control", "/_replay/wk-node3/resource")[1])["state"] == "exited"
     assert replay.get("control", "/_replay/wk-node2/logs/app")[1].count(b"\n") == 1
     # After the end the last state is served, and said to be that.
-    replay.wait_until(30.2)
+    replay.go_to(30.2)
     _code, body, headers = replay.get("wk-sim", "/status")
     assert headers["X-Replay"] == "recording ended"
     assert json.loads(body)["messages_sent"] == 70
@@ -136,9 +157,14 @@ def test_a_frozen_node_answers_once_it_is_free(start: Starter, tmp_path: Path) -
         if row["node"] == "wk-node2" and row["sample_time"] >= "2026-11-01T10:00:28":
             row.update(ok=True, error=None, http_status=200, took_ms=1.0, body="{}")
     (bundle / "health.jsonl").write_text("".join(json.dumps(row) + "\n" for row in rows))
-    replay = start(26.1, bundle)
-    assert replay.get("wk-node2", "/healthz", timeout=20)[0] == 200
-    assert replay.second() >= 27.5
+    replay = start(26.1, bundle, stepped=True)
+    until(lambda: replay.listens("wk-node2"))
+    with ThreadPoolExecutor() as pool:
+        answer = pool.submit(replay.get, "wk-node2", "/healthz")
+        for second in (27.4, 28.2):
+            assert not wait([answer], timeout=0.5).done
+            replay.go_to(second)
+        assert answer.result()[0] == 200
 
 
 def test_what_cannot_be_served_is_refused_and_stop_stops_its_own_only(
@@ -178,8 +204,11 @@ def test_a_held_port_is_nobody_elses_and_mute_until_it_begins(tmp_path: Path) ->
         replay = Replay(held, 0, first)
         with pytest.raises(urllib.error.URLError, match="refused"):
             replay.get("wk-sim", "/status")
+        with socket.socket() as stranger, pytest.raises(OSError, match="in use"):
+            stranger.bind(("127.0.0.1", held["wk-sim"]))
         _command("begin", "--pidfile", str(first), "--start-at", repr(time.time()))
-        assert replay.get("wk-sim", "/status", timeout=5)[0] == 200
+        until(lambda: replay.listens("wk-sim"))
+        assert replay.get("wk-sim", "/status")[0] == 200
     finally:
         for pidfile in (first, second):
             assert _command("stop", "--pidfile", str(pidfile)) == "stopped\n"
@@ -205,7 +234,7 @@ def test_a_replay_that_nobody_could_stop_any_more_ends(held: bool, tmp_path: Pat
 @pytest.fixture
 def replayed(start: Starter, tmp_path: Path) -> tuple[Replay, Path]:
     """Collect the replay of the fixture with the real collector; return where its files lie."""
-    replay = start(18.0)
+    replay = start(12.0)
 
     def handle(name: str) -> dict[str, str]:
         base = f"http://127.0.0.1:{replay.ports['control']}/_replay/{name}/"
@@ -215,7 +244,9 @@ def replayed(start: Starter, tmp_path: Path) -> tuple[Replay, Path]:
     *nodes, sim = (f"http://127.0.0.1:{replay.ports[name]}" for name in NAMES)
     out = tmp_path / "collected"
     spec = spec_of(out, nodes, sim + "/status", handle)
-    spec.update(window={"seconds": 8}, interval=1.0, series_interval=4, ready_timeout=20)
+    spec.update(window={"seconds": 8}, interval=1.0, series_interval=4, ready_timeout=30)
+    # Just after each recorded sample: one that is late still gets the answer of the same second.
+    spec["begin_at"] = ZERO / 1e9 + replay.shift_ms / 1e3 + 18.1
     (tmp_path / "spec.json").write_text(json.dumps(spec))
     run = [sys.executable, str(zipapps.build("wkcollect"))]
     subprocess.run([*run, "start", str(tmp_path / "spec.json")], check=True, timeout=20)

@@ -42,6 +42,11 @@ class Installed:
     home: Path
     cwd: Path
 
+    @property
+    def folder(self) -> Path:
+        """What is kept if a test fails."""
+        return self.cwd
+
     def run(self, *args: str) -> subprocess.CompletedProcess[str]:
         env = {"PATH": os.environ["PATH"], "HOME": str(self.home), "LC_ALL": "C.UTF-8"}
         return subprocess.run(

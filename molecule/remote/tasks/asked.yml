@@ -16,7 +16,8 @@
     ANSIBLE_STDOUT_CALLBACK: ansible.builtin.default
     ANSIBLE_CONFIG: "{{ project }}/ansible.cfg"
     # A connection that is open already asks no host for its key.
-    ANSIBLE_SSH_ARGS: "-o ControlMaster={{ 'no -o ControlPath=none' if ask.anew is defined else 'auto' }}"
+    ANSIBLE_SSH_ARGS: >-
+      -o ControlMaster={{ 'no -o ControlPath=none' if ask.anew is defined else 'auto -o ControlPersist=30s' }}
   register: asked
   changed_when: true
   failed_when: (asked.rc == 0) == (ask.says is defined)
