@@ -251,7 +251,9 @@ def to_fetch(runs_dir: Path, hosts: Sequence[str]) -> list[dict[str, Any]]:
     for paths, names in places:
         if set(names) & set(hosts) and paths.topology_file.exists():
             run = record.facts(paths)
-            stack = {name: run[name] for name in ("driver", "project", "host_dir") if name in run}
+            stack: dict[str, Any] = {
+                name: run[name] for name in ("driver", "project", "host_dir") if name in run
+            }
             runs.append(
                 {
                     "request": {"bundle_id": paths.bundle_id, **stack},
