@@ -58,6 +58,7 @@ causes:
   - element: delivery_queues
     title: a full delivery queue
     component: delivery
+    consequence: true
     # Deliveries do not drain, so the queue before them fills up, too.
     when: recipient_queue_fill >= 0.9 and append_handoff_fill >= 0.9
     category: {failed_sends: delivery_path, failed_receives: delivery_path, capacity: delivery_path}

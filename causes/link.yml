@@ -9,8 +9,9 @@ causes:
     node: true
     # TCP loses half of its rate well below 2 % of packet loss (Mathis 1997). Calls to healthy nodes differ by a factor
     # of up to 1.6, on busy hosts, too; calls over a bad link by 80 and more.
+    # A node whose code is slow makes its peers fail, too. But then TCP and the pushes in both directions are fine.
     when: >-
-      (peers_reporting_failures >= 2 and peer_reported_failure_share >= 0.8)
+      ((peers_reporting_failures >= 2 and peer_reported_failure_share >= 0.8)
       or (peers_reporting_failures >= 1 and peer_reported_failure_share >= 0.8 and peer_reported_failures >= 5)
       or link_failure_suspected == true
       or peer_connects >= 50
@@ -18,7 +19,9 @@ causes:
       or rpc_served_vs_peers <= 0.1
       or (push_rpc_latency_to_vs_others >= 4 and push_rpc_latency_to_mean >= 0.03)
       or (quorum_wait_vs_peers >= 10 and quorum_wait_mean >= 0.1 and storage_commit_vs_peers < 2)
-      or (node_tcp_retransmit_ratio >= 0.02 and sim_tcp_retransmit_ratio < 0.02)
+      or (node_tcp_retransmit_ratio >= 0.02 and sim_tcp_retransmit_ratio < 0.02))
+      and not seen(node_tcp_retransmit_ratio < 0.02 and peer_connects < 50 and push_errors < 3 and push_errors_to < 3
+      and push_rpc_latency_to_vs_others < 4)
     category: {failed_sends: send_path, failed_receives: delivery_path, capacity: distributed_lag}
     message:
       - if: any_node(peer_connects >= 50)
@@ -28,9 +31,12 @@ causes:
       - if: not seen(any_node(push_errors_to >= 3)) and not seen(any_node(peer_connects >= 50))
         say: >-
           The cluster network of {nodes} is slow or loses packets.
-      - >-
-        Calls to {nodes} take {push_rpc_latency_to_mean}, {push_rpc_latency_to_vs_others} times as long as calls
-        to the other nodes.
+      - if: any_node(push_rpc_latency_to_vs_others >= 4)
+        say: >-
+          Calls to {nodes} take {push_rpc_latency_to_mean}, {push_rpc_latency_to_vs_others} times as long as calls
+          to the other nodes.
+      - if: any_node(quorum_wait_vs_peers >= 10)
+        say: "Appends of {nodes} wait {quorum_wait_mean} for their followers, {quorum_wait_vs_peers} times as long."
     incidents: [d01, partition2, outbound3, busy-outbound, busy-inbound, loss1, flap1]
     hypothesis: cluster_network
 
@@ -57,6 +63,7 @@ causes:
   - element: slow_node
     title: a node that is slower than the others in everything
     component: node_process
+    consequence: true
     node: true
     # What slows it down is not recorded. Healthy nodes differ by up to 1.3, 1.7 and 1.6 in these three, on
     # busy hosts, too.
@@ -75,6 +82,7 @@ causes:
   - element: stuck_channels
     title: channels that refuse every message
     component: channel_append
+    consequence: true
     node: true
     # A full queue refuses appends while others wait for seconds. A channel that refuses them although the queue is
     # idle is stuck: 5 of 250 channels were, after the connections between the nodes had broken once.

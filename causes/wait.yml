@@ -1,24 +1,15 @@
 ---
-# What messages wait for. The stage that took longest compared with the baseline is checked first. Of the causes that
-# serve a stage, the first that holds wins: limits that do not depend on the machine, then the machine, then the rest.
+# What messages wait for. The slowest stage is checked first. Of the causes that serve a stage, the first that holds
+# wins: limits that do not depend on the machine, then the machine, then the rest. Each needs evidence of its own: that
+# a stage is slow proves nothing about its disk, its network or its pool.
 schema_version: 1
 causes:
-  - element: gateway_workers
-    title: too few gateway workers
-    component: gateway
-    serves: [gateway]
-    # Healthy: 0.01 s. A slow append makes sends wait, too, but not longer than the append itself takes.
-    when: dispatch_wait_mean >= 0.1 and dispatch_wait_mean >= append_mean and append_mean <= 0.1
-    category: {failed_sends: send_path, capacity: server_hot_path}
-    message:
-      - "Sends wait {dispatch_wait_mean} for a gateway worker. The work itself takes only {append_mean}."
-    incidents: [batches]
-    hypothesis: gateway_workers
-
   - element: channel_creation
     title: channels that are created while messages wait
     component: channel_append
+    consequence: true
     serves: [create]
+    seconds: channel_create_mean
     when: channel_metadata_created_ratio >= 0.2 and (channel_metadata_create_p99 >= 0.5 or pull_hint_errors > 0)
     category: {failed_sends: cold_start, capacity: cold_start}
     message:
@@ -30,6 +21,7 @@ causes:
   - element: append_effects
     title: too few workers before the append
     component: channel_append
+    consequence: true
     serves: [route]
     # At 65 % utilisation the mean wait is about twice the service time (M/M/1). Healthy: 0.001.
     when: effect_pool_busy >= 0.65 and not seen(append_mean > 0.1)
@@ -44,6 +36,7 @@ causes:
     title: commits that are held back
     component: storage_commit
     serves: [create, append_pool, own_store, followers, append_rest]
+    seconds: storage_collect_mean
     # Default: 1 ms. On a busy host up to 16 ms.
     when: storage_collect_mean >= 0.03
     category: {failed_sends: send_path, failed_receives: send_path, capacity: server_hot_path}
@@ -58,6 +51,7 @@ causes:
     title: a slow disk
     component: storage_commit
     serves: [create, route, append_pool, own_store, followers, append_rest]
+    seconds: storage_commit_mean
     # The time of a commit includes waiting for a CPU. The kernel says how much of it the disk took; on a busy host half
     # of that may be waiting for a CPU, too. Without this figure, compare with a push, which needs no disk: if CPU is
     # short, it takes 2 to 6 times as long as a commit; if the disk is slow, a third or less. The same shows a limit on
@@ -83,7 +77,7 @@ causes:
   - element: other_processes
     title: other processes that take the host's CPU
     component: host
-    serves: [client, gateway, create, route, append_pool, own_store, followers, append_rest]
+    serves: [client, gateway, create, route, append_pool, own_store, followers, append_rest, delivery]
     when: host_cpu_busy >= 0.9 and (foreign_cpu_of_host >= 0.2 or host_cpu_steal >= 0.2)
     category: {failed_sends: local_capacity, failed_receives: local_capacity, capacity: local_capacity}
     message:
@@ -99,7 +93,7 @@ causes:
   - element: host_cpu
     title: a host without CPU left
     component: host
-    serves: [client, gateway, create, route, append_pool, own_store, followers, append_rest]
+    serves: [client, gateway, create, route, append_pool, own_store, followers, append_rest, delivery]
     # If the host's CPU is not recorded: with free CPU a push, which needs no disk, takes 2 to 16 ms and a commit up to
     # 7 ms. If both are slow, it is the CPU, which both need.
     # From 80 % on, work waits longer for one of two CPUs than it runs (M/M/2). Storing an append takes 4 to 17 ms on a
@@ -140,19 +134,24 @@ causes:
   - element: network
     title: a slow network between the nodes
     component: transport
-    serves: [route]
-    # If forwarding takes most of the time, its slowest calls take longer than a mean send. It is measured up to 2.5 s.
-    when: forward_append_p99 >= send_server_latency_mean or forward_append_p99 >= 2.5
+    serves: [route, followers, delivery]
+    seconds: push_rpc_latency_mean
+    # A push needs the network, but no disk and no lock. With free CPU it takes 2 to 16 ms. TCP loses half of its rate
+    # well below 2 % of packet loss (Mathis 1997).
+    when: >-
+      all_nodes(node_tcp_retransmit_ratio >= 0.02)
+      or all_nodes(push_rpc_latency_to_mean >= 0.04) and not seen(host_cpu_busy >= 0.8)
     category: {failed_sends: send_path, failed_receives: delivery_path, capacity: distributed_lag}
     message:
-      - "The network between the nodes is slow: messages spend most of their time on it."
-      - "The append itself takes {append_mean}."
+      - "The network between the nodes is slow."
+      - "A call that needs no disk takes {push_rpc_latency_mean}."
     incidents: [lossy]
     hypothesis: cluster_network
 
   - element: controller_queue
     title: a full queue of the controller
     component: controller
+    consequence: true
     serves: [create, route]
     when: controller_queue_fill >= 0.5
     category: {failed_sends: send_path, capacity: server_hot_path}
@@ -161,26 +160,16 @@ causes:
     incidents: [H28]
     hypothesis: unexplained
 
-  - element: followers
-    title: appends that wait for their followers
-    component: replication
-    serves: [followers]
-    when: quorum_wait_share > 0.5
-    category: {failed_sends: send_path, capacity: distributed_lag}
-    message:
-      - "Appends wait {quorum_wait_mean} for their followers, {quorum_wait_share} of their time."
-      - "A commit to the disk takes {storage_commit_mean}."
-    incidents: [slow-july]
-    by_load: true
-    hypothesis: replication_rpc
-
   - element: store_workers
     title: too few workers that store messages
     component: channel_append
+    consequence: true
     serves: [append_pool]
+    seconds: append_pool_wait_mean
+    # At 65 % utilisation the mean wait is about twice the service time (M/M/1).
     # If each append takes long, there are enough workers, and what they wait for is the cause.
     when: >-
-      (append_pool_wait_share >= 0.3 or worker_saturation >= 0.9)
+      (append_pool_wait_share >= 0.3 and worker_saturation >= 0.65 or worker_saturation >= 0.9)
       and not seen(known(host_cpu_busy) and store_task_mean >= 0.03)
     category: {failed_sends: send_path, capacity: server_hot_path}
     message:
@@ -192,6 +181,7 @@ causes:
   - element: deliveries
     title: messages that are not delivered
     component: delivery
+    consequence: true
     when: recv_errors > 0
     category: {failed_receives: delivery_path}
     message:

@@ -472,3 +472,76 @@ hypotheses:
     expected_result: No receive fails.
     stop_condition: Stop at the first failed send.
     expect: recv_error_ratio <= 0.001
+  # a line of code: {place} is its function and line, {error} the text of its error
+  code_wait:
+    statement: "The wait in {place} holds the messages up."
+    falsification_test: "Remove only the wait in {place}. Messages are just as late."
+    experiment:
+      kind: state
+      variable: "code of {place}"
+      from: with the wait
+      to: without it
+      person: "Read {place}. Remove the wait in a trial build, and run that."
+      check: run_failed == false
+    expected_result: The run meets its criteria, and no goroutines pile up at this line.
+    stop_condition: Stop if the next run fails in the same way although it no longer names this place.
+  code_cpu:
+    statement: "{place} takes the CPU time that the messages need."
+    falsification_test: "Skip or cache only the work in {place}. Messages are just as late."
+    experiment:
+      kind: state
+      variable: "code of {place}"
+      from: with this work
+      to: without it
+      person: "Read {place}. Skip or cache its work in a trial build, and run that."
+      check: run_failed == false
+    expected_result: The CPU time per message falls by this function's share, and the run meets its criteria.
+    stop_condition: Stop if the next run fails in the same way although it no longer names this place.
+  code_heap_leak:
+    statement: "What {place} allocates for a message is never released."
+    falsification_test: "Release only what {place} allocates. The live heap grows just as fast."
+    experiment:
+      kind: state
+      variable: "code of {place}"
+      from: keeps the memory
+      to: releases it
+      person: "Find what keeps the memory of {place}. Release it in a trial build, and run that."
+      check: run_failed == false
+    expected_result: The live heap levels off.
+    stop_condition: Stop if the next run fails in the same way although it no longer names this place.
+  code_goroutine_leak:
+    statement: "The goroutines that wait in {place} never end."
+    falsification_test: "End only the goroutines in {place}. The number of goroutines grows just as fast."
+    experiment:
+      kind: state
+      variable: "code of {place}"
+      from: leaves goroutines behind
+      to: ends them
+      person: "Read {place}. Let its goroutines end in a trial build, and run that."
+      check: run_failed == false
+    expected_result: The number of goroutines levels off.
+    stop_condition: Stop if the next run fails in the same way although it no longer names this place.
+  code_error:
+    statement: "The code that returns '{error}' makes the messages fail."
+    falsification_test: "Change only what returns '{error}'. Just as many messages fail."
+    experiment:
+      kind: state
+      variable: "code that returns '{error}'"
+      from: returns the error
+      to: does not
+      person: "Find out why '{error}' is returned. Prevent it in a trial build, and run that."
+      check: run_failed == false
+    expected_result: The error is not logged any more, and no message fails.
+    stop_condition: Stop if the next run fails in the same way although it no longer names this place.
+  code_panic:
+    statement: "The panic in {place} makes the run fail."
+    falsification_test: "Prevent only the panic in {place}. The run fails as before."
+    experiment:
+      kind: state
+      variable: "code of {place}"
+      from: panics
+      to: does not
+      person: "Read {place}. Prevent the panic in a trial build, and run that."
+      check: run_failed == false
+    expected_result: No node panics, and the run meets its criteria.
+    stop_condition: Stop if the next run fails in the same way although it no longer names this place.

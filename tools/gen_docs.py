@@ -21,6 +21,7 @@ from wktriage.core import topology
 from wktriage.core.categories import MEANINGS
 from wktriage.core.declarations import schema
 from wktriage.diagnosis import causes
+from wktriage.diagnosis.document import Verdict
 from wktriage.incidents import labels, library
 from wktriage.request import knobs, scenarios, workload
 
@@ -230,6 +231,7 @@ def schema_files() -> dict[Path, str]:
             "knobs/workload.yml, knobs/node.yml and knobs/code.yml",
         ),
         "hypotheses": (knobs.Hypotheses, "knobs/hypotheses.yml"),
+        "verdict": (Verdict, "verdict.json"),
         "label": (labels.Label, "A row of incidents/**/labels.jsonl"),
         "topology": (topology.Topology, "topology.json of a run and of a bundle"),
         "workload": (workload.Document, "config/workload.json of a bundle"),

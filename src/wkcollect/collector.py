@@ -9,11 +9,11 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from wkcollect import limits, logs, samplers
+from wkcollect import logs, samplers
 from wkcollect.clock import Cadence
 from wkcollect.evidence import SCHEMA_VERSION, compact_json, write_atomic
 from wkcollect.http import describe
-from wkcollect.profiles import DUMPS, EARLY_HEAP, Profiles
+from wkcollect.profiles import DUMPS, Profiles
 from wkcollect.run import Run
 from wkcollect.window import number, one_line
 
@@ -39,6 +39,7 @@ class Collector:
         threading.Thread(target=self._publish_until_over, daemon=True).start()
         try:
             samplers.start(run)
+            run.spawn("goroutine-series", self._profiles.sample_idle)
             run.enter("waiting")
             self._wait_for_load()
             if run.window.opened:
@@ -57,6 +58,8 @@ class Collector:
         """
         window = self.run.window
         try:
+            # The window is over in a few seconds, with the CPU profile.
+            self._profiles.sample_window(every=0.5)
             self._profiles.at_onset(reason)
             window.start = bring()
             window.end = time.monotonic()
@@ -172,8 +175,7 @@ class Collector:
         window.phases[-1]["end"] = run.clock.iso()
         run.enter("window", start)
         self._profiles.watch()
-        if window.seconds >= limits.LONG_WINDOW:
-            run.spawn("pprof-heap", self._profiles.fetch, EARLY_HEAP)
+        self._profiles.sample_window()
         end = start + window.seconds
         with window.changed:
             while time.monotonic() < end and run.stop_reason is None:

@@ -21,8 +21,6 @@ SERVED_FILE_TIMEOUT = 8.0
 LOGS_TIMEOUT = 60.0
 
 SLOW_INTERVAL = 10.0
-# Windows of this length show memory growth apart from warm-up: also fetch the heap at their start.
-LONG_WINDOW = 600.0
 # Expensive values are read in every n-th sample only.
 DOCKER_STATS_EVERY = 2
 KERNEL_EVERY = 5

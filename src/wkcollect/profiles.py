@@ -1,4 +1,4 @@
-"""Fetches pprof profiles: CPU under load, heap and goroutines of every node.
+"""Fetches pprof profiles: CPU under load, heap, and goroutines all through the window.
 
 A profile taken after a stall shows an idle server; only one taken during the stall shows the cause.
 So profiles can also be taken in the window, as soon as a problem starts (its onset).
@@ -7,6 +7,7 @@ So profiles can also be taken in the window, as soon as a problem starts (its on
 from __future__ import annotations
 
 import logging
+import random
 import re
 import threading
 import time
@@ -29,19 +30,28 @@ SILENT_SECONDS = 25.0
 LONGEST = 5.0
 """Longest CPU profile in the window, in seconds: profiling disturbs the measurement."""
 
+STACKS_EVERY, STACK_SAMPLES = 2.5, 30
+"""Mean seconds between two samples of a node's goroutines; more in a long window, so that there are
+about STACK_SAMPLES. One takes 7 to 20 ms on a host with free CPU."""
+
+BACK_OFF, LONGEST_PAUSE = 15, 15.0
+"""The pause after a sample is at least so many times what it took, up to so many seconds."""
+
+# A heap profile shows the state at the last garbage collection, which may be minutes ago.
+_HEAP = "/debug/pprof/heap?gc=1"
+# Unlike the text forms, this one is small and still tells a send on a channel from a receive.
+_STACKS = "/debug/pprof/goroutine"
+
+HEAP_BEFORE = (("pprof-heap", "heap-before.pb.gz", _HEAP),)
+HEAP_AFTER = (("pprof-heap", "heap-after.pb.gz", _HEAP),)
+"""The heap at both ends of the window. The later one in DUMPS shows whether growth goes on."""
+
 DUMPS = (
-    ("pprof-heap", "heap.pb.gz", "/debug/pprof/heap"),
+    ("pprof-heap", "heap.pb.gz", _HEAP),
     ("goroutine", "goroutine.txt", "/debug/pprof/goroutine?debug=2"),
     ("goroutine", "goroutine-summary.json", "/debug/goroutines/summary"),
 )
-EARLY_HEAP = (("pprof-heap", "heap-before.pb.gz", "/debug/pprof/heap"),)
-"""The heap at the start of a long window, to compare with the one in DUMPS."""
-
-_ONSET = (
-    ("pprof-onset", "onset-goroutine.txt", "/debug/pprof/goroutine?debug=2"),
-    ("pprof-onset", "onset-mutex.pb.gz", "/debug/pprof/mutex"),
-    ("pprof-onset", "onset-block.pb.gz", "/debug/pprof/block"),
-)
+_ONSET = (("pprof-onset", "onset-goroutine.txt", "/debug/pprof/goroutine?debug=2"),)
 _RATE = re.compile(r"([0-9]+(?:\.[0-9]+)?)/([smh])\Z")
 _SECONDS = {"s": 1.0, "m": 60.0, "h": 3600.0}
 
@@ -79,13 +89,66 @@ def broken(window: Window, now: float) -> str | None:
     return None
 
 
+def stacks_pause(every: float, took: float) -> float:
+    """Return the seconds until the next sample of goroutines, after one that ``took`` seconds.
+
+    The pause is random, so that the samples neither always hit nor always miss a periodic job.
+    """
+    return max(every, min(BACK_OFF * took, LONGEST_PAUSE)) * random.uniform(0.5, 1.5)
+
+
 class Profiles:
-    """Takes the CPU profiles once: after the window, or at the onset of a problem if requested."""
+    """Takes the profiles of all nodes; that of the CPU once, after the window or at an onset."""
 
     def __init__(self, run: Run) -> None:
         self._run = run
         self._seconds = float(run.spec.get("profile_seconds", 10))
         self._watcher: threading.Thread | None = None
+
+    def sample_idle(self) -> None:
+        """Store the goroutines of each node when the simulator has started, but sends nothing yet."""
+        run, window = self._run, self._run.window
+        if self._seconds <= 0 or not run.spec["status_url"]:
+            return
+        with window.changed:
+            while not window.latest and not run.sampling_over.is_set():
+                window.changed.wait(0.5)
+            if not window.latest or window.running_at is not None:
+                return
+        run.for_all("nodes", run.nodes, lambda node: self._stacks(node, "idle"))
+
+    def sample_window(self, every: float = 0.0) -> None:
+        """Start to sample the goroutines of each node, about ``every`` seconds, until sampling ends.
+
+        Nothing is sampled if no profiles were requested.
+        """
+        run = self._run
+        if self._seconds <= 0:
+            return
+        every = every or max(STACKS_EVERY, run.window.seconds / STACK_SAMPLES)
+
+        def sample(node: Target) -> None:
+            self._dump(node, HEAP_BEFORE)
+            pause = every * random.random()
+            while not run.sampling_over.wait(pause):
+                began = time.monotonic()
+                self._stacks(node, str(int(run.clock.wall(began) * 1000)))
+                pause = stacks_pause(every, time.monotonic() - began)
+
+        for node in run.nodes:
+            run.spawn("goroutine-series", sample, node)
+
+    def _stacks(self, node: Target, name: str) -> None:
+        run, began = self._run, time.monotonic()
+        try:
+            body = run.ask(node, _STACKS, run.patience(node, limits.PPROF_TIMEOUT))
+        except Unanswered as failure:
+            if run.window.opened:
+                run.evidence.tally("goroutine-series").note(began, failure)
+            return
+        if not run.sampling_over.is_set():
+            file = f"pprof/series/node{node['id']}/{name}.pb.gz"
+            run.evidence.store("goroutine-series", file, lambda: body)
 
     def watch(self) -> None:
         """Wait for a problem in the background, if that was requested."""
@@ -131,7 +194,13 @@ class Profiles:
             profile["fence_reason"] = reason
             return
         run.enter("profile")
-        self._fenced(lambda node: self._cpu(node, max(1, round(self._seconds))))
+
+        def take(node: Target) -> None:
+            if run.window.opened and not run.silent(node):
+                self._dump(node, HEAP_AFTER)
+            self._cpu(node, max(1, round(self._seconds)))
+
+        self._fenced(take)
 
     def _fenced(self, take: Callable[[Target], None]) -> None:
         """Profile all nodes, and record whether the load was running before and after."""

@@ -13,13 +13,13 @@ from wktriage.bundle.readers import (
     health,
     host_cpu,
     logs,
-    pprof,
     prom,
     status,
     usage,
 )
 from wktriage.core import yaml_files
 from wktriage.diagnosis.signals.metrics import FAMILIES
+from wktriage.profiles import dumps, pprof
 
 FRESH = [HealthCheck.function_scoped_fixture]
 BYTES = st.binary(max_size=300) | st.lists(
@@ -77,7 +77,8 @@ def test_no_bytes_make_a_reader_raise(tmp_path: Path, data: bytes) -> None:
         host.busy()
     logs.scan(opened, "wk-node1", span)
     logs.starts(opened, "wk-node1")
-    pprof.decode(data)
+    pprof.decode(data, [pprof.CPU])
+    dumps.parse(enumerate(data.splitlines()))
     prom.parse(b"# TYPE go_goroutines gauge\n" + data, FAMILIES)
 
 

@@ -13,10 +13,11 @@ from tests.hostileplants import field
 
 from wkreplay.archive import DEPTH_CAP
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.readers import pprof, status
+from wktriage.bundle.readers import status
 from wktriage.bundle.readers.jsonl import rows
 from wktriage.core.budget import Budget
 from wktriage.diagnosis.verdict import judge
+from wktriage.profiles import pprof
 from wktriage.report import write_all
 
 SECONDS = 5.0
@@ -58,10 +59,8 @@ def test_a_profile_that_names_endless_stacks_still_counts(bundle: Path) -> None:
     plants.stacks_of_lists(bundle)
     data = Bundle.open(bundle).read_bytes("pprof/node1-cpu.pb.gz")
     assert data is not None
-    decoded = pprof.decode(data)
-    assert decoded is not None
-    assert decoded.total == 5000
-    assert pprof.decode(plants.profile(field(2, field(1, b"\x01" * 4_000_000)))) is None
+    assert pprof.decode(data, [pprof.CPU])[pprof.CPU].total == 5000
+    assert pprof.decode(plants.profile(field(2, field(1, b"\x01" * 4_000_000))), [pprof.CPU]) == {}
 
 
 def test_time_that_is_used_up_is_said_and_the_rest_is_judged(bundle: Path, tmp_path: Path) -> None:

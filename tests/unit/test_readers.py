@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import gzip
 from pathlib import Path
 
 import pytest
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.files import LINE_CAP
-from wktriage.bundle.readers import health, logs, pprof, prom, usage
+from wktriage.bundle.readers import health, logs, prom, usage
 from wktriage.core.durations import parse_duration, parse_rate
 from wktriage.core.times import iso, parse_time
 
@@ -135,19 +134,6 @@ def test_grep_counts_lines_of_any_length(tmp_path: Path) -> None:
     found = list(bundle.grep("logs/app/n.log", b"mark", b"absent"))
     assert found == [(2501, b"mark one"), (2803, b"mark")]
     assert all(len(line) <= LINE_CAP for _, line in found)
-
-
-def test_profile_is_decoded_as_go_tool_pprof_does() -> None:
-    data = gzip.decompress((PAUSED / "pprof" / "node1-cpu.pb.gz").read_bytes())
-    profile = pprof.decode(data)
-    assert profile is not None
-    # What `go tool pprof -top` says of this file.
-    assert profile.total == 1_150_000_000
-    assert profile.flat["internal/runtime/syscall/linux.Syscall6"] == 300_000_000
-    assert profile.flat["runtime.futex"] == 110_000_000
-    assert sum(profile.flat.values()) == sum(profile.groups.values()) == profile.total
-    assert profile.duration == pytest.approx(10.02, abs=0.01)
-    assert pprof.decode(data[: len(data) // 2]) is None
 
 
 def test_usage_of_either_layout(tmp_path: Path) -> None:

@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 from enum import Enum
-from typing import Any
+from typing import Annotated, TypedDict, cast
+
+from msgspec import Meta
 
 from wktriage.core.errors import UnknownSignalError
 from wktriage.core.suggestions import did_you_mean
@@ -29,6 +31,18 @@ class Tri(Enum):
         return {Tri.YES: Tri.NO, Tri.NO: Tri.YES, Tri.UNKNOWN: Tri.UNKNOWN}[self]
 
 
+class Cited(TypedDict):
+    """The place in a bundle that supports a claim."""
+
+    file: Annotated[str, Meta(min_length=1)]
+    sha256: Annotated[str, Meta(pattern="^[0-9a-f]{64}$")]
+    line: Annotated[int, Meta(ge=1)] | None
+    pointer: str | None
+    series: str | None
+    value: Value
+    excerpt: Annotated[str, Meta(max_length=200)]
+
+
 @dataclass(frozen=True)
 class Citation:
     """The place in a bundle that supports a claim.
@@ -46,9 +60,9 @@ class Citation:
     value: Value = None
     excerpt: str = ""
 
-    def as_dict(self) -> dict[str, Any]:
+    def as_dict(self) -> Cited:
         """Return the JSON form used in verdict.json."""
-        return dict(vars(self))
+        return cast(Cited, dict(vars(self)))
 
 
 @dataclass(frozen=True)

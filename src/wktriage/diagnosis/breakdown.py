@@ -11,12 +11,13 @@ The stages and their order are from WuKongIM's docs/development/PERF_TRIAGE.md.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import asdict, dataclass, field
+from dataclasses import dataclass, field
 from typing import Any, Literal
 
 from wktriage.bundle.readers.jsonl import exact_sum
 from wktriage.core.categories import ComponentName
 from wktriage.core.model import SignalSet
+from wktriage.diagnosis.document import Failures, Times
 from wktriage.diagnosis.symptom import number
 
 StageName = Literal[
@@ -48,7 +49,7 @@ COMPONENTS: Mapping[str, ComponentName] = {
 """The component that each stage belongs to."""
 
 MATTERS = 0.2
-"""Smallest increase of a stage that can explain slow messages, as a share of the largest one.
+"""Shortest stage that can explain slow messages, as a share of the largest one.
 Without a smaller one, messages would be hardly faster."""
 
 _MEASURED = {
@@ -72,16 +73,6 @@ _FAILURES = (
 
 
 _NO_REASON = (None, "none", "unknown")
-
-
-@dataclass(frozen=True)
-class Failures:
-    """The failures counted in one place on one node; ``reason`` is None if unknown."""
-
-    where: str
-    node: str
-    count: float
-    reason: str | None = None
 
 
 @dataclass(frozen=True)
@@ -121,24 +112,18 @@ class Breakdown:
     failures: tuple[Failures, ...]
     baseline: Mapping[str, float] = field(default_factory=dict)
 
-    def by_excess(self) -> list[str]:
-        """Return the stages that grew most compared with the baseline, largest increase first.
-
-        Without a baseline, they are ordered by their share. Stages with less than ``MATTERS`` of
-        the largest increase are left out.
-        """
-        known = {s: self.cluster.share(s) or 0.0 for s, v in self.cluster.stages.items() if v}
-        beside = self.baseline if known.keys() <= self.baseline.keys() else {}
-        excess = {stage: share - beside.get(stage, 0.0) for stage, share in known.items()}
-        least = max(0.0, MATTERS * max(excess.values(), default=0.0))
-        return sorted((s for s in known if excess[s] > least), key=lambda s: -excess[s])
+    def slowest(self) -> list[str]:
+        """Return the stages that take at least ``MATTERS`` of the slowest one, slowest first."""
+        known = {stage: seconds for stage, seconds in self.cluster.stages.items() if seconds}
+        least = MATTERS * max(known.values(), default=0.0)
+        return sorted((s for s in known if known[s] >= least), key=lambda s: -known[s])
 
     def holds_most(self, stage: str) -> bool:
         """Return whether a message spends most of its time in the servers in this stage."""
         seconds, client = (self.cluster.stages.get(s) or 0.0 for s in (stage, "client"))
         return seconds > ((self.cluster.whole or 0.0) - client) / 2
 
-    def as_dict(self) -> dict[str, Any]:
+    def as_dict(self) -> Times:
         """Return the ``breakdown`` part of verdict.json."""
         return {
             "whole_s": self.cluster.whole,
@@ -153,7 +138,7 @@ class Breakdown:
                 }
                 for stage, seconds in self.cluster.stages.items()
             ],
-            "failures": [asdict(failures) for failures in self.failures],
+            "failures": list(self.failures),
         }
 
 
@@ -173,6 +158,13 @@ def of(signal_set: SignalSet, baseline: Mapping[str, Any] | None = None) -> Brea
         tuple(_failures(signal_set)),
         {stage: shares[stage] for stage in STAGES if stage in shares},
     )
+
+
+def sources_of(stage: str) -> tuple[str, ...]:
+    """Return the signals from which the time of a stage is measured, or computed as a rest."""
+    if stage in _MEASURED:
+        return (_MEASURED[stage],)
+    return "send_server_latency_mean", "send_cycle_time" if stage == "client" else "append_mean"
 
 
 def _account(signal_set: SignalSet, node: str | None) -> Account:
@@ -214,4 +206,6 @@ def _failures(signal_set: SignalSet) -> Iterator[Failures]:
         for node in signal_set.nodes:
             if count := number(signal_set, name, node):
                 known = [v for r in reasons if (v := signal_set.value(r, node)) not in _NO_REASON]
-                yield Failures(where, node, count, str(known[0]) if known else None)
+                yield Failures(
+                    where=where, node=node, count=count, reason=str(known[0]) if known else None
+                )

@@ -18,7 +18,7 @@ from msgspec import Meta
 from wktriage.core.categories import CategoryName, ComponentName
 from wktriage.core.declarations import Declared, Purpose, shown
 from wktriage.core.errors import UsageError
-from wktriage.core.model import SignalSet, Tri
+from wktriage.core.model import Citation, SignalSet, Tri
 from wktriage.core.paths import PROJECT
 from wktriage.core.suggestions import did_you_mean
 from wktriage.core.yaml_files import load_typed
@@ -58,9 +58,11 @@ class Entry(Declared, frozen=True):
     holds anywhere counts. ``category`` is by kind of symptom. Sentences in ``message`` are left out
     if a value in them is unknown or zero. ``incidents`` are recorded runs with this cause, or
     published findings (tests/fixtures/findings.yml); ``/plain`` means that the run is converted to
-    the layout of WuKongIM's own script. ``serves`` are the stages that the cause slows down.
+    the layout of WuKongIM's own script. ``serves`` are the stages that the cause slows down,
+    ``seconds`` is the signal with the mean time that a message spends on it.
     ``by_load`` means that load or contention is the problem. ``inferred`` marks an event that was
-    not recorded, but concluded from how nodes respond.
+    not recorded, but concluded from how nodes respond. ``consequence`` marks what a slow line of
+    code causes, too, such as a busy pool: if the profiles show such a line, that is the cause.
     """
 
     element: Annotated[str, Meta(pattern="^[a-z_]+$")]
@@ -74,9 +76,11 @@ class Entry(Declared, frozen=True):
     node: bool = False
     nodes: tuple[str, ...] = ()
     everywhere: Everywhere | None = None
-    serves: tuple[StageName, ...] = ()
+    serves: tuple[StageName | Literal["delivery"], ...] = ()
+    seconds: str = ""
     by_load: bool = False
     inferred: bool = False
+    consequence: bool = False
 
 
 class CauseFile(Declared, frozen=True):
@@ -137,6 +141,13 @@ class State:
         entry = self.cause.entry
         elsewhere = self.everywhere and entry.everywhere is not None
         return entry.everywhere.component if elsewhere and entry.everywhere else entry.component
+
+    @property
+    def citations(self) -> tuple[Citation, ...]:
+        """The evidence of the comparisons that hold, on the nodes at fault."""
+        holding = [leaf for leaf in self.evaluation.leaves if leaf.result is Tri.YES]
+        mine = [x for x in holding if x.node is None or x.node in self.nodes or not self.nodes]
+        return tuple(dict.fromkeys(c for leaf in mine for c in leaf.citations[:2]))
 
     def category(self, kind: SymptomKind) -> str | None:
         """Return the category for a kind of symptom, None if the cause can't explain it."""

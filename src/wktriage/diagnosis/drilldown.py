@@ -1,8 +1,9 @@
-"""Finds the cause of the symptom: events and limits first, then causes of slow stages.
+"""The descent from the symptom to its cause: stage, resource, line of code.
 
-If no event or limit explains the symptom, the search starts at the stage that grew most compared
-with the baseline, and looks for a cause that slows it down. On a host without free CPU, all nodes
-are slow, so causes there need more evidence than times to blame a single node.
+Recorded events and limits are named as themselves. Otherwise the descent starts at the slowest
+stage and ends at the first thing that has evidence of its own. A slow disk, link or host makes
+goroutines pile up, too, so code comes before them only if nothing else would look like it. There
+is no cause by elimination: if nothing is proven, the path ends where the time is.
 """
 
 from __future__ import annotations
@@ -11,27 +12,32 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from wktriage.core.categories import ABSTAIN, HEALTHY
-from wktriage.core.model import SignalSet, Tri
+from wktriage.core.model import Citation, SignalSet, Tri
 from wktriage.core.times import parse_time
 from wktriage.diagnosis import causes
-from wktriage.diagnosis.breakdown import COMPONENTS, Breakdown
+from wktriage.diagnosis.breakdown import COMPONENTS, STAGES, Breakdown, sources_of
 from wktriage.diagnosis.causes import State
+from wktriage.diagnosis.code.location import LEAKS, WAITS, Location, Proof
+from wktriage.diagnosis.document import Level
 from wktriage.diagnosis.symptom import (
     CAPACITY,
+    DELIVERIES,
     FAILED_RECEIVES,
     FAILED_SENDS,
     NO_IMPACT,
     SLOW,
     Symptom,
     SymptomKind,
+    number,
 )
 
 UNEXPLAINED = {
     FAILED_SENDS: "send_path",
     FAILED_RECEIVES: "delivery_path",
     CAPACITY: "server_hot_path",
+    DELIVERIES: "delivery_path",
 }
-"""The category for each symptom without a known cause."""
+"""The category for each symptom if no rule names another."""
 
 
 COVERED = 0.8
@@ -42,24 +48,53 @@ LATE_S = 10.0
 stopped node refuses sends for up to 10 s before it ends (the container engine's timeout)."""
 
 
+DELIVERY = "delivery"
+"""The stage after the sendack: from the commit to the receiver."""
+
+TITLES = {**STAGES, DELIVERY: "between commit and receiver"}
+
+_RECORDED = ("run", "client", "event", "limit")
+
+
+@dataclass(frozen=True)
+class Hop:
+    """One step of the descent, with the mean seconds of a message that it accounts for.
+
+    ``name`` is the kind of symptom, the stage, the cause or the function.
+    """
+
+    level: Level
+    name: str
+    seconds: float | None
+    citations: tuple[Citation, ...]
+
+
 @dataclass(frozen=True)
 class Diagnosis:
-    """The result of the search. ``cause`` is None for a healthy run, without enough evidence, and
-    if no known cause explains the symptom.
+    """The result of the descent: its ``path``, which ends at a ``cause``, at ``code``, or open.
 
-    ``stage`` is the slow stage that led to the cause, or "". ``others`` are other causes that hold,
-    in their order.
+    A node that crashed has both: the event, and the line that panicked. ``others`` are other causes
+    that hold, in their order. ``contested``: the evidence fits both code and a resource.
     """
 
     category: str
     component: str
     cause: State | None = None
-    stage: str = ""
     others: tuple[State, ...] = ()
+    code: Location | None = None
+    path: tuple[Hop, ...] = ()
+    contested: bool = False
+
+    @property
+    def stage(self) -> str:
+        """The slow stage on the path, or ""."""
+        return next((hop.name for hop in self.path if hop.level == "stage"), "")
 
     @property
     def nodes(self) -> tuple[str, ...]:
         """The nodes at fault, if any."""
+        if self.cause is None and self.code is not None:
+            return self.code.nodes
         states = (self.cause, *self.other_failures) if self.cause is not None else ()
         return tuple(node for state in states for node in state.nodes)
 
@@ -80,51 +115,174 @@ class Diagnosis:
     @property
     def kind(self) -> str:
         """The kind of the cause, "" without one."""
-        return self.cause.cause.kind if self.cause is not None else ""
+        return self.cause.cause.kind if self.cause is not None else "code" if self.code else ""
 
     @property
     def by_load(self) -> bool:
         """Whether load or contention is the problem, as far as is known."""
         if self.cause is None:
-            return self.category not in (HEALTHY, ABSTAIN)
+            return self.code is None and self.category not in (HEALTHY, ABSTAIN)
         return self.cause.cause.entry.by_load
 
 
 def find(
-    symptom: Symptom, breakdown: Breakdown, signal_set: SignalSet, states: Sequence[State]
+    symptom: Symptom,
+    breakdown: Breakdown,
+    signal_set: SignalSet,
+    states: Sequence[State],
+    locations: Sequence[Location] = (),
 ) -> Diagnosis:
-    """Return what explains a symptom. ``states`` has all causes, in their order."""
+    """Return what explains a symptom. ``states`` has all causes, ``locations`` all code, in order."""
     holding = [s for s in states if s.tri is Tri.YES]
+    descent = _Descent(symptom, breakdown, signal_set, holding)
+    suspects = [place for place in locations if descent.explained_by(place)]
     timely = [s for s in holding if not _late(s, symptom, signal_set)] or holding
-    for state in timely:
-        category = _category(state, symptom)
-        if category is not None and state.cause.kind != "wait":
-            return Diagnosis(category, state.component, state, "", _others(state, holding))
+    rules = [
+        state
+        for state in timely
+        if _category(state, symptom) and not (suspects and state.cause.entry.consequence)
+    ]
+    for state in rules:
+        if state.cause.kind in _RECORDED:
+            crashed = state.component in ("node_process", "stack")
+            panics = (place for place in suspects if crashed and place.kind == "panic")
+            return descent.to_resource(state, "", next(panics, None))
+    firm = [place for place in suspects if place.proof is Proof.FIRM]
+    contested = any(place.kind != "error" for place in suspects)
+    for state in rules:
+        if state.cause.kind != "wait":
+            # Slow code makes its node look far away; a cut link makes the peers spin and retry.
+            for place in firm:
+                if place.kind != "error" and place.nodes and place.nodes == state.nodes:
+                    return replace(descent.to_code(place), contested=True)
+            return replace(descent.to_resource(state, ""), contested=contested)
+    if firm:
+        return descent.to_code(firm[0])
     if symptom.kind == "none" and _evidence_is_whole(signal_set):
         return Diagnosis(HEALTHY, "none")
     if symptom.kind not in UNEXPLAINED:
         return Diagnosis(ABSTAIN, "none")
-    stages = breakdown.by_excess() if symptom.kind != FAILED_RECEIVES else []
-    # If messages are fast, a slow stage can't be why they fail. With few messages, the p99 is
-    # unknown.
-    timed = signal_set.value("send_server_latency_mean") is not None
-    fast = symptom.kind != CAPACITY and timed and symptom.missed[SLOW] is not Tri.YES
-    for stage in [""] if fast else [*stages, ""]:
-        for state in timely:
+    for stage in [*descent.stages, ""]:
+        for state in rules:
             serves: tuple[str, ...] = state.cause.entry.serves
-            category = _category(state, symptom)
-            here = stage in serves if stage else not (serves and (stages or fast))
-            if state.cause.kind == "wait" and category and here:
-                others = _others(state, holding)
-                return Diagnosis(category, state.component, state, stage, others)
-    if symptom.kind == CAPACITY and symptom.missed[SLOW] is not Tri.YES:
-        # The servers are fast enough, so there is no evidence against them.
-        return Diagnosis(ABSTAIN, "none")
-    first = next((s for s in stages if s != "client"), "")
-    component = "delivery" if symptom.kind == FAILED_RECEIVES else COMPONENTS.get(first)
-    category = UNEXPLAINED[symptom.kind]
-    stage = "" if fast else first
-    return Diagnosis(category, component or "channel_append", None, stage, tuple(holding))
+            # If no stage was measured, any of them may be the slow one.
+            if stage in serves if stage else not (serves and (descent.stages or descent.fast)):
+                return replace(descent.to_resource(state, stage), contested=contested)
+    return descent.to_code(suspects[0]) if suspects else descent.open()
+
+
+@dataclass(frozen=True)
+class _Descent:
+    """The measurements that lead from a symptom to its stage, and the ways in which a path ends."""
+
+    symptom: Symptom
+    breakdown: Breakdown
+    signals: SignalSet
+    holding: Sequence[State]
+
+    @property
+    def slow(self) -> bool:
+        """Whether sends take too long in the servers."""
+        return self.symptom.missed[SLOW] is Tri.YES
+
+    @property
+    def fast(self) -> bool:
+        """Whether messages fail although sends are fast, so that no stage of them is the reason."""
+        timed = self.signals.value("send_server_latency_mean") is not None
+        return self.symptom.kind != CAPACITY and timed and not self.slow
+
+    @property
+    def stages(self) -> list[str]:
+        """The stages that can explain the symptom, slowest first."""
+        if self.symptom.kind == DELIVERIES:
+            return [DELIVERY] * ("delivery_delay" in self.symptom.deliveries)
+        return [] if self.fast or self.symptom.kind == FAILED_RECEIVES else self.breakdown.slowest()
+
+    @property
+    def server_stage(self) -> str:
+        """The slowest of them inside the servers, or ""."""
+        return next((stage for stage in self.stages if stage != "client"), "")
+
+    def explained_by(self, place: Location) -> bool:
+        """Return whether a place in the code can account for the symptom."""
+        kind = self.symptom.kind
+        if not place.proof or place.kind == "panic":
+            return bool(place.proof)
+        if place.kind in LEAKS:
+            # While messages are held up, they and their goroutines pile up without any leak.
+            return kind == "none"
+        if place.kind == "error":
+            return kind in (FAILED_SENDS, FAILED_RECEIVES)
+        if kind not in UNEXPLAINED:
+            return False
+        if place.kind == "stuck" or self.slow:
+            return True
+        if place.kind == "cpu":
+            return kind in (CAPACITY, DELIVERIES)
+        # Sends are fast enough: only a wait that is not part of their time can be the reason.
+        send = number(self.signals, "send_server_latency_mean")
+        return bool(send and place.per_message and place.per_message > 2 * send)
+
+    def to_resource(self, state: State, stage: str, panic: Location | None = None) -> Diagnosis:
+        """End at an event, a limit or a resource, which serves ``stage`` if that is not ""."""
+        measure = state.cause.entry.seconds
+        seconds = number(self.signals, measure) if measure else None
+        path = (*self._to_stage(stage), Hop("resource", state.element, seconds, state.citations))
+        category, others = str(_category(state, self.symptom)), _others(state, self.holding)
+        return Diagnosis(category, state.component, state, others, panic, path + _code_hop(panic))
+
+    def to_code(self, place: Location) -> Diagnosis:
+        """End at a line of the server's code."""
+        timed = place.kind in (*WAITS, "cpu")
+        path = self._to_stage(self.server_stage if timed else "") + _code_hop(place)
+        category = UNEXPLAINED.get(self.symptom.kind, "server_hot_path")
+        return Diagnosis(
+            category,
+            place.component,
+            None,
+            tuple(self.holding),
+            place,
+            path,
+            place.proof is Proof.WEAK,
+        )
+
+    def open(self) -> Diagnosis:
+        """End where the time is, without a cause."""
+        kind, stage = self.symptom.kind, self.server_stage
+        if kind == CAPACITY and not self.slow:
+            # The servers are fast enough, so there is no evidence against them.
+            return Diagnosis(ABSTAIN, "none", path=self._to_stage(next(iter(self.stages), "")))
+        category = UNEXPLAINED[kind]
+        if kind == CAPACITY and stage == "followers":
+            category = "distributed_lag"
+        component = (
+            DELIVERY if category == "delivery_path" else COMPONENTS.get(stage, "channel_append")
+        )
+        return Diagnosis(
+            category, component, None, tuple(self.holding), None, self._to_stage(stage)
+        )
+
+    def _to_stage(self, stage: str) -> tuple[Hop, ...]:
+        def cited(*names: str) -> tuple[Citation, ...]:
+            known = filter(None, map(self.signals.get, names))
+            return tuple(citation for signal in known for citation in signal.citations[:2])[:4]
+
+        account, signs = self.breakdown.cluster, (*self.symptom.signs, *self.symptom.deliveries)
+        if stage == DELIVERY:
+            whole = seconds = number(self.signals, "delivery_delay")
+            sources: tuple[str, ...] = ("delivery_delay",)
+        else:
+            whole, seconds = account.whole if stage else None, account.stages.get(stage)
+            sources = sources_of(stage)
+        hops = [Hop("symptom", self.symptom.kind, whole, cited(*signs))] if signs else []
+        return (*hops, Hop("stage", stage, seconds, cited(*sources))) if stage else tuple(hops)
+
+
+def _code_hop(place: Location | None) -> tuple[Hop, ...]:
+    if place is None:
+        return ()
+    seconds = place.per_message if place.kind in (*WAITS, "cpu") else None
+    return (Hop("code", place.frame.function or place.frame.file, seconds, place.citations),)
 
 
 def _evidence_is_whole(signal_set: SignalSet) -> bool:
@@ -144,6 +302,9 @@ def _category(state: State, symptom: Symptom) -> str | None:
     If the kind of the symptom is unknown, all possible kinds must have the same category.
     """
     kinds: set[SymptomKind] = {symptom.kind if symptom.kind != "none" else NO_IMPACT}
+    if symptom.kind == DELIVERIES:
+        # The simulator's limits are no reason for the servers to deliver late.
+        kinds = {NO_IMPACT if state.cause.kind == "client" else CAPACITY}
     if symptom.kind == "unknown":
         kinds = {k for k, tri in symptom.dominant.items() if tri is not Tri.NO} or kinds
     answers = {state.category(kind) for kind in kinds}

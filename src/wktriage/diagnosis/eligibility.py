@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
 
-from wktriage.core.categories import SERVERS
+from wktriage.core.categories import ABSTAIN, HEALTHY, SERVERS
+from wktriage.diagnosis.document import CodeLocation, Condition, Eligibility
 from wktriage.diagnosis.text import POSSIBLE, join, sure
 
 FAULT_COMPONENTS = frozenset({"node_process", "transport", "host"})
@@ -25,6 +25,19 @@ _TESTS = {
     "node_process": "a cluster test that stops one node of three and asserts that sends recover",
 }
 
+_CODE_TESTS = {
+    "cpu": "benchmarks it and asserts a bound on its time and allocations per call",
+    "stuck": "runs many calls at once and asserts that each returns before a deadline",
+    "heap_leak": "calls it many times and asserts that the live heap does not grow",
+    "goroutine_leak": "asserts that no goroutine is left when its work is done",
+    "error": "sends such a message across nodes and asserts that no error comes back",
+    "panic": "repeats the input and asserts that it does not panic",
+}
+
+_NOT_NAMED = {
+    HEALTHY: "The run met its criteria.",
+    ABSTAIN: "There is not enough evidence to say whether the server has a defect.",
+}
 
 _OPEN = {
     "experiments": "First rule out workload and configuration with experiments.",
@@ -38,19 +51,27 @@ _OPEN = {
 
 
 def assess(
-    category: str, component: str, confidence: float, nodes: Sequence[str]
-) -> dict[str, Any]:
-    """Return the ``fix_eligibility`` part of a verdict, as far as one bundle can show it."""
-    named = category in SERVERS and component != "none" and confidence >= POSSIBLE
+    category: str,
+    component: str,
+    confidence: float,
+    nodes: Sequence[str],
+    code: CodeLocation | None = None,
+) -> Eligibility:
+    """Return the ``fix_eligibility`` part of a verdict, as far as one bundle can show it.
+
+    ``code`` is the line that the verdict names as the cause, if it does.
+    """
+    in_server = code is not None or (category in SERVERS and component != "none")
+    named = in_server and confidence >= POSSIBLE
     where = f" on {join(nodes)}" if nodes else ""
     text = f"The failing part is known: {component.replace('_', ' ')}{where}."
-    conditions = [
+    conditions: list[Condition] = [
         {
             "id": "named_failure_mode",
             "met": "yes" if named else "no",
             "text": text if named else _unnamed(category, confidence),
         },
-        *({"id": name, "met": "unknown", "text": text} for name, text in _OPEN.items()),
+        *(Condition(id=name, met="unknown", text=text) for name, text in _OPEN.items()),
     ]
     unmet = conditions[1 if named else 0]
     return {
@@ -59,14 +80,24 @@ def assess(
         "reason": unmet["text"],
         "first_unmet": unmet["id"],
         "conditions": conditions,
-        "required_regression_test": _test(category, component, nodes),
+        "required_regression_test": _test_of(code) if code else _test(category, component, nodes),
     }
 
 
 def _unnamed(category: str, confidence: float) -> str:
     if category not in SERVERS:
-        return "Nothing points to a defect in the server."
+        return _NOT_NAMED.get(
+            category, "This run can't show a defect in the server until its cause is removed."
+        )
     return f"Which part of the server fails is {sure(confidence)}."
+
+
+def _test_of(code: CodeLocation) -> str:
+    asserts = _CODE_TESTS.get(
+        code["kind"], "runs many calls at once and asserts a bound on their time"
+    )
+    subject = code["function"].rpartition("/")[2] or f"the path to {code['file']}:{code['line']}"
+    return f"a test of {subject} that {asserts}"
 
 
 def _test(category: str, component: str, nodes: Sequence[str]) -> str:

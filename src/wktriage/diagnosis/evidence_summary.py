@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import SignalSet
+from wktriage.diagnosis.code.location import LEAKS, WAITS, Location
 from wktriage.diagnosis.text import Speaker, clean, counted, show
 
 _REFUSALS = 4
@@ -14,7 +15,9 @@ COST = "{cost_cpu} of CPU, {cost_allocations} allocations, {cost_calls} calls be
 """The cost of a message on all nodes together. Other load on the machine hardly changes it."""
 
 
-def evidence_lines(bundle: Bundle, signal_set: SignalSet) -> dict[str, str]:
+def evidence_lines(
+    bundle: Bundle, signal_set: SignalSet, locations: Sequence[Location]
+) -> dict[str, str]:
     """Return a line about each kind of evidence, by its field in the report."""
     lines = {"status": _status(bundle, signal_set)}
     for kind in ("compose", "app", "error", "warn"):
@@ -26,9 +29,11 @@ def evidence_lines(bundle: Bundle, signal_set: SignalSet) -> dict[str, str]:
     lines["metrics"] = _files(bundle, scrapes)
     if series:
         lines["metrics"] += f", {counted(series, 'scrape')} between"
-    lines["pprof"] = _files(
-        bundle,
-        [f"pprof/{k}-{w}" for k in keys for w in ("cpu.pb.gz", "heap.pb.gz", "goroutine.txt")],
+    groups = (WAITS, ("cpu",), ("allocated_bytes",), LEAKS)
+    firsts = [p.text for kinds in groups for p in [p for p in locations if p.kind in kinds][:1]]
+    files = [f"pprof/{k}-{w}" for k in keys for w in ("cpu.pb.gz", "heap.pb.gz", "goroutine.txt")]
+    lines["pprof"] = (
+        " ".join(firsts).removesuffix(".") or f"nothing readable in {_files(bundle, files)}"
     )
     resources = [f for f in ("docker-stats.jsonl", "resources.jsonl") if bundle.size(f)]
     lines["docker_stats"] = _files(bundle, resources) if resources else "none"

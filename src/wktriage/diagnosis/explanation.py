@@ -9,14 +9,26 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
+import msgspec
+
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.core.model import Citation, SignalSet, Tri
 from wktriage.core.yaml_files import read_mapping
 from wktriage.diagnosis import causes, signals
-from wktriage.diagnosis.breakdown import STAGES, Breakdown
+from wktriage.diagnosis.breakdown import Breakdown
 from wktriage.diagnosis.causes import Clause, State
-from wktriage.diagnosis.drilldown import Diagnosis
+from wktriage.diagnosis.code.location import WAITS, Location
+from wktriage.diagnosis.document import (
+    Alternative,
+    CheckedCause,
+    CodeLocation,
+    Comparison,
+    Reason,
+    Step,
+    Unknown,
+)
+from wktriage.diagnosis.drilldown import DELIVERY, TITLES, Diagnosis, Hop
 from wktriage.diagnosis.symptom import (
     Symptom,
     SymptomKind,
@@ -33,8 +45,6 @@ BASELINE = "references/baseline.json"
 
 OTHERS = 3
 """Most alternatives that are listed."""
-
-Reason = dict[str, Any]
 
 GROWTH = (
     "node_heap_growth",
@@ -117,21 +127,31 @@ def message(state: State, signal_set: SignalSet) -> list[Sentence]:
         else:
             said.append(speaks.say(part))
     return [s for s in said if s is not None] or [
-        Sentence(f"This is {state.cause.entry.title}.", _cited(state))
+        Sentence(f"This is {state.cause.entry.title}.", state.citations)
     ]
 
 
 def headline(bundle: Bundle, diagnosis: Diagnosis, signal_set: SignalSet) -> str:
     """Return what happened in one sentence; for a failed baseline, add its own headline."""
+    if diagnosis.code is not None:
+        return diagnosis.code.text
     if diagnosis.cause is not None:
         states = (diagnosis.cause, *diagnosis.other_failures)
         said = " ".join(message(state, signal_set)[0].text for state in states)
         return f"{said} {of_baseline(bundle, diagnosis, 'headline')}".strip()
-    where = f", in this stage: {STAGES[diagnosis.stage]}" if diagnosis.stage else ""
-    return {
-        HEALTHY: "The run is healthy: all criteria are met.",
-        ABSTAIN: "There is not enough evidence to decide.",
-    }.get(diagnosis.category, f"Messages fail or are late for an unknown reason{where}.")
+    if diagnosis.category == HEALTHY:
+        if signal_set.value("delivery_delay") is None:
+            return "Sends meet all criteria. Deliveries were not measured."
+        return "The run is healthy: all criteria are met."
+    if not diagnosis.path:
+        return "There is not enough evidence to decide."
+    problem = _said("problems")[
+        "too_few" if diagnosis.category == ABSTAIN else diagnosis.path[0].name
+    ]
+    if not diagnosis.stage:
+        return f"{problem} The cause is open."
+    longest = f"{TITLES[diagnosis.stage]} ({show(diagnosis.path[-1].seconds, 's')})"
+    return f"{problem} The slowest stage is {longest}. The cause is open."
 
 
 def of_baseline(bundle: Bundle, diagnosis: Diagnosis, key: str) -> str:
@@ -155,7 +175,7 @@ def reasons(
     state = diagnosis.cause
     if state is None and diagnosis.category == HEALTHY:
         return [_healthy(signal_set)]
-    if state is None and diagnosis.category == ABSTAIN:
+    if state is None and diagnosis.category == ABSTAIN and not diagnosis.path:
         return [_undecided(bundle, signal_set)]
     gate = state is not None and state.cause.kind == "run"
     speaks = speaker(signal_set, state)
@@ -164,16 +184,46 @@ def reasons(
     )
     symptom_sentences += [] if symptom_sentences or gate else _missed(missed, signal_set)
     stated = [_reason("symptom", symptom_sentences)] if symptom_sentences else []
-    if state is None:
+    if diagnosis.code is not None:
+        stated.append(_reason("code", [Sentence(diagnosis.code.text, diagnosis.code.citations)]))
+    elif state is None:
         stated.append(_unexplained(diagnosis, signal_set))
-    else:
+    if state is not None:
         said = message(state, signal_set)
         extra = _refused_starts(signal_set) + _of_baseline(bundle) if gate else []
-        stated = [*extra[:1], *stated, _reason(state.element, said, _cited(state)), *extra[1:]]
+        stated = [*extra[:1], *stated, _reason(state.element, said, state.citations), *extra[1:]]
     for other in diagnosis.other_failures:
-        stated.append(_reason(other.element, message(other, signal_set), _cited(other)))
+        stated.append(_reason(other.element, message(other, signal_set), other.citations))
     # Claims without a citation are left out.
     return [r for r in stated if r["citations"]] or stated[:1]
+
+
+def worth_a_look(diagnosis: Diagnosis, locations: Sequence[Location]) -> list[Reason]:
+    """Return where time and CPU go, if the cause is open or the servers fill their host."""
+    if diagnosis.category != "local_capacity" and diagnosis.kind:
+        return []
+    if diagnosis.category == HEALTHY:
+        # Half as much again as any place in the healthy servers that were measured.
+        shown = [place for place in locations[:1] if place.prominence >= 1.5]
+    else:
+        groups = (("cpu",), ("allocated_bytes",)) if diagnosis.kind else (WAITS, ("cpu",))
+        shown = [p for kinds in groups for p in [p for p in locations if p.kind in kinds][:1]]
+    return [_reason("profiles", [Sentence(f"Worth a look: {p.text}", p.citations)]) for p in shown]
+
+
+def code_of_baseline(bundle: Bundle, diagnosis: Diagnosis) -> list[CodeLocation]:
+    """Return the places in the code that the verdict of the failed baseline lists."""
+    if not of_baseline(bundle, diagnosis, "category"):
+        return []
+    try:
+        listed = (bundle.read_json(BASELINE) or {}).get("code_locations")
+        places = msgspec.convert(listed, list[CodeLocation])[:OTHERS]
+    except msgspec.ValidationError:
+        return []
+    for position, place in enumerate(places):
+        pointer = f"/code_locations/{position}/line"
+        place["citations"] = [bundle.cite(BASELINE, pointer=pointer, value=place["line"]).as_dict()]
+    return places
 
 
 def growing(signal_set: SignalSet) -> list[Reason]:
@@ -211,12 +261,6 @@ def _reason(rule: str, said: Sequence[Sentence], more: Iterable[Citation] = ()) 
     }
 
 
-def _cited(state: State) -> tuple[Citation, ...]:
-    shown = [leaf for leaf in state.evaluation.leaves if leaf.result is Tri.YES]
-    mine = [x for x in shown if x.node is None or x.node in state.nodes or not state.nodes]
-    return tuple(dict.fromkeys(c for leaf in mine for c in leaf.citations[:2]))
-
-
 def _healthy(signal_set: SignalSet) -> Reason:
     said = [
         Speaker(signal_set).say(text)
@@ -231,9 +275,9 @@ def _healthy(signal_set: SignalSet) -> Reason:
 def _unexplained(diagnosis: Diagnosis, signal_set: SignalSet) -> Reason:
     """Without a known cause, return the slowest stage and the most frequent log message."""
     speaks = Speaker(signal_set)
-    said = [Sentence("No known cause explains it.")]
+    said = [Sentence("No cause is proven.")]
     if diagnosis.stage:
-        text = f"Messages spend most of their time here: {STAGES[diagnosis.stage]}."
+        text = f"Messages spend most of their time here: {TITLES[diagnosis.stage]}."
         latency = signal_set.get("send_server_latency_mean")
         said.append(Sentence(text, latency.citations if latency else ()))
     top = signal_set.get("log_top_template")
@@ -309,32 +353,45 @@ def _of_baseline(bundle: Bundle) -> list[Reason]:
 # -- steps from the symptom to the cause -----------------------------------------------------------
 
 
-def walk(diagnosis: Diagnosis, breakdown: Breakdown, signal_set: SignalSet) -> list[dict[str, Any]]:
-    """Return the steps from the latency of a message to the cause.
+def walk(diagnosis: Diagnosis, breakdown: Breakdown, signal_set: SignalSet) -> list[Step]:
+    """Return each hop of the descent in words."""
 
-    Each has its measured seconds per message, or None.
-    """
-    stage = diagnosis.stage
-    if not stage:
-        return []
-    whole, seconds = breakdown.cluster.whole, breakdown.cluster.stages.get(stage)
-    steps: list[tuple[str, float | None]] = [(f"A message takes {show(whole, 's')}.", whole)]
-    by_node = {a.node: s for a in breakdown.nodes if (s := a.stages.get(stage))}
+    def text(hop: Hop) -> str:
+        if hop.level == "code" and diagnosis.code:
+            return diagnosis.code.text
+        if hop.level == "resource" and diagnosis.cause:
+            return message(diagnosis.cause, signal_set)[0].text
+        if hop.level == "stage":
+            return _stage(hop, breakdown, signal_set)
+        one = "A delivery" if diagnosis.stage == DELIVERY else "A message"
+        takes = f" {one} takes {show(hop.seconds, 's')}." if hop.seconds else ""
+        return f"{_said('problems')[hop.name]}{takes}"
+
+    return [
+        Step(
+            level=hop.level,
+            name=hop.name,
+            text=text(hop),
+            seconds=hop.seconds,
+            citations=[citation.as_dict() for citation in hop.citations[:CITATIONS]],
+        )
+        for hop in diagnosis.path
+    ]
+
+
+def _stage(hop: Hop, breakdown: Breakdown, signal_set: SignalSet) -> str:
+    """Return the time of a stage, its slowest node, and what serves it there."""
+    by_node = {a.node: s for a in breakdown.nodes if (s := a.stages.get(hop.name))}
     slowest = max(by_node, key=lambda n: by_node[n], default=None)
-    text = f"{show(seconds, 's')} of it: {STAGES[stage]}"
+    text = f"{show(hop.seconds, 's')} of it: {TITLES[hop.name]}"
     if slowest is not None and len(by_node) > 1:
         text += f", longest on {slowest} ({show(by_node[slowest], 's')})"
-    steps.append((f"{text}.", seconds))
     speaks = Speaker(signal_set, (slowest,) if slowest else ())
     skewed = float(signal_set.value("appends_vs_peers", slowest) or 0) >= SKEWED
-    for entry in _said("servers").get(stage, ()):
-        said = speaks.say(entry["say"])
-        if said is not None and (skewed or "{appends_vs_peers}" not in entry["say"]):
-            value = signal_set.value(entry["seconds"], slowest)
-            steps.append((said.text, float(value) if isinstance(value, int | float) else None))
-    if diagnosis.cause is not None:
-        steps += [(s.text, None) for s in message(diagnosis.cause, signal_set)[:1]]
-    return [{"text": text, "seconds": seconds} for text, seconds in steps]
+    templates = [
+        t for t in _said("servers").get(hop.name, ()) if skewed or "{appends_vs_peers}" not in t
+    ]
+    return " ".join([f"{text}.", *(s.text for s in map(speaks.say, templates) if s)])
 
 
 # -- alternatives, unknowns and all causes ---------------------------------------------------------
@@ -345,7 +402,7 @@ def alternatives(
     kind: SymptomKind,
     signal_set: SignalSet,
     sure: float,
-) -> list[dict[str, Any]]:
+) -> list[Alternative]:
     """Return other possible categories, and why they were ruled out."""
     stated: dict[str, str] = {}
     category = diagnosis.category
@@ -374,12 +431,14 @@ def unknowns(
     signal_set: SignalSet,
     *,
     at_gateways: bool = False,
-) -> list[dict[str, str]]:
+) -> list[Unknown]:
     """Return missing evidence that could have changed the verdict.
 
     ``at_gateways`` means that there was no simulator; this is mentioned only once.
     """
     rows = _disturbances(signal_set)
+    if diagnosis.category == HEALTHY and signal_set.value("delivery_delay") is None:
+        rows.append(_said("deliveries_unseen"))
     cause = diagnosis.cause
     before = states[: states.index(cause)] if cause in states else states
     for state in before:
@@ -392,7 +451,7 @@ def unknowns(
         rows.append({"signal": name, "what": what, "why": f"{why.rstrip('.')}."})
     if at_gateways:
         others = [row for row in rows if not row["signal"].startswith(("sim_", "workload_"))]
-        by_reason: dict[str, dict[str, str]] = {}
+        by_reason: dict[str, Unknown] = {}
         for row in others:
             first = by_reason.setdefault(row["why"], row)
             if first is not row:
@@ -401,9 +460,9 @@ def unknowns(
     return rows[:12]
 
 
-def _disturbances(signal_set: SignalSet) -> list[dict[str, str]]:
+def _disturbances(signal_set: SignalSet) -> list[Unknown]:
     """Return what is unknown because of a host, a clock or the collector itself."""
-    rows = []
+    rows: list[Unknown] = []
     speaks = Speaker(signal_set)
     for entry in _said("disturbances"):
         what, why = speaks.say(entry["what"]), speaks.say(entry["why"])
@@ -413,7 +472,7 @@ def _disturbances(signal_set: SignalSet) -> list[dict[str, str]]:
     return rows
 
 
-def causes_table(diagnosis: Diagnosis, states: Sequence[State]) -> list[dict[str, Any]]:
+def causes_table(diagnosis: Diagnosis, states: Sequence[State]) -> list[CheckedCause]:
     """Return every cause with its result and the comparisons behind it."""
     cause = diagnosis.cause
     results = {Tri.YES: "holds", Tri.NO: "no", Tri.UNKNOWN: "unknown"}
@@ -431,8 +490,8 @@ def causes_table(diagnosis: Diagnosis, states: Sequence[State]) -> list[dict[str
     ]
 
 
-def _comparisons(state: State) -> list[dict[str, Any]]:
-    rows: dict[tuple[Any, ...], dict[str, Any]] = {}
+def _comparisons(state: State) -> list[Comparison]:
+    rows: dict[tuple[Any, ...], Comparison] = {}
     for leaf in state.evaluation.leaves:
         key = (leaf.signal, leaf.node, leaf.op, str(leaf.threshold))
         if leaf.op == "known" or key in rows or leaf.result is Tri.UNKNOWN:

@@ -35,24 +35,31 @@ ruled_out:
     if: recv_errors == 0
     say: No receive failed.
 
-# What each slow stage waits for, step by step: sentences, and the signal with the time of each.
+# The first step of the descent, by kind of symptom.
+problems:
+  failed_sends: Sends fail.
+  failed_receives: Messages do not arrive.
+  capacity: Sends are slow, or fewer than offered.
+  too_few: Fewer messages are sent than offered, although the servers answer in time.
+  deliveries: Sends succeed, but their deliveries are late, missing or unacknowledged.
+  unknown: A success criterion is missed.
+
+# What serves each slow stage.
 servers:
   append_pool:
-    - say: >-
-        {nodes} has {store_workers:worker} for appends, busy {store_workers_busy} of the time: they handle
-        {appends_rate}, at {store_task_mean} each.
-      seconds: store_task_mean
-    - say: "{nodes} leads {appends_vs_peers} times as many appends as the other nodes."
-      seconds: append_mean
-    - &commit
-      say: "A commit to the disk takes {storage_commit_mean}, of which the disk itself takes {storage_device_share}."
-      seconds: storage_commit_mean
+    - >-
+      {nodes} has {store_workers:worker} for appends, busy {store_workers_busy} of the time: they handle
+      {appends_rate}, at {store_task_mean} each.
+    - "{nodes} leads {appends_vs_peers} times as many appends as the other nodes."
+    - &commit "A commit to the disk takes {storage_commit_mean}, of which the disk itself takes {storage_device_share}."
   own_store:
     - *commit
   followers:
-    - say: "An exchange with a follower takes {peer_exchange_mean}."
-      seconds: peer_exchange_mean
+    - "An exchange with a follower takes {peer_exchange_mean}."
     - *commit
+  delivery:
+    - "A batch of deliveries takes {delivery_batch_mean}."
+    - "{delivery_backlog:batch|batches} waited for a worker on one node."
 
 # What is unknown because of a host, a clock or this tool.
 disturbances:
@@ -77,3 +84,8 @@ clients_unseen:
   signal: sim_ever_running
   what: what the clients noticed
   why: There is no simulator. Sends that reach no gateway and messages that never arrive are not counted.
+
+deliveries_unseen:
+  signal: delivery_delay
+  what: whether messages reached their receivers in time
+  why: The servers' metrics show no deliveries.

@@ -6,10 +6,9 @@ Those that refuse a run or an experiment are in ``run/baseline.py`` and
 
 from __future__ import annotations
 
-from typing import Any
-
 from wktriage.core.categories import HEALTHY
 from wktriage.core.model import SignalSet
+from wktriage.diagnosis.document import HardStop
 from wktriage.diagnosis.signals.window import NO_TWIN
 
 CITATIONS_PER_SIGNAL = 2
@@ -30,7 +29,7 @@ TEXTS = {
 
 def of(
     signals: SignalSet, *, category: str, scenario: str, client_limited: bool, isolate: bool
-) -> list[dict[str, Any]]:
+) -> list[HardStop]:
     """Return the hard stops that apply to a run, in the format of verdict.json.
 
     ``client_limited``: the simulator was at a limit, even if the verdict names another cause.
@@ -56,7 +55,7 @@ def of(
     return stops
 
 
-def _stop(name: str, signals: SignalSet, *cited: str) -> dict[str, Any]:
+def _stop(name: str, signals: SignalSet, *cited: str) -> HardStop:
     known = [signal for signal in map(signals.get, cited) if signal is not None]
     citations = [c.as_dict() for signal in known for c in signal.citations[:CITATIONS_PER_SIGNAL]]
     return {"id": name, "text": TEXTS[name], "citations": citations}

@@ -13,9 +13,12 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+import msgspec
+
 from wktriage.core.durations import parse_rate
 from wktriage.core.model import SignalSet, Tri
 from wktriage.diagnosis import signals, typed_predicates
+from wktriage.diagnosis.document import Experiment, Hypothesis
 from wktriage.diagnosis.settings import Setting
 from wktriage.diagnosis.text import Speaker
 from wktriage.request import knobs, scenarios
@@ -98,7 +101,7 @@ def propose(
     seen: SignalSet | None = None,
     *,
     isolate: bool = False,
-) -> tuple[dict[str, Any], dict[str, Any]]:
+) -> tuple[Hypothesis, Experiment]:
     """Return ``hypothesis`` and ``next_experiment`` of a verdict.
 
     ``name`` is the hypothesis for the cause. ``suspect`` is a setting that may be the cause: it is
@@ -113,8 +116,7 @@ def propose(
         name = knobs.hypotheses()[name].attached or name
     hypothesis, experiment = hypothetical(name, run, speaker, suspect, seen)
     if isolate and suspect is None:
-        experiment = _isolate(run)
-        experiment |= {"by": "harness", "knob": None, **dict.fromkeys(_PREDICATES)}
+        experiment = msgspec.convert(_isolate(run) | _NO_TERMS, Experiment)
     return hypothesis, experiment
 
 
@@ -124,7 +126,7 @@ def hypothetical(
     speaker: Speaker,
     suspect: Setting | None = None,
     seen: SignalSet | None = None,
-) -> tuple[dict[str, Any], dict[str, Any]]:
+) -> tuple[Hypothesis, Experiment]:
     """Return a hypothesis and its own experiment, in the same format as :func:`propose`."""
     entry = knobs.hypotheses()[name]
     words = {
@@ -135,13 +137,13 @@ def hypothetical(
     speaker = replace(speaker, words={**speaker.words, **words})
     experiment = _experiment(entry, run, speaker)
     experiment |= _terms(entry, experiment, run, speaker, seen)
-    hypothesis = {
+    hypothesis: Hypothesis = {
         "id": name,
         "statement": _say(speaker, entry.statement),
         "falsification_test": _say(speaker, entry.falsification_test),
         "variable": experiment["variable"],
     }
-    return hypothesis, experiment
+    return hypothesis, msgspec.convert(experiment, Experiment)
 
 
 def _say(speaker: Speaker, template: str) -> str:
@@ -154,7 +156,10 @@ def must_isolate(run: Run) -> bool:
     return run.mixed and run.scenario not in BASELINES
 
 
-_PREDICATES = ("expect", "falsified_if", "action", "check", "experiment")
+_NO_TERMS = {
+    "by": "harness",
+    **dict.fromkeys(("knob", "expect", "falsified_if", "action", "check", "experiment")),
+}
 
 
 def _terms(
@@ -169,7 +174,7 @@ def _terms(
     An experiment that needs no manual step also has a knob, and a command that runs all of it.
     """
     plan = entry.experiment
-    terms: dict[str, Any] = {"by": "harness", "knob": None, **dict.fromkeys(_PREDICATES)}
+    terms: dict[str, Any] = dict(_NO_TERMS)
     if isinstance(plan, knobs.NoChange):
         terms["by"] = "nobody"
     elif isinstance(plan, knobs.StateChange):

@@ -10,6 +10,7 @@ import msgspec
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.categories import HEALTHY
 from wktriage.diagnosis import next_experiment
+from wktriage.diagnosis.document import Experiment, Hypothesis
 from wktriage.diagnosis.next_experiment import UNEXPLAINED, of_setting
 from wktriage.diagnosis.settings import Setting
 from wktriage.diagnosis.verdict import Reading, read
@@ -26,8 +27,8 @@ class Proposal:
 
     cause: str
     share: float
-    hypothesis: dict[str, Any]
-    experiment: dict[str, Any]
+    hypothesis: Hypothesis
+    experiment: Experiment
 
 
 def proposals(bundle: Bundle) -> list[Proposal]:
@@ -46,8 +47,9 @@ def proposals(bundle: Bundle) -> list[Proposal]:
         name = of_setting(setting)
         cause = name if place == 0 else setting.name
         found[cause] = _proposal(name, reading.sure / len(suspected), reading, cause, setting)
-    holding = [*([diagnosis.cause] if diagnosis.cause else []), *diagnosis.others]
-    names = [state.cause.entry.hypothesis for state in holding] or [UNEXPLAINED]
+    names = [state.cause.entry.hypothesis for state in diagnosis.others]
+    if reading.hypothesis != UNEXPLAINED or not names:
+        names.insert(0, reading.hypothesis)
     for place, name in enumerate(dict.fromkeys(names)):
         share = reading.sure if place == 0 else (1 - reading.sure) / len(names)
         found.setdefault(name, _proposal(name, share, reading, name))

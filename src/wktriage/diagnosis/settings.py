@@ -8,6 +8,7 @@ from typing import Any
 
 import msgspec
 
+from wktriage.diagnosis.document import ChangedSetting
 from wktriage.diagnosis.text import clean
 from wktriage.request import knobs, scenarios
 from wktriage.request.workload import KEYS
@@ -32,7 +33,7 @@ class Setting:
     components: tuple[str, ...] = ()
     affects: str = ""
 
-    def as_dict(self) -> dict[str, Any]:
+    def as_dict(self) -> ChangedSetting:
         """Return the setting's entry in verdict.json."""
         return {
             "name": self.name,

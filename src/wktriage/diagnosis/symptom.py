@@ -26,6 +26,7 @@ from typing import Any, Final, Literal
 from wktriage.bundle.readers.jsonl import exact_sum
 from wktriage.core.model import SignalSet, Tri
 from wktriage.diagnosis import predicates, signals
+from wktriage.diagnosis.document import Impact
 from wktriage.diagnosis.predicates import kleene_and, kleene_or
 
 HELD_S = 5.0
@@ -38,10 +39,19 @@ DISPLACED, NOT_SENT, SLOW = "displaced", "not_sent", "slow"
 FAILURES = (FAILED_SENDS, FAILED_RECEIVES, DISPLACED)
 
 SymptomKind = Literal[
-    "failed_sends", "failed_receives", "capacity", "none", "unknown", "no_impact", "any"
+    "failed_sends",
+    "failed_receives",
+    "capacity",
+    "deliveries",
+    "none",
+    "unknown",
+    "no_impact",
+    "any",
 ]
 CAPACITY: Final = "capacity"
 """``not_sent`` and ``slow`` together: too few or too slow messages, but not because of failures."""
+DELIVERIES: Final = "deliveries"
+"""Sends meet their criteria, but the servers deliver them late or not at all."""
 NO_IMPACT: Final = "no_impact"
 """The criteria are met, so a cause that holds had no effect on them (yet)."""
 ANY: Final = "any"
@@ -63,6 +73,15 @@ _KINDS = {
 
 _HALF = 0.5
 
+_DELIVERY_CRITERIA = (
+    # As generous as the limit for the p99 of sends. Healthy: 5 ms, and up to 0.2 s on a full host.
+    {"signal": "delivery_delay", "op": "<=", "value": 1.0},
+    # Healthy: under 0.01, which are on their way.
+    {"signal": "deliveries_unacknowledged_ratio", "op": "<=", "value": 0.1},
+)
+_ALL_ONLINE = {"signal": "deliveries_per_message", "op": ">=", "value": 0.5}
+"""The simulator's users are all online, so each of its messages has at least one receiver."""
+
 
 @dataclass(frozen=True)
 class Symptom:
@@ -73,7 +92,7 @@ class Symptom:
     failed_receives or capacity accounts for most of the symptom, and ``failures`` whether the first
     two together do. ``missing`` are signals that are needed to decide this, ``signs`` those with a
     missed criterion. ``at_gateways`` means that there is no simulator: only the gateways' view of
-    the clients is known.
+    the clients is known. ``deliveries`` are the signals that miss :func:`delivery_criteria`.
     """
 
     criteria: Tri
@@ -87,20 +106,21 @@ class Symptom:
     since: str | None = None
     since_not_before: str | None = None
     at_gateways: bool = False
+    deliveries: tuple[str, ...] = ()
 
     @property
     def kind(self) -> SymptomKind:
         """The dominant kind, ``none`` if every criterion is met, else ``unknown``."""
         if self.criteria is Tri.YES:
-            return "none"
+            return DELIVERIES if self.deliveries else "none"
         return next((name for name, tri in self.dominant.items() if tri is Tri.YES), "unknown")
 
-    def as_dict(self) -> dict[str, Any]:
+    def as_dict(self) -> Impact:
         """Return the ``symptom`` part of verdict.json."""
         return {
             "kind": self.kind,
             "missed": [kind for kind, tri in self.missed.items() if tri is Tri.YES],
-            "signs": list(self.signs),
+            "signs": [*self.signs, *self.deliveries],
             "shares": dict(self.shares),
             "nodes": {node: dict(values) for node, values in self.nodes.items()},
             "since": self.since,
@@ -138,7 +158,14 @@ def of(signal_set: SignalSet, success: Mapping[str, Any]) -> Symptom:
         dated.since if dated else None,
         dated.since_not_before if dated else None,
         at_gateways,
+        _signs(delivery_criteria(signal_set), signal_set),
     )
+
+
+def delivery_criteria(signal_set: SignalSet) -> dict[str, Any]:
+    """Return the criteria for the way from commit to receiver, which hold for every scenario."""
+    simulated = signal_set.value("verify_recv_on") is not None and signal_set.value("workload_ran")
+    return {"all": [*_DELIVERY_CRITERIA, *([_ALL_ONLINE] if simulated else [])]}
 
 
 def _leaves(tree: Mapping[str, Any]) -> Iterator[Mapping[str, Any]]:

@@ -14,9 +14,10 @@ from typing import Any
 from wktriage.bundle.redaction import redact_text
 from wktriage.core.model import Citation, Signal, SignalSet, Value
 from wktriage.core.terminal import blanked
+from wktriage.diagnosis.document import Criterion
 from wktriage.diagnosis.predicates import OPERATORS
 
-TEXT_CAP = 500
+TEXT_CAP = 800
 
 
 def clean(value: object, cap: int = TEXT_CAP) -> str:
@@ -204,7 +205,7 @@ def condition(predicate: Mapping[str, Any], catalogue: Mapping[str, Mapping[str,
 
 def criteria(
     success: Mapping[str, Any], signals: SignalSet, catalogue: Mapping[str, Mapping[str, Any]]
-) -> list[dict[str, Any]]:
+) -> list[Criterion]:
     """Return each success criterion with its limit, the measured value, and whether it is met."""
     if "signal" not in success:
         parts = [p for form in ("all", "any") for p in success.get(form, ())]

@@ -11,9 +11,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 from pathlib import Path
-from typing import Any
+from typing import Any, Final
 
-from wktriage.bundle import fingerprint
+from wktriage.bundle import fingerprint, layout
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.files import EXCERPT_CAP
 from wktriage.core.categories import ABSTAIN, COMPONENTS, HEALTHY
@@ -22,6 +22,7 @@ from wktriage.core.errors import UsageError
 from wktriage.core.model import Citation, SignalSet, Tri
 from wktriage.diagnosis import (
     breakdown,
+    code,
     drilldown,
     eligibility,
     explanation,
@@ -34,13 +35,15 @@ from wktriage.diagnosis import (
 )
 from wktriage.diagnosis.breakdown import Breakdown
 from wktriage.diagnosis.causes import State
+from wktriage.diagnosis.code.location import WAITS, Location, named
+from wktriage.diagnosis.document import Measurement, Verdict
 from wktriage.diagnosis.drilldown import Diagnosis
 from wktriage.diagnosis.evidence_summary import evidence_lines
 from wktriage.diagnosis.symptom import Symptom
 from wktriage.diagnosis.text import POSSIBLE, Speaker, clean, criteria
 from wktriage.request import scenarios
 
-SCHEMA_VERSION = 2
+SCHEMA_VERSION: Final = 2
 _CITATION = frozenset(Citation("", "").as_dict())
 MISMATCHES = 20
 """Most differences from the manifest that a verdict lists."""
@@ -52,9 +55,11 @@ SHORTEST = 20
 """Shortest window to propose, in seconds: two updates of the simulator's counters."""
 
 SURE = dict.fromkeys((HEALTHY, "run", "client", "event", "limit"), 0.95)
-SURE |= {"link": 0.9, "start": 0.85, "wait": 0.85}
+SURE |= {"code": 0.9, "link": 0.9, "start": 0.85, "wait": 0.85}
 """How often a verdict is right if no evidence is missing, by the kind of its cause."""
 SURE_UNEXPLAINED, SURE_BESIDE_FULL_HOST, SURE_OF_NOTHING = 0.4, 0.8, 0.05
+SURE_IF_CONTESTED = 0.7
+"""If the evidence fits both a line of code and a slow disk, link or host."""
 FULL = 0.9
 """From this CPU usage of the host on, times say little about a single node."""
 PART = 0.1
@@ -73,13 +78,30 @@ class Reading:
     states: Sequence[State]
     diagnosis: Diagnosis
     run: next_experiment.Run
+    locations: Sequence[Location]
 
     @property
     def speaker(self) -> Speaker:
         """Fills sentences about the cause."""
         speaks = explanation.speaker(self.signals, self.diagnosis.cause)
         commands = explanation.undo(self.bundle, speaks.nodes)
-        return replace(speaks, words={**speaks.words, **commands})
+        words = {**speaks.words, **commands}
+        if place := self.diagnosis.code:
+            words |= {"place": named(place.frame), "error": place.error or ""}
+        return replace(speaks, words=words)
+
+    @property
+    def hypothesis(self) -> str:
+        """The name of the hypothesis to test; if the cause is open, one about the slow stage."""
+        diagnosis = self.diagnosis
+        if diagnosis.code is not None:
+            return "code_wait" if diagnosis.code.kind in WAITS else f"code_{diagnosis.code.kind}"
+        if diagnosis.cause is not None:
+            return diagnosis.cause.cause.entry.hypothesis
+        if diagnosis.category == HEALTHY:
+            return "still_healthy"
+        stage = diagnosis.stage if diagnosis.category != ABSTAIN else ""
+        return _OF_OPEN_STAGES.get(stage, next_experiment.UNEXPLAINED)
 
     @cached_property
     def sure(self) -> float:
@@ -101,6 +123,8 @@ class Reading:
         # Times since the nodes started are a mix of the window and what came before it.
         if kind == "wait" and self.bundle.scraped_once:
             sure = min(sure, POSSIBLE)
+        if self.diagnosis.contested:
+            sure = min(sure, SURE_IF_CONTESTED)
         return round(max(SURE_OF_NOTHING, sure * (1 - self._damage)), 2)
 
     @property
@@ -115,7 +139,9 @@ class Reading:
         # If load or nodes never started, missing scrapes are no damage.
         never_ran = self.diagnosis.kind == "run" or counts.value("sim_ever_running") is False
         gone = 0.0 if never_ran else bundle.lost
-        problems = min(0.2 * (len(bundle.problems) + len(bundle.mismatches)), 0.6)
+        # Notes and other files that somebody put beside the evidence take nothing away from it.
+        notes = sum(not layout.is_evidence(file) for file in bundle.added)
+        problems = min(0.2 * (len(bundle.problems) + len(bundle.mismatches) - notes), 0.6)
         return min(1.0, unreadable + gone + problems)
 
     @cached_property
@@ -144,39 +170,57 @@ class Reading:
         return self.diagnosis.by_load and next_experiment.must_isolate(self.run)
 
 
+_OF_OPEN_STAGES = {
+    "gateway": "gateway_workers",
+    "followers": "replication_rpc",
+    drilldown.DELIVERY: "delivery_workers",
+}
+"""For a slow stage without a proven cause: the hypothesis about the setting that governs it."""
+
 _KNOWN = ("run", "event", "link")
 """Kinds of causes that are never due to a setting."""
 
 
-def read(bundle: Bundle) -> Reading:
-    """Run all steps of the diagnosis."""
+def read(bundle: Bundle, healthy: Bundle | None = None) -> Reading:
+    """Run all steps of the diagnosis. With a ``healthy`` run, code counts by what it adds to it."""
     signal_set = signals.compute(bundle)
     scenario = bundle.once("scenario", lambda: _scenario(bundle))
     user_impact = symptom.of(signal_set, scenario.success)
     stages = (bundle.read_json(explanation.BASELINE) or {}).get("stages")
     times = breakdown.of(signal_set, stages if isinstance(stages, dict) else {})
     states = drilldown.states(signal_set)
-    diagnosis = drilldown.find(user_impact, times, signal_set, states)
+    places = code.find(bundle, signal_set)
+    if healthy is not None:
+        places = code.beside(places, code.find(healthy, signals.compute(healthy)))
+        bundle.inferred.append(f"code: compared with the healthy run {healthy.bundle_id}")
+    diagnosis = drilldown.find(user_impact, times, signal_set, states, places)
+    places = code.listed(
+        places, diagnosis.code, waits_first=bool(diagnosis.stage and not diagnosis.kind)
+    )
     run = _run(bundle, signal_set, scenario)
-    return Reading(bundle, signal_set, scenario, user_impact, times, states, diagnosis, run)
+    return Reading(bundle, signal_set, scenario, user_impact, times, states, diagnosis, run, places)
 
 
-def judge(bundle: Bundle) -> dict[str, Any]:
-    """Return the verdict of a bundle, in the format of verdict.json."""
-    reading = read(bundle)
+def judge(bundle: Bundle, healthy: Bundle | None = None) -> Verdict:
+    """Return the verdict of a bundle, sharpened by the profiles of a ``healthy`` run if given."""
+    reading = read(bundle, healthy)
     signal_set, diagnosis, run = reading.signals, reading.diagnosis, reading.run
     category, sure = diagnosis.category, reading.sure
     component, nodes = _where(bundle, diagnosis)
     suspect = next(iter(reading.suspects), None)
     hypothesis, experiment = next_experiment.propose(
-        _hypothesis(reading), run, reading.speaker, suspect, signal_set, isolate=reading.isolate
+        reading.hypothesis, run, reading.speaker, suspect, signal_set, isolate=reading.isolate
     )
     if remedy := explanation.of_baseline(bundle, diagnosis, "next_step"):
         experiment["action"] = remedy
     since, not_before = _since(reading)
-    asked = criteria(reading.scenario.success, signal_set, signals.catalogue())
+    success = {"all": [reading.scenario.success, symptom.delivery_criteria(signal_set)]}
+    places = explanation.code_of_baseline(bundle, diagnosis) or [
+        place.as_dict(is_cause=place is diagnosis.code) for place in reading.locations
+    ]
+    asked = criteria(success, signal_set, signals.catalogue())
     missed = [row for row in asked if row["met"] is False]
-    verdict = {
+    verdict: Verdict = {
         "schema_version": SCHEMA_VERSION,
         "bundle": bundle.bundle_id,
         "manifest_sha256": bundle.manifest_sha256,
@@ -190,8 +234,10 @@ def judge(bundle: Bundle) -> dict[str, Any]:
         "nodes": list(nodes),
         "since": since,
         "since_not_before": not_before,
+        "code_locations": places,
         "reasons": [
             *explanation.reasons(bundle, diagnosis, reading.symptom, missed, signal_set),
+            *explanation.worth_a_look(diagnosis, reading.locations),
             *explanation.growing(signal_set),
         ],
         "alternatives": explanation.alternatives(diagnosis, reading.symptom.kind, signal_set, sure),
@@ -210,7 +256,9 @@ def judge(bundle: Bundle) -> dict[str, Any]:
         ),
         "hypothesis": hypothesis,
         "next_experiment": experiment,
-        "fix_eligibility": eligibility.assess(category, component, sure, nodes),
+        "fix_eligibility": eligibility.assess(
+            category, component, sure, nodes, places[0] if diagnosis.code else None
+        ),
         "symptom": reading.symptom.as_dict(),
         "breakdown": reading.breakdown.as_dict(),
         "walk": explanation.walk(diagnosis, reading.breakdown, signal_set),
@@ -219,19 +267,19 @@ def judge(bundle: Bundle) -> dict[str, Any]:
             "name": run.scenario,
             "workload": dict(run.workload),
             "mode": run.mode,
-            "duration_s": signal_set.value("window_seconds"),
+            "duration_s": symptom.number(signal_set, "window_seconds"),
             "success_criteria": asked,
         },
         "settings": [setting.as_dict() for setting in reading.differing],
-        "evidence": evidence_lines(bundle, signal_set),
+        "evidence": evidence_lines(bundle, signal_set, reading.locations),
         "inferred": [*bundle.inferred, *bundle.problems, *bundle.budget.statements()],
         "signals": _signal_table(signal_set),
     }
-    plain: dict[str, Any] = _plain(verdict)
+    plain: Verdict = _plain(verdict)
     return plain
 
 
-def verdict_of(path: Path) -> dict[str, Any]:
+def verdict_of(path: Path) -> Verdict:
     """Return the verdict of the bundle at ``path``. Raises UsageError if it is not a bundle."""
     return judge(Bundle.open(path))
 
@@ -258,14 +306,6 @@ def _scenario(bundle: Bundle) -> scenarios.Scenario:
     name = bundle.scenario if bundle.scenario in scenarios.names() else scenarios.CUSTOM
     bundle.inferred.append(f"success criteria: those of scenario {name} of this installation")
     return scenarios.load(name)
-
-
-def _hypothesis(reading: Reading) -> str:
-    cause = reading.diagnosis.cause
-    if cause is not None:
-        return cause.cause.entry.hypothesis
-    healthy = reading.diagnosis.category == HEALTHY
-    return "still_healthy" if healthy else next_experiment.UNEXPLAINED
 
 
 def _run(
@@ -307,18 +347,18 @@ def _where(bundle: Bundle, diagnosis: Diagnosis) -> tuple[str, tuple[str, ...]]:
         reference = bundle.read_json(explanation.BASELINE) or {}
         if reference.get("component") in COMPONENTS:
             component = str(reference["component"])
-        named = reference.get("nodes")
-        if isinstance(named, list):
-            nodes = tuple(clean(n, 80) for n in named[:50])
+        listed = reference.get("nodes")
+        if isinstance(listed, list):
+            nodes = tuple(clean(n, 80) for n in listed[:50])
     return component, nodes
 
 
-def _signal_table(signal_set: SignalSet) -> dict[str, Any]:
+def _signal_table(signal_set: SignalSet) -> dict[str, Measurement]:
     """Return every signal by name, with unit, value, and the values by node."""
-    entries: dict[str, Any] = {}
+    entries = {}
     for name, meta in signals.catalogue().items():
         whole = signal_set.get(name)
-        entry: dict[str, Any] = {"unit": meta["unit"], "value": whole.value if whole else None}
+        entry: Measurement = {"unit": meta["unit"], "value": whole.value if whole else None}
         if whole is not None and whole.since:
             entry["since"] = whole.since
         if whole is not None and whole.value is None and whole.why_unknown:

@@ -7,7 +7,6 @@ they vary little between runs; latency and rate are shown, too.
 from __future__ import annotations
 
 import math
-import re
 from collections import Counter, defaultdict
 from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
@@ -17,12 +16,13 @@ from typing import Any, Literal
 import msgspec
 from msgspec.structs import replace
 
-from wktriage.bundle.readers import pprof
 from wktriage.bundle.readers.jsonl import number
 from wktriage.core import git
 from wktriage.core.errors import UsageError
 from wktriage.core.model import SignalSet
 from wktriage.diagnosis import signals
+from wktriage.diagnosis.code import costs
+from wktriage.diagnosis.document import Kind
 from wktriage.diagnosis.text import show
 from wktriage.experiment.bench import Bench
 from wktriage.experiment.case import Answer, Case, Run, find_or_create
@@ -30,6 +30,7 @@ from wktriage.experiment.evaluation import Comparison, compare, known
 from wktriage.experiment.options import Options
 from wktriage.experiment.registration import MinEffect
 from wktriage.experiment.runner import Due
+from wktriage.profiles.stacks import MODULE
 from wktriage.report import rendering
 from wktriage.request import code as codes
 
@@ -52,18 +53,18 @@ WEAK = ("cost_written", "cost_commits", "cost_collections")
 """Costs that fall on a busy machine because batches grow. They are shown, but don't decide."""
 TIMES = ("send_server_latency_mean", "sent_rate")
 CPU = "cost_cpu"
-PROFILES = {
-    CPU: ("cpu.pb.gz", "samples"),
-    "cost_allocations": ("heap.pb.gz", "alloc_objects"),
-    "cost_allocated": ("heap.pb.gz", "alloc_space"),
+PROFILES: Mapping[str, Kind] = {
+    CPU: "cpu",
+    "cost_allocations": "allocations",
+    "cost_allocated": "allocated_bytes",
 }
 """The profile that attributes a cost to functions, and its sample type."""
 FUNCTIONS = 3
 CERTAIN = 5.0
 """Smallest change of a function's share of the CPU time that counts, in standard errors. The
 largest among the 1000 functions of equal runs was 4."""
-PRODUCT = "github.com/WuKongIM/WuKongIM/"
-_TYPES = re.compile(r"\[.*\]")
+SAMPLE_NS = 10_000_000
+"""CPU time that one sample of a Go profile stands for."""
 
 Change = Literal["worse", "better", "same", "unclear"]
 MOVED: tuple[Change, ...] = ("worse", "better")
@@ -236,7 +237,7 @@ def at_equal_speed(
         change = before[function] / before.total() - after[function] / after.total()
         return apart and abs(change) > CERTAIN * error
 
-    changing = [f for f in before | after if f.startswith(PRODUCT) and moved(f)]
+    changing = [f for f in before | after if f.startswith(MODULE) and moved(f)]
     same = [[1 - sum(run[f] for f in changing) / run.total() for run in s] for s in (base, head)]
     if not changing or min(map(min, same)) < 0.5:
         return None
@@ -255,21 +256,16 @@ def _functions(name: str, sides: Mapping[str, Runs], bench: Bench) -> tuple[str,
     unit = signals.catalogue()[name]["unit"]
     top = sorted(grown, key=lambda f: (-abs(grown[f]), f))[:FUNCTIONS]
     return tuple(
-        f"{_TYPES.sub('', f).removeprefix(PRODUCT)} {'+' * (grown[f] > 0)}{show(grown[f], unit)}"
-        for f in top
+        f"{f.removeprefix(MODULE)} {'+' * (grown[f] > 0)}{show(grown[f], unit)}" for f in top
     )
 
 
 def _samples(run: Run, cost: str, bench: Bench) -> Counter[str]:
     """Return what the profiles of all nodes of a run attribute to each function."""
-    file, kind = PROFILES[cost]
-    bundle, found = run.bundle.open(bench.runs_dir), Counter[str]()
-    for node in bundle.nodes:
-        data = bundle.read_bytes(f"pprof/{bundle.metrics_key(node)}-{file}", pprof.CAP + 1)
-        profile = pprof.decode(data, kind) if data else None
-        if profile is not None:
-            found.update(profile.owners)
-    return found
+    profiles = costs.read(run.bundle.open(bench.runs_dir))[PROFILES[cost]]
+    used = {name: consumer.value for name, consumer in profiles.functions.items()}
+    used["runtime and libraries"] = sum(profiles.totals.values()) - sum(used.values())
+    return +Counter({f: round(v / (SAMPLE_NS if cost == CPU else 1)) for f, v in used.items()})
 
 
 def _answer(rows: Sequence[Row]) -> Answer:

@@ -9,12 +9,13 @@ from urllib.parse import quote
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.manifest import LEFT
-from wktriage.bundle.readers import pprof, usage
+from wktriage.bundle.readers import profiles, usage
 from wktriage.bundle.readers.jsonl import number
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.signals.context import Context
 from wktriage.diagnosis.signals.logs import templates as log_templates
 from wktriage.diagnosis.text import clean, show
+from wktriage.profiles import consumers
 from wktriage.report.rendering import clock
 from wktriage.report.verdict_text import counted, percent
 
@@ -72,13 +73,13 @@ def _values(cause: Mapping[str, Any]) -> dict[str, Any]:
 def _profile(bundle: Bundle, node: str) -> dict[str, Any]:
     """Return each package group's share of a node's CPU profile."""
     rel = f"pprof/{bundle.metrics_key(node)}-cpu.pb.gz"
-    data = bundle.read_bytes(rel, pprof.CAP + 1) if bundle.exists(rel) else None
-    profile = pprof.decode(data) if data else None
-    if profile is None or not profile.total:
+    cpu = profiles.read(bundle)[node].cpu
+    if cpu is None or cpu.profile.total <= 0 or cpu.profile.duration <= 0:
         return {"node": node, "why": bundle.error(rel) or "not recorded", "groups": []}
-    top = sorted(profile.groups.items(), key=lambda kv: (-kv[1], kv[0]))[:FUNCTIONS_SHOWN]
-    groups = [(clean(name, 60), percent(spent / profile.total)) for name, spent in top]
-    return {"node": node, "groups": groups, "cores": show(profile.cores)}
+    total = cpu.profile.total
+    top = list(consumers.by_function({node: cpu.profile.stacks}).values())[:FUNCTIONS_SHOWN]
+    groups = [(clean(each.frame.name, 60), percent(each.value / total)) for each in top]
+    return {"node": node, "groups": groups, "cores": show(total / 1e9 / cpu.profile.duration)}
 
 
 def href(rel: object) -> str:

@@ -176,6 +176,7 @@ def reference(bundle: Path, verdict: Mapping[str, Any]) -> dict[str, Any]:
     return {
         **in_short(bundle, verdict),
         "figures": {k: v for k, v in verdict.get("signals", {}).items() if k in FIGURES},
+        "code_locations": verdict.get("code_locations", [])[:3],
         # Only shares, since times of different runs are not compared.
         "stages": {s["stage"]: s["share"] for s in verdict["breakdown"]["stages"]},
     }

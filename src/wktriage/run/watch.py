@@ -50,6 +50,8 @@ from wktriage.diagnosis.signals.metrics import (
 )
 from wktriage.diagnosis.signals.plain import figure
 from wktriage.diagnosis.text import show
+from wktriage.profiles import pprof
+from wktriage.profiles.stacks import Profile
 from wktriage.request import scenarios
 from wktriage.request.request import Request, new_bundle_id
 from wktriage.run import collector, planning, record, recovery
@@ -206,7 +208,7 @@ class Watch:
         # The signals with limits, over the time that a bundle judges, so that both agree.
         self._seen: dict[str, float] = {}
         self._history: dict[str, dict[growth.Quantity, deque[tuple[float, float]]]] = {}
-        self._heaps: dict[str, bytes] = {}
+        self._heaps: dict[str, Profile | None] = {}
         self._minutes: deque[dict[str, float]] = deque(maxlen=int(DAY / MINUTE))
         self._turned = time.monotonic()
         self._in_trouble: dict[str, float] = {}
@@ -385,11 +387,12 @@ class Watch:
                         found.append(f"{name}'s {text}.{self._holder(node, signal)}")
         return found
 
-    def _heap(self, node: Target) -> bytes:
-        """Return a node's heap profile; empty if it does not answer."""
+    def _heap(self, node: Target) -> Profile | None:
+        """Return a node's live heap; None if it does not answer."""
         with suppress(Unanswered, OSError, EOFError, zlib.error):
-            return gzip.decompress(self._run.ask(node, "/debug/pprof/heap", PPROF_TIMEOUT))
-        return b""
+            data = gzip.decompress(self._run.ask(node, "/debug/pprof/heap", PPROF_TIMEOUT))
+            return pprof.decode(data, [pprof.LIVE]).get(pprof.LIVE)
+        return None
 
     def _holder(self, node: Target, signal: str) -> str:
         """If memory grows, return a sentence about the code that holds most of the new memory."""

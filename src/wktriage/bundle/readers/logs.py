@@ -6,17 +6,20 @@ import math
 import re
 from dataclasses import dataclass, field
 from functools import lru_cache
+from itertools import islice
 from typing import Any, NamedTuple
 
 from wktriage.bundle.files import EXCERPT_CAP, EvidenceFiles
 from wktriage.core.json_files import parse_object
 from wktriage.core.times import parse_time
+from wktriage.profiles import dumps
+from wktriage.profiles.stacks import Frames
 
 _PREFIX = rb"^(?:[\w.-]+ +\| ?)?(?:\d{4}-\d\d-\d\dT[\d:.]+Z )?"
 _ENGINE_TIME = re.compile(rb"^(?:[\w.-]+ +\| ?)?(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3})\d*Z ")
 _CONSOLE = re.compile(
     _PREFIX + rb"(\d{4}-\d\d-\d\d[ T]\d\d:\d\d:\d\d[.,]\d{3})\t([A-Z]+)\t(?:\[([^\]\t]*)\]\t)?"
-    rb"(?:[^\t]*\.go:\d+\t)?([^\t]*)(?:\t(\{.*))?"
+    rb"(?:([^\t]*\.go:\d+)\t)?([^\t]*)(?:\t(\{.*))?"
 )
 _JSON = re.compile(_PREFIX + rb"(\{.*\})\s*$")
 SEVERE = ("WARN", "ERROR", "DPANIC", "PANIC", "FATAL")
@@ -28,6 +31,13 @@ _DETAIL = re.compile(rb'"(component|errorClass|errorCode|phase|result|raftEvent)
 _TARGET = re.compile(rb'"(?:ownerNodeID|targetNodeID|targetNode|peerNodeID)": ?"?(\d+)')
 _NUMBER = re.compile(rb"\d+")
 _TEMPLATE_CAP = 500
+_ERROR = re.compile(rb'"(?:error|err|panic)": ?"((?:[^"\\]+|\\.)++)')
+_SITE = re.compile(rb"[\w./@-]{1,200}\.go:\d{1,9}")
+_ASIDE = re.compile(rb" ?\([^()]*\)")
+_ZEROS = bytes.maketrans(b"123456789", b"0" * 9)
+_LINE_PREFIX = re.compile(_PREFIX)
+_PANIC = re.compile(rb'(?:panic|fatal error)(?:: |": ?")([^"]*)')
+_PANIC_LINES = 400
 
 _CANCELED = b"append waiter canceled"
 _PLAIN_KEYS = (
@@ -72,11 +82,13 @@ class NodeLogs:
     """The message templates in a node's logs.
 
     ``templates`` is by key; ``targets`` counts complaints about another node, by WuKongIM node id.
+    ``errors`` is by the call site that logged them, a tab, and their text.
     """
 
     files: list[str] = field(default_factory=list)
     templates: dict[str, Template] = field(default_factory=dict)
     targets: dict[str, Template] = field(default_factory=dict)
+    errors: dict[str, Template] = field(default_factory=dict)
 
     def matching(self, *needles: str) -> list[Template]:
         """Return the templates whose key contains one of the texts, most frequent first."""
@@ -93,6 +105,37 @@ def starts(bundle: EvidenceFiles, node: str) -> list[tuple[float, str, int]]:
             if (time := _time(_classify(line).stamp)) is not None:
                 by_time.setdefault(time, (time, rel, number))
     return sorted(by_time.values())
+
+
+class Panic(NamedTuple):
+    """A panic or fatal error in a log, with the frames from the one that raised it outwards."""
+
+    message: str
+    frames: Frames
+    file: str
+    line: int
+
+
+def panic(bundle: EvidenceFiles, node: str) -> Panic | None:
+    """Return the node's first panic that has a stack, whether it ended the process or not."""
+    for file in (f"logs/{kind}/{node}.log" for kind in ("compose", "error")):
+        for number, line in islice(bundle.grep(file, b" [running"), 1):
+            # The message comes up to five lines earlier; a logger puts all of it into one line.
+            nearby = islice(bundle.lines(file), max(0, number - 6), number + _PANIC_LINES)
+            lines = [(at, _LINE_PREFIX.sub(b"", text)) for at, text in nearby]
+            messages = [
+                (m[1], at) for at, text in lines if at <= number and (m := _PANIC.search(text))
+            ]
+            if b"\\n" in line:
+                escaped = line[line.rfind(b"goroutine ", 0, line.find(b" [running")) :]
+                lines = list(enumerate(escaped.replace(b"\\t", b"\t").split(b"\\n")))
+            for stack in dumps.parse(lines).stacks[:1]:
+                # Above the call of panic are the deferred functions that caught it.
+                calls = [n for n, frame in enumerate(stack.frames) if frame.function == "panic"]
+                if messages or calls:
+                    message, at = next(iter(messages), (b"", number))
+                    return Panic(_text(message), stack.frames[max(calls, default=0) :], file, at)
+    return None
 
 
 def scan(
@@ -147,7 +190,11 @@ def _scan_file(
         if time is not None and record.level:
             time -= utc_offset
         inside = time is not None and window is not None and window[0] <= time <= window[1]
-        for table, name in ((logs.templates, record.key), (logs.targets, record.target)):
+        for table, name in (
+            (logs.templates, record.key),
+            (logs.targets, record.target),
+            (logs.errors, record.error),
+        ):
             if not name:
                 continue
             if name not in table and len(table) >= _TEMPLATE_CAP:
@@ -174,6 +221,7 @@ class _Record(NamedTuple):
     key: str = ""
     target: str = ""
     begins: int = 0
+    error: str = ""
 
 
 def _text(data: bytes) -> str:
@@ -183,11 +231,12 @@ def _text(data: bytes) -> str:
 def _classify(line: bytes) -> _Record:
     """Parse a log line: time, level, template key, WuKongIM id of the node it complains about."""
     if console := _CONSOLE.match(line):
-        stamp, level, _, message, rest = console.groups(default=b"")
+        stamp, level, _, site, message, rest = console.groups(default=b"")
         begins = console.start(1)
     elif (found := _JSON.match(line)) and (data := _logged(found[1])):
-        stamp, level, message = (
-            str(data.get(k, "")).encode(errors="replace") for k in ("time", "level", "msg")
+        stamp, level, site, message = (
+            str(data.get(k, "")).encode(errors="replace")
+            for k in ("time", "level", "caller", "msg")
         )
         rest, begins = found[1], found.start(1)
     else:
@@ -196,14 +245,30 @@ def _classify(line: bytes) -> _Record:
         key = next((key for key, *marks in _PLAIN_KEYS if all(m in line for m in marks)), "")
         return _Record(engine[1] if engine else b"", key=key)
     rest = rest[:4000]
-    target = _TARGET.search(rest)
+    target, error = _TARGET.search(rest), _ERROR.search(rest)
     return _Record(
         stamp,
         _text(level).upper(),
         _key(_NUMBER.sub(b"N", message[:200]), rest.translate(None, b"0123456789")),
         _text(target[1]) if target and target[1] != b"0" else "",
         begins,
+        _error_key(site, error[1].translate(_ZEROS)) if error else "",
     )
+
+
+@lru_cache(maxsize=2000)
+def _error_key(site: bytes, error: bytes) -> str:
+    """Return call site and innermost error, without ids; "" if the site is no line of Go.
+
+    Go wraps errors from the left, and the innermost often starts with its package: "pkg: text".
+    """
+    words = (
+        b"N" + b":" * w.endswith(b":") if b"0" in w else w for w in _ASIDE.sub(b"", error).split()
+    )
+    *outer, innermost = b" ".join(words).split(b": ")
+    if outer and outer[-1].replace(b"/", b"").isalpha() and outer[-1] != b"N":
+        innermost = outer[-1] + b": " + innermost
+    return _text(site + b"\t" + innermost) if _SITE.fullmatch(site) else ""
 
 
 @lru_cache(maxsize=2000)

@@ -821,9 +821,9 @@ signals:
     unit: "count"
     scope: both
     meaning: >-
-      Channel activations rejected in the window; cluster: sum
+      Channel activations rejected in the window because of the limit on loaded channels; cluster: sum
     source: metrics/
-    from: {value: growth, family: wukongim_channelv2_activation_rejected_total}
+    from: {value: growth, family: wukongim_channelv2_activation_rejected_total, labels: {reason: max_channels}}
   - name: active_channels
     title: active channels
     unit: "count"
@@ -942,6 +942,61 @@ signals:
     unit: "share"
     scope: node
     meaning: push_errors_to over the failed deliveries to all nodes
+    source: metrics/
+  - name: sendacks
+    title: answered sends
+    unit: "count"
+    scope: both
+    meaning: >-
+      Sends that a gateway answered in the window, with or without an error; cluster: sum
+    source: metrics/
+    from: {value: growth, family: wukongim_gateway_sendacks_total}
+  - name: sendack_rate
+    title: rate of answered sends
+    unit: "1/s"
+    scope: cluster
+    meaning: >-
+      Sends per second that the gateways answered
+    source: metrics/
+    over: [sendacks, window_seconds]
+  - name: deliveries_per_message
+    title: deliveries per message
+    unit: "ratio"
+    scope: both
+    meaning: >-
+      Messages that gateways wrote to a receiver, per acknowledged send; cluster: sum
+    source: metrics/
+    from: {value: growth, family: wukongim_gateway_messages_delivered_total, per_message: true}
+  - name: delivery_batch_mean
+    title: mean time of a delivery batch
+    unit: "s"
+    scope: both
+    meaning: >-
+      Mean time that a worker needs to deliver a message to a batch of its receivers
+    source: metrics/
+    from: {value: mean, family: wukongim_delivery_recipient_worker_process_duration_seconds}
+  - name: delivery_backlog
+    title: queued delivery batches
+    unit: "count"
+    scope: both
+    meaning: >-
+      Batches that waited for a delivery worker at the end of the window; cluster: max
+    source: metrics/
+    from: {value: last, family: wukongim_delivery_recipient_worker_queue_depth, cluster: max}
+  - name: delivery_delay
+    title: mean time from commit to receiver
+    unit: "s"
+    scope: both
+    meaning: >-
+      Mean time of a delivery batch, with its wait in the queue by Little's law; cluster: max
+    source: metrics/
+  - name: deliveries_unacknowledged_ratio
+    title: deliveries that no receiver acknowledged
+    unit: "share"
+    scope: both
+    meaning: >-
+      Deliveries that waited for their acknowledgement in both of the last two scrapes, as a share of those in the
+      window; cluster: max
     source: metrics/
   - name: recipient_queue_fill
     title: fill level of the recipient workers' queue

@@ -8,7 +8,7 @@ from datetime import UTC, datetime
 from itertools import pairwise
 from typing import NamedTuple
 
-from wktriage.bundle.readers import pprof, prom
+from wktriage.bundle.readers import profiles, prom
 from wktriage.bundle.readers.jsonl import exact_sum, number
 from wktriage.bundle.readers.prom import Scrape
 from wktriage.diagnosis.signals.context import Context, Found, Seen, of_nodes
@@ -24,6 +24,8 @@ from wktriage.diagnosis.signals.metrics import (
     SENDACKS,
 )
 from wktriage.diagnosis.text import show
+from wktriage.profiles import consumers
+from wktriage.profiles.stacks import Profile, difference
 
 PARTS = 8
 STEADY = 0.25
@@ -124,18 +126,16 @@ def told(
     return found
 
 
-def holder(before: bytes | None, after: bytes | None) -> str:
+def holder(before: Profile | None, after: Profile | None) -> str:
     """Return the functions that hold most of the memory added between two heap profiles.
 
     Each has at least a fifth of it; "" if that is unknown.
     """
-    old, new = (pprof.decode(data or b"", "inuse_space") for data in (before, after))
-    if old is None or new is None:
+    if before is None or after is None:
         return ""
-    added = {name: size - old.owners.get(name, 0) for name, size in new.owners.items()}
-    least = sum(size for size in added.values() if size > 0) / 5
-    most = sorted(added, key=lambda name: -added[name])
-    return " and ".join(name for name in most if added[name] >= least > 0)
+    added = consumers.by_function({"": difference(before, after).stacks})
+    least = sum(max(0.0, consumer.value) for consumer in added.values()) / 5
+    return " and ".join(name for name, consumer in added.items() if consumer.value >= least > 0)
 
 
 def room(scrape: Scrape, memory: float | None, disks: object) -> dict[Quantity, float | None]:
@@ -172,9 +172,9 @@ def _growth(ctx: Context, node: str) -> Found:
     cites = [ctx.bundle.cite(scrape.file) for scrape in (steps[0][2], last)]
     found = dict.fromkeys((quantity.signal for quantity in QUANTITIES), "none")
     found |= told(history, left)
-    profiles = [f"pprof/{ctx.bundle.metrics_key(node)}-heap{n}.pb.gz" for n in ("-before", "")]
-    grown = holder(*(ctx.bundle.read_bytes(rel, pprof.CAP + 1) for rel in profiles))
-    both = [ctx.bundle.cite(rel) for rel in profiles] if grown else []
+    heaps = profiles.read(ctx.bundle)[node].heaps[:2]
+    grown = holder(*(heap.profile for heap in heaps)) if len(heaps) == 2 else ""
+    both = [ctx.bundle.cite(heap.files[0]) for heap in heaps]
     return {name: Seen(text, cites) for name, text in found.items()} | {
         "node_heap_holder": Seen(grown or None, both)
     }

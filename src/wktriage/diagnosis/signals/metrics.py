@@ -23,13 +23,15 @@ CPU, GOROUTINES = "process_cpu_seconds_total", "go_goroutines"
 HEAP = "go_memstats_heap_inuse_bytes"
 OPEN_FILES, MOST_FILES = "process_open_fds", "process_max_fds"
 DISK, QUEUES = P + "storage_pebble_disk_usage_bytes", P + "runtime_pool_queue_depth"
+DELIVERY_QUEUE = P + "delivery_recipient_worker_queue_depth"
+UNACKNOWLEDGED = P + "delivery_ack_bindings"
 
 SERIES_FAMILIES = (
+    *(DELIVERY_QUEUE, UNACKNOWLEDGED),
     *(CPU, DISK, GOROUTINES, HEAP, MOST_FILES, OPEN_FILES, QUEUES),
     "process_start_time_seconds",
     P + "channelv2_append_duration_seconds",
     P + "delivery_push_rpc_total",
-    P + "delivery_recipient_worker_queue_depth",
     P + "gateway_connections_active",
     P + "gateway_frame_handle_duration_seconds",
     P + "gateway_sendacks_total",
@@ -41,6 +43,8 @@ ACTIVE = P + "gateway_connections_active"
 ANTS_CAPACITY = P + "ants_pool_capacity"
 APPEND_STAGE = P + "channelv2_append_stage_duration_seconds"
 APPEND_WAIT = P + "channelv2_append_wait_stage_duration_seconds"
+DELIVERED = P + "gateway_messages_delivered_total"
+DELIVERY = P + "delivery_recipient_worker_process_duration_seconds"
 EFFECT = P + "channelappend_effect_duration_seconds"
 POOL_TASK = P + "runtime_pool_task_duration_seconds"
 POOL_WORKERS = P + "runtime_pool_workers"
@@ -290,6 +294,11 @@ class Metrics:
             for s in (self.before(node), *middle, self.after(node))
             if s is not None and s.known(family)
         ]
+
+    def levels(self, node: str, family: str) -> list[float]:
+        """Return a gauge in each scrape that has it, with all of its series added up."""
+        series = (scrape.points(family) for scrape in self.scrapes(node, family))
+        return [sum(point.value for point in points) for points in series if points]
 
     def steps(self, node: str, family: str) -> list[tuple[float, float, Scrape, Scrape]]:
         """Return (start, end, scrape, next scrape) for each pair of consecutive scrapes."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from wktriage.bundle.readers import pprof, prom
+from wktriage.bundle.readers import profiles, prom
 from wktriage.bundle.readers.jsonl import exact_sum, number
 from wktriage.bundle.readers.prom import Histogram, Point, Scrape
 from wktriage.core.model import Citation
@@ -15,6 +15,9 @@ from wktriage.diagnosis.signals.metrics import (
     APPEND_WAIT,
     COLLECTIONS,
     CREATION,
+    DELIVERED,
+    DELIVERY,
+    DELIVERY_QUEUE,
     EFFECT,
     HEAP,
     POOL_TASK,
@@ -22,8 +25,10 @@ from wktriage.diagnosis.signals.metrics import (
     SEND,
     SENDACKS,
     TASK,
+    UNACKNOWLEDGED,
     Labels,
 )
+from wktriage.profiles import consumers
 
 FOLLOWER_WAITS = ("quorum_follower_pull_wait", "quorum_ack_offset_wait")
 STORE_WORKERS = {"component": "channel", "pool": "channelv2-store-append"}
@@ -174,6 +179,41 @@ def _store_workers(ctx: Context, node: str) -> Found:
     return found
 
 
+# -- from the commit to the receiver --------------------------------------------------------------
+
+
+@of_nodes("delivery_delay", cluster="max", why=NOT_SCRAPED)
+def _delivery_delay(ctx: Context, node: str) -> Found:
+    batches, queued = (
+        ctx.metrics.histogram(node, DELIVERY, {}),
+        ctx.metrics.levels(node, DELIVERY_QUEUE),
+    )
+    if (
+        isinstance(batches, str)
+        or not ctx.window
+        or not queued
+        or not (batches.count or min(queued))
+    ):
+        return Seen(None)
+    seconds = ctx.window[1] - ctx.window[0]
+    # A queue that does not move at all has waited for the whole window.
+    wait = seconds * min(1.0, exact_sum(queued) / len(queued) / max(batches.count, 1))
+    cites = ctx.cites("delivery_batch_mean", node)[:2] + ctx.cites("delivery_backlog", node)
+    return Seen(wait + (batches.mean or 0.0), cites)
+
+
+@of_nodes("deliveries_unacknowledged_ratio", cluster="max", why=NOT_SCRAPED)
+def _unacknowledged(ctx: Context, node: str) -> Found:
+    delivered, waiting = (
+        ctx.metrics.increase(node, DELIVERED),
+        ctx.metrics.levels(node, UNACKNOWLEDGED),
+    )
+    if isinstance(delivered, str) or not delivered[0] or not waiting:
+        return Seen(None)
+    cites = ctx.metrics.cite_counter(node, UNACKNOWLEDGED, [])
+    return Seen(min(1.0, min(waiting[-2:]) / delivered[0]), cites)
+
+
 # -- channels that are created --------------------------------------------------------------------
 
 
@@ -251,7 +291,8 @@ def _collections(scrape: Scrape | None) -> Point | None:
 @of_nodes("node_gc_cpu_share", cluster="max", why="no CPU profile, or a damaged one")
 def _collecting(ctx: Context, node: str) -> Found:
     """Return the garbage collector's share of the node's CPU time, from the CPU profile."""
-    rel = f"pprof/{ctx.bundle.metrics_key(node)}-cpu.pb.gz"
-    data = ctx.bundle.read_bytes(rel, pprof.CAP + 1)
-    profile = pprof.decode(data) if data else None
-    return Seen(ratio(profile.gc, profile.total), [ctx.bundle.cite(rel)]) if profile else Seen(None)
+    cpu = profiles.read(ctx.bundle)[node].cpu
+    if cpu is None:
+        return Seen(None)
+    collecting = consumers.collecting(cpu.profile.stacks, with_allocating=True)
+    return Seen(ratio(collecting, cpu.profile.total), [ctx.bundle.cite(cpu.files[0])])

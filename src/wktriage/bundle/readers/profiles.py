@@ -1,0 +1,114 @@
+"""The profiles and goroutine dumps of a bundle, by node."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from functools import cached_property
+from typing import NamedTuple
+
+from wktriage.bundle.bundle import Bundle
+from wktriage.profiles import dumps, pprof, stacks
+from wktriage.profiles.stacks import Profile
+
+SAMPLES_MAX = 40
+"""Most samples of goroutines that are read of a node; of more, they are evenly spaced."""
+
+_SAMPLE = re.compile(r"pprof/series/(node\d+)/\d+\.pb\.gz\Z")
+_STACK_BYTES, _FRAME_BYTES = 200, 16
+
+
+class Source(NamedTuple):
+    """A profile with its file, or with both files if it is their difference."""
+
+    profile: Profile
+    files: tuple[str, ...]
+
+
+class NodeProfiles:
+    """The profiles of one node, read when they are needed. A missing or damaged one is None."""
+
+    def __init__(self, bundle: Bundle, key: str, sample_files: Sequence[str]) -> None:
+        self._bundle, self._key, self._sample_files = bundle, key, sample_files
+
+    @cached_property
+    def cpu(self) -> Source | None:
+        """Nanoseconds of CPU time."""
+        return self._decoded(f"pprof/{self._key}-cpu.pb.gz", pprof.CPU).get(pprof.CPU)
+
+    @cached_property
+    def idle(self) -> Source | None:
+        """The goroutines before the load began."""
+        return self._goroutines(f"pprof/series/{self._key}/idle.pb.gz")
+
+    @cached_property
+    def dump(self) -> Source | None:
+        """The goroutines as text: at the onset of a problem, else after the window."""
+        for when in ("onset-", ""):
+            file = f"pprof/{self._key}-{when}goroutine.txt"
+            profile = dumps.parse(self._bundle.lines(file))
+            if profile.stacks and self._fits(file, profile):
+                return Source(profile, (file,))
+        return None
+
+    @cached_property
+    def samples(self) -> list[Source]:
+        """The goroutines through the window in their order; if they were not sampled, the dump."""
+        step = -(-len(self._sample_files) // SAMPLES_MAX) or 1
+        samples = [s for file in self._sample_files[::step] if (s := self._goroutines(file))]
+        return samples or ([self.dump] if self.dump else [])
+
+    @property
+    def heaps(self) -> list[Source]:
+        """Live bytes at the start of the window, at its end, and after the CPU profile."""
+        return [heap[pprof.LIVE] for heap in self._heaps]
+
+    def allocated(self, kind: str) -> Source | None:
+        """Return the bytes or objects (a sample type of ``pprof``) allocated in the window.
+
+        With a single heap profile, they are those since the process started, and the duration is 0.
+        """
+        totals = [heap[kind] for heap in self._heaps]
+        if len(totals) < 2:
+            return next(iter(totals), None)
+        before, after = totals[:2]
+        return Source(stacks.difference(before.profile, after.profile), before.files + after.files)
+
+    @cached_property
+    def _heaps(self) -> list[dict[str, Source]]:
+        kinds = pprof.LIVE, pprof.ALLOCATED, pprof.ALLOCATIONS
+        heaps: list[dict[str, Source]] = []
+        allocated = 0.0
+        for when in ("-before", "-after", ""):
+            heap = self._decoded(f"pprof/{self._key}-heap{when}.pb.gz", *kinds)
+            if len(heap) == len(kinds):
+                earlier, allocated = allocated, heap[pprof.ALLOCATED].profile.total
+                # If the total did not grow, the node has restarted.
+                heaps = [*heaps, heap] if allocated > earlier else [heap]
+        return heaps
+
+    def _goroutines(self, file: str) -> Source | None:
+        return self._decoded(file, pprof.GOROUTINES).get(pprof.GOROUTINES)
+
+    def _decoded(self, file: str, *kinds: str) -> dict[str, Source]:
+        data = self._bundle.read_bytes(file, pprof.CAP + 1)
+        profiles = pprof.decode(data, kinds) if data else {}
+        return {kind: Source(p, (file,)) for kind, p in profiles.items() if self._fits(file, p)}
+
+    def _fits(self, file: str, profile: Profile) -> bool:
+        size = sum(_STACK_BYTES + _FRAME_BYTES * len(stack.frames) for stack in profile.stacks)
+        return self._bundle.budget.keep(file, size)
+
+
+def read(bundle: Bundle) -> Mapping[str, NodeProfiles]:
+    """Return the profiles by node; verdict and report share what was decoded."""
+
+    def by_node() -> dict[str, NodeProfiles]:
+        samples: dict[str, list[str]] = {}
+        for file in bundle.files:
+            if named := _SAMPLE.match(file):
+                samples.setdefault(named[1], []).append(file)
+        keys = {node: bundle.metrics_key(node) for node in bundle.nodes}
+        return {node: NodeProfiles(bundle, key, samples.get(key, ())) for node, key in keys.items()}
+
+    return bundle.once("profiles", by_node)

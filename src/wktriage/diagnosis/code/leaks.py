@@ -1,0 +1,170 @@
+"""Finds goroutines and live memory that grow with each message, and do not level off."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from itertools import pairwise
+
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.readers import profiles
+from wktriage.bundle.readers.profiles import Source
+from wktriage.diagnosis.code import location
+from wktriage.diagnosis.code.location import Load, Location, Proof, named
+from wktriage.diagnosis.signals.metrics import ACTIVE, HEAP, Metrics
+from wktriage.diagnosis.signals.plain import SLOW_S
+from wktriage.diagnosis.text import show
+from wktriage.profiles import consumers
+from wktriage.profiles.consumers import Consumer
+from wktriage.profiles.stacks import Frame, Frames, difference, owner
+
+PARTS = 4
+"""The window is cut into so many parts; the lowest value must rise from each to the next."""
+
+GOES_ON = 0.4
+"""Growth has levelled off if it ends at less than this share of its mean speed."""
+
+SHORTEST = 15.0
+"""Least seconds of growth for a leak: timeouts keep work alive for up to 10 s."""
+
+GOROUTINES, BYTES = 100, 16e6
+"""Least growth on a node. In 30 s, no place of a healthy server grew steadily by a fifth of it."""
+
+PROMINENCE = 4.0
+"""A healthy server has no leak, so one ranks like a function with 60 % of the CPU."""
+
+
+def find(bundle: Bundle, load: Load) -> Iterator[Location]:
+    """Yield the leaks. Nodes that gained connections are left out: these need memory, too."""
+    nodes = []
+    for node in bundle.nodes:
+        connections = Metrics.of(bundle).levels(node, ACTIVE)
+        if not connections or connections[-1] <= 1.1 * connections[0]:
+            nodes.append(node)
+    seconds = bundle.window[1] - bundle.window[0] if bundle.window else 0.0
+    if seconds >= SHORTEST:
+        yield from _goroutines(bundle, nodes, load, seconds)
+        yield from _heap(bundle, nodes, load, seconds)
+
+
+def _least(growth: float, load: Load) -> float:
+    """Return the least growth for a leak: more while messages are held up, as they pile up, too."""
+    held_up = any(seconds and seconds > SLOW_S for seconds in (load.send, load.delivery))
+    return 10 * growth if held_up else growth
+
+
+def rises(values: Sequence[float]) -> bool:
+    """Return whether evenly spaced values rise all the time, without levelling off."""
+    if len(values) < PARTS:
+        return False
+    size = len(values) // PARTS
+    starts = [round(part * (len(values) - size) / (PARTS - 1)) for part in range(PARTS)]
+    floors = [min(values[start : start + size]) for start in starts]
+    steps = [later - earlier for earlier, later in pairwise(floors)]
+    return min(steps) > 0 and steps[-1] >= GOES_ON * sum(steps) / len(steps)
+
+
+def _goroutines(bundle: Bundle, nodes: list[str], load: Load, seconds: float) -> Iterator[Location]:
+    of = profiles.read(bundle)
+    grown: dict[Frame, dict[str, float]] = defaultdict(dict)
+    ways: dict[Frame, Frames] = {}
+    for node in nodes:
+        samples, counts = of[node].samples, dict[Frame, list[float]]()
+        if not samples or samples[-1].profile.time - samples[0].profile.time < SHORTEST:
+            continue
+        for position, sample in enumerate(samples):
+            for stack in sample.profile.stacks:
+                if frame := owner(stack.frames):
+                    counts.setdefault(frame, [0.0] * len(samples))[position] += stack.value
+                    ways[frame] = stack.frames
+        for frame, series in counts.items():
+            if series[-1] - series[0] >= _least(GOROUTINES, load) and rises(series):
+                grown[frame][node] = series[-1] - series[0]
+    for frame, by_node in grown.items():
+        added = sum(by_node.values())
+        alive = sum(of[node].samples[-1].profile.total for node in by_node)
+        files = [of[node].samples[end].files[0] for node in by_node for end in (0, -1)]
+        yield Location(
+            "goroutine_leak",
+            frame,
+            added / max(added, alive),
+            f"Goroutines pile up in {named(frame)}: {show(added)} more at the end of the window, "
+            "and their number still grows.",
+            location.cite(bundle, files, frame),
+            PROMINENCE,
+            Proof.FIRM,
+            added / seconds / load.rate if load.rate else None,
+            location.affected(bundle, by_node),
+            ways[frame],
+        )
+
+
+def _heap(bundle: Bundle, nodes: list[str], load: Load, seconds: float) -> Iterator[Location]:
+    of = profiles.read(bundle)
+    speeds: dict[str, dict[str, float]] = defaultdict(dict)
+    holders: dict[str, Consumer] = {}
+    for node in nodes:
+        heaps = of[node].heaps
+        if len(heaps) == 3:
+            growing = _by_profiles(heaps)
+        else:
+            growing = _by_metrics(heaps, Metrics.of(bundle).levels(node, HEAP), seconds)
+        for consumer, speed in growing:
+            if speed * seconds < _least(BYTES, load):
+                continue
+            speeds[consumer.frame.declaration][node] = speed
+            holders[consumer.frame.declaration] = consumer
+    for name, by_node in speeds.items():
+        frame, speed = holders[name].frame, sum(by_node.values())
+        live = sum(of[node].heaps[-1].profile.total for node in by_node)
+        per_message = speed / load.rate if load.rate else None
+        each = f", {show(per_message, 'bytes')} per message" if per_message else ""
+        files = [heap.files[0] for node in by_node for heap in of[node].heaps]
+        yield Location(
+            "heap_leak",
+            frame,
+            speed * seconds / max(speed * seconds, live),
+            f"Memory leaks in {named(frame)}: the live heap grows by {show(60 * speed, 'bytes')} "
+            f"a minute{each}, and does not level off.",
+            location.cite(bundle, files, frame),
+            PROMINENCE,
+            Proof.FIRM,
+            per_message,
+            location.affected(bundle, by_node),
+            holders[name].heaviest.frames,
+        )
+
+
+def _by_profiles(heaps: Sequence[Source]) -> Iterator[tuple[Consumer, float]]:
+    """Yield what grew in the window and went on growing after it, with its bytes per second."""
+    during, after = (difference(a.profile, b.profile) for a, b in pairwise(heaps))
+    if during.duration < SHORTEST or after.duration <= 0:
+        return
+    later = consumers.by_function({"": after.stacks})
+    for name, consumer in consumers.by_function({"": during.stacks}).items():
+        speed = consumer.value / during.duration
+        goes_on = later.get(name, Consumer()).value / after.duration >= GOES_ON * speed
+        if goes_on and not _cached(consumer):
+            yield consumer, speed
+
+
+def _by_metrics(
+    heaps: Sequence[Source], in_use: Sequence[float], seconds: float
+) -> Iterator[tuple[Consumer, float]]:
+    """Yield the function that holds most of a heap which at least doubled in the window.
+
+    Less than that may be garbage: Go lets the heap double between two collections.
+    """
+    if heaps and rises(in_use) and in_use[-1] >= 2 * in_use[0]:
+        last = heaps[-1].profile
+        for consumer in list(consumers.by_function({"": last.stacks}).values())[:1]:
+            if consumer.value >= last.total / 2 and not _cached(consumer):
+                yield consumer, consumer.value * (1 - in_use[0] / in_use[-1]) / seconds
+
+
+def _cached(consumer: Consumer) -> bool:
+    """Return whether a third-party library holds the memory.
+
+    The storage engine's tables and caches have a limit, but take minutes to fill up.
+    """
+    return any(frame.third_party for frame in consumer.heaviest.frames[:1])

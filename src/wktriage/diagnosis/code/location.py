@@ -1,0 +1,140 @@
+"""A place in the server's code that the evidence points at, and what it is measured against."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from enum import IntEnum
+
+from wktriage.bundle.bundle import Bundle
+from wktriage.core.model import Citation, SignalSet
+from wktriage.diagnosis.document import CodeLocation, Kind
+from wktriage.diagnosis.symptom import number
+from wktriage.profiles.stacks import Frame, Frames
+
+WAITS: tuple[Kind, ...] = ("lock", "sleep", "full_channel", "system_call", "stuck", "wait")
+LEAKS: tuple[Kind, ...] = ("heap_leak", "goroutine_leak")
+
+LISTED, CITED, CALLERS = 3, 4, 5
+"""Places of each kind that a verdict lists, and citations and callers of each."""
+
+EXPLAINS = 0.3
+"""From this share of a message's time or of a node's CPU on, one place can be the cause. In healthy
+servers from May to August, the largest had half of that."""
+
+BUSY = 0.8
+"""From this CPU usage of the host on, work waits longer for one of two CPUs than it runs (M/M/2)."""
+
+_COMPONENTS = {
+    "gateway": "gateway",
+    "deliver": "delivery",
+    "presence": "presence",
+    "online": "presence",
+    "transport": "transport",
+    "replica": "replication",
+    "/db/": "storage_commit",
+    "store": "storage_commit",
+    "slot": "slot_raft",
+    "controller": "controller",
+}
+"""Words in the path of a source file, and its component; the first one that it has counts."""
+
+
+class Proof(IntEnum):
+    """How much the evidence of a place proves.
+
+    ``WEAK``: it accounts for the symptom, but a slow disk, link or host would look the same.
+    ``FIRM``: nothing but the code makes goroutines or memory behave like this.
+    """
+
+    NONE = 0
+    WEAK = 1
+    FIRM = 2
+
+
+@dataclass(frozen=True)
+class Location:
+    """A line of code with its measurement.
+
+    ``share`` (0 to 1) is of a message's time, of the CPU, of the memory or of the failures,
+    depending on ``kind``. ``per_message`` is in seconds, bytes or a count. ``prominence`` orders
+    places of different kinds: 1 is as much as the largest place in a healthy server has. ``nodes``
+    is empty if all are affected. ``frames`` is the most frequent way to the line. For an error,
+    ``frame`` is where it was logged, and ``error`` its text.
+    """
+
+    kind: Kind
+    frame: Frame
+    share: float
+    text: str
+    citations: tuple[Citation, ...]
+    prominence: float
+    proof: Proof = Proof.NONE
+    per_message: float | None = None
+    nodes: tuple[str, ...] = ()
+    frames: Frames = ()
+    error: str | None = None
+
+    @property
+    def component(self) -> str:
+        """The part of the server that the line belongs to."""
+        named = (part for word, part in _COMPONENTS.items() if word in self.frame.file)
+        return next(named, "channel_append")
+
+    def as_dict(self, *, is_cause: bool) -> CodeLocation:
+        """Return its entry in verdict.json."""
+        return {
+            "kind": self.kind,
+            "function": self.frame.function,
+            "file": self.frame.file,
+            "line": self.frame.line,
+            "share": self.share,
+            "per_message": self.per_message,
+            "nodes": list(self.nodes),
+            "callers": [named(frame) for frame in self.frames if frame.own][1 : CALLERS + 1],
+            "error": self.error,
+            "is_cause": is_cause,
+            "text": self.text,
+            "citations": [citation.as_dict() for citation in self.citations],
+        }
+
+
+@dataclass(frozen=True)
+class Load:
+    """What profiles are measured against; None is unknown.
+
+    ``rate`` is in messages per second; ``send`` and ``delivery`` are the mean seconds of one.
+    """
+
+    rate: float | None
+    send: float | None
+    delivery: float | None
+    host_busy: bool
+
+    @classmethod
+    def of(cls, signals: SignalSet) -> Load:
+        """Take the servers' own figures, or the simulator's if they have none."""
+        return cls(
+            number(signals, "sendack_rate") or number(signals, "attempted_rate"),
+            number(signals, "send_server_latency_mean"),
+            number(signals, "delivery_delay"),
+            (number(signals, "host_cpu_busy") or 0.0) >= BUSY,
+        )
+
+
+def named(frame: Frame) -> str:
+    """Return function and line for a sentence: ``message.(*App).Send (send.go:488)``."""
+    return f"{frame.name} ({frame.position})"
+
+
+def affected(bundle: Bundle, by_node: Mapping[str, float]) -> tuple[str, ...]:
+    """Return the nodes with at least a tenth of the largest value; none if that is all of them."""
+    least = max(by_node.values(), default=0.0) / 10
+    nodes = tuple(node for node in bundle.nodes if by_node.get(node, 0.0) >= least)
+    return nodes if len(nodes) < len(bundle.nodes) else ()
+
+
+def cite(bundle: Bundle, files: Iterable[str], frame: Frame) -> tuple[Citation, ...]:
+    """Cite a function in binary profiles, which have no lines."""
+    readable = [file for file in dict.fromkeys(files) if bundle.sha256(file)]
+    return tuple(bundle.cite(file, excerpt=frame.function) for file in readable[:CITED])

@@ -1,0 +1,259 @@
+"""Finds the line at which messages wait.
+
+By Little's law, the mean number of goroutines at a line, divided by the messages per second, is how
+long a message waits there. The largest pile is often a victim, though: it waits for a future, a
+call or a lock whose server is slow. So such waits are passed on to what ends them.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import replace
+from itertools import takewhile
+from statistics import median
+
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.readers import profiles
+from wktriage.core.model import Citation
+from wktriage.diagnosis.code import location
+from wktriage.diagnosis.code.location import EXPLAINS, Load, Location, Proof, named
+from wktriage.diagnosis.document import Kind
+from wktriage.diagnosis.text import counted, show
+from wktriage.profiles import waiting
+from wktriage.profiles.stacks import owner
+from wktriage.profiles.waiting import PASSIVE, Activity, Place
+
+EXAMINED = 60
+"""The largest piles that are examined; a node has about 20 places with work."""
+
+SEEN = 8
+"""Least number of goroutines in all samples together for a pile: fewer are there by chance."""
+
+STILL = 4
+"""A goroutine that waits at one line in so many samples in a row (10 s) is stuck. On a busy host, where
+locks are contended, it takes two more."""
+
+STALLS = 3
+"""A stall is seen in at least so many samples, with so many times the usual work piled up."""
+
+USUAL = 0.15
+"""Share of a message's time at the largest sleep or lock of a healthy server."""
+
+LINGERS = 0.1
+"""Workers that spend less of their time in a wait in their loop just give a batch time to fill."""
+
+_HANDS_OVER = re.compile(r"(?i)wait|future|call|rpc|submit|poll")
+"""How Go programmers name what hands work to another goroutine and waits for its result."""
+
+_KINDS: dict[Activity, tuple[Kind, str, str]] = {
+    "lock": ("lock", "for a lock", "waits for another lock"),
+    "sleep": ("sleep", "in a sleep", "sleeps"),
+    "full_channel": ("full_channel", "on a full channel", "waits on a full channel"),
+    "system_call": ("system_call", "for a system call", "is in a system call"),
+    "result": ("wait", "for another goroutine or a timer", "waits"),
+    "network": ("wait", "for the network", "waits for the network"),
+    "running": ("cpu", "", "is running"),
+}
+"""For each activity: the kind of its place, how messages wait there, and what a holder does."""
+
+
+def places(bundle: Bundle) -> list[Place]:
+    """Return where goroutines with work were on all nodes, the largest pile first."""
+
+    def find() -> list[Place]:
+        nodes = profiles.read(bundle)
+        samples = {node: [s.profile for s in of.samples] for node, of in nodes.items()}
+        return waiting.places(samples, [of.idle.profile for of in nodes.values() if of.idle])
+
+    return bundle.once("places", find)
+
+
+def find(bundle: Bundle, load: Load) -> Iterator[Location]:
+    """Yield the lines at which work waits."""
+    examined = places(bundle)[:EXAMINED]
+    blocked = [
+        p
+        for p in examined
+        if p.activity in ("lock", "full_channel", "result") and _seen(p) >= STILL
+    ]
+    with_work = sum(place.goroutines for place in examined)
+    holders = [(place, waiting.holder(place, examined)) for place in blocked]
+    for place in examined:
+        holder = next((holder for waiters, holder in holders if waiters is place), None)
+        behind = [waiters for waiters, holder in holders if holder is place]
+        if place.activity == "running" or any(_same_function(place, w) for w in behind):
+            continue
+        inside = [holder] if holder and _same_function(place, holder) else []
+        together = [place, *inside, *behind]
+        pile = _pile(bundle, load, together)
+        if with_work >= SEEN and (inside or place.activity not in PASSIVE):
+            pile = _stalling(_saturating(pile, together), place, examined)
+        if holder is not None:
+            yield _behind_holder(bundle, pile, place, holder)
+        elif place.activity in PASSIVE:
+            yield _for_result(pile, place, with_work - place.goroutines)
+        else:
+            yield _blocked(pile, place, load, queued=with_work >= SEEN)
+
+
+def _pile(bundle: Bundle, load: Load, together: list[Place]) -> Location:
+    """Weigh the goroutines at the first place, together with those at the same lock."""
+    place = together[0]
+    kind, how, _ = _KINDS[place.activity]
+    goroutines = sum(each.goroutines for each in together)
+    seconds = goroutines / load.rate if load.rate else None
+    # A wait belongs to the sends, unless they are too fast for it.
+    delivers = bool(
+        seconds and load.send and load.delivery and min(seconds, load.delivery) > 2 * load.send
+    )
+    who, whole = ("Deliveries", load.delivery) if delivers else ("Sends", load.send)
+    where = f"{how} in {named(place.frame)}"
+    text = f"{_goroutines(goroutines)} waited {where}."
+    if seconds and whole:
+        share = min(1.0, seconds / whole)
+        if seconds <= whole:
+            text = f"{who} wait {show(seconds, 's')} of their {show(whole, 's')} {where}."
+        else:
+            text += f" {who} take {show(whole, 's')}."
+    else:
+        # Without metrics, the largest pile is the best estimate of the messages in flight.
+        share = min(1.0, goroutines / max(places(bundle)[0].goroutines, SEEN))
+    if len(together) > 1 and not _same_function(place, together[-1]):
+        text += (
+            f" That includes waiting in {named(together[-1].frame)} for a lock that is held there."
+        )
+    seen = sum(map(_seen, together))
+    lingers = len(together) == 1 and place.depth < waiting.LOOP_DEPTH and _occupied(place) < LINGERS
+    weight = min(1.0, seen / SEEN) * (LINGERS if lingers else 1.0)
+    return Location(
+        kind,
+        place.frame,
+        share,
+        text,
+        citations(bundle, place),
+        prominence=weight * share / USUAL,
+        proof=Proof.WEAK if share >= EXPLAINS and weight == 1 else Proof.NONE,
+        per_message=seconds,
+        nodes=location.affected(bundle, place.nodes),
+        frames=place.frames,
+    )
+
+
+def _saturating(pile: Location, together: list[Place]) -> Location:
+    """Weigh a small pile by the share of its pool that it takes.
+
+    A few workers can hold up all messages, which then wait in a queue and not at this line.
+    """
+    place, occupied = together[0], max(map(_occupied, together))
+    if pile.proof or occupied < EXPLAINS or sum(map(_seen, together)) < SEEN:
+        return pile
+    text = (
+        f"Work queues up while workers spend {show(occupied, 'share')} of their time waiting "
+        f"{_KINDS[place.activity][1]} in {named(place.frame)}."
+    )
+    return replace(
+        pile, text=text, share=min(1.0, occupied), prominence=occupied / USUAL, proof=Proof.WEAK
+    )
+
+
+def _stalling(pile: Location, place: Place, examined: list[Place]) -> Location:
+    """Weigh a wait that comes and goes by how much more work piles up while a worker is in it."""
+    during, between = [], []
+    for node, counts in place.counts.items():
+        piles = zip(*(p.counts[node] for p in examined if node in p.counts), strict=True)
+        for here, all_places in zip(counts, piles, strict=True):
+            if not here:
+                between.append(sum(all_places))
+            elif here >= USUAL * place.workers[node]:
+                during.append(sum(all_places))
+    if pile.proof or min(len(during), len(between)) < STALLS:
+        return pile
+    high, low = median(during), median(between)
+    share = (sum(during) - low * len(during)) / (sum(during) + sum(between))
+    if high < STALLS * max(low, SEEN) or share < EXPLAINS:
+        return pile
+    text = (
+        f"Work stalls whenever a worker waits {_KINDS[place.activity][1]} in {named(place.frame)}: "
+        f"then {_goroutines(high)} of its node wait, and otherwise {show(low)}."
+    )
+    return replace(pile, text=text, share=share, prominence=share / USUAL, proof=Proof.WEAK)
+
+
+def _behind_holder(bundle: Bundle, pile: Location, place: Place, holder: Place) -> Location:
+    """Name the holder of a lock. If that is in another function, it may be a victim itself."""
+    inside = _same_function(place, holder)
+    at = f"at {holder.frame.position}" if inside else f"in {named(holder.frame)}"
+    firm = pile.proof and inside and holder.activity in ("sleep", "result")
+    return replace(
+        pile,
+        text=f"{pile.text} Its holder {_KINDS[holder.activity][2]} {at}.",
+        citations=pile.citations[: location.CITED - 1] + citations(bundle, holder)[:1],
+        prominence=pile.prominence * (1 if inside else 0.5),
+        proof=Proof.FIRM if firm else pile.proof,
+    )
+
+
+def _for_result(pile: Location, place: Place, others: float) -> Location:
+    """Weigh a wait for a result: every message does that nearly all the time, in any server.
+
+    It only stands out if hardly any of the ``others`` (goroutines with work) could be serving it.
+    """
+    if _HANDS_OVER.search(place.frame.name):
+        return replace(pile, prominence=pile.prominence * USUAL * 0.3, proof=Proof.NONE)
+    unserved = place.goroutines >= SEEN and others < USUAL * place.goroutines
+    if unserved and (pile.proof or _occupied(place) >= EXPLAINS):
+        text = f"{pile.text} No goroutine works for them meanwhile."
+        return replace(pile, text=text, prominence=EXPLAINS / USUAL, proof=Proof.WEAK)
+    return replace(pile, prominence=pile.prominence * USUAL * 0.9, proof=Proof.NONE)
+
+
+def _blocked(pile: Location, place: Place, load: Load, *, queued: bool) -> Location:
+    """Weigh a wait that ends the search. ``queued``: work piles up, here or elsewhere."""
+    if queued and place.activity == "lock" and (proof := _stuck(place, load)):
+        stuck = _goroutines(sum(counts[-1] for counts in place.counts.values()))
+        text = f"{stuck} got stuck on a lock in {named(place.frame)}. No holder is in sight."
+        return replace(pile, kind="stuck", text=text, prominence=1 / USUAL, proof=proof)
+    return replace(pile, proof=Proof.FIRM) if pile.proof and place.activity == "sleep" else pile
+
+
+def _seen(place: Place) -> float:
+    return sum(map(sum, place.counts.values()))
+
+
+def _same_function(one: Place, other: Place) -> bool:
+    return one.frame.declaration == other.frame.declaration
+
+
+def _goroutines(mean: float) -> str:
+    return counted(round(mean) if mean >= 10 else round(mean, 1), "goroutine")
+
+
+def _stuck(place: Place, load: Load) -> Proof:
+    """Return how sure it is that goroutines never leave a line."""
+    for counts in place.counts.values():
+        last = list(takewhile(bool, reversed(counts)))
+        if len(last) >= STILL + 2 * load.host_busy and last == sorted(last, reverse=True):
+            return Proof.FIRM
+    # Single dumps: one lone waiter at the same lock on several nodes is hardly chance.
+    dumps = [counts for counts in place.counts.values() if counts == [1]]
+    return Proof.WEAK if len(dumps) > 1 and not load.host_busy else Proof.NONE
+
+
+def _occupied(place: Place) -> float:
+    """Return the share of their time that a node's workers spend at a line, at most."""
+    return max(mean / place.workers[node] for node, mean in place.nodes.items())
+
+
+def citations(bundle: Bundle, place: Place) -> tuple[Citation, ...]:
+    """Cite a goroutine at this line in a text dump, and the samples with most of them."""
+    nodes, lines, files = profiles.read(bundle), [], []
+    ordered = sorted(place.counts, key=lambda node: -place.nodes[node])[: location.CITED - 1]
+    for node in ordered:
+        counts, of = place.counts[node], nodes[node]
+        sample = of.samples[counts.index(max(counts))]
+        files += sample.files if sample is not of.dump else ()
+        if of.dump and bundle.sha256(of.dump.files[0]):
+            here = (s.line for s in of.dump.profile.stacks if owner(s.frames) == place.frame)
+            lines += [bundle.cite(of.dump.files[0], line=line) for line in here][:1]
+    return (*lines[:1], *location.cite(bundle, files, place.frame), *lines[1:])[: location.CITED]

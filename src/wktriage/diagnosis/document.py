@@ -1,0 +1,298 @@
+"""The types of verdict.json. ``schemas/verdict.schema.json`` is generated from them."""
+
+from typing import Annotated, Any, Literal, NotRequired, TypedDict
+
+from msgspec import Meta
+
+from wktriage.core.categories import CategoryName, ComponentName
+from wktriage.core.model import Cited, Value
+
+Text = Annotated[str, Meta(min_length=1)]
+Time = Annotated[str, Meta(pattern=r"^\d{4}-\d\d-\d\dT[0-9:.]+Z$")]
+Share = Annotated[float, Meta(ge=0, le=1)]
+Level = Literal["symptom", "stage", "resource", "code"]
+Kind = Literal[
+    "lock",
+    "sleep",
+    "full_channel",
+    "system_call",
+    "stuck",
+    "wait",
+    "cpu",
+    "allocated_bytes",
+    "allocations",
+    "heap",
+    "heap_leak",
+    "goroutine_leak",
+    "error",
+    "panic",
+]
+
+
+def one_of(*values: str) -> Meta:
+    """List the values of a text in the schema."""
+    return Meta(extra_json_schema={"enum": list(values)})
+
+
+class CodeLocation(TypedDict):
+    """A line of the server's code. Unless is_cause is true, it is only worth a look.
+
+    The share is of a message's time, of the CPU, of the memory or of the failures, and per_message
+    is in seconds, bytes or a count, both depending on the kind. For an error, file and line are
+    where it was logged, and the function is empty. No nodes means all.
+    """
+
+    kind: Kind
+    function: str
+    file: str
+    line: int
+    share: Share
+    per_message: float | None
+    nodes: list[str]
+    callers: list[str]
+    error: str | None
+    is_cause: bool
+    text: Text
+    citations: list[Cited]
+
+
+class Step(TypedDict):
+    """A step from the symptom to the cause, with the seconds of a message that it accounts for."""
+
+    level: Level
+    name: str
+    text: Text
+    seconds: float | None
+    citations: list[Cited]
+
+
+class Reason(TypedDict):
+    """A claim with its evidence."""
+
+    rule: str
+    text: Text
+    citations: list[Cited]
+
+
+class Alternative(TypedDict):
+    """Another category, and why it was ruled out."""
+
+    category: CategoryName
+    confidence: Share
+    why_not: Text
+
+
+class Unknown(TypedDict):
+    """Missing evidence that could have changed the verdict."""
+
+    signal: str
+    what: str
+    why: str
+
+
+class HardStop(TypedDict):
+    """What must not be done after this run."""
+
+    id: Annotated[
+        str,
+        one_of(
+            "baseline_failed",
+            "classify_before_optimisation",
+            "evidence_class",
+            "client_is_the_limit",
+            "isolate_before_mixed",
+        ),
+    ]
+    text: Text
+    citations: list[Cited]
+
+
+class Hypothesis(TypedDict):
+    """What is believed, and the test that would refute it."""
+
+    id: Annotated[str, Meta(pattern="^[a-z0-9_]+$")]
+    statement: Text
+    falsification_test: Text
+    variable: Text
+
+
+# A class cannot have a field named "from".
+Experiment = TypedDict(
+    "Experiment",
+    {
+        "kind": Literal["isolate", "workload", "config", "state", "recur", "none"],
+        "by": Literal["harness", "person", "nobody"],
+        "variable": Text,
+        "knob": str | None,
+        "from": Value,
+        "to": Value,
+        "expected_result": Text,
+        "stop_condition": Text,
+        "expect": str | None,
+        "falsified_if": str | None,
+        "check": str | None,
+        "command": Text | None,
+        "experiment": str | None,
+        "action": str | None,
+    },
+)
+
+
+class Condition(TypedDict):
+    """A condition for changing code."""
+
+    id: str
+    met: Literal["yes", "no", "unknown"]
+    text: Text
+
+
+class Eligibility(TypedDict):
+    """Whether code may be changed."""
+
+    eligible: bool
+    code_change_needed: Literal["yes", "no"]
+    reason: Text
+    first_unmet: str | None
+    conditions: Annotated[list[Condition], Meta(min_length=5, max_length=5)]
+    required_regression_test: Text
+
+
+class ChangedSetting(TypedDict):
+    """A setting that differs from the shipped configuration or from the scenario's workload."""
+
+    name: str
+    kind: Annotated[str, one_of("config", "workload")]
+    value: str
+    shipped: str | None
+    affects: str
+
+
+class Criterion(TypedDict):
+    """A success criterion; whether it is met may be unknown."""
+
+    signal: str
+    title: Text
+    limit: str
+    value: str
+    met: bool | None
+
+
+class RunScenario(TypedDict):
+    """What was run."""
+
+    name: str
+    workload: dict[str, Any]
+    mode: Annotated[str, one_of("clean", "accumulated", "attached")]
+    duration_s: float | None
+    success_criteria: list[Criterion]
+
+
+class Impact(TypedDict):
+    """What users noticed, as shares of the offered messages."""
+
+    kind: Annotated[
+        str, one_of("none", "failed_sends", "failed_receives", "capacity", "deliveries", "unknown")
+    ]
+    missed: list[str]
+    signs: list[str]
+    shares: dict[str, float | None]
+    nodes: dict[str, dict[str, float | None]]
+    since: Time | None
+    since_not_before: Time | None
+
+
+class Comparison(TypedDict):
+    """A signal compared with a threshold."""
+
+    signal: str
+    node: str | None
+    op: str
+    threshold: Value
+    value: Value
+    result: Annotated[str, one_of("yes", "no")]
+    citations: list[Cited]
+
+
+class CheckedCause(TypedDict):
+    """A known cause with what was compared for it."""
+
+    element: Text
+    title: Text
+    kind: str
+    component: str
+    result: Annotated[str, one_of("cause", "holds", "no", "unknown")]
+    nodes: list[str]
+    comparisons: list[Comparison]
+
+
+class Measurement(TypedDict):
+    """A signal of the run, and of each node."""
+
+    unit: str
+    value: Value
+    since: NotRequired[str]
+    why_unknown: NotRequired[str]
+    nodes: NotRequired[dict[str, Value]]
+
+
+class StageTime(TypedDict):
+    """The mean seconds of a message in one stage."""
+
+    stage: Text
+    title: Text
+    seconds: float | None
+    share: float | None
+    baseline_share: float | None
+    nodes: dict[str, float | None]
+
+
+class Failures(TypedDict):
+    """The failures that one node counted in one place."""
+
+    where: Text
+    node: Text
+    count: float
+    reason: Text | None
+
+
+class Times(TypedDict):
+    """The latency breakdown."""
+
+    whole_s: float | None
+    stages: list[StageTime]
+    failures: list[Failures]
+
+
+class Verdict(TypedDict):
+    """What a bundle's evidence says. People read a confidence of 0.85 as likely, 0.5 as possible."""
+
+    schema_version: Literal[2]
+    bundle: Text
+    manifest_sha256: str | None
+    mismatches: list[Text]
+    driver: str
+    replay_of: str | None
+    headline: Text
+    category: CategoryName
+    component: ComponentName
+    confidence: Share
+    nodes: list[str]
+    since: Time | None
+    since_not_before: Time | None
+    code_locations: list[CodeLocation]
+    reasons: Annotated[list[Reason], Meta(min_length=1)]
+    alternatives: Annotated[list[Alternative], Meta(min_length=1)]
+    unknown: list[Unknown]
+    hard_stops: list[HardStop]
+    hypothesis: Hypothesis
+    next_experiment: Experiment
+    fix_eligibility: Eligibility
+    symptom: Impact
+    breakdown: Times
+    walk: list[Step]
+    causes: list[CheckedCause]
+    scenario: RunScenario
+    settings: list[ChangedSetting]
+    evidence: dict[str, Text]
+    inferred: list[str]
+    signals: dict[str, Measurement]

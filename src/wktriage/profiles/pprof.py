@@ -1,0 +1,117 @@
+"""Reads pprof profiles. Field numbers are from github.com/google/pprof/proto/profile.proto."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from functools import cache
+from itertools import chain, islice
+from typing import Any
+
+from google.protobuf import descriptor_pb2, message_factory
+from google.protobuf.message import DecodeError
+
+from wktriage.profiles.stacks import DEPTH, Frame, Profile, Stack, frame
+
+CPU, GOROUTINES = "cpu", "goroutine"
+ALLOCATED, ALLOCATIONS, LIVE = "alloc_space", "alloc_objects", "inuse_space"
+"""Sample types: nanoseconds, goroutines, bytes and objects since the start, and bytes in use."""
+
+CAP = 8 * 1024 * 1024
+"""Largest uncompressed profile that is decoded, in bytes; one of 30 s has about 1 MB."""
+
+_ENTRIES_CAP = 100_000
+"""Most samples, locations and functions in a profile; real ones have up to 10 000 of each."""
+
+_INLINED_CAP = 16
+
+_MESSAGES = {
+    "Profile": (
+        ("sample_type", 1, "repeated ValueType"),
+        ("sample", 2, "repeated Sample"),
+        ("location", 4, "repeated Location"),
+        ("function", 5, "repeated Function"),
+        ("string_table", 6, "repeated bytes"),
+        ("time_nanos", 9, "int64"),
+        ("duration_nanos", 10, "int64"),
+    ),
+    "ValueType": (("type", 1, "uint64"),),
+    "Sample": (
+        ("location_id", 1, "repeated uint64"),
+        ("value", 2, "repeated int64"),
+        ("label", 3, "repeated Label"),
+    ),
+    "Label": (("key", 1, "uint64"), ("str", 2, "uint64")),
+    "Location": (("id", 1, "uint64"), ("line", 4, "repeated Line")),
+    "Line": (("function_id", 1, "uint64"), ("line", 2, "int64")),
+    "Function": (("id", 1, "uint64"), ("name", 2, "uint64"), ("filename", 4, "uint64")),
+}
+"""The fields that are read. Declared here, they need no compiler and no generated code."""
+
+
+@cache
+def _profile_class() -> Any:
+    file = descriptor_pb2.FileDescriptorProto(name="profile.proto", syntax="proto3")
+    for name, fields in _MESSAGES.items():
+        message = file.message_type.add(name=name)
+        for field, number, declared in fields:
+            label, _, kind = declared.rpartition(" ")
+            typed = {"type_name": f".{kind}"} if kind in _MESSAGES else {}
+            typed["type"] = "TYPE_MESSAGE" if typed else f"TYPE_{kind.upper()}"
+            typed["label"] = "LABEL_REPEATED" if label else "LABEL_OPTIONAL"
+            message.field.add(name=field, number=number, **typed)
+    return message_factory.GetMessages([file])["Profile"]
+
+
+def parse(data: bytes) -> Any:
+    """Return the message of an uncompressed profile. Raises ValueError if damaged or too large."""
+    if len(data) > CAP:
+        raise ValueError("larger than any real profile")
+    try:
+        message = _profile_class().FromString(data)
+    except DecodeError as error:
+        raise ValueError("not a valid profile") from error
+    if max(map(len, (message.sample, message.location, message.function))) > _ENTRIES_CAP:
+        raise ValueError("more entries than any real profile has")
+    return message
+
+
+def decode(data: bytes, wanted: Collection[str]) -> dict[str, Profile]:
+    """Return those of the ``wanted`` sample types that a profile has; none if it is damaged."""
+    try:
+        return _decode(parse(data), wanted)
+    except (ValueError, LookupError):
+        return {}
+
+
+def _decode(message: Any, wanted: Collection[str]) -> dict[str, Profile]:
+    @cache
+    def text(index: int) -> str:
+        return str(message.string_table[index].decode("utf-8", "replace"))
+
+    @cache
+    def named(name: int, filename: int) -> Frame:
+        return frame(text(name), text(filename), 0)
+
+    functions = {f.id: (f.name, f.filename) for f in message.function}
+    locations = {location.id: location for location in message.location}
+
+    @cache
+    def inlined(location: int) -> list[Frame]:
+        frames = []
+        for line in locations[location].line[:_INLINED_CAP]:
+            function, file, _, own = named(*functions[line.function_id])
+            frames.append(Frame(function, file, line.line, own))
+        return frames
+
+    types = [text(entry.type) for entry in message.sample_type[:8]]
+    columns: dict[int, list[Stack]] = {types.index(kind): [] for kind in wanted if kind in types}
+    for sample in message.sample:
+        frames, values = None, sample.value
+        for column, stacks in columns.items():
+            if value := values[column]:
+                if frames is None:
+                    lines = chain.from_iterable(map(inlined, sample.location_id[:DEPTH]))
+                    frames = tuple(islice(lines, DEPTH))
+                stacks.append(Stack(frames, value))
+    times = message.time_nanos / 1e9, message.duration_nanos / 1e9
+    return {types[column]: Profile(stacks, *times) for column, stacks in columns.items()}

@@ -1,0 +1,208 @@
+"""Where goroutines wait: tells idle workers from waiting work, and finds who holds a lock.
+
+Only names of Go's runtime and standard library are known here, none of the server's.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import cached_property, lru_cache
+from itertools import takewhile
+from typing import Literal
+
+from wktriage.profiles.consumers import observes
+from wktriage.profiles.dumps import UNSTATED
+from wktriage.profiles.stacks import Frame, Frames, Profile, Stack
+
+Activity = Literal["lock", "sleep", "full_channel", "system_call", "running", "result", "network"]
+"""What a goroutine does. ``result`` is a select, a receive, a condition or a wait group: it waits
+for another goroutine, or for a timer."""
+
+PASSIVE: tuple[Activity, ...] = ("result", "network")
+"""Waits that somebody else ends. Idle workers wait like this, too."""
+
+LOOP_DEPTH = 3
+"""A worker waits for work at most so many functions deep: where it was started, its loop, and the
+queue's method. Work is deeper."""
+
+LAUNCHED = 5
+"""A function that starts so many different ones is a wrapper around ``go``, not a worker."""
+
+_SIGNS: tuple[tuple[Activity, tuple[str, ...]], ...] = (
+    ("running", ("runnable", "running", "GC assist", "runtime.mallocgc", "runtime.gcStart")),
+    ("lock", ("sync.runtime_SemacquireMutex", "sync.runtime_SemacquireRWMutex")),
+    ("lock", ("internal/sync.runtime_SemacquireMutex",)),
+    ("sleep", ("time.Sleep", "syscall.Nanosleep", "golang.org/x/time/rate.(*Limiter).wait")),
+    ("full_channel", ("chan send", "runtime.chansend")),
+    ("network", ("IO wait", "internal/poll.runtime_pollWait", "net.(")),
+    ("system_call", ("syscall", "golang.org/x/sys/unix.")),
+    ("result", ("select", "chan receive", "runtime.gopark", "sync.runtime_", UNSTATED)),
+)
+"""Beginnings of states and of functions; the first row that a stack has decides."""
+
+
+@dataclass
+class Place:
+    """The goroutines with work to do that were seen at one line of the server's code.
+
+    ``counts`` has their number in each sample of a node. ``workers`` is the mean number of all
+    goroutines of a node that run the same loops, idle or not. ``stacks`` has the mean number for
+    each way to this line. ``depth`` counts the server's functions on the first of them.
+    """
+
+    frame: Frame
+    activity: Activity
+    depth: int
+    counts: dict[str, list[float]] = field(default_factory=dict)
+    workers: dict[str, float] = field(default_factory=dict)
+    stacks: dict[Frames, float] = field(default_factory=lambda: defaultdict(float))
+
+    @cached_property
+    def nodes(self) -> dict[str, float]:
+        """The mean number of goroutines by node."""
+        return {node: sum(counts) / len(counts) for node, counts in self.counts.items()}
+
+    @cached_property
+    def goroutines(self) -> float:
+        """The mean number on all nodes together."""
+        return sum(self.nodes.values())
+
+    @property
+    def frames(self) -> Frames:
+        """The most frequent way to this line."""
+        return max(self.stacks, key=lambda frames: self.stacks[frames])
+
+
+@lru_cache(maxsize=5_000)
+def activity(frames: Frames, state: str) -> Activity:
+    """Return what a goroutine does at its innermost line of the server's code."""
+    called = list(takewhile(lambda f: not f.own, frames))
+    names = [state, *(frame.function for frame in called)]
+    for found, signs in _SIGNS:
+        if any(name.startswith(signs) for name in names):
+            # How a library waits for its disk or its workers is not the caller's doing.
+            internal = found in ("lock", "sleep", "full_channel") and any(
+                f.third_party for f in called
+            )
+            return "result" if internal else found
+    return "running"
+
+
+def places(samples: Mapping[str, Sequence[Profile]], idle: Iterable[Profile]) -> list[Place]:
+    """Return where goroutines with work were in the samples of each node, the largest pile first.
+
+    ``idle`` are samples from before the load, if there are any.
+    """
+    everything = [s for profiles in samples.values() for p in profiles for s in p.stacks]
+    before_load = [stack for profile in idle for stack in profile.stacks]
+    calls = _calls({stack.frames for stack in (*everything, *before_load)})
+    parked = _idle(everything, before_load, calls)
+    found: dict[tuple[Frame, Activity], Place] = {}
+    for node, profiles in samples.items():
+        workers: dict[str, float] = defaultdict(float)
+        loops: dict[tuple[Frame, Activity], dict[str, None]] = defaultdict(dict)
+        for position, profile in enumerate(profiles):
+            for stack in profile.stacks:
+                own = calls.get(stack.frames)
+                if not own or stack.value <= 0:
+                    continue
+                loop, doing = own[-1].function, activity(stack.frames, stack.state)
+                workers[loop] += stack.value / len(profiles)
+                if own in parked:
+                    continue
+                place = found.setdefault((own[0], doing), Place(own[0], doing, len(own)))
+                place.counts.setdefault(node, [0.0] * len(profiles))[position] += stack.value
+                place.stacks[stack.frames] += stack.value / len(profiles)
+                loops[own[0], doing][loop] = None
+        for key, names in loops.items():
+            found[key].workers[node] = sum(workers[name] for name in names)
+    return sorted(found.values(), key=lambda p: (-p.goroutines, p.frame, p.activity))
+
+
+def busy_stacks(found: Iterable[Place]) -> list[Stack]:
+    """Return the stacks of these places, each with its mean number of goroutines."""
+    return [
+        Stack(frames, n, place.activity) for place in found for frames, n in place.stacks.items()
+    ]
+
+
+def _idle(
+    stacks: Sequence[Stack], before_load: Sequence[Stack], calls: Mapping[Frames, Frames]
+) -> set[Frames]:
+    """Return the server's own frames of the stacks in which workers wait for work.
+
+    That is the first wait in each loop, since work comes after it, and any wait that was there
+    before the load: a periodic job sleeps in its loop, and an event loop sits in a system call.
+    """
+    by_loop: dict[str, set[Frames]] = defaultdict(set)
+    for stack in (*stacks, *before_load):
+        own = calls.get(stack.frames)
+        if own and len(own) <= LOOP_DEPTH and activity(stack.frames, stack.state) in PASSIVE:
+            by_loop[own[-1].function].add(own)
+    parked = {
+        min(waits, key=lambda own: ([frame.line for frame in reversed(own)], own))
+        for waits in by_loop.values()
+    }
+    for stack in before_load:
+        own, doing = calls.get(stack.frames, ()), activity(stack.frames, stack.state)
+        if doing != "lock" and len(own) <= (LOOP_DEPTH + 1 if doing in PASSIVE else 1):
+            parked.add(own)
+    return parked
+
+
+def _calls(stacks: Iterable[Frames]) -> dict[Frames, Frames]:
+    """Return the server's own frames of each stack, without wrappers that start goroutines."""
+    own = {frames: [f for f in frames if f.own] for frames in stacks if not observes(frames)}
+    launched: dict[str, set[str]] = defaultdict(set)
+    for frames in filter(None, own.values()):
+        root = frames[-1].declaration
+        launched[root].update([f.package for f in frames if f.declaration != root][-1:])
+    wrappers = {root for root, packages in launched.items() if len(packages) >= LAUNCHED}
+    return {
+        whole: tuple(f for f in frames if f.declaration not in wrappers)
+        for whole, frames in own.items()
+    }
+
+
+def holder(waiters: Place, others: Iterable[Place]) -> Place | None:
+    """Return where the goroutines are that hold a lock or semaphore, if their stacks show it.
+
+    Go does not record holders. One has passed the line at which the others wait and is still in
+    that function; or, for a lock, it sleeps or works in the same file or type. It must be there in
+    most samples in which others wait.
+    """
+    line = waiters.frame
+
+    def passed(frame: Frame) -> bool:
+        return frame.declaration == line.declaration and frame.line > line.line
+
+    def nearby(frame: Frame) -> bool:
+        return frame.file == line.file or frame.receiver == line.receiver
+
+    ranked = []
+    for other in others:
+        frames = [frame for frame in other.frames if frame.own]
+        active = other.activity not in (*PASSIVE, "lock")
+        # A select may be a semaphore, but mostly it is just one of several steps.
+        inside = any(map(passed, frames)) and (active or waiters.activity not in PASSIVE)
+        beside = active and waiters.activity == "lock" and any(map(nearby, frames[:LOOP_DEPTH]))
+        if (
+            other is not waiters
+            and (inside or beside)
+            and (share := _meanwhile(waiters, other)) >= 0.5
+        ):
+            ranked.append(((active, inside, share), other))
+    return max(ranked, key=lambda entry: entry[0])[1] if ranked else None
+
+
+def _meanwhile(waiters: Place, other: Place) -> float:
+    """Return the share of the waiters that were seen together with a goroutine at ``other``."""
+    together = sum(
+        count
+        for node in waiters.counts.keys() & other.counts.keys()
+        for count, there in zip(waiters.counts[node], other.counts[node], strict=True)
+        if there
+    )
+    return together / sum(map(sum, waiters.counts.values()))
