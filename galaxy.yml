@@ -26,6 +26,7 @@ build_ignore:
   - incidents
   - inventory
   - knobs
+  - measurements
   - molecule
   - pyproject.toml
   - requirements*

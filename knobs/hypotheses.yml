@@ -14,6 +14,20 @@ hypotheses:
     experiment: {kind: recur}
     expected_result: A complete window, and a verdict on the cluster.
     stop_condition: Stop after the second disturbed run. Look at the simulator's log and memory.
+  collect_more:
+    statement: What this file shows lasts, and is what users notice.
+    falsification_test: Collect evidence on all nodes while the problem lasts. Its verdict names something else.
+    experiment:
+      kind: state
+      variable: evidence
+      from: one file
+      to: a minute of all nodes
+      duration: 60
+      person: >-
+        While the problem lasts, collect metrics, logs, CPU and heap profiles and several goroutine dumps of every node.
+      check: window_seconds >= 20
+    expected_result: A verdict on the cluster.
+    stop_condition: Stop when one window has the problem in it.
   longer_run:
     statement: The window is too short for the simulator's counters, which it publishes every 10 s.
     falsification_test: Run for 60 s. The counters still do not move.

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from wktriage.core.model import Signal, SignalSet
 from wktriage.diagnosis import breakdown, drilldown, signals, symptom
+from wktriage.diagnosis.code.location import Location
 from wktriage.diagnosis.drilldown import Diagnosis
 from wktriage.request import scenarios
 
@@ -65,10 +66,14 @@ def run(nodes: Mapping[str, Mapping[str, Any]] | None = None, **changes: Any) ->
     return signal_set({**HEALTHY, **changes}, by_node)
 
 
-def diagnose(found: SignalSet, success: Mapping[str, Any] = SUCCESS) -> Diagnosis:
+def diagnose(
+    found: SignalSet, success: Mapping[str, Any] = SUCCESS, locations: Sequence[Location] = ()
+) -> Diagnosis:
     """Return what is diagnosed from signals."""
     user_impact = symptom.of(found, success)
-    return drilldown.find(user_impact, breakdown.of(found), found, drilldown.states(found))
+    return drilldown.find(
+        user_impact, breakdown.of(found), found, drilldown.states(found), locations
+    )
 
 
 def element(diagnosis: Diagnosis) -> str:

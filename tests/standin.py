@@ -122,7 +122,9 @@ def node_answers() -> dict[str, Any]:
         },
         "/debug/pprof/profile": profile,
         "/debug/pprof/heap": PROFILE,
-        "/debug/pprof/goroutine": b"goroutine 1 [running]:\n",
+        "/debug/pprof/goroutine": lambda full: (
+            b"goroutine 1 [running]:\n" if "?" in full else PROFILE
+        ),
     }
 
 

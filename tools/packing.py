@@ -33,8 +33,6 @@ _BINARY = frozenset({".gz", ".xz"})
 # "extreme" and 9 s without, for 1.7 MB instead of 1.2.
 DICTIONARY = 64 << 20
 EXTREME_BELOW = 30 << 20
-# The diagnosis does not use these, and xz can't compress them.
-DROPPED = re.compile(r"pprof/[^/]*-heap\.pb\.gz(?:\.err)?\Z")
 READABLE = 0o644
 """File mode: incidents are published."""
 MAX_ARCHIVE_BYTES = 4 << 20
@@ -76,19 +74,17 @@ def write(path: Path, label: Label) -> None:
 def packed(bundle_dir: Path, identity: str) -> bytes:
     """Return the archive of a bundle, with ``identity`` as its top directory.
 
-    The bundle is not changed. In the archive, heap profiles are left out, and scrapes are stored
+    The bundle is not changed. In the archive, scrapes and profiles are stored
     uncompressed in their .gz files (level 0), so that xz can exploit their similarity. The manifest
-    is updated for both. The same evidence and id always give the same bytes.
+    is updated for that. The same evidence and id always give the same bytes.
     """
     with tempfile.TemporaryDirectory() as temporary:
         slim = Path(temporary) / identity
         evidence = Bundle.open(bundle_dir)
         for rel in evidence.files:
-            if DROPPED.match(rel):
-                continue
             target = slim / rel
             target.parent.mkdir(parents=True, exist_ok=True)
-            if rel.startswith("metrics/") and rel.endswith(".prom.gz"):
+            if rel.endswith((".prom.gz", ".pb.gz")):
                 target.write_bytes(_stored_gzip(evidence.read_bytes(rel) or b""))
                 continue
             with private_files.opened(bundle_dir / rel) as source, target.open("wb") as out:
@@ -144,9 +140,6 @@ def _adjust_manifest(bundle: Bundle) -> None:
             entry["sha256"] = manifest.sha256(file)
             kept.append(entry)
     document["files"] = kept
-    for collector in document.get("collectors", []):
-        if collector.get("name") == "pprof-heap" and collector.get("status") == "ok":
-            collector.update(status="skipped", files=0, bytes=0, error="left out of the incident")
     write_object(bundle.root / MANIFEST, document)
 
 

@@ -38,16 +38,16 @@ BACK_OFF, LONGEST_PAUSE = 15, 15.0
 """The pause after a sample is at least so many times what it took, up to so many seconds."""
 
 # A heap profile shows the state at the last garbage collection, which may be minutes ago.
-_HEAP = "/debug/pprof/heap?gc=1"
+HEAP = "/debug/pprof/heap?gc=1"
 # Unlike the text forms, this one is small and still tells a send on a channel from a receive.
-_STACKS = "/debug/pprof/goroutine"
+STACKS = "/debug/pprof/goroutine"
 
-HEAP_BEFORE = (("pprof-heap", "heap-before.pb.gz", _HEAP),)
-HEAP_AFTER = (("pprof-heap", "heap-after.pb.gz", _HEAP),)
+HEAP_BEFORE = (("pprof-heap", "heap-before.pb.gz", HEAP),)
+HEAP_AFTER = (("pprof-heap", "heap-after.pb.gz", HEAP),)
 """The heap at both ends of the window. The later one in DUMPS shows whether growth goes on."""
 
 DUMPS = (
-    ("pprof-heap", "heap.pb.gz", _HEAP),
+    ("pprof-heap", "heap.pb.gz", HEAP),
     ("goroutine", "goroutine.txt", "/debug/pprof/goroutine?debug=2"),
     ("goroutine", "goroutine-summary.json", "/debug/goroutines/summary"),
 )
@@ -141,7 +141,7 @@ class Profiles:
     def _stacks(self, node: Target, name: str) -> None:
         run, began = self._run, time.monotonic()
         try:
-            body = run.ask(node, _STACKS, run.patience(node, limits.PPROF_TIMEOUT))
+            body = run.ask(node, STACKS, run.patience(node, limits.PPROF_TIMEOUT))
         except Unanswered as failure:
             if run.window.opened:
                 run.evidence.tally("goroutine-series").note(began, failure)

@@ -41,6 +41,7 @@ CUMULATIVE = {
 """Counters in resources.jsonl and host.jsonl."""
 
 TEXT = "text/plain; charset=utf-8"
+BINARY = "application/octet-stream"
 
 
 class Answer(NamedTuple):
@@ -236,6 +237,8 @@ def _status_state(event: Event) -> str:
 class NodeSurface(Surface):
     """A node: health, metrics, debug and pprof."""
 
+    _profiled = False
+
     def reachable(self, moment: int) -> str:
         """See Surface."""
         event = self.recording.reach[self.name].at_or_first(moment)
@@ -256,7 +259,7 @@ class NodeSurface(Surface):
         if path == "/debug/goroutines/summary":
             return self._goroutines(moment)
         if path.startswith("/debug/pprof/"):
-            return self._pprof(path[len("/debug/pprof/") :], query)
+            return self._pprof(path[len("/debug/pprof/") :], query, moment)
         return UNKNOWN_PATH
 
     def _failure(self, event: Event | None) -> Answer:
@@ -307,16 +310,35 @@ class NodeSurface(Surface):
     def _profile(self, name: str) -> Any:
         return self.recording.root / "pprof" / f"node{self.recording.numbers[self.name]}-{name}"
 
-    def _pprof(self, what: str, query: str) -> Answer:
+    def _stacks(self, moment: int) -> Answer:
+        """Return the nearest sample of the goroutines; before the window, that of the idle node."""
+        folder = self.recording.root / "pprof/series" / f"node{self.recording.numbers[self.name]}"
+        names = [path.name[: -len(".pb.gz")] for path in folder.glob("*.pb.gz")]
+        times = [name for name in names if re.fullmatch("[0-9]+", name)]
+        name = min(times, key=lambda ms: abs(int(ms) * 10**6 - moment), default="")
+        if moment < self.recording.window[0] - EARLY_S * 1e9:
+            name = "idle"
+        if name not in names:
+            return NOT_RECORDED
+        return Answer(body=(folder / f"{name}.pb.gz").read_bytes(), kind=BINARY)
+
+    def _pprof(self, what: str, query: str, moment: int) -> Answer:
+        if what == "goroutine" and not query:
+            return self._stacks(moment)
         files = {"profile": "cpu.pb.gz", "heap": "heap.pb.gz", "goroutine": "goroutine.txt"}
         if what not in files:
             return UNKNOWN_PATH
         path = self._profile(files[what])
+        self._profiled |= what == "profile"
+        if what == "heap" and not self._profiled:
+            early = moment < self.recording.window[0] + 2 * EARLY_S * 1e9
+            at_window = self._profile("heap-before.pb.gz" if early else "heap-after.pb.gz")
+            path = at_window if at_window.is_file() else path
         error = path.with_name(path.name + ".err")
         if path.is_file():
             seconds = re.search(r"(?:^|&)seconds=(\d{1,3})(?:&|$)", query)
             delay = float(seconds[1]) if what == "profile" and seconds else 0.0
-            kind = TEXT if path.suffix == ".txt" else "application/octet-stream"
+            kind = TEXT if path.suffix == ".txt" else BINARY
             return Answer(body=path.read_bytes(), kind=kind, delay_s=delay, long=True)
         if error.is_file():
             return failure(error.read_text("utf-8", "replace")[:200])

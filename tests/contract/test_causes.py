@@ -34,7 +34,7 @@ def test_every_cause_is_shown_by_a_recorded_run() -> None:
 def test_workers_that_wait_for_a_cpu_are_not_too_few(task: float, busy: float, name: str) -> None:
     # smoke-default on a host whose hypervisor took a tenth of the CPU: a commit took 7 ms.
     waiting = {"store_task_mean": task, "host_cpu_busy": busy, "storage_commit_mean": 0.007}
-    queue = {"append_pool_wait_share": 0.8, "append_pool_wait_mean": 0.5}
+    queue = {"append_pool_wait_share": 0.8, "append_pool_wait_mean": 0.5, "worker_saturation": 0.8}
     assert element(diagnose(run({}, **HALF, **SLOW, **waiting, **queue))) == name
 
 

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 from tests.corpus.test_findings import EXPLAINED
-from tools import robustness, score
+from tools import code_score, robustness, score
 
 from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
@@ -21,9 +21,11 @@ from wktriage.core import schemas
 from wktriage.diagnosis.text import LIKELY
 from wktriage.diagnosis.verdict import verdict_of
 from wktriage.diagnosis.verdict_files import dump
+from wktriage.incidents import library
 
 ROOT = Path(__file__).resolve().parents[2] / "incidents"
 OWN, SHARED = score.cases(ROOT), score.cases(ROOT / "shared")
+LABELS = {incident.bundle: incident for incident in library.list_incidents(ROOT)}
 CASES = {case.name: case for case in (*OWN, *SHARED)}
 #: One of a kind: what is left of a bundle is the same for all. Only the kernel's counters show
 #: broken connections, and they are not left.
@@ -57,6 +59,14 @@ def test_verdict_is_right_cited_and_proposes_a_command(name: str) -> None:
     verdict = judged(name)
     check(name, verdict)
     schemas.validate("verdict", verdict)
+    label, places = LABELS[name], verdict["code_locations"]
+    accused = [place for place in places if place["is_cause"]]
+    if label.functions or label.error:
+        # A large consumer on a full host is only worth a look.
+        suspects = places[:3] if label.label == "local_capacity" else accused
+        assert code_score.rank(suspects, label) is not None
+    else:
+        assert accused == []
     assert all(reason["citations"] for reason in verdict["reasons"])
     assert (verdict["next_experiment"]["command"] is None) == (verdict["category"] == "healthy")
 

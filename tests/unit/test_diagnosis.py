@@ -70,15 +70,13 @@ def test_stages_sum_to_the_measured_cycle() -> None:
     )
 
 
-def test_beside_a_baseline_the_stage_that_grew_comes_first() -> None:
-    shares = {"gateway": 0.0, "route": 0.4, "append_pool": 0.0, "own_store": 0.1, "followers": 0.1}
-    times = {"send_server_latency_mean": 0.1, "append_mean": 0.05, "append_pool_wait_mean": 0.001}
-    own = {"dispatch_wait_mean": 0.002, "local_store_mean": 0.035, "quorum_wait_mean": 0.01}
-    found = run(channel_create_mean=0.0, **times, **own)
-    assert breakdown.of(found).by_excess()[0] == "route"
-    assert breakdown.of(found, {**shares, "append_rest": 0.1}).by_excess()[0] == "own_store"
-    # Half a baseline is none, and what is no share is not taken for one.
-    assert breakdown.of(found, {"route": 0.4, "own_store": "much"}).by_excess()[0] == "route"
+def test_the_slowest_stage_stays_first_if_the_baseline_was_slow_there_too() -> None:
+    shares = dict.fromkeys(breakdown.STAGES, 0.0) | {"route": 0.9, "own_store": "much"}
+    times = {"send_server_latency_mean": 1.0, "append_mean": 0.2, "append_pool_wait_mean": 0.0}
+    own = {"dispatch_wait_mean": 0.02, "local_store_mean": 0.18, "quorum_wait_mean": 0.01}
+    found = breakdown.of(run(channel_create_mean=0.0, **times, **own), shares)
+    assert found.slowest() == ["route", "own_store"]
+    assert "own_store" not in found.baseline
 
 
 # -- which cause ----------------------------------------------------------------------------------

@@ -45,18 +45,13 @@ def project(tmp_path: Path) -> Path:
     return tmp_path
 
 
-def test_packed_incident_comes_back_whole_but_for_the_heap(project: Path) -> None:
+def test_packed_incident_comes_back_whole(project: Path) -> None:
     found = library.find_incident(project / "incidents", "made-up")
     assert found == incident(project / "incidents")
     bundle = library.unpack(found, project / "out")
     before = {p.relative_to(FIXTURES / "full") for p in (FIXTURES / "full").rglob("*")}
     after = {p.relative_to(bundle) for p in bundle.rglob("*")}
-    assert {str(p) for p in before - after} == {
-        "pprof/node1-heap.pb.gz",
-        "pprof/node2-heap.pb.gz.err",
-        "pprof/node3-heap.pb.gz.err",
-    }
-    assert after <= before
+    assert after == before
     scrape = next(bundle.glob("metrics/series/node1/*26000.prom.gz"))
     original = FIXTURES / "full" / scrape.relative_to(bundle)
     assert gzip.decompress(scrape.read_bytes()) == gzip.decompress(original.read_bytes())

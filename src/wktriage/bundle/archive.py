@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import tarfile
 import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -9,6 +10,7 @@ from pathlib import Path
 
 from wkreplay import archive as archives
 from wkreplay.errors import ReplayError
+from wktriage.bundle import single_file
 from wktriage.core.errors import UsageError
 
 
@@ -24,9 +26,18 @@ def unpack_bundle(archive: Path, target: Path) -> Path:
         raise UsageError(str(exc)) from exc
 
 
+def _is_archive(file: Path) -> bool:
+    if {".tar", ".tgz"} & set(file.suffixes):
+        return True
+    try:
+        return tarfile.is_tarfile(file)
+    except (OSError, EOFError):
+        return False
+
+
 @contextmanager
 def opened(bundle: Path) -> Iterator[Path]:
-    """Yield a bundle's directory; an archive is unpacked into a temporary one.
+    """Yield a bundle's directory; an archive or a single file becomes a temporary one.
 
     Raises UsageError when the archive is damaged or unsafe.
     """
@@ -34,4 +45,5 @@ def opened(bundle: Path) -> Iterator[Path]:
         yield bundle
         return
     with tempfile.TemporaryDirectory(prefix="wktriage-") as temporary:
-        yield unpack_bundle(bundle, Path(temporary) / "bundle")
+        convert = unpack_bundle if _is_archive(bundle) else single_file.to_bundle
+        yield convert(bundle, Path(temporary) / "bundle")

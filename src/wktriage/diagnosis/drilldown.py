@@ -235,7 +235,9 @@ class _Descent:
         """End at a line of the server's code."""
         timed = place.kind in (*WAITS, "cpu")
         path = self._to_stage(self.server_stage if timed else "") + _code_hop(place)
-        category = UNEXPLAINED.get(self.symptom.kind, "server_hot_path")
+        category = UNEXPLAINED.get(
+            self.symptom.kind, "send_path" if place.kind == "panic" else "server_hot_path"
+        )
         return Diagnosis(
             category,
             place.component,

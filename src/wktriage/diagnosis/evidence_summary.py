@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import SignalSet
-from wktriage.diagnosis.code.location import LEAKS, WAITS, Location
+from wktriage.diagnosis.code.location import LEAKS, WAITS, Location, first_of
 from wktriage.diagnosis.text import Speaker, clean, counted, show
 
 _REFUSALS = 4
@@ -29,8 +29,7 @@ def evidence_lines(
     lines["metrics"] = _files(bundle, scrapes)
     if series:
         lines["metrics"] += f", {counted(series, 'scrape')} between"
-    groups = (WAITS, ("cpu",), ("allocated_bytes",), LEAKS)
-    firsts = [p.text for kinds in groups for p in [p for p in locations if p.kind in kinds][:1]]
+    firsts = [p.text for p in first_of(locations, LEAKS, WAITS, ["cpu"], ["allocated_bytes"])]
     files = [f"pprof/{k}-{w}" for k in keys for w in ("cpu.pb.gz", "heap.pb.gz", "goroutine.txt")]
     lines["pprof"] = (
         " ".join(firsts).removesuffix(".") or f"nothing readable in {_files(bundle, files)}"

@@ -11,6 +11,7 @@ from typing import Any
 
 import msgspec
 
+from wktriage.bundle import single_file
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.core.model import Citation, SignalSet, Tri
@@ -18,7 +19,7 @@ from wktriage.core.yaml_files import read_mapping
 from wktriage.diagnosis import causes, signals
 from wktriage.diagnosis.breakdown import Breakdown
 from wktriage.diagnosis.causes import Clause, State
-from wktriage.diagnosis.code.location import WAITS, Location
+from wktriage.diagnosis.code.location import WAITS, Location, first_of
 from wktriage.diagnosis.document import (
     Alternative,
     CheckedCause,
@@ -131,10 +132,16 @@ def message(state: State, signal_set: SignalSet) -> list[Sentence]:
     ]
 
 
-def headline(bundle: Bundle, diagnosis: Diagnosis, signal_set: SignalSet) -> str:
+def headline(
+    bundle: Bundle, diagnosis: Diagnosis, signal_set: SignalSet, locations: Sequence[Location]
+) -> str:
     """Return what happened in one sentence; for a failed baseline, add its own headline."""
     if diagnosis.code is not None:
-        return diagnosis.code.text
+        others = (message(state, signal_set)[0].text for state in diagnosis.other_failures)
+        return " ".join([diagnosis.code.text, *others])
+    if bundle.driver == single_file.DRIVER:
+        shows = locations[0].text if locations else "It shows no waiting work, error or panic."
+        return f"One file is not enough for a verdict. {shows}"
     if diagnosis.cause is not None:
         states = (diagnosis.cause, *diagnosis.other_failures)
         said = " ".join(message(state, signal_set)[0].text for state in states)
@@ -150,8 +157,8 @@ def headline(bundle: Bundle, diagnosis: Diagnosis, signal_set: SignalSet) -> str
     ]
     if not diagnosis.stage:
         return f"{problem} The cause is open."
-    longest = f"{TITLES[diagnosis.stage]} ({show(diagnosis.path[-1].seconds, 's')})"
-    return f"{problem} The slowest stage is {longest}. The cause is open."
+    longest = f"{show(diagnosis.path[-1].seconds, 's')} ({TITLES[diagnosis.stage]})"
+    return f"{problem} The slowest stage takes {longest}. The cause is open."
 
 
 def of_baseline(bundle: Bundle, diagnosis: Diagnosis, key: str) -> str:
@@ -206,8 +213,8 @@ def worth_a_look(diagnosis: Diagnosis, locations: Sequence[Location]) -> list[Re
         # Half as much again as any place in the healthy servers that were measured.
         shown = [place for place in locations[:1] if place.prominence >= 1.5]
     else:
-        groups = (("cpu",), ("allocated_bytes",)) if diagnosis.kind else (WAITS, ("cpu",))
-        shown = [p for kinds in groups for p in [p for p in locations if p.kind in kinds][:1]]
+        largest = first_of(locations, () if diagnosis.kind else WAITS, ["cpu"], ["allocated_bytes"])
+        shown = largest if diagnosis.path else list(locations[:OTHERS])
     return [_reason("profiles", [Sentence(f"Worth a look: {p.text}", p.citations)]) for p in shown]
 
 

@@ -24,6 +24,7 @@ class Label(Declared, frozen=True):
     ``fault_at_s`` counts from the first status sample; None if no fault was injected. ``checks``
     are the lab's checks that the fault had an effect. ``element`` describes what was at fault;
     ``components`` has the components that a verdict may name for it, () if that is unclear.
+    For a defect in the code, a verdict must name one of the ``functions``, or the ``error``.
     """
 
     bundle: Annotated[str, Meta(pattern=ID)]
@@ -39,6 +40,8 @@ class Label(Declared, frozen=True):
     checks: tuple[str, ...] = ()
     element: str | None = None
     components: tuple[ComponentName, ...] = ()
+    functions: tuple[str, ...] = ()
+    error: str | None = None
 
 
 def read(path: Path) -> list[Label]:

@@ -31,7 +31,7 @@ from wktriage.core.yaml_files import load_typed
 from wktriage.incidents import labels
 from wktriage.request.workload import KEYS
 
-DEFAULT = "paused-node"
+DEFAULT = "mutex"
 _STACK_INPUTS = ("image", "git_revision", "git_diff_sha256", "node_config_sha256")
 
 

@@ -56,6 +56,7 @@ def test_a_run_collects_what_the_bundle_needs(stack: Stack) -> None:
         "metrics/node{}-before.prom",
         "pprof/node{}-cpu.pb.gz",
         "pprof/node{}-heap.pb.gz",
+        "pprof/node{}-heap-after.pb.gz",
         "pprof/node{}-goroutine.txt",
     ):
         assert all((stack.evidence / name.format(n)).stat().st_size > 0 for n in (1, 2, 3)), name
@@ -198,8 +199,6 @@ def test_without_proc_and_engine_usage_is_unknown_not_zero(stack: Stack) -> None
 
 
 def test_profiles_at_the_onset_of_trouble_when_asked_for(stack: Stack) -> None:
-    for node in stack.nodes:
-        node.answers.update({"/debug/pprof/block": b"block", "/debug/pprof/mutex": b"mutex"})
     stack.spec.update(profile="onset", window={"seconds": 4.0})
     stack.sim.run()
     stack.start()
@@ -210,11 +209,7 @@ def test_profiles_at_the_onset_of_trouble_when_asked_for(stack: Stack) -> None:
     files = sorted(p.name for p in (stack.evidence / "pprof").glob("node2-onset*"))
     for node in stack.nodes:
         assert sum("/debug/pprof/profile" in path for path in node.seen) == 1
-    assert files == [
-        "node2-onset-block.pb.gz",
-        "node2-onset-goroutine.txt",
-        "node2-onset-mutex.pb.gz",
-    ]
+    assert files == ["node2-onset-goroutine.txt"]
     assert onset["reason"] == "send_errors rose"
     assert window["start"] < onset["at"] < window["end"]
 
@@ -338,3 +333,24 @@ def test_without_a_simulator_the_window_opens_by_itself(stack: Stack) -> None:
     assert window["valid"]
     assert stack.statuses()["status"] == "not_applicable"
     assert not stack.front.seen
+
+
+def test_goroutines_are_sampled_before_the_load_and_through_the_window(
+    stack: Stack, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(profiles, "stacks_pause", lambda every, took: 0.01)
+    stack.spec["window"] = {"seconds": 60}
+    stack.start()
+    series = stack.evidence / "pprof/series/node2"
+    until((series / "idle.pb.gz").exists)
+    stack.sim.run()
+    until(lambda: len(list(series.glob("1*.pb.gz"))) >= 3)
+    stack.collector.run.stop("enough")
+    stack.finish()
+    assert (stack.evidence / "pprof/node2-heap-before.pb.gz").exists()
+
+
+def test_sampling_is_irregular_and_backs_off_on_a_full_host() -> None:
+    quiet, full = ({profiles.stacks_pause(2.5, took) for _ in range(20)} for took in (0.01, 0.7))
+    assert len(quiet) > 1
+    assert max(quiet) < min(full)

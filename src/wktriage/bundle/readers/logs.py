@@ -258,7 +258,7 @@ def _classify(line: bytes) -> _Record:
 
 @lru_cache(maxsize=2000)
 def _error_key(site: bytes, error: bytes) -> str:
-    """Return call site and innermost error, without ids; "" if the site is no line of Go.
+    """Return call site and innermost error, without ids; an unknown site is ":0".
 
     Go wraps errors from the left, and the innermost often starts with its package: "pkg: text".
     """
@@ -268,7 +268,7 @@ def _error_key(site: bytes, error: bytes) -> str:
     *outer, innermost = b" ".join(words).split(b": ")
     if outer and outer[-1].replace(b"/", b"").isalpha() and outer[-1] != b"N":
         innermost = outer[-1] + b": " + innermost
-    return _text(site + b"\t" + innermost) if _SITE.fullmatch(site) else ""
+    return _text((site if _SITE.fullmatch(site) else b":0") + b"\t" + innermost)
 
 
 @lru_cache(maxsize=2000)

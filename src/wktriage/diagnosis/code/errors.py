@@ -58,7 +58,9 @@ def find(bundle: Bundle, signals: SignalSet) -> Iterator[Location]:
         # An error that is logged far more often than messages fail comes from something else.
         share, error = min(1.0, times, RETRIES / times), clean(bundle.shown(error), 200)
         explains = not _CONSEQUENCE.search(error) and (failures or not bundle.window)
-        text = f'The error "{error}" was logged {counted(count, "time")} at {site}'
+        text = f'The error "{error}" was logged {counted(count, "time")}' + (
+            f" at {site}" if file else ""
+        )
         cited = list(sites[site].values())[: location.CITED]
         yield Location(
             "error",

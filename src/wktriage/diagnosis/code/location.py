@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from enum import IntEnum
 
@@ -120,6 +120,12 @@ class Load:
             number(signals, "delivery_delay"),
             (number(signals, "host_cpu_busy") or 0.0) >= BUSY,
         )
+
+
+def first_of(locations: Sequence[Location], *groups: Sequence[Kind]) -> list[Location]:
+    """Return the first place of each group of kinds that has any."""
+    firsts = (next((p for p in locations if p.kind in kinds), None) for kinds in groups)
+    return [place for place in firsts if place]
 
 
 def named(frame: Frame) -> str:

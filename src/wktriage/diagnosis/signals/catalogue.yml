@@ -779,16 +779,6 @@ signals:
       1 - sends per connection of this node over the median of the other nodes: 0 is normal; near 1,
       its clients can't reach it
     source: metrics/
-  - name: forward_append_p99
-    title: latency of appends forwarded to another node (p99)
-    unit: "s"
-    scope: both
-    meaning: Time of an append that is forwarded to the leader on another node, p99
-    source: metrics/
-    from:
-      value: p99
-      family: wukongim_channelappend_router_duration_seconds
-      labels: {path: remote}
   - name: effect_pool_busy
     title: busy share of the busiest effect-pool stage
     unit: "share"

@@ -1,0 +1,218 @@
+"""From the stage to the line: what is accused, and above all what is not."""
+
+from __future__ import annotations
+
+import gzip
+import json
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+from tests import hostileplants
+from tests.incidents import copied, recorded
+from tests.signalfakes import NODES, diagnose, element, run
+
+from wktriage.bundle import manifest
+from wktriage.bundle.bundle import Bundle
+from wktriage.diagnosis import code
+from wktriage.diagnosis.code.location import Location, Proof
+from wktriage.diagnosis.verdict import judge, verdict_of
+from wktriage.profiles import pprof
+from wktriage.profiles.stacks import MODULE, Frame
+from wktriage.run import baseline
+
+SLOW = {"send_server_latency_mean": 1.0, "send_server_latency_p99": 2.4, "sendack_rate": 100}
+CALLS = {
+    "select": "runtime.gopark",
+    "lock": "sync.runtime_SemacquireMutex",
+    "sleep": "time.Sleep",
+    "library": "example.com/store.Commit",
+}
+IDLE, FUTURE = "select next:1 loop:5", "select Await:1 a:1 b:1 serve:1"
+EVEN = [1] * 12
+
+
+def write(path: Path, stacks: Mapping[str, int], second: int, *kinds: str) -> None:
+    """Write a profile; a stack is its words from the innermost on: CALLS, or function:line."""
+    message = pprof.parse(b"")
+    message.time_nanos = second * 10**9
+
+    def text(value: str) -> int:
+        message.string_table.append(value.encode())
+        return len(message.string_table) - 1
+
+    for kind in kinds:
+        message.sample_type.add(type=text(kind))
+    for stack, value in stacks.items():
+        sample = message.sample.add(value=[value] * len(kinds))
+        for word in stack.split():
+            name, _, line = word.partition(":")
+            number, function = len(message.function) + 1, CALLS.get(word, f"{MODULE}pkg/p.{name}")
+            message.function.add(id=number, name=text(function), filename=text(f"pkg/p/{name}.go"))
+            message.location.add(id=number).line.add(function_id=number, line=int(line or 1))
+            sample.location_id.append(number)
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_bytes(gzip.compress(message.SerializeToString()))
+
+
+def accused(root: Path, **signals: Any) -> str:
+    """Return kind and line of the cause in a bundle's profiles, or ""."""
+    found = run(**signals)
+    place = diagnose(found, locations=code.find(Bundle.open(root), found)).code
+    return f"{place.kind} {place.frame.position}" if place else ""
+
+
+def sampled(root: Path, counts: Mapping[str, int | Sequence[int]]) -> Path:
+    hostileplants.make(root)
+    for n in range(len(EVEN)):
+        stacks = {stack: c if isinstance(c, int) else c[n] for stack, c in counts.items()}
+        write(root / f"pprof/series/node1/{100 + n}.pb.gz", stacks, 3 * n, pprof.GOROUTINES)
+    return root
+
+
+@pytest.mark.parametrize(
+    ("counts", "expected"),
+    [
+        pytest.param({IDLE: 500}, "", id="idle workers"),
+        pytest.param({IDLE: 500, FUTURE: 100}, "", id="waits for a future"),
+        pytest.param({"lock f:3 loop:6": 80, "sleep f:4 loop:6": 1}, "lock f.go:3", id="holder"),
+        pytest.param(
+            {"lock f:3 loop:6": 80, "sleep g:9 f:4 loop:6": 1},
+            "sleep g.go:9",
+            id="what the holder calls",
+        ),
+        pytest.param({FUTURE: 100, "sleep f:2 loop:6": 1}, "sleep f.go:2", id="the only worker"),
+        pytest.param({FUTURE: 100, IDLE: 100, "sleep f:2 loop:6": 2}, "", id="a batch fills"),
+        pytest.param({FUTURE: 100, "lock library f:2 loop:6": 4}, "", id="inside of a library"),
+        pytest.param(
+            {FUTURE: 400, IDLE: 15, "lock f:2 loop:6": [0] * 6 + [1] * 6},
+            "stuck f.go:2",
+            id="one never moves",
+        ),
+        pytest.param(
+            {FUTURE: 400, IDLE: 15, "lock f:2 loop:6": [0, 1] * 6}, "", id="one that moves"
+        ),
+        pytest.param(
+            {
+                FUTURE: [2, 2, 2, 90] * 3,
+                IDLE: [1, 1, 1, 0] * 3,
+                "sleep f:2 loop:6": [0, 0, 0, 1] * 3,
+            },
+            "sleep f.go:2",
+            id="a stall that comes and goes",
+        ),
+        pytest.param({IDLE: 20, "select f:2 loop:6": 80}, "wait f.go:2", id="nobody serves it"),
+    ],
+)
+def test_which_wait_is_the_cause(counts: dict[str, Any], expected: str, tmp_path: Path) -> None:
+    assert accused(sampled(tmp_path, counts), **SLOW) == expected
+    assert accused(tmp_path, sendack_rate=100) == "", "a run that meets its criteria has no cause"
+
+
+def test_a_job_that_slept_before_the_load_is_idle(tmp_path: Path) -> None:
+    root = sampled(tmp_path, {FUTURE: 100, "sleep job:2": 1})
+    write(root / "pprof/series/node1/idle.pb.gz", {"sleep job:2": 1}, 0, pprof.GOROUTINES)
+    assert accused(root, **SLOW) == ""
+
+
+@pytest.mark.parametrize(("most", "expected"), [(9999, "goroutine_leak f.go:1"), (300, "")])
+def test_goroutines_leak_unless_they_level_off(most: int, expected: str, tmp_path: Path) -> None:
+    counts = [min(most, 50 * n) for n in range(len(EVEN))]
+    assert accused(sampled(tmp_path, {"select f:1": counts})) == expected
+
+
+@pytest.mark.parametrize(
+    ("stack", "megabytes", "expected"),
+    [
+        ("f:1", (10, 70, 90), "heap_leak f.go:1"),
+        ("f:1", (10, 70, 71), ""),
+        ("library f:1", (10, 70, 90), ""),
+        ("f:1", (70, 10, 90), ""),
+    ],
+    ids=["leak", "a cache that is full", "the storage engine's cache", "a restart"],
+)
+def test_which_growth_is_a_leak(
+    stack: str, megabytes: Sequence[int], expected: str, tmp_path: Path
+) -> None:
+    root, kinds = hostileplants.make(tmp_path), (pprof.LIVE, pprof.ALLOCATED, pprof.ALLOCATIONS)
+    for when, second, size in zip(("-before", "-after", ""), (0, 30, 40), megabytes, strict=True):
+        write(root / f"pprof/node1-heap{when}.pb.gz", {stack: size * 10**6}, second, *kinds)
+    assert accused(root) == expected
+
+
+PILE = Location("lock", Frame("p.f", "p/f.go", 1, True), 0.9, "text", (), 6.0, Proof.WEAK)
+DISK = {"storage_commit_mean": 0.2, "storage_device_share": 0.95}
+
+
+@pytest.mark.parametrize(
+    ("proof", "signals", "node2", "expected"),
+    [
+        (Proof.FIRM, {}, {"node_paused": True}, "paused"),
+        (Proof.FIRM, {}, {"peer_connects": 90}, "cluster_link"),
+        (Proof.FIRM, {"in_flight_limit_binds": True}, {}, "client_concurrency"),
+        (Proof.WEAK, DISK, {}, "data_device"),
+        (Proof.WEAK, {"host_cpu_busy": 0.99}, {}, "host_cpu"),
+        (Proof.FIRM, {"host_cpu_busy": 0.99}, {}, "code"),
+        (Proof.WEAK, {"worker_saturation": 1.0}, {}, "code"),
+        (Proof.NONE, {}, {}, ""),
+    ],
+)
+def test_code_or_infrastructure(
+    proof: Proof, signals: dict[str, Any], node2: dict[str, Any], expected: str
+) -> None:
+    found = diagnose(
+        run({"wk-node2": node2}, **SLOW, **signals), locations=[replace(PILE, proof=proof)]
+    )
+    assert ("code" if found.code else element(found)) == expected
+
+
+def test_a_cause_needs_evidence_of_its_own() -> None:
+    fine = {"node_tcp_retransmit_ratio": 0, "peer_connects": 0, "push_errors": 0}
+    fine |= {"push_errors_to": 0, "push_rpc_latency_to_vs_others": 1.03}
+    nodes = {node: fine | {"push_rpc_latency_to_mean": 0.004} for node in NODES}
+    nodes["wk-node2"] |= {"peers_reporting_failures": 2, "peer_reported_failure_share": 1.0}
+    pool = {"append_pool_wait_share": 0.9, "worker_saturation": 0.178}
+    assert element(diagnose(run(nodes, **SLOW, **pool))) == ""
+
+
+@pytest.mark.parametrize(
+    "deliveries",
+    [
+        {"delivery_delay": 4.0},
+        {"deliveries_unacknowledged_ratio": 0.5},
+        {"deliveries_per_message": 0, "verify_recv_on": False},
+    ],
+)
+def test_sendacks_alone_make_no_run_healthy(deliveries: dict[str, Any]) -> None:
+    assert diagnose(run(**deliveries)).category == "delivery_path"
+
+
+def test_beside_a_healthy_run_what_was_added_comes_first() -> None:
+    usual = replace(PILE, per_message=0.5)
+    added = replace(PILE, frame=Frame("p.g", "p/g.go", 1, True), prominence=0.5, per_message=0.04)
+    first, second = code.beside([usual, added], [usual])
+    assert (first, second.proof) == (added, Proof.NONE)
+
+
+def test_path_hypothesis_and_test_speak_of_the_line_even_behind_a_failed_baseline(
+    tmp_path: Path,
+) -> None:
+    verdict = judge(Bundle.open(recorded("mutex")))
+    assert [step["level"] for step in verdict["walk"]] == ["symptom", "stage", "code"]
+    assert all(step["seconds"] and step["citations"] for step in verdict["walk"])
+    assert verdict["walk"][-1]["seconds"] == pytest.approx(2.1, abs=0.2)
+    for text in (
+        verdict["hypothesis"]["statement"],
+        verdict["hypothesis"]["falsification_test"],
+        verdict["fix_eligibility"]["required_regression_test"],
+        verdict["evidence"]["pprof"],
+    ):
+        assert "submitSendBatchLane" in text
+    target = copied("healthy", tmp_path / "target")
+    reference = baseline.reference(recorded("mutex"), verdict)
+    (target / "references/baseline.json").write_text(json.dumps(reference))
+    manifest.reseal(target)
+    gated = verdict_of(target)
+    assert (gated["category"], gated["code_locations"][0]["line"]) == ("baseline_health", 488)

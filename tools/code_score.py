@@ -1,0 +1,92 @@
+"""Measures how often a verdict names the right function.
+
+    python -m tools.code_score measurements/planted     # also: measurements/fixes, measurements/sound
+
+A label's ``functions`` have the defect, or were changed by its fix; a label without any must not
+accuse code. For comparison, the table has what ``go tool pprof -top`` puts first: the function
+with most CPU time of its own.
+"""
+
+from __future__ import annotations
+
+import time
+from collections import Counter
+from collections.abc import Sequence
+from pathlib import Path
+
+import click
+
+from wktriage.bundle.archive import opened
+from wktriage.bundle.bundle import Bundle
+from wktriage.diagnosis.code import costs
+from wktriage.diagnosis.document import CodeLocation
+from wktriage.diagnosis.text import LIKELY, sure
+from wktriage.diagnosis.verdict import judge
+from wktriage.incidents import labels
+from wktriage.profiles.stacks import frame
+
+
+def rank(places: Sequence[CodeLocation], label: labels.Label) -> int | None:
+    """Return the position (from 1) of the first place that the label has, or None."""
+    wanted = {frame(name, "", 0).declaration for name in label.functions}
+    for position, place in enumerate(places, 1):
+        if frame(place["function"], "", 0).declaration in wanted:
+            return position
+        if label.error and label.error in (place["error"] or ""):
+            return position
+    return None
+
+
+def pprof_top(bundle: Bundle) -> str:
+    """Return the function with most CPU time of its own on all nodes, or "-"."""
+    flat: Counter[str] = Counter()
+    for stack in costs.read(bundle)["cpu"].stacks():
+        flat.update({innermost.name: round(stack.value) for innermost in stack.frames[:1]})
+    return next((name for name, _ in flat.most_common(1)), "-")
+
+
+@click.command(help=__doc__)
+@click.argument("directory", type=click.Path(exists=True, file_okay=False, path_type=Path))
+def main(directory: Path) -> None:
+    """Print a row for each run, and the totals."""
+    totals: Counter[str] = Counter()
+    slowest = 0.0
+    print("| run | what | host CPU | verdict | named | place | pprof -top |\n" + "| --- " * 7 + "|")
+    for label in labels.read(directory / labels.LABELS):
+        with opened(directory / f"{label.bundle}.tar.xz") as folder:
+            began, bundle = time.process_time(), Bundle.open(folder)
+            verdict = judge(bundle)
+            slowest, top = max(slowest, time.process_time() - began), pprof_top(bundle)
+        places, busy = verdict["code_locations"], verdict["signals"]["host_cpu_busy"]["value"]
+        position, accused = rank(places, label), any(place["is_cause"] for place in places)
+        cause = "code" if accused else verdict["category"]
+        right = (
+            position == 1
+            if accused
+            else cause in ("healthy", *label.also_ok) or not label.functions
+        )
+        totals.update(
+            {
+                "runs": 1,
+                "first": int(position == 1),
+                "among the first three": int(position in (1, 2, 3)),
+                "among the first three of its kind": int(position is not None),
+                "code accused": int(accused),
+                "another cause called likely": int(not right and verdict["confidence"] >= LIKELY),
+            }
+        )
+        named = [
+            f"`{p['function'].rpartition('/')[2] or p['error']}`, {p['kind'].replace('_', ' ')}"
+            for p in places
+        ]
+        print(
+            f"| {label.bundle} | {label.title} | {f'{busy:.0%}' if busy else 'unknown'} "
+            f"| {cause.replace('_', ' ')}, {sure(verdict['confidence'])} "
+            f"| {named[position - 1] if position else '-'} | {position or '-'} | `{top}` |"
+        )
+    print("\n" + "; ".join(f"{what}: {count}" for what, count in totals.items()))
+    print(f"The slowest verdict took {slowest:.1f} s of CPU time.")
+
+
+if __name__ == "__main__":
+    main()
