@@ -29,7 +29,7 @@ def main(names: list[str]) -> int:
     for incident in chosen:
         with tempfile.TemporaryDirectory() as directory:
             where = Path(directory)
-            recorded = verdict_of(library.unpack(incident, where / "recorded"))
+            recorded = dict(verdict_of(library.unpack(incident, where / "recorded")))
             argv = [str(Path(sys.executable).with_name("wktriage")), "triage"]
             argv += ["-i", "inventory/replay", "-e", f"incident={incident.bundle}"]
             argv += ["-e", f"runs_dir={where}/runs", "-e", f"stack_project=replay-{os.getpid()}"]

@@ -106,7 +106,7 @@ class Profiles:
         self._watcher: threading.Thread | None = None
 
     def sample_idle(self) -> None:
-        """Store the goroutines of each node when the simulator has started, but sends nothing yet."""
+        """Store the goroutines of each node when the simulator is up, but sends nothing yet."""
         run, window = self._run, self._run.window
         if self._seconds <= 0 or not run.spec["status_url"]:
             return
@@ -118,7 +118,7 @@ class Profiles:
         run.for_all("nodes", run.nodes, lambda node: self._stacks(node, "idle"))
 
     def sample_window(self, every: float = 0.0) -> None:
-        """Start to sample the goroutines of each node, about ``every`` seconds, until sampling ends.
+        """Sample the goroutines of each node, about ``every`` seconds, until sampling ends.
 
         Nothing is sampled if no profiles were requested.
         """

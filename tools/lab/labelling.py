@@ -18,6 +18,7 @@ from wktriage.core import times
 from wktriage.core.errors import UsageError
 from wktriage.core.model import SignalSet, Tri
 from wktriage.diagnosis import predicates, signals
+from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.verdict import judge
 from wktriage.incidents import library
 
@@ -38,7 +39,7 @@ class LabelledRun:
     record: Record
     bundle: Bundle
     label: Label | None
-    verdict: dict[str, Any]
+    verdict: Verdict
 
     @property
     def nodes(self) -> tuple[str, ...]:

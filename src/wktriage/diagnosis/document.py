@@ -264,7 +264,7 @@ class Times(TypedDict):
 
 
 class Verdict(TypedDict):
-    """What a bundle's evidence says. People read a confidence of 0.85 as likely, 0.5 as possible."""
+    """What the evidence says. People read a confidence of 0.85 as likely, 0.5 as possible."""
 
     schema_version: Literal[2]
     bundle: Text

@@ -132,7 +132,7 @@ def find(
     states: Sequence[State],
     locations: Sequence[Location] = (),
 ) -> Diagnosis:
-    """Return what explains a symptom. ``states`` has all causes, ``locations`` all code, in order."""
+    """Return what explains a symptom. Causes (``states``) and code are in their order."""
     holding = [s for s in states if s.tri is Tri.YES]
     descent = _Descent(symptom, breakdown, signal_set, holding)
     suspects = [place for place in locations if descent.explained_by(place)]

@@ -218,7 +218,7 @@ def _control(case: Case, bench: Bench) -> Bundle | None:
 
 def _longer(control: Bundle, window: int) -> int:
     """Return the longer window that the verdict proposes for an unclassified run, if any."""
-    name = str((judge(control).get("hypothesis") or {}).get("id"))
+    name = judge(control)["hypothesis"]["id"]
     plan = knobs.hypotheses()[name].experiment if name in knobs.hypotheses() else None
     longer = plan.duration if isinstance(plan, knobs.StateChange) else None
     return longer or window

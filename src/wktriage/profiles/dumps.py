@@ -25,7 +25,7 @@ def parse(lines: Iterable[tuple[int, bytes]]) -> Profile:
     Other lines are skipped, so the dump may be cut off or be part of a log.
     """
     counts: Counter[tuple[bytes, tuple[Frame, ...]]] = Counter()
-    first_lines = {}
+    first_lines: dict[tuple[bytes, tuple[Frame, ...]], int] = {}
     for number, state, count, frames in _goroutines(lines):
         key = state, tuple(frames)
         if frames and (key in counts or len(counts) < STACKS_CAP):

@@ -69,7 +69,7 @@ class Place:
         """The mean number on all nodes together."""
         return sum(self.nodes.values())
 
-    @property
+    @cached_property
     def frames(self) -> Frames:
         """The most frequent way to this line."""
         return max(self.stacks, key=lambda frames: self.stacks[frames])

@@ -43,7 +43,7 @@ def beside(found: Sequence[Location], healthy: Sequence[Location]) -> list[Locat
             times = _amount(place) / before
             place = replace(
                 place,
-                text=f"{place.text} That is {show(times, 'ratio')} times as much as in the healthy run.",
+                text=f"{place.text} That is {show(times, 'ratio')} times the healthy run.",
                 prominence=place.prominence * (1 - 1 / max(1.0, times)),
                 proof=place.proof if times >= 2 else Proof.NONE,
             )
@@ -56,7 +56,7 @@ def listed(
 ) -> list[Location]:
     """Return the places that a verdict lists: the cause, then the first few of each kind.
 
-    ``waits_first`` is for slow messages without a cause: where they wait says more than usual costs.
+    ``waits_first`` is for slow messages without a cause: where they wait matters most then.
     """
     if waits_first:
         found = sorted(found, key=lambda p: -p.prominence * (2 if p.kind in WAITS else 1))

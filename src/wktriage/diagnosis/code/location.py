@@ -23,7 +23,7 @@ EXPLAINS = 0.3
 servers from May to August, the largest had half of that."""
 
 BUSY = 0.8
-"""From this CPU usage of the host on, work waits longer for one of two CPUs than it runs (M/M/2)."""
+"""From this usage of the host on, work waits longer for one of two CPUs than it runs (M/M/2)."""
 
 _COMPONENTS = {
     "gateway": "gateway",

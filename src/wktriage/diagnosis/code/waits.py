@@ -31,8 +31,8 @@ SEEN = 8
 """Least number of goroutines in all samples together for a pile: fewer are there by chance."""
 
 STILL = 4
-"""A goroutine that waits at one line in so many samples in a row (10 s) is stuck. On a busy host, where
-locks are contended, it takes two more."""
+"""A goroutine that waits at one line in so many samples in a row (10 s) is stuck. On a busy host,
+where locks are contended, it takes two more."""
 
 STALLS = 3
 """A stall is seen in at least so many samples, with so many times the usual work piled up."""
@@ -247,7 +247,7 @@ def _occupied(place: Place) -> float:
 
 def citations(bundle: Bundle, place: Place) -> tuple[Citation, ...]:
     """Cite a goroutine at this line in a text dump, and the samples with most of them."""
-    nodes, lines, files = profiles.read(bundle), [], []
+    nodes, lines, files = profiles.read(bundle), list[Citation](), list[str]()
     ordered = sorted(place.counts, key=lambda node: -place.nodes[node])[: location.CITED - 1]
     for node in ordered:
         counts, of = place.counts[node], nodes[node]
