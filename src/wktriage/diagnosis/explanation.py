@@ -149,6 +149,8 @@ def headline(
     if diagnosis.category == HEALTHY:
         if signal_set.value("delivery_delay") is None:
             return "Sends meet all criteria. Deliveries were not measured."
+        if locations and locations[0].stands_out:
+            return f"All criteria are met, but one place stands out: {locations[0].text}"
         return "The run is healthy: all criteria are met."
     if not diagnosis.path:
         return "There is not enough evidence to decide."
@@ -210,8 +212,7 @@ def worth_a_look(diagnosis: Diagnosis, locations: Sequence[Location]) -> list[Re
     if diagnosis.category != "local_capacity" and diagnosis.kind:
         return []
     if diagnosis.category == HEALTHY:
-        # Half as much again as any place in the healthy servers that were measured.
-        shown = [place for place in locations[:1] if place.prominence >= 1.5]
+        shown = [place for place in locations[:1] if place.stands_out]
     else:
         largest = first_of(locations, () if diagnosis.kind else WAITS, ["cpu"], ["allocated_bytes"])
         shown = largest if diagnosis.path else list(locations[:OTHERS])

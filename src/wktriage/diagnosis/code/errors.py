@@ -13,6 +13,7 @@ from wktriage.core.model import SignalSet
 from wktriage.diagnosis.code import location
 from wktriage.diagnosis.code.location import Location, Proof, named
 from wktriage.diagnosis.signals import Context
+from wktriage.diagnosis.signals.plain import SLOW_S
 from wktriage.diagnosis.symptom import number
 from wktriage.diagnosis.text import clean, counted, join
 from wktriage.profiles.stacks import Frame, owner
@@ -39,6 +40,9 @@ def find(bundle: Bundle, signals: SignalSet) -> Iterator[Location]:
     context = Context(bundle)
     counts = (number(signals, name) for name in ("send_errors", "sendack_errors", "recv_errors"))
     failures = max((count for count in counts if count), default=None)
+    # If messages fail without any wait, their error is the best lead, whatever it says.
+    send = number(signals, "send_server_latency_mean")
+    refused = failures and send is not None and send <= SLOW_S
 
     def lines(template: Template) -> int:
         return template.in_window if bundle.window else template.count
@@ -68,7 +72,7 @@ def find(bundle: Bundle, signals: SignalSet) -> Iterator[Location]:
             share,
             f"{text}, while {counted(failures, 'message')} failed." if failures else f"{text}.",
             tuple(context.cite_templates(cited, window=bool(bundle.window))),
-            share * (PROMINENCE if explains else 0.2),
+            share * (PROMINENCE if explains or refused else 0.2),
             Proof.FIRM if explains and share >= 0.5 and count >= FEW else Proof.NONE,
             nodes=location.affected(bundle, {n: lines(t) for n, t in sites[site].items()}),
             error=error,

@@ -28,7 +28,7 @@ SHORTEST = 15.0
 """Least seconds of growth for a leak: timeouts keep work alive for up to 10 s."""
 
 GOROUTINES, BYTES = 100, 16e6
-"""Least growth on a node. In 30 s, no place of a healthy server grew steadily by a fifth of it."""
+"""Least growth on a node. That is a worker pool, or 32 samples of the heap profiler."""
 
 PROMINENCE = 4.0
 """A healthy server has no leak, so one ranks like a function with 60 % of the CPU."""

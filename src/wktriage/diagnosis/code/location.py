@@ -19,8 +19,8 @@ LISTED, CITED, CALLERS = 3, 4, 5
 """Places of each kind that a verdict lists, and citations and callers of each."""
 
 EXPLAINS = 0.3
-"""From this share of a message's time or of a node's CPU on, one place can be the cause. In healthy
-servers from May to August, the largest had half of that."""
+"""From this share of a message's time or of a node's CPU on, one place can be the cause. In a healthy
+server, the largest function has up to half of that."""
 
 BUSY = 0.8
 """From this usage of the host on, work waits longer for one of two CPUs than it runs (M/M/2)."""
@@ -74,6 +74,11 @@ class Location:
     nodes: tuple[str, ...] = ()
     frames: Frames = ()
     error: str | None = None
+
+    @property
+    def stands_out(self) -> bool:
+        """Whether it is half as large again as any place in a healthy server."""
+        return self.prominence >= 1.5
 
     @property
     def component(self) -> str:
