@@ -40,7 +40,7 @@ def test_negative_values_of_a_delta_profile_stay_negative() -> None:
 
 def test_a_line_is_the_same_wherever_it_was_built_and_however_generics_are_printed() -> None:
     pool = MODULE + "pkg/queue.(*Pool[{}]).run.func1"
-    dumped = frame(pool.format("..."), "/home/pkg/wk/pkg/queue/pool.go", 7)
+    dumped = frame(pool.format("..."), "/srv/pkg/wk/pkg/queue/pool.go", 7)
     assert dumped == frame(pool.format("go.shape.[]a/b.T"), MODULE + "pkg/queue/pool.go", 7)
     assert (dumped.file, dumped.name) == ("pkg/queue/pool.go", "queue.(*Pool[...]).run.func1")
     assert dumped.declaration.endswith(").run")

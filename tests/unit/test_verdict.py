@@ -122,7 +122,10 @@ def test_every_hypothesis_can_be_said_of_any_nodes(name: str, nodes: tuple[str, 
         next_experiment.OWN: Setting("concurrency", "workload", "1", "256"),
     }
     hypothesis, experiment = next_experiment.propose(
-        name, run, replace(SPEAKER, nodes=nodes), suspects.get(name)
+        name,
+        run,
+        replace(SPEAKER, nodes=nodes, words={**SPEAKER.words, "place": "f", "error": "e"}),
+        suspects.get(name),
     )
     texts = [*hypothesis.values(), experiment["expected_result"], experiment["action"] or "none"]
     assert all(texts)

@@ -55,6 +55,7 @@ servers:
   own_store:
     - *commit
   followers:
+    - "That is {quorum_wait_share} of an append."
     - "An exchange with a follower takes {peer_exchange_mean}."
     - *commit
   delivery:
