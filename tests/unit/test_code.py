@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import gzip
 import json
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -83,7 +84,10 @@ def sampled(root: Path, counts: Mapping[str, int | Sequence[int]]) -> Path:
             "sleep g.go:9",
             id="what the holder calls",
         ),
-        pytest.param({FUTURE: 100, "sleep f:2 loop:6": 1}, "sleep f.go:2", id="the only worker"),
+        pytest.param(
+            {FUTURE: 100, IDLE: 1, "sleep f:2 loop:6": 1}, "sleep f.go:2", id="one of two workers"
+        ),
+        pytest.param({FUTURE: 100, "sleep job:2": 1}, "", id="a periodic job"),
         pytest.param({FUTURE: 100, IDLE: 100, "sleep f:2 loop:6": 2}, "", id="a batch fills"),
         pytest.param({FUTURE: 100, "lock library f:2 loop:6": 4}, "", id="inside of a library"),
         pytest.param(
@@ -103,6 +107,11 @@ def sampled(root: Path, counts: Mapping[str, int | Sequence[int]]) -> Path:
             "sleep f.go:2",
             id="a stall that comes and goes",
         ),
+        pytest.param(
+            {"select a:1 b:1 c:1 serve:1": 60, "select Await:1 a:2 b:1 c:1 serve:1": 40},
+            "wait a.go:1",
+            id="a timer before the work",
+        ),
         pytest.param({IDLE: 20, "select f:2 loop:6": 80}, "wait f.go:2", id="nobody serves it"),
     ],
 )
@@ -111,9 +120,21 @@ def test_which_wait_is_the_cause(counts: dict[str, Any], expected: str, tmp_path
     assert accused(tmp_path, sendack_rate=100) == "", "a run that meets its criteria has no cause"
 
 
+@pytest.mark.parametrize(
+    ("waited", "expected"), [(b"", ""), (b", 3 minutes", "stuck append.go:30")]
+)
+def test_one_dump_proves_a_deadlock_only_by_its_age(
+    waited: bytes, expected: str, tmp_path: Path
+) -> None:
+    dump = (recorded("deadlock") / "pprof/node1-goroutine.txt").read_bytes()
+    aged = re.sub(rb"\[sync.RWMutex.Lock[^\]]*", b"[sync.RWMutex.Lock" + waited, dump)
+    (hostileplants.make(tmp_path) / "pprof/node1-goroutine.txt").write_bytes(aged)
+    assert accused(tmp_path, **SLOW, host_cpu_busy=0.99) == expected
+
+
 def test_a_job_that_slept_before_the_load_is_idle(tmp_path: Path) -> None:
-    root = sampled(tmp_path, {FUTURE: 100, "sleep job:2": 1})
-    write(root / "pprof/series/node1/idle.pb.gz", {"sleep job:2": 1}, 0, pprof.GOROUTINES)
+    root = sampled(tmp_path, {FUTURE: 100, "sleep job:2": 50})
+    write(root / "pprof/series/node1/idle.pb.gz", {"sleep job:2": 50}, 0, pprof.GOROUTINES)
     assert accused(root, **SLOW) == ""
 
 

@@ -11,10 +11,13 @@ from wktriage.profiles.stacks import DEPTH, Frame, Profile, Stack, frame
 STACKS_CAP = 5_000
 """Most different stacks of a dump that are kept; a node has about a hundred."""
 
+MINUTES = " minutes"
+"""Ends the state of goroutines that have been blocked for a minute or more."""
+
 UNSTATED = "blocked or running"
 """The state in a ``debug=1`` dump, which omits it along with the frames of the runtime."""
 
-_ONE = re.compile(rb"goroutine \d+ [^\[]{0,80}\[([^,\]]{1,60})")
+_ONE = re.compile(rb"goroutine \d+ [^\[]{0,80}\[([^,\]]{1,60})(?:, \d+( minutes))?")
 _MANY = re.compile(rb"(\d{1,12}) @ 0x")
 _LINE_CAP = 1000
 
@@ -56,7 +59,7 @@ def _goroutines(
             single = header.re is _ONE
             entry = (
                 number,
-                header[1] if single else UNSTATED.encode(),
+                b"".join(header.groups(b"")) if single else UNSTATED.encode(),
                 1 if single else int(header[1]),
                 [],
             )

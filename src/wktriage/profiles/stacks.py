@@ -58,6 +58,10 @@ class Frame(NamedTuple):
         receiver, found, _ = self.function.partition(").")
         return f"{receiver})" if found else self.declaration
 
+    def follows(self, other: Frame) -> bool:
+        """Return whether this is a later line of the same function."""
+        return self.declaration == other.declaration and self.line > other.line
+
 
 Frames = tuple[Frame, ...]
 

@@ -13,7 +13,7 @@ from itertools import takewhile
 from typing import Literal
 
 from wktriage.profiles.consumers import observes
-from wktriage.profiles.dumps import UNSTATED
+from wktriage.profiles.dumps import MINUTES, UNSTATED
 from wktriage.profiles.stacks import Frame, Frames, Profile, Stack
 
 Activity = Literal["lock", "sleep", "full_channel", "system_call", "running", "result", "network"]
@@ -50,11 +50,15 @@ class Place:
     ``counts`` has their number in each sample of a node. ``workers`` is the mean number of all
     goroutines of a node that run the same loops, idle or not. ``stacks`` has the mean number for
     each way to this line. ``depth`` counts the server's functions on the first of them.
+    ``for_minutes``: a text dump says that one has been there for at least a minute.
+    ``takes_work``: they are workers, and not a periodic job that pauses in its loop.
     """
 
     frame: Frame
     activity: Activity
     depth: int
+    for_minutes: bool = False
+    takes_work: bool = False
     counts: dict[str, list[float]] = field(default_factory=dict)
     workers: dict[str, float] = field(default_factory=dict)
     stacks: dict[Frames, float] = field(default_factory=lambda: defaultdict(float))
@@ -99,6 +103,7 @@ def places(samples: Mapping[str, Sequence[Profile]], idle: Iterable[Profile]) ->
     before_load = [stack for profile in idle for stack in profile.stacks]
     calls = _calls({stack.frames for stack in (*everything, *before_load)})
     parked = _idle(everything, before_load, calls)
+    with_queue = {own[-1].function for own in parked if own}
     found: dict[tuple[Frame, Activity], Place] = {}
     for node, profiles in samples.items():
         workers: dict[str, float] = defaultdict(float)
@@ -114,6 +119,8 @@ def places(samples: Mapping[str, Sequence[Profile]], idle: Iterable[Profile]) ->
                     continue
                 place = found.setdefault((own[0], doing), Place(own[0], doing, len(own)))
                 place.counts.setdefault(node, [0.0] * len(profiles))[position] += stack.value
+                place.for_minutes |= stack.state.endswith(MINUTES)
+                place.takes_work |= loop in with_queue or len(own) >= LOOP_DEPTH
                 place.stacks[stack.frames] += stack.value / len(profiles)
                 loops[own[0], doing][loop] = None
         for key, names in loops.items():
@@ -175,9 +182,6 @@ def holder(waiters: Place, others: Iterable[Place]) -> Place | None:
     """
     line = waiters.frame
 
-    def passed(frame: Frame) -> bool:
-        return frame.declaration == line.declaration and frame.line > line.line
-
     def nearby(frame: Frame) -> bool:
         return frame.file == line.file or frame.receiver == line.receiver
 
@@ -186,7 +190,9 @@ def holder(waiters: Place, others: Iterable[Place]) -> Place | None:
         frames = [frame for frame in other.frames if frame.own]
         active = other.activity not in (*PASSIVE, "lock")
         # A select may be a semaphore, but mostly it is just one of several steps.
-        inside = any(map(passed, frames)) and (active or waiters.activity not in PASSIVE)
+        inside = any(frame.follows(line) for frame in frames) and (
+            active or waiters.activity not in PASSIVE
+        )
         beside = active and waiters.activity == "lock" and any(map(nearby, frames[:LOOP_DEPTH]))
         if (
             other is not waiters

@@ -41,7 +41,8 @@ USUAL = 0.15
 """Share of a message's time at the largest sleep or lock of a healthy server."""
 
 LINGERS = 0.1
-"""Workers that spend less of their time in a wait in their loop just give a batch time to fill."""
+"""Workers that spend less of their time in a wait in their loop just give a batch time to fill.
+In a healthy server they spend 1 to 3 % there."""
 
 _HANDS_OVER = re.compile(r"(?i)wait|future|call|rpc|submit|poll")
 """How Go programmers name what hands work to another goroutine and waits for its result."""
@@ -92,7 +93,7 @@ def find(bundle: Bundle, load: Load) -> Iterator[Location]:
         if holder is not None:
             yield _behind_holder(bundle, pile, place, holder)
         elif place.activity in PASSIVE:
-            yield _for_result(pile, place, with_work - place.goroutines)
+            yield _for_result(pile, place, [other for other in examined if other is not place])
         else:
             yield _blocked(pile, place, load, queued=with_work >= SEEN)
 
@@ -124,8 +125,9 @@ def _pile(bundle: Bundle, load: Load, together: list[Place]) -> Location:
             f" That includes waiting in {named(together[-1].frame)} for a lock that is held there."
         )
     seen = sum(map(_seen, together))
-    lingers = len(together) == 1 and place.depth < waiting.LOOP_DEPTH and _occupied(place) < LINGERS
-    weight = min(1.0, seen / SEEN) * (LINGERS if lingers else 1.0)
+    weight = 1.0 if seen >= SEEN else USUAL * seen / SEEN
+    if len(together) == 1 and place.depth < waiting.LOOP_DEPTH:
+        weight *= min(1.0, _occupied(place) / LINGERS) ** 2
     return Location(
         kind,
         place.frame,
@@ -146,7 +148,8 @@ def _saturating(pile: Location, together: list[Place]) -> Location:
     A few workers can hold up all messages, which then wait in a queue and not at this line.
     """
     place, occupied = together[0], max(map(_occupied, together))
-    if pile.proof or occupied < EXPLAINS or sum(map(_seen, together)) < SEEN:
+    workers = any(each.takes_work for each in together)
+    if pile.proof or not workers or occupied < EXPLAINS or sum(map(_seen, together)) < SEEN:
         return pile
     text = (
         f"Work queues up while workers spend {show(occupied, 'share')} of their time waiting "
@@ -194,14 +197,21 @@ def _behind_holder(bundle: Bundle, pile: Location, place: Place, holder: Place) 
     )
 
 
-def _for_result(pile: Location, place: Place, others: float) -> Location:
+def _for_result(pile: Location, place: Place, others: list[Place]) -> Location:
     """Weigh a wait for a result: every message does that nearly all the time, in any server.
 
-    It only stands out if hardly any of the ``others`` (goroutines with work) could be serving it.
+    It only stands out if nobody can be serving it: the function hands its work on only afterwards,
+    or there is hardly any work at the ``others``.
     """
     if _HANDS_OVER.search(place.frame.name):
         return replace(pile, prominence=pile.prominence * USUAL * 0.3, proof=Proof.NONE)
-    unserved = place.goroutines >= SEEN and others < USUAL * place.goroutines
+    callers = (
+        f for other in others if _seen(other) >= STILL for f in other.frames if f != other.frame
+    )
+    if place.depth > waiting.LOOP_DEPTH and any(frame.follows(place.frame) for frame in callers):
+        return replace(pile, text=f"{pile.text} Their work only begins after that.")
+    serving = sum(other.goroutines for other in others)
+    unserved = place.goroutines >= SEEN and serving < USUAL * place.goroutines
     if unserved and (pile.proof or _occupied(place) >= EXPLAINS):
         text = f"{pile.text} No goroutine works for them meanwhile."
         return replace(pile, text=text, prominence=EXPLAINS / USUAL, proof=Proof.WEAK)
@@ -214,6 +224,9 @@ def _blocked(pile: Location, place: Place, load: Load, *, queued: bool) -> Locat
         stuck = _goroutines(sum(counts[-1] for counts in place.counts.values()))
         text = f"{stuck} got stuck on a lock in {named(place.frame)}. No holder is in sight."
         return replace(pile, kind="stuck", text=text, prominence=1 / USUAL, proof=proof)
+    if queued and place.activity == "lock" and list(place.counts.values()) == [[1]]:
+        text = f"{pile.text} Another dump would show whether it is stuck."
+        return replace(pile, text=text, share=_occupied(place), prominence=0.5)
     return replace(pile, proof=Proof.FIRM) if pile.proof and place.activity == "sleep" else pile
 
 
@@ -231,6 +244,8 @@ def _goroutines(mean: float) -> str:
 
 def _stuck(place: Place, load: Load) -> Proof:
     """Return how sure it is that goroutines never leave a line."""
+    if place.for_minutes:
+        return Proof.FIRM
     for counts in place.counts.values():
         last = list(takewhile(bool, reversed(counts)))
         if len(last) >= STILL + 2 * load.host_busy and last == sorted(last, reverse=True):
