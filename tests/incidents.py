@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import shutil
 from pathlib import Path
 
@@ -12,6 +13,7 @@ from wktriage.core.paths import PROJECT, cache_dir
 from wktriage.incidents import library
 
 
+@functools.cache
 def recorded(name: str) -> Path:
     """Return an incident's bundle, which all tests share: change a copy of it."""
     found = library.find_incident(PROJECT / "incidents", name)

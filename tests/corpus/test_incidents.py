@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import functools
 import random
-import shutil
 from pathlib import Path
 from typing import Any
 
 import pytest
 from tests.corpus.test_findings import EXPLAINED
+from tests.incidents import copied, recorded
 from tools import code_score, robustness, score
 
 from wktriage.bundle import manifest
@@ -38,9 +38,9 @@ BEYOND_PLAIN = ("s20261124-11", "quotaall")
 @functools.cache
 def judged(name: str) -> dict[str, Any]:
     """Return the verdict of an incident as it was recorded, its citations checked."""
-    with score.opened(CASES[name]) as path:
-        verdict, bundle = verdict_of(path), Bundle.open(path)
-        assert [w for c in citations(verdict) if (w := verify_citation(bundle, c))] == []
+    path = recorded(name)
+    verdict, bundle = verdict_of(path), Bundle.open(path)
+    assert [w for c in citations(verdict) if (w := verify_citation(bundle, c))] == []
     return verdict
 
 
@@ -73,8 +73,7 @@ def test_verdict_is_right_cited_and_proposes_a_command(name: str) -> None:
 
 @pytest.mark.parametrize("name", PLAIN)
 def test_what_the_plain_layout_leaves_is_enough(name: str, tmp_path: Path) -> None:
-    with score.opened(CASES[name]) as path:
-        bundle = Path(shutil.copytree(path, tmp_path / "b"))
+    bundle = copied(name, tmp_path / "b")
     robustness.plain(bundle)
     verdict = verdict_of(bundle)
     if name in BEYOND_PLAIN and not CASES[name].accepts(verdict["category"]):
@@ -86,8 +85,7 @@ def test_what_the_plain_layout_leaves_is_enough(name: str, tmp_path: Path) -> No
 
 @pytest.mark.parametrize("name", ["p01", "slowvol2", "delivery-off"])
 def test_neither_moving_nor_redaction_changes_a_verdict(name: str, tmp_path: Path) -> None:
-    with score.opened(CASES[name]) as path:
-        bundle = Path(shutil.copytree(path, tmp_path / "renamed and moved"))
+    bundle = copied(name, tmp_path / "renamed and moved")
     assert dump(verdict_of(bundle)) == dump(judged(name))
     redact_tree(bundle)
     manifest.reseal(bundle)
