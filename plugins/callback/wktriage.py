@@ -283,12 +283,27 @@ class CallbackModule(DefaultCallback):
             self._end(previous, signum, frame)
 
     def _end(self, previous: Any, signum: int, *frame: Any) -> None:
-        """Call Ansible's handler. While it replaces a worker, that raises ValueError: try again."""
+        """Call Ansible's handler, and again if that has no effect.
+
+        It raises ValueError while a worker is being replaced, and Python drops its
+        KeyboardInterrupt in a hook of ``fork`` or in a finalizer.
+        """
+
+        def again() -> None:
+            signal.signal(signal.SIGALRM, partial(self._end, previous, signum))
+            signal.setitimer(signal.ITIMER_REAL, 0.02)
+
+        def dropped(event: sys.UnraisableHookArgs) -> None:
+            if event.exc_type is KeyboardInterrupt:
+                again()
+            else:
+                sys.__unraisablehook__(event)
+
+        sys.unraisablehook = dropped
         try:
             previous(signum, frame[-1])
         except ValueError:
-            signal.signal(signal.SIGALRM, partial(self._end, previous, signum))
-            signal.setitimer(signal.ITIMER_REAL, 0.02)
+            again()
 
     def _remember(self, result: Any) -> None:
         if isinstance(opened := result.get("paths"), dict) and opened.get("bundle"):

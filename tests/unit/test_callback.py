@@ -177,6 +177,20 @@ def test_an_interruption_says_where_the_bundle_will_be_and_is_noted(
     assert json.loads(paths.pending_file.read_text())["interrupted"] == BY_USER
 
 
+def test_ctrl_c_while_a_worker_is_forked_is_not_lost(playbook: Path) -> None:
+    playbook.write_text("- {hosts: localhost, gather_facts: false, tasks: [wk_fake: {}]}")
+    with (playbook.parent / "action_plugins" / "wk_fake.py").open("a") as action:
+        action.write(
+            "import os, signal\n"
+            "os.register_at_fork(after_in_parent=lambda: signal.raise_signal(signal.SIGINT))\n"
+            "ActionModule.run = lambda *_, **__: __import__('time').sleep(5) or {}\n"
+        )
+    done = subprocess.run(
+        command(playbook), env=environment(playbook), capture_output=True, text=True, timeout=120
+    )
+    assert (done.returncode, "Traceback" in done.stderr) == (99, False), done.stderr
+
+
 def test_an_interruption_tells_what_there_is_to_keep(tmp_path: Path) -> None:
     paths = RunPaths(tmp_path / "runs", "one")
     assert "before the run started" in interrupt(None)[0]

@@ -5,9 +5,10 @@ from __future__ import annotations
 import gzip
 import time
 from pathlib import Path
+from unittest import mock
 
 import pytest
-from tests.unit.collectstack import Stack, until
+from tests.unit.collectstack import Stack
 
 from wkcollect import limits, logs
 from wkcollect.clock import iso
@@ -93,8 +94,10 @@ def test_who_serves_no_log_in_time_is_not_waited_for_again(
     node["handle"] = {"kind": "http", "logs_url": stack.nodes[0].url + "/logs"}
     stack.nodes[0].hung.set()
     stack.evidence.mkdir(parents=True)
-    logs.collect(Run(stack.spec))
-    assert len(until(lambda: stack.nodes[0].seen)) == 1
+    with mock.patch.object(logs, "get", wraps=logs.get) as get:
+        logs.collect(Run(stack.spec))
+    timeouts = [call.args[2] for call in get.call_args_list]
+    assert 0 < sum(timeouts) < 1
     errors = sorted(stack.evidence.glob("logs/*/wk-node1.log.err"))
     assert [file.parent.name for file in errors] == ["app", "compose", "error", "warn"]
 
