@@ -24,6 +24,7 @@ class _Handler(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         standin: StandIn = self.server.standin  # type: ignore[attr-defined]
         standin.seen.append(self.path)
+        standin.authorization = self.headers["Authorization"]
         if standin.hung.is_set():
             # As `docker pause` does: connecting works, an answer never comes.
             standin.closing.wait(30)
@@ -70,6 +71,7 @@ class StandIn:
     ) -> None:
         self.answers = answers
         self.seen: list[str] = []
+        self.authorization: str | None = None
         self.hung = threading.Event()
         self.closing = threading.Event()
         self._server: Any

@@ -17,7 +17,7 @@ class ActionModule(TriageAction):
     def act(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
         answers = arguments["answers"]
         findings = preflight.run(self.request, answers, drivers.named(self.request.driver))
-        probes = {host: answer["probe"] for host, answer in answers.items()}
+        probes = {host: answer["probe"] for host, answer in answers.items() if "probe" in answer}
         for warning in findings.warnings:
             self._display.warning(warning)
         return {

@@ -10,6 +10,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
+from wktriage.bundle.host_evidence import PROBLEM, fell_silent
+from wktriage.core import private_files
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.paths import note_runs_dir
 from wktriage.plugin_support.action_base import (
@@ -98,6 +100,9 @@ class ActionModule(TriageAction):
     ) -> dict[str, Any]:
         if not self.paths.topology_file.exists():
             return {"changed": False, "msg": "no stack was created: there is no evidence"}
+        for name in (host.name for host in stack_hosts(task_vars) if host.down):
+            problem = fell_silent(self.paths.topology_file.stat().st_mtime)
+            private_files.write(self.paths.packed / f"{name}{PROBLEM}", problem.encode())
         if not reached(task_vars):
             # The controller is offline. The hosts will stop the stack and keep their evidence.
             reason = f"{record.LOCK_LOST}; no host could be reached"

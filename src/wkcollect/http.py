@@ -34,12 +34,14 @@ def get(
     timeout: float,
     limit: int = SMALL_BODY,
     sink: Callable[[bytes], Any] | None = None,
+    authorization: str = "",
 ) -> tuple[int, bytes]:
     """GET a path; return (status, body). Raises Unanswered.
 
     ``server`` is http[s]://[user:password@]host:port[/prefix of the path], or unix:/path/of/socket.
     ``timeout`` is for the whole request, in seconds; ``limit`` is the largest body, in bytes. With
     a ``sink``, that gets the body in pieces if the status is 200, and the returned body is empty.
+    ``authorization`` is the value of that header, unless ``server`` has a user.
     """
     deadline = time.monotonic() + timeout
     try:
@@ -50,7 +52,9 @@ def get(
             user, _, host = parts.netloc.rpartition("@")
             head = f"GET {wanted} HTTP/1.0\r\nHost: {host or 'localhost'}\r\n"
             if user:
-                head += f"Authorization: Basic {b64encode(unquote(user).encode()).decode()}\r\n"
+                authorization = f"Basic {b64encode(unquote(user).encode()).decode()}"
+            if authorization:
+                head += f"Authorization: {authorization}\r\n"
             sock.sendall(head.encode() + b"\r\n")
             return _read(sock, deadline, limit, sink)
     except socket.timeout:
@@ -63,9 +67,13 @@ def _connect(server: str, timeout: float) -> socket.socket:
     if not server.startswith("unix:"):
         parts = urlsplit(server)
         secure = parts.scheme == "https"
+        # Neither error may quote the address: it can have a password.
+        try:
+            address = parts.hostname, parts.port or (443 if secure else 80)
+        except ValueError:
+            raise ValueError("not an http address: its port is invalid") from None
         if parts.scheme not in ("http", "https") or not parts.hostname:
-            raise ValueError(f"not an http address: {server[:200]}")
-        address = parts.hostname, parts.port or (443 if secure else 80)
+            raise ValueError("not an http address")
         plain = socket.create_connection(address, timeout)
         if not secure:
             return plain

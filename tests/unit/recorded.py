@@ -155,6 +155,19 @@ class Scenario:
             (self.root / rel).unlink()
 
 
+def gateway(sends: float, started: float = T0 - 9000) -> dict[str, float]:
+    """Return the series of a node that has answered so many sends, each in 10 ms."""
+    send = P + "gateway_frame_handle_duration_seconds"
+    return {
+        "process_start_time_seconds": started,
+        f'{P}gateway_sendacks_total{{class="none"}}': sends,
+        f'{send}_bucket{{frame_type="SEND",le="0.1"}}': sends,
+        f'{send}_bucket{{frame_type="SEND",le="+Inf"}}': sends,
+        f'{send}_count{{frame_type="SEND"}}': sends,
+        f'{send}_sum{{frame_type="SEND"}}': sends / 100,
+    }
+
+
 def exposition(values: dict[str, float]) -> str:
     """Return exposition text; start time and a last family are always there."""
     started = {"process_start_time_seconds": T0 - 5, P + "transport_write_batches_total": 1.0}

@@ -11,7 +11,9 @@ from tests.unit.stackfakes import FakeDocker
 from wktriage.core import topology
 from wktriage.core.errors import UsageError
 from wktriage.request.request import Asked, Request, StackHost
+from wktriage.run.preflight import is_down
 from wktriage.stack.attach.driver import AttachDriver
+from wktriage.stack.compose.checkout import NODE_CONFIG_TARGET
 from wktriage.stack.driver import Site
 
 LOOKS = {"ps", "inspect"}
@@ -73,3 +75,24 @@ def test_hosts_name_their_nodes(tmp_path: Path) -> None:
 def test_what_cannot_be_attached_to_is_refused(tmp_path: Path, values: dict[str, Any]) -> None:
     with pytest.raises(UsageError):
         attach(cluster(tmp_path, "wk-node1"), tmp_path, **values)
+
+
+def test_a_node_whose_container_was_removed_is_still_expected(tmp_path: Path) -> None:
+    docker, config = cluster(tmp_path, "wk-node1"), tmp_path / "node1.toml"
+    config.write_text('addr = "wk-node1:7000"\naddr = "wk-node2:7000"\n')
+    for container in docker.containers.values():
+        container["Mounts"].append({"Destination": NODE_CONFIG_TARGET, "Source": str(config)})
+    AttachDriver(docker).create(attach(docker, tmp_path, stack_project="mine"), Site(tmp_path))
+    assert [node.id for node in topology.load(tmp_path / "topology.json").nodes] == [1, 2]
+
+
+@pytest.mark.parametrize(
+    ("message", "down"),
+    [
+        ("ssh: connect to host im1 port 22: No route to host", True),
+        ("Host key verification failed.", False),
+        ("root@im1: Permission denied (publickey).", False),
+    ],
+)
+def test_a_refused_login_is_not_a_missing_node(message: str, down: bool) -> None:
+    assert is_down({"unreachable": True, "msg": message}) is down

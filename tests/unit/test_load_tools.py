@@ -71,3 +71,16 @@ def test_several_runs_or_half_a_one_are_refused(tmp_path: Path) -> None:
         file.write_text("")
     with pytest.raises(UsageError, match="before"):
         foreign.left(tmp_path / "a", tmp_path)
+
+
+@pytest.mark.parametrize(("tool", "name"), [(BENCH, "5012"), (LIFECYCLE, "wk-node2")])
+def test_a_node_that_never_answered_is_named(
+    tool: tuple[str, str, str], name: str, tmp_path: Path
+) -> None:
+    leave(tmp_path / "left", *tool)
+    for scrape in tmp_path.rglob("*2-*.prom"):
+        scrape.write_text("")
+    bundle = foreign.left(tmp_path / "left", tmp_path / "runs")
+    assert bundle is not None
+    (node,) = verdict_of(bundle)["nodes"]
+    assert name in node

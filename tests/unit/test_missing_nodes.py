@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from tests.unit.recorded import NODES, T0, P, Scenario, at
+from tests.unit.recorded import NODES, T0, Scenario, at, gateway
 
 from wktriage.diagnosis.verdict import judge
 from wktriage.report.verdict_text import IMPACTS, impact
@@ -15,25 +15,12 @@ from wktriage.report.verdict_text import IMPACTS, impact
 START, END = 40, 100
 
 
-def serving(sends: float, started: float = T0 - 9000) -> dict[str, float]:
-    """Return the series of a node that has answered so many sends, each in 10 ms."""
-    send = P + "gateway_frame_handle_duration_seconds"
-    return {
-        "process_start_time_seconds": started,
-        f'{P}gateway_sendacks_total{{class="none"}}': sends,
-        f'{send}_bucket{{frame_type="SEND",le="0.1"}}': sends,
-        f'{send}_bucket{{frame_type="SEND",le="+Inf"}}': sends,
-        f'{send}_count{{frame_type="SEND"}}': sends,
-        f'{send}_sum{{frame_type="SEND"}}': sends / 100,
-    }
-
-
 def attached(root: Path, down: Mapping[str, range], **started: float) -> Scenario:
     """Return a cluster that is seen through its API; ``down`` has the seconds without an answer."""
 
     def scrape(node: str, when: str) -> dict[str, float] | None:
         second = START if when == "before" else END
-        answer = serving(10.0 * second, T0 + started.get(node, -9000))
+        answer = gateway(10.0 * second, T0 + started.get(node, -9000))
         return None if second in down.get(node, ()) else answer
 
     return Scenario(

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import errno
 import gzip
+import os
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from itertools import count
 from pathlib import Path
@@ -18,7 +20,7 @@ from tests.unit.recorded import NODES, T0, P, Scenario, at, exposition
 from wkcollect import limits
 from wktriage.core.json_files import read_object
 from wktriage.diagnosis.verdict import judge
-from wktriage.request.request import StackHost
+from wktriage.request.request import Request, StackHost
 from wktriage.run import watch
 from wktriage.stack import drivers
 
@@ -34,29 +36,40 @@ def serve(exits: ExitStack) -> StandIn:
     return exits.enter_context(serving(node_answers() | {"/metrics": metrics}))
 
 
-def test_a_failure_becomes_a_bundle_with_the_time_before_it(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+@pytest.fixture
+def nodes(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[StandIn]]:
     monkeypatch.setattr(watch, "SETTINGS", watch.SETTINGS | {"interval": 0.2, "series_interval": 1})
     monkeypatch.setattr(watch, "MINUTE", 1.0)
     monkeypatch.setattr(limits, "PROFILE_SLACK", 0.0)
     with ExitStack() as exits:
-        nodes = [serve(exits) for _ in NODES]
-        urls = {number: node.url for number, node in enumerate(nodes, 1)}
-        host = StackHost("localhost", "127.0.0.1", True, settings={"wk_api_urls": urls})
-        request = drivers.check_request(
-            {"scenario": "attached", "duration": 5, "runs_dir": str(tmp_path / "runs")},
-            driver="attach",
-            benchmark_host=False,
-            root=tmp_path,
-            hosts=[host],
-        )
-        with watch.Watch(request, 10 << 20, 1) as cluster:
-            until(lambda: "21 connections" in cluster.line())
-            assert not [text for text in cluster.news() if "bundle" in text]
-            failed = time.time()
-            nodes[1].hung.set()
-            until(lambda: [text for text in cluster.news() if "bundle" in text])
+        yield [serve(exits) for _ in NODES]
+
+
+def request_for(nodes: list[StandIn], root: Path) -> Request:
+    urls = {number: node.url for number, node in enumerate(nodes, 1)}
+    return drivers.check_request(
+        {"scenario": "attached", "duration": 5, "runs_dir": str(root / "runs")},
+        driver="attach",
+        benchmark_host=False,
+        root=root,
+        hosts=[StackHost("localhost", "127.0.0.1", True, settings={"wk_api_urls": urls})],
+    )
+
+
+def reported(cluster: watch.Watch, *words: str) -> None:
+    """Wait for a message with all of the words."""
+    until(lambda: any(all(word in text for word in words) for text in cluster.news()), 60)
+
+
+def test_a_failure_becomes_a_bundle_with_the_time_before_it(
+    tmp_path: Path, nodes: list[StandIn]
+) -> None:
+    with watch.Watch(request_for(nodes, tmp_path), 10 << 20, 1) as cluster:
+        until(lambda: "21 connections" in cluster.line())
+        assert not [text for text in cluster.news() if "bundle" in text]
+        failed = time.time()
+        nodes[1].hung.set()
+        reported(cluster, "wk-node2", "bundle")
     # The bundle is finished, and all else is gone.
     (bundle,) = (path for path in (tmp_path / "runs").iterdir() if path.name[0] != ".")
     assert not list((tmp_path / "runs" / ".work").iterdir())
@@ -65,6 +78,39 @@ def test_a_failure_becomes_a_bundle_with_the_time_before_it(
     assert "wk-node2" in window["profile"]["onset"]["reason"]
     scrapes = sorted((bundle / "metrics/series/node1").iterdir())
     assert int(scrapes[0].name.split(".")[0]) / 1000 < failed
+
+
+def test_a_clock_that_is_set_back_hides_no_failure(
+    tmp_path: Path, nodes: list[StandIn], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    with watch.Watch(request_for(nodes, tmp_path), 10 << 20, 1) as cluster:
+        monkeypatch.setattr(time, "time", lambda: time.time_ns() / 1e9 - 3600)
+        nodes[1].close()
+        reported(cluster, "wk-node2", "bundle")
+    (verdict,) = tmp_path.glob("runs/*/verdict.json")
+    assert (read_object(verdict) or {})["nodes"] == ["wk-node2"]
+
+
+def test_one_node_after_the_other_is_reported_even_on_a_full_disk(
+    tmp_path: Path, nodes: list[StandIn], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def full(*_args: object, **_keywords: object) -> None:
+        raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+
+    with watch.Watch(request_for(nodes, tmp_path), 10 << 20, 4) as cluster:
+        monkeypatch.setattr(os, "mkdir", full)
+        reported(cluster, os.strerror(errno.ENOSPC))
+        for name, node in zip(NODES[:2], nodes, strict=False):
+            node.close()
+            reported(cluster, name, "bundle")
+    assert not list((tmp_path / "runs" / ".work").iterdir())
+
+
+def test_a_node_that_stays_down_hides_no_later_problem() -> None:
+    problems = watch.Problems()
+    assert problems.new(["wk-node1", watch.ERRORS], 0) == ["wk-node1"]
+    assert not any(problems.new(["wk-node1"], second) for second in range(1, 100))
+    assert problems.new(["wk-node1", watch.ERRORS], 100) == [watch.ERRORS]
 
 
 @pytest.mark.parametrize(

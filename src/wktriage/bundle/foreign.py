@@ -6,7 +6,8 @@ import re
 import shutil
 import tarfile
 import tempfile
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from itertools import count
 from pathlib import Path
 from typing import Any
 
@@ -15,12 +16,13 @@ from wktriage.bundle import layout, plain, prometheus
 from wktriage.bundle.assembly import assemble
 from wktriage.bundle.files import SIZE_CAP, EvidenceFiles
 from wktriage.bundle.host_evidence import REPORT, STATE, WINDOW, window_document
-from wktriage.bundle.prometheus import NODES
+from wktriage.bundle.prometheus_api import Prometheus
+from wktriage.bundle.prometheus_targets import IDENTIFYING
 from wktriage.bundle.readers import prom
 from wktriage.core.errors import UsageError
 from wktriage.core.json_files import write_object
 from wktriage.core.times import iso
-from wktriage.core.topology import Handle, Node, Topology
+from wktriage.core.topology import Node, Topology, api_node
 from wktriage.core.yaml_files import read_mapping
 from wktriage.request import knobs, scenarios
 from wktriage.request.request import new_bundle_id
@@ -34,7 +36,7 @@ LONGEST_S = 86_400.0
 
 
 def past(
-    url: str,
+    server: Prometheus,
     runs_dir: Path,
     start: float,
     end: float,
@@ -42,15 +44,23 @@ def past(
 ) -> Path:
     """Make a bundle in ``runs_dir`` from Prometheus data from start to end (epoch seconds).
 
-    Raises UsageError when Prometheus has no node in that time, InfraError when it does not answer.
+    Raises the same errors as :func:`prometheus.fetch`.
     """
     bundle = runs_dir / new_bundle_id(SCENARIO)
     with tempfile.TemporaryDirectory(prefix="wktriage-") as folder:
         evidence, reference = Path(folder) / "evidence", Path(folder) / "baseline.json"
         write_object(reference, baseline or {})
-        nodes = prometheus.fetch(url, evidence, start, end)
+        nodes, selector = prometheus.fetch(server, evidence, start, end)
         references = {"baseline": reference} if baseline else {}
-        make(bundle, "prometheus", evidence, (start, end), nodes, references=references)
+        make(
+            bundle,
+            layout.PROMETHEUS,
+            evidence,
+            (start, end),
+            nodes,
+            project=selector,
+            references=references,
+        )
     return bundle
 
 
@@ -80,9 +90,10 @@ def left(folder: Path, runs_dir: Path) -> Path | None:
     for file, named, ours in found:
         if ours.startswith("metrics/"):
             scrape = prom.parse(
-                files.read_bytes(file, prom.SCRAPE_CAP) or b"", (NODES, prom.LAST_GC)
+                files.read_bytes(file, prom.SCRAPE_CAP) or b"", (*IDENTIFYING, prom.LAST_GC)
             )
-            own, collected = scrape.first(NODES), scrape.first(prom.LAST_GC)
+            own = next((point for name in IDENTIFYING for point in scrape.points(name)), None)
+            collected = scrape.first(prom.LAST_GC)
             if own and own.labels.get("node_id", "")[:9].isdecimal():
                 ids[named["node"]] = int(own.labels["node_id"][:9])
             # Skip truncated scrapes from during the run.
@@ -92,20 +103,31 @@ def left(folder: Path, runs_dir: Path) -> Path | None:
         max((times[file] for file, _, ours in found if ours.endswith(end)), default=0.0)
         for end in ("-before.prom", "{id}.prom")
     )
+    scraped_at = sorted({named["node"] for _, named, ours in found if ours.startswith("metrics/")})
     if not ids or not 0 < before < after:
-        raise UsageError(f"{folder} lacks the nodes' metrics from before or after the load")
+        raise UsageError(
+            f"{folder} lacks metrics from before or after the load: check that the nodes "
+            f"({', '.join(scraped_at[:9])}) were up"
+        )
+    nodes = _nodes(scraped_at, ids)
     bundle = runs_dir / new_bundle_id(SCENARIO)
     with tempfile.TemporaryDirectory(prefix="wktriage-") as work:
         for file, named, ours in found:
             if "{ms}" in ours and file not in times:
                 continue
             node = named.get("node", "0")
-            number = ids.get(node) or int((re.findall("[0-9]{1,9}", node) or ["0"])[-1])
+            number = (
+                nodes[node].id
+                if node in nodes
+                else int((re.findall("[0-9]{1,9}", node) or ["0"])[-1])
+            )
             scraped = round(1000 * times.get(file, 0.0))
             target = Path(work) / ours.format(**named, id=number, ms=scraped)
             target.parent.mkdir(parents=True, exist_ok=True)
             shutil.copyfile(files.root / file, target)
-        addresses = {number: node for node, number in ids.items()}
+        # The tools leave an empty file if a node does not answer.
+        for empty in [f for f in Path(work).glob("metrics/*.prom") if not f.stat().st_size]:
+            empty.rename(f"{empty}.err").write_text("the load tool got no answer\n")
         env = plain.env(files)
         # Zero means WuKongIM's default.
         settings = {
@@ -113,8 +135,28 @@ def left(folder: Path, runs_dir: Path) -> Path | None:
             for knob in knobs.load().values()
             if env.get(name := knob.env.removeprefix("WK_"), "0") != "0"
         }
-        make(bundle, layout.LOAD_TOOL, Path(work), (before, after), addresses, settings=settings)
+        make(
+            bundle,
+            layout.LOAD_TOOL,
+            Path(work),
+            (before, after),
+            [*nodes.values()],
+            settings=settings,
+        )
     return bundle
+
+
+def _nodes(addresses: Sequence[str], ids: Mapping[str, int]) -> dict[str, Node]:
+    """Return the node at each address, also at those that never answered with an id."""
+    numbered = {
+        a: int(match[1]) for a in addresses if (match := re.fullmatch(r"node-(\d{1,9})", a))
+    }
+    known = {**numbered, **ids}
+    unused = (number for number in count(1) if number not in known.values())
+    return {
+        a: api_node(known.get(a) or next(unused), layout.LOAD_TOOL, a, identified=a in known)
+        for a in addresses
+    }
 
 
 def make(
@@ -122,14 +164,15 @@ def make(
     tool: str,
     evidence: Path,
     window: tuple[float, float],
-    nodes: Mapping[int, str],
+    nodes: Sequence[Node],
     *,
+    project: str = "",
     settings: Mapping[str, str] | None = None,
     references: Mapping[str, Path] | None = None,
 ) -> None:
     """Make a bundle from the files in ``evidence``, which has the layout of a bundle.
 
-    ``window`` is in epoch seconds, ``nodes`` maps ids to addresses, ``settings`` are the nodes' WK_
+    ``window`` is in epoch seconds, ``project`` names the cluster, ``settings`` are the nodes' WK_
     variables. Raises the same errors as :func:`assemble`.
     """
     run = {
@@ -143,10 +186,7 @@ def make(
         "profile": "none",
         "profile_seconds": 0,
     }
-    cluster = tuple(
-        Node(f"wk-node{number}", number, tool, f"http://{address}", Handle("api"), None, None)
-        for number, address in sorted(nodes.items())
-    )
+    cluster = tuple(sorted(nodes, key=lambda node: node.id))
     start, end = window
     collected = Evidence(str(evidence))
     for file, _ in layout.walk(evidence):
@@ -164,7 +204,7 @@ def make(
     with tempfile.TemporaryDirectory(prefix="wktriage-") as folder:
         work = Path(folder)
         write_object(work / "run", run)
-        Topology(ATTACH, tool, None, cluster, None).write(work / "topology")
+        Topology(ATTACH, project or tool, None, cluster, None).write(work / "topology")
         write_object(work / REPORT, report)
         write_object(work / STATE, {"done": True})
         with tarfile.open(work / "evidence.tar", "w") as packed:

@@ -27,6 +27,9 @@ ROWS = tuple(schemas.ROW_SCHEMAS)
 CONTROLLER = "controller"
 """The ``host`` of files that the controller adds to a bundle."""
 
+PROMETHEUS = "prometheus"
+"""The host of nodes that were read from Prometheus. Their project is their label selector."""
+
 LOAD_TOOL = "load-tool"
 """The only host of bundles that were made from the output of a WuKongIM load tool."""
 

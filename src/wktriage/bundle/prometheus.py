@@ -8,115 +8,171 @@ from __future__ import annotations
 import gzip
 import json
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from itertools import count, pairwise
 from pathlib import Path
-from typing import Any
-from urllib.parse import urlencode
+from statistics import median
+from typing import Any, NamedTuple
 
-from wkcollect import http
+from wktriage.bundle import prometheus_targets
+from wktriage.bundle.layout import PROMETHEUS
+from wktriage.bundle.prometheus_api import Prometheus, Series
+from wktriage.bundle.prometheus_targets import Target
 from wktriage.core import schemas
-from wktriage.core.errors import InfraError, UsageError
+from wktriage.core.errors import UsageError
 from wktriage.core.times import iso
+from wktriage.core.topology import Node, api_node
 from wktriage.core.yaml_files import read_mapping
-
-TIMEOUT, ANSWER_CAP = 60.0, 64 * 1024 * 1024
-"""Limits for one response, in seconds and bytes. A node's scrape has about 1.5 MB."""
 
 SCRAPES = 60
 """Most scrapes to fetch per node; in a longer window they are evenly spaced."""
 
-LOOK_BACK, BEFORE = 3600, 120
-"""Seconds before the window in which to look for nodes, and for each node's first scrape."""
+BEFORE = 120
+"""Seconds before the window in which to look for each node's first scrape."""
 
-NODES = "wukongim_gateway_connections_active"
+MISSED = 3
+"""After so many scrape intervals without a sample, a target is gone. One is normal, and the newest
+sample may still be on its way."""
+
 DROPPED = "# Prometheus was configured to drop some series,\n# so missing ones are unknown\n"
+NO_ANSWER = "Prometheus got no answer"
 
-Series = list[dict[str, Any]]
+Scrapes = dict[float, Target | None]
+"""By time, the target at which a node answered; None if it did not."""
 
 
-def fetch(url: str, folder: Path, start: float, end: float) -> dict[int, str]:
-    """Write the data of a window to ``folder``; return the nodes' addresses by id.
+class Cluster(NamedTuple):
+    """The nodes that were exported, and the labels that select them."""
 
-    ``start`` and ``end`` are epoch seconds. Raises UsageError when Prometheus has no node in that
-    time, InfraError when it does not answer.
+    nodes: list[Node]
+    selector: str
+
+
+def fetch(server: Prometheus, folder: Path, start: float, end: float) -> Cluster:
+    """Write the data of a window (epoch seconds) to ``folder``.
+
+    Raises UsageError unless Prometheus has exactly one cluster, up to the end of that time, and
+    InfraError when it does not answer.
     """
-    found = _ask(url, f"{NODES}[{round(end - start) + LOOK_BACK}s]", end)
-    nodes = {
-        int(labels["node_id"]): labels
-        for labels in (series["metric"] for series in found)
-        if re.fullmatch("[0-9]{1,9}", labels.get("node_id", ""))
-    }
-    if not nodes:
+    targets = prometheus_targets.find(server, start, end)
+    ids = {target.node_id for target in targets}
+    unused = (number for number in count(1) if number not in ids)
+    by_id: dict[int, list[Target]] = {}
+    for target in sorted(targets, key=lambda target: max(target.up)):
+        number = next(unused) if target.node_id is None else target.node_id
+        by_id.setdefault(number, []).append(target)
+    nodes = [
+        api_node(n, PROMETHEUS, by_id[n][-1].address, identified=n in ids) for n in sorted(by_id)
+    ]
+    newest = max(max(target.up) for target in targets)
+    if newest <= start or end - newest > MISSED * _interval(targets):
         raise UsageError(
-            f"Prometheus has no WuKongIM node between {iso(start)} and {iso(end)}: check the "
-            f"times, and that it scrapes /metrics of the nodes ({NODES})"
+            f"Prometheus has nothing about {', '.join(node.name for node in nodes)} after "
+            f"{iso(newest)}: either all of them were gone, or it did not scrape. Choose a window "
+            "that ends by then"
         )
-    probes = [row for n in sorted(nodes) for row in _node(url, folder, n, nodes[n], start, end)]
+    probes: list[dict[str, Any]] = []
+    for node in nodes:
+        scrapes = _scrapes(by_id[node.id], newest)
+        _write_scrapes(server, folder, node.id, scrapes, start)
+        durations = _durations(server, by_id[node.id], start, end)
+        probes += _probes(node.name, scrapes, durations)
     _write_rows(folder / "health.jsonl", probes)
+    hosts = {_host(target.address) for target in targets}
     for file, fields in read_mapping(Path(__file__).with_suffix(".yml")).items():
-        _write_rows(folder / file, _rows(url, file, fields, start, end))
-    return {number: labels.get("instance", "unknown") for number, labels in nodes.items()}
+        _write_rows(folder / file, _of_hosts(_rows(server, file, fields, start, end), hosts))
+    groups = sorted({target.matchers(prometheus_targets.CLUSTER_LABELS) for target in targets})
+    return Cluster(nodes, server.selector or " or ".join(groups))
 
 
-def _ask(url: str, expression: str, end: float, **span: float) -> Series:
-    """Return the result of a query at the time ``end``, or of a range query with ``span``."""
-    times = {**span, "end": end} if span else {"time": end}
-    path = f"/api/v1/query{'_range' if span else ''}?"
-    path += urlencode({"query": expression, **times})
-    try:
-        answer = http.get_object(url, path, TIMEOUT, ANSWER_CAP)
-        return list(answer["data"]["result"])
-    except (http.Unanswered, KeyError, TypeError) as exc:
-        raise InfraError(f"Prometheus returned no usable response: {exc}") from exc
+def _interval(targets: Iterable[Target]) -> float:
+    """Return the seconds between scrapes; Prometheus's default if there are too few."""
+    return median([b - a for target in targets for a, b in pairwise(target.up)] or [60.0])
 
 
-def _node(
-    url: str, folder: Path, number: int, labels: Mapping[str, str], start: float, end: float
-) -> Iterable[dict[str, Any]]:
-    """Write a node's scrapes; yield a health row for each one in the window."""
-    own = [f"{k}={json.dumps(labels.get(k, ''), ensure_ascii=False)}" for k in ("instance", "job")]
-    target, span = f"{{{','.join(own)}}}", f"[{round(end - start) + BEFORE}s]"
-    up = _ask(url, f"up{target}{span}", end)[0]
-    took = _ask(url, f"scrape_duration_seconds{target}{span}", end)
-    seconds = {time: float(value) for series in took for time, value in series["values"]}
-    answered = {time: value == "1" for time, value in up["values"]}
-    inside = [time for time in answered if time > start]
-    good = [time for time in inside if answered[time]]
-    first = [time for time in answered if time <= start and answered[time]][-1:] or good[:1]
+def _scrapes(targets: Sequence[Target], newest: float) -> Scrapes:
+    """Merge the targets of a node; ``newest`` is the last scrape of any node."""
+    interval = _interval(targets)
+    lives = [(t, answers[0], answers[-1] + interval) for t in targets if (answers := t.answers)]
+    scrapes: Scrapes = {
+        time: target if up else None
+        for target in targets
+        for time, up in target.up.items()
+        # An old address may still be scraped after the node has moved.
+        if up or not any(other is not target and a <= time <= b for other, a, b in lives)
+    }
+    # Service discovery removes the target of a node that is gone, so that nothing fails.
+    last = max(scrapes)
+    if (missed := int((newest - last) / interval)) >= MISSED:
+        scrapes |= dict.fromkeys(newest - n * interval for n in range(missed))
+    return dict(sorted(scrapes.items()))
 
+
+def _write_scrapes(
+    server: Prometheus, folder: Path, number: int, scrapes: Scrapes, start: float
+) -> None:
     def write(name: str, time: float) -> None:
-        file = folder / "metrics" / name
+        file, target = folder / "metrics" / name, scrapes[time]
         file.parent.mkdir(parents=True, exist_ok=True)
-        if not answered[time]:
-            Path(f"{file}.err").write_text("Prometheus got no answer\n")
+        if target is None:
+            Path(f"{file}.err").write_text(f"{NO_ANSWER}\n")
             return
-        text = _text(_ask(url, target, time), up["metric"]).encode()
+        series = server.ask(f"{{{target.matchers(target.labels)}}}", time)
+        text = _text(series, {"__name__", *target.labels}).encode()
         file.write_bytes(gzip.compress(text) if file.suffix == ".gz" else text)
 
-    for time in first:
+    inside = [time for time in scrapes if time > start]
+    before = [time for time in scrapes if start - BEFORE < time <= start][-1:]
+    for time in [time for time in (*before, *inside) if scrapes[time]][:1] or inside[:1]:
         write(f"node{number}-before.prom", time)
     for time in inside[-1:]:
         write(f"node{number}.prom", time)
-    step = -(-len(good) // SCRAPES) or 1
-    for time in (time for time in inside if not answered[time] or time in good[::step]):
+    for time in inside[:: -(-len(inside) // SCRAPES) or 1]:
         write(f"series/node{number}/{round(time * 1000)}.prom.gz", time)
-    for time in inside:
-        ok = answered[time]
-        # The duration of a scrape is not that of a health check.
-        took_ms = None if ok else round(seconds.get(time, 0.0) * 1000, 1)
-        yield {
+
+
+def _durations(
+    server: Prometheus, targets: Iterable[Target], start: float, end: float
+) -> dict[float, float]:
+    """Return the milliseconds that each scrape took, by its time."""
+    span = f"[{round(end - start) + 1}s]"
+    return {
+        time: round(float(seconds) * 1000, 1)
+        for t in targets
+        for series in server.ask(f"scrape_duration_seconds{{{t.matchers(t.labels)}}}{span}", end)
+        for time, seconds in series["values"]
+    }
+
+
+def _probes(node: str, scrapes: Scrapes, durations: Mapping[float, float]) -> list[dict[str, Any]]:
+    """Return a health row for each scrape. Those before the window tell a restart from a start."""
+    return [
+        {
             "sample_time": iso(time),
-            "node": f"wk-node{number}",
+            "node": node,
             "probe": "healthz",
-            "ok": ok,
+            "ok": target is not None,
             "http_status": None,
-            "took_ms": took_ms,
+            # The duration of a scrape is not that of a health check.
+            "took_ms": None if target else durations.get(time),
             "body": None,
-            "error": None if ok else "Prometheus got no answer",
+            "error": None if target else NO_ANSWER,
         }
+        for time, target in scrapes.items()
+    ]
 
 
-def _text(series: Series, target: Mapping[str, str]) -> str:
+def _host(address: str) -> str:
+    return re.sub(r":\d+$", "", address)
+
+
+def _of_hosts(rows: list[dict[str, Any]], hosts: Collection[str]) -> list[dict[str, Any]]:
+    """Return the rows of the nodes' hosts. The only host is theirs even under another name."""
+    alone = len({row["host"] for row in rows}) == 1
+    return [row for row in rows if alone or _host(row["host"]) in hosts]
+
+
+def _text(series: Series, target: Collection[str]) -> str:
     """Return a scrape as the node returned it, without the labels that Prometheus added."""
     values = {each["metric"]["__name__"]: each["value"][1] for each in series}
     families: dict[str, list[str]] = {}
@@ -141,13 +197,13 @@ def _text(series: Series, target: Mapping[str, str]) -> str:
 
 
 def _rows(
-    url: str, file: str, fields: Mapping[str, str], start: float, end: float
-) -> Iterable[dict[str, Any]]:
+    server: Prometheus, file: str, fields: Mapping[str, str], start: float, end: float
+) -> list[dict[str, Any]]:
     """Return a row for each instance and time; ``fields`` maps each column to its query."""
     empty = dict.fromkeys(schemas.load(schemas.ROW_SCHEMAS[file])["required"])
     rows: dict[tuple[float, str], dict[str, Any]] = {}
     for field, expression in fields.items():
-        for series in _ask(url, expression, end, start=start, step=max(5.0, (end - start) / 500)):
+        for series in server.ask(expression, end, start=start, step=max(5.0, (end - start) / 500)):
             host = series["metric"].get("instance", "unknown")
             for time, value in series["values"]:
                 row = rows.setdefault((time, host), {**empty, "sample_time": iso(time)})

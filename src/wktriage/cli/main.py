@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import io
 import os
 import sys
@@ -34,12 +35,14 @@ def group() -> None:
 
 
 def unexpected(exc: Exception) -> str:
-    """Return the message for an unexpected exception, which is a bug in this program.
+    """Return the message for an unexpected exception: a full disk, or a bug in this program.
 
     With WKTRIAGE_DEBUG set, it includes the traceback.
     """
     if os.environ.get(DEBUG):
         return "".join(traceback.format_exception(exc))
+    if isinstance(exc, OSError) and exc.errno in (errno.ENOSPC, errno.EDQUOT):
+        return f"can't write {exc.filename or 'a file'}: {exc.strerror}. Free some space"
     last = traceback.extract_tb(exc.__traceback__)[-1:]
     where = f" in {Path(last[0].filename).name}:{last[0].lineno}" if last else ""
     reason = " ".join(str(exc).split())[:200]

@@ -5,6 +5,7 @@ It is all that later steps know about the stack.
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 from typing import Annotated, Literal, get_args
 
@@ -53,6 +54,16 @@ class Node(Declared, frozen=True):
     data_dir: str | None
     log_dir: str | None
     verbs: Verbs = msgspec.field(default_factory=dict)
+
+
+def api_node(number: int, host: str, address: str, *, identified: bool = True) -> Node:
+    """Return a node of which only the address of its API is known: a URL, or host and port.
+
+    If it never told its id, ``number`` is a placeholder, and it is named after the address.
+    """
+    name = f"wk-node{number}" if identified else "node-at-" + re.sub("[^A-Za-z0-9._]", "-", address)
+    url = address if "://" in address else f"http://{address}"
+    return Node(name, number, host, url, Handle("api"), None, None)
 
 
 class Sim(Declared, frozen=True):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.layout import PROMETHEUS
 from wktriage.core.model import SignalSet
 from wktriage.diagnosis.code.location import LEAKS, WAITS, Location, first_of
 from wktriage.diagnosis.text import Speaker, clean, counted, show
@@ -29,6 +30,11 @@ def evidence_lines(
     lines["metrics"] = _files(bundle, scrapes)
     if series:
         lines["metrics"] += f", {counted(series, 'scrape')} between"
+    if any(node.get("host") == PROMETHEUS for node in bundle.topology_nodes):
+        selector = (bundle.read_json("topology.json") or {}).get("project")
+        lines["metrics"] += f", from Prometheus with {clean(selector)}"
+    if bundle.scraped_once:
+        lines["metrics"] += ", counted since each node started"
     firsts = [p.text for p in first_of(locations, LEAKS, WAITS, ["cpu"], ["allocated_bytes"])]
     files = [f"pprof/{k}-{w}" for k in keys for w in ("cpu.pb.gz", "heap.pb.gz", "goroutine.txt")]
     lines["pprof"] = (

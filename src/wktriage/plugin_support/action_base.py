@@ -30,6 +30,7 @@ from wktriage.request.request import (
     StackHost,
     from_dict,
 )
+from wktriage.run.preflight import is_down
 from wktriage.run.record import RunPaths
 
 OPTIONS = {
@@ -177,6 +178,7 @@ def stack_hosts(task_vars: Mapping[str, Any]) -> list[StackHost]:
             settings={key: variables[key] for key in HOST_SETTINGS if key in variables},
             home=str((variables.get("preflight_host") or {}).get("stdout", "")),
             in_play=name in playing,
+            down=is_down(variables.get("preflight_host") or {}),
         )
         hosts.append(host)
     return hosts

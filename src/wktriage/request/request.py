@@ -203,6 +203,7 @@ class StackHost:
     ``address`` is how the other hosts reach it; ``local`` means that it is the controller.
     ``settings`` are its inventory variables listed in ``HOST_SETTINGS``. ``home`` is the home
     directory of the user there, if known; ``in_play`` is false when ``--limit`` excludes it.
+    ``down`` means that it did not answer at all.
     """
 
     name: str
@@ -212,6 +213,7 @@ class StackHost:
     settings: Mapping[str, Any] = field(default_factory=dict)
     home: str = ""
     in_play: bool = True
+    down: bool = False
 
 
 HOST_SETTINGS = (

@@ -22,6 +22,10 @@ LOW_FREE_RATIO = 0.09
 MAX_CLOCK_OFFSET_S = 0.5
 """Half a sample interval in seconds: beyond it, events on two hosts can't be ordered."""
 
+_NO_ANSWER = re.compile(
+    "timed out|Connection refused|Connection reset|No route to host|is unreachable|Host is down"
+)
+
 RAM_FILESYSTEMS = frozenset({"tmpfs", "ramfs"})
 NETWORK_FILESYSTEMS = frozenset({"nfs", "nfs4", "cifs", "smb3", "9p", "fuse.sshfs"})
 
@@ -102,7 +106,11 @@ def run(request: Request, answers: Mapping[str, Mapping[str, Any]], driver: Driv
     findings = Findings()
     probes = {host: answer["probe"] for host, answer in answers.items() if "probe" in answer}
     for host, answer in answers.items():
-        if host not in probes:
+        if host in probes:
+            continue
+        if driver.attached and probes and is_down(answer):
+            findings.add(host, "can't be reached, so its nodes count as missing")
+        else:
             findings.add(host, InfraError(why_silent(answer)))
     driver.preflight(request, probes, findings)
     for host, probe in probes.items():
@@ -120,6 +128,14 @@ def run(request: Request, answers: Mapping[str, Mapping[str, Any]], driver: Driv
     )
     findings.settle()
     return findings
+
+
+def is_down(answer: Mapping[str, Any]) -> bool:
+    """Return whether a task failed because its host gave no answer.
+
+    A refused login, an unknown host key or an unknown name is a mistake in the inventory instead.
+    """
+    return bool(answer.get("unreachable") and _NO_ANSWER.search(str(answer.get("msg"))))
 
 
 def why_silent(answer: Mapping[str, Any]) -> str:

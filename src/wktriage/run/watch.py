@@ -15,8 +15,8 @@ import threading
 import time
 import zlib
 from collections import defaultdict, deque
-from collections.abc import Callable, Collection
-from contextlib import ExitStack, redirect_stderr, suppress
+from collections.abc import Callable, Collection, Iterator
+from contextlib import ExitStack, contextmanager, redirect_stderr, suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any, NamedTuple, Self
@@ -24,8 +24,9 @@ from typing import Any, NamedTuple, Self
 import msgspec
 
 from wkcollect import command, samplers
+from wkcollect.clock import Clock
 from wkcollect.collector import Collector
-from wkcollect.evidence import Evidence
+from wkcollect.evidence import PARTIAL, Evidence
 from wkcollect.http import Unanswered
 from wkcollect.limits import PPROF_TIMEOUT
 from wkcollect.run import Run, Target
@@ -35,7 +36,7 @@ from wktriage.bundle.readers.prom import Histogram, Scrape
 from wktriage.core import topology
 from wktriage.core.errors import InfraError, TriageError
 from wktriage.core.json_files import read_object, write_object
-from wktriage.core.private_files import directory
+from wktriage.core.private_files import PRIVATE_DIRECTORY, directory
 from wktriage.core.times import iso, parse_time
 from wktriage.diagnosis.signals import catalogue, growth
 from wktriage.diagnosis.signals.catalogue import sources
@@ -71,6 +72,10 @@ SETTINGS = {
 """Settings of the collector. Samples are less frequent than in a triage."""
 
 PROFILE_SECONDS = 3
+
+CLOCK_STEP = 1.0
+"""From this jump of the clock on (seconds), sampling starts anew: a node's start time follows the
+clock, and would look like a restart. NTP's gradual corrections are no jumps."""
 
 ERRORS = "sendack_errors"
 TIMED = {"mean": "send_server_latency_mean", "p99": "send_server_latency_p99"}
@@ -114,36 +119,59 @@ class Step(NamedTuple):
 class Ring(Evidence):
     """Evidence with one folder per minute. The oldest are removed beyond ``limit`` bytes.
 
-    ``latest`` has the newest row of each collector and name.
+    ``latest`` has the newest row of each collector and name. If writing fails, rows and scrapes are
+    still evaluated, and ``failure`` has the error.
     """
 
     def __init__(self, root: Path, limit: int, scraped: Callable[[str, bytes], None]) -> None:
         self._root, self._limit, self._scraped = root, limit, scraped
         self._sizes: deque[tuple[Path, int]] = deque()
         self.latest: dict[tuple[str, str], dict[str, Any]] = {}
-        super().__init__(str(self._folder()))
+        self.failure: OSError | None = None
+        self._clock = Clock()
+        super().__init__(self._folder())
 
-    def _folder(self) -> Path:
-        return directory(self._root / str(time.time_ns() // 1000))
+    @contextmanager
+    def _writing(self) -> Iterator[None]:
+        try:
+            yield
+        except OSError as error:
+            self.failure = error
+
+    def _folder(self) -> str:
+        folder = self._root / str(int(self._clock.wall() * 1e6))
+        with self._writing():
+            folder.mkdir(mode=PRIVATE_DIRECTORY, parents=True)
+        return str(folder)
 
     def turn(self) -> None:
-        """Start the next folder."""
-        full, self._directory = Path(self._directory), str(self._folder())
+        """Start the next folder. After a failure, only the last one is kept, to free the disk."""
+        limit, self.failure = 0 if self.failure else self._limit, None
+        full, self._directory = Path(self._directory), self._folder()
         self.close()
         self._sizes.append((full, sum(size for _, size in layout.walk(full))))
-        while len(self._sizes) > 1 and sum(size for _, size in self._sizes) > self._limit:
+        while len(self._sizes) > 1 and sum(size for _, size in self._sizes) > limit:
             shutil.rmtree(self._sizes.popleft()[0], ignore_errors=True)
         for tally in self.tallies():
             tally.files.clear()
 
+    def close(self) -> None:
+        """Close all files, even if their last rows can't be written."""
+        with self._lock:
+            while self._rows:
+                with self._writing():
+                    self._rows.popitem()[1].close()
+
     def add_row(self, collector: str, row: dict[str, Any]) -> None:
         """Append a row."""
-        super().add_row(collector, row)
+        with self._writing():
+            super().add_row(collector, row)
         self.latest[collector, str(row.get("name", ""))] = row
 
     def add_file(self, collector: str, name: str, content: bytes) -> None:
         """Write a file, and evaluate it if it is a scrape."""
-        super().add_file(collector, name, content)
+        with self._writing():
+            super().add_file(collector, name, content)
         if name.endswith(".prom.gz"):
             self._scraped(name, content)
 
@@ -155,6 +183,8 @@ class Ring(Evidence):
         chosen = folders[-len(late) - 1 :]
         for folder in chosen:
             for name, _ in sorted(layout.walk(folder)):
+                if name.endswith(PARTIAL):
+                    continue
                 target = Path(evidence.path(name))
                 if name in layout.ROWS:
                     with target.open("ab") as rows, (folder / name).open("rb") as source:
@@ -195,31 +225,38 @@ class Watch:
         found = topology.load(self._home / "topology.json")
         self._spec = collector.spec(request, found, found.lead, None, SETTINGS)
         self._spec |= {"slow_interval": MINUTE, "profile_seconds": PROFILE_SECONDS}
-        self._run = Run(self._spec)
-        self._ring = Ring(self._home / "ring", ring_bytes, self._take)
-        self._run.evidence = self._ring
+        self._ring_bytes = ring_bytes
+        self._reset()
         self._names = {f"node{node['id']}": node["name"] for node in self._run.nodes}
         scenario = scenarios.limited(scenarios.load(request.scenario), request.limits)
         self._limits_asked = {leaf["signal"]: leaf["value"] for leaf in scenario.success["all"]}
         self._limits = self._limits_asked
-        self._scrapes: dict[str, tuple[float, Scrape]] = {}
         self._series: dict[str, prom.Point] = {}
-        self._recent: dict[str, deque[Step]] = {}
-        # The signals with limits, over the time that a bundle judges, so that both agree.
-        self._seen: dict[str, float] = {}
-        self._history: dict[str, dict[growth.Quantity, deque[tuple[float, float]]]] = {}
         self._heaps: dict[str, Profile | None] = {}
         self._minutes: deque[dict[str, float]] = deque(maxlen=int(DAY / MINUTE))
         self._turned = time.monotonic()
-        self._in_trouble: dict[str, float] = {}
+        self._problems = Problems()
+        self._waiting: dict[str, str] = {}
+        self._disk_warned = -HOUR
         self._told: dict[tuple[str, str], float] = {}
         self._written: deque[float] = deque(maxlen=an_hour)
         self._writer: threading.Thread | None = None
         self._news: deque[str] = deque()
         self._exits = ExitStack()
 
+    def _reset(self) -> None:
+        """Create all that depends on the clock."""
+        self._run = Run(self._spec | {"stack_started_at": iso(time.time())})
+        self._ring = Ring(self._home / "ring", self._ring_bytes, self._take)
+        self._run.evidence = self._ring
+        self._scrapes: dict[str, tuple[float, Scrape]] = {}
+        self._recent: dict[str, deque[Step]] = {}
+        # The signals with limits, over the time that a bundle judges, so that both agree.
+        self._seen: dict[str, float] = {}
+        self._history: dict[str, dict[growth.Quantity, deque[tuple[float, float]]]] = {}
+
     def __enter__(self) -> Self:
-        log = self._exits.enter_context((self._home / "collector.log").open("w"))
+        log = self._exits.enter_context(Path(os.devnull).open("w"))
         self._exits.enter_context(redirect_stderr(log))
         samplers.start(self._run)
         self._heaps = {node["name"]: self._heap(node) for node in self._run.nodes}
@@ -227,14 +264,18 @@ class Watch:
 
     def __exit__(self, *_: object) -> None:
         """Finish the bundle that is being written, then stop and remove everything else."""
+        self._stop()
+        self._exits.close()
+        self._folder.cleanup()
+
+    def _stop(self) -> None:
         self._run.sampling_over.set()
         self._run.over.set()
         if self._writer is not None:
             self._writer.join()
-        self._exits.close()
         # Samplers may still be writing.
         shutil.rmtree(self._home / "ring", ignore_errors=True)
-        self._folder.cleanup()
+        self._ring.close()
 
     # -- status ----------------------------------------------------------------------------------
 
@@ -258,27 +299,35 @@ class Watch:
 
     def news(self) -> list[str]:
         """Check the cluster; return new messages: a status line per minute, bundles, growth."""
-        now, trouble = time.monotonic(), self._trouble()
+        if abs(step := time.time() - self._run.clock.wall()) > CLOCK_STEP:
+            self._stop()
+            self._reset()
+            samplers.start(self._run)
+            self._news.append(f"The clock jumped by {step:+.0f} s. Earlier samples are dropped.")
+        now, troubles = time.monotonic(), dict(self._troubles())
+        if (failure := self._ring.failure) and now - self._disk_warned >= HOUR:
+            self._disk_warned = now
+            self._news.append(
+                f"Samples can't be stored in {self._request.runs_dir}: {failure.strerror}. "
+                "Problems are still reported, but bundles need free space."
+            )
         if now - self._turned >= MINUTE:
             self._turned = now
             self._ring.turn()
             self._news += [self.line(), *self._growing()]
-            if trouble is None and self._seen:
+            if not troubles and self._seen:
                 self._minutes.append(self._seen)
                 self._limits = self._learned()
-        if trouble is not None:
-            subject, said = trouble
-            lately = {each for each, seen in self._in_trouble.items() if now - seen < MINUTE}
-            new = is_new(subject, lately)
-            writing = self._writer is not None and self._writer.is_alive()
-            # Each problem is seen for a minute, so it can wait for the last bundle.
-            if not (new and writing):
-                self._in_trouble[subject] = now
-                if new:
-                    self._news.append(f"{said}. {self._begin_bundle(subject, said)}")
+        if new := self._problems.new(troubles, now):
+            self._waiting |= {subject: troubles[subject] for subject in new}
+        # A new problem waits for the bundle that is being written.
+        if self._waiting and not (self._writer is not None and self._writer.is_alive()):
+            text, worst = ". ".join(self._waiting.values()), max(self._waiting, key=serious)
+            self._news.append(f"{text}. {self._begin_bundle(worst, text)}")
+            self._waiting.clear()
         return [self._news.popleft() for _ in range(len(self._news))]
 
-    def _begin_bundle(self, subject: str, said: str) -> str:
+    def _begin_bundle(self, subject: str, text: str) -> str:
         """Start to write a bundle, unless there are too many; return what is done."""
         now = time.monotonic()
         written = sum(now - then < HOUR for then in self._written)
@@ -286,7 +335,7 @@ class Watch:
         if written >= (self._an_hour if serious(subject) else max(1, self._an_hour // 2)):
             return f"No bundle, after {written} in the last hour."
         self._written.append(now)
-        self._writer = self._run.spawn("bundle", self._write, said)
+        self._writer = self._run.spawn("bundle", self._write, text)
         return "Writing a bundle."
 
     def _latest(self) -> dict[str, Step]:
@@ -295,24 +344,23 @@ class Watch:
         latest = {self._names[node]: steps[-1] for node, steps in dict(self._recent).items()}
         return {name: step for name, step in latest.items() if step.time > since}
 
-    def _trouble(self) -> tuple[str, str] | None:
-        """Return the first problem as (node or signal, description), or None."""
+    def _troubles(self) -> Iterator[tuple[str, str]]:
+        """Yield each problem as (node or signal, description), the most serious first."""
         for node in self._run.nodes:
             name = node["name"]
             state, event = self._run.states.get(name), self._ring.latest.get(("events", name), {})
             since = time.time() - (parse_time(event.get("time")) or 0.0)
             if since < MINUTE and event["action"] in EVENTS:
-                return name, f"{name} {EVENTS[event['action']]}"
-            if state not in (None, "running"):
-                return name, f"{name} is {state}"
-            if self._run.silent(node):
-                return name, f"{name} does not answer"
+                yield name, f"{name} {EVENTS[event['action']]}"
+            elif state not in (None, "running"):
+                yield name, f"{name} is {state}"
+            elif self._run.silent(node):
+                yield name, f"{name} does not answer"
         for signal, value in self._seen.items():
             if value > self._limits[signal]:
                 entry = catalogue()[signal]
                 shown, limit = (show(v, entry["unit"]) for v in (value, self._limits[signal]))
-                return signal, f"{entry['title'].capitalize()}: {shown} (limit: {limit})"
-        return None
+                yield signal, f"{entry['title'].capitalize()}: {shown} (limit: {limit})"
 
     def _learned(self) -> dict[str, float]:
         """Return the limits. Those that the user didn't set are learned from quieter minutes."""
@@ -416,12 +464,12 @@ class Watch:
             record.begin(paths, document, pid=os.getpid())
             for name in ("topology.json", "stack.json"):
                 shutil.copyfile(self._home / name, paths.work / name)
-            out, since = collector.directory(request, host), time.time() - request.duration
+            out, clock = collector.directory(request, host), self._run.clock
+            since = clock.wall() - request.duration
             Path(out, "evidence").mkdir(parents=True)
             logged = {"run_id": request.bundle_id, "stack_started_at": iso(since - MINUTE)}
             cut = Collector({**self._spec, **logged, "out_dir": out})
             cut.run.follow(self._run)
-            clock = cut.run.clock
             cut.conclude(trouble, lambda: clock.mono(self._ring.bring(since, cut.run.evidence)))
             directory(paths.packed)
             command.pack(out, str(paths.archive(host)))
@@ -435,12 +483,36 @@ class Watch:
                 raise InfraError(done.stderr.strip()[-300:])
             self._news.append(f"{verdict['headline']} See {paths.bundle}")
         except (TriageError, OSError, command.CommandError) as exc:
+            record.end(paths)
             self._news.append(f"The bundle could not be written: {exc}")
 
 
 def serious(subject: str) -> int:
     """Return 2 for a node in trouble, 1 for failed sends, and 0 for slow ones."""
     return {ERRORS: 1, **dict.fromkeys(TIMED.values(), 0)}.get(subject, 2)
+
+
+class Problems:
+    """Tells new problems from those that go on, or follow from another."""
+
+    def __init__(self) -> None:
+        # When each was first and last seen.
+        self._times: dict[str, tuple[float, float]] = {}
+
+    def new(self, subjects: Collection[str], now: float) -> list[str]:
+        """Return the new ones of the nodes and signals that are in trouble ``now`` (seconds).
+
+        A problem is over after a minute without it. It explains less serious ones only in its first
+        minute, so that a node that stays down hides nothing.
+        """
+        self._times = {s: times for s, times in self._times.items() if now - times[1] < MINUTE}
+        new = []
+        for subject in subjects:
+            lately = [s for s, (first, _) in self._times.items() if now - first < MINUTE]
+            if subject not in self._times and is_new(subject, lately):
+                new.append(subject)
+            self._times[subject] = self._times.get(subject, (now, now))[0], now
+        return new
 
 
 def is_new(subject: str, lately: Collection[str]) -> bool:

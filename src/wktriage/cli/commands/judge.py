@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import shutil
 import time
 from collections.abc import Mapping, Sequence
@@ -34,6 +35,7 @@ COMPARISONS = 30
 @click.command()
 @RUN(metavar="[BUNDLE]", required=False)
 @click.option("--prometheus", metavar="URL", help="Judge a past window from this Prometheus.")
+@click.option("--selector", default="", help='Labels of one cluster in it, such as job="prod".')
 @click.option("--from", "start", type=moment, help="When it began: a time (UTC), or 20m ago.")
 @click.option("--to", "end", type=moment, help="When it ended. Default: now.")
 @click.option("--good", type=moment, help="When a good window began, for comparison.")
@@ -57,6 +59,7 @@ COMPARISONS = 30
 def classify(
     bundle: Path | None,
     prometheus: str | None,
+    selector: str,
     start: float | None,
     end: float | None,
     good: float | None,
@@ -73,12 +76,13 @@ def classify(
     --out writes them elsewhere. What can't be read within the budget counts as unknown.
 
     Data from Prometheus, and folders written by WuKongIM's bench-wukongim-*.sh or chat-lifecycle
-    scripts, are first converted to a new bundle in your runs directory.
+    scripts, are first converted to a new bundle in your runs directory. For credentials, set
+    WKTRIAGE_PROMETHEUS_USER and _PASSWORD, or _TOKEN; with _FILE appended, they name a file.
 
     Exit codes: 0 healthy, 3 a problem was found, 4 inconclusive, 5 the baseline failed.
     """
     if prometheus is not None:
-        bundle = _past(prometheus, start, end, good, runs_dir)
+        bundle = _past(prometheus, selector, start, end, good, runs_dir)
     if bundle is None:
         raise UsageError("give a BUNDLE, or --prometheus with --from")
     if bundle.is_dir() and not (bundle / MANIFEST).exists():
@@ -104,22 +108,29 @@ def classify(
 
 
 def _past(
-    url: str, start: float | None, end: float | None, good: float | None, runs_dir: Path
+    url: str,
+    selector: str,
+    start: float | None,
+    end: float | None,
+    good: float | None,
+    runs_dir: Path,
 ) -> Path:
     """Create the bundle of a past window, with the good window as its baseline."""
     from wktriage.bundle import foreign
+    from wktriage.bundle.prometheus_api import Prometheus
     from wktriage.experiment import compare
     from wktriage.run import baseline
 
+    server = Prometheus.checked(url, selector, os.environ)
     end = time.time() if end is None else end
     if start is None or not 0 < end - start <= foreign.LONGEST_S:
         raise UsageError("--from must be before --to, by at most a day")
     if good is None:
-        return foreign.past(url, runs_dir, start, end)
-    before = Bundle.open(foreign.past(url, runs_dir, good, good + end - start))
+        return foreign.past(server, runs_dir, start, end)
+    before = Bundle.open(foreign.past(server, runs_dir, good, good + end - start))
     # The user says that this window was good.
     reference = baseline.reference(before.root, judge(before)) | {"healthy": True}
-    bundle = foreign.past(url, runs_dir, start, end, reference)
+    bundle = foreign.past(server, runs_dir, start, end, reference)
     changed = compare.compare(before, Bundle.open(bundle))
     named = {"one": "the good window", "other": "the bad one", "inputs": ()}
     say("\n".join([*compare.lines(msgspec.structs.replace(changed, **named)), ""]), err=True)

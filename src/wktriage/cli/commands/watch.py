@@ -45,7 +45,8 @@ def watch(ring_mb: int, bundles_per_hour: int, **options: list[str]) -> int:
     from wktriage.run.watch import Watch
 
     stopped, plain = threading.Event(), console.is_plain(sys.stdout.isatty())
-    for number in (signal.SIGINT, signal.SIGTERM):
+    nohup = signal.getsignal(signal.SIGHUP) is signal.SIG_IGN
+    for number in (signal.SIGINT, signal.SIGTERM, *([] if nohup else [signal.SIGHUP])):
         signal.signal(number, lambda *_: stopped.set())
     with umask(0o077), Watch(from_dict(ended.request), ring_mb << 20, bundles_per_hour) as cluster:
         while not stopped.wait(1.0):

@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
+import re
 import secrets
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import msgspec
 
+from wktriage.bundle.files import CONFIG_CAP
+from wktriage.core import private_files
 from wktriage.core.errors import UsageError
-from wktriage.core.topology import Handle, Node, Sim
+from wktriage.core.topology import Node, Sim, api_node
 from wktriage.request.request import NODE_ENV, Asked, Request
 from wktriage.request.scenarios import CUSTOM
 from wktriage.request.workload import INTEGERS, KEYS, VARIABLES
@@ -28,6 +32,8 @@ FIXED = {"scenario", "mode", "code", "node_env", "connect_rate", "data_snapshot"
 
 DATA_TARGET, SIM_CONFIG_TARGET = "/var/lib/wukongim", "/etc/wkbench"
 API_PORT, STATUS_PORT = 5001, 19091
+
+_PEER = re.compile(rb'^addr *= *"wk-node(\d{1,9}):', re.MULTILINE)
 
 Container = Mapping[str, Any]
 
@@ -71,7 +77,8 @@ class AttachDriver(Driver):
         request = replace(asked, values=values).live(driver=self.name, project=name, checkout=None)
         nodes = {
             str(number): [host.name, str(url).rstrip("/")]
-            for host in urls
+            # The first node's host opens the window, so it must be one that answers.
+            for host in sorted(urls, key=lambda host: host.down or not host.in_play)
             for number, url in host.settings["wk_api_urls"].items()
         }
         return msgspec.structs.replace(request, own={"project": project, "nodes": nodes})
@@ -100,18 +107,7 @@ class AttachDriver(Driver):
         """Write the topology of the running cluster."""
         sim = None
         if urls := request.own["nodes"]:
-            nodes = [
-                Node(
-                    name=f"wk-node{number}",
-                    id=int(number),
-                    host=host,
-                    api_url=url,
-                    handle=Handle(kind="api"),
-                    data_dir=None,
-                    log_dir=None,
-                )
-                for number, (host, url) in urls.items()
-            ]
+            nodes = [api_node(int(number), host, url) for number, (host, url) in urls.items()]
         else:
             found = self._containers(request.own["project"], request.scenario)
             nodes = [
@@ -124,6 +120,7 @@ class AttachDriver(Driver):
                 )
                 for name, number in numbers(found).items()
             ]
+            nodes += _without_container(found, site.hosts[0])
             if load := found.get(SIM_SERVICE):
                 status = _url(load, STATUS_PORT) + "/status"
                 sim = Sim(status_url=status, **engine.process(load, site.hosts[0]))
@@ -149,6 +146,18 @@ class AttachDriver(Driver):
         if not runs or scenario == AT_GATEWAYS:
             found.pop(SIM_SERVICE, None)
         return found
+
+
+def _without_container(found: Mapping[str, Container], host: str) -> list[Node]:
+    """Return the services that the nodes' configuration has as peers, but the project lacks."""
+    present = numbers(found)
+    peers: set[int] = set()
+    for file in filter(None, (_mounted(found[name], NODE_CONFIG_TARGET) for name in present)):
+        # The file may be another user's.
+        with suppress(OSError):
+            peers.update(map(int, _PEER.findall(private_files.read(Path(file), CONFIG_CAP) or b"")))
+    absent = peers - set(present.values())
+    return [api_node(number, host, f"wk-node{number}:{API_PORT}") for number in sorted(absent)]
 
 
 def _environment(container: Container) -> dict[str, str]:

@@ -1,0 +1,99 @@
+"""Queries a Prometheus. Its address and credentials never appear in an error."""
+
+from __future__ import annotations
+
+import re
+from base64 import b64encode
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+from urllib.parse import urlencode, urlsplit
+
+from wkcollect import http
+from wktriage.core.errors import InfraError, UsageError
+
+TIMEOUT, ANSWER_CAP = 60.0, 64 * 1024 * 1024
+"""Limits for one response, in seconds and bytes. A node's scrape has about 1.5 MB."""
+
+PREFIX = "WKTRIAGE_PROMETHEUS_"
+CREDENTIALS = f"{PREFIX}USER and {PREFIX}PASSWORD, or {PREFIX}TOKEN"
+
+_MATCHER = r'\s*[A-Za-z_]\w*\s*(?:=~|!~|!=|=)\s*"(?:[^"\\\n]|\\.)*"\s*'
+
+Series = list[dict[str, Any]]
+
+
+@dataclass(frozen=True)
+class Prometheus:
+    """A server, and the label matchers (without braces) that select one cluster in it."""
+
+    url: str = field(repr=False)
+    selector: str = ""
+    authorization: str = field(default="", repr=False)
+
+    @classmethod
+    def checked(cls, url: str, selector: str, environment: Mapping[str, str]) -> Prometheus:
+        """Check the user's input, and take credentials from the environment. Raises UsageError."""
+        if not _is_url(url):
+            raise UsageError(
+                "--prometheus needs a URL such as http://127.0.0.1:9090; "
+                f"for credentials, set {CREDENTIALS}"
+            )
+        selector = selector.strip().removeprefix("{").removesuffix("}")
+        if selector and not re.fullmatch(f"{_MATCHER}(?:,{_MATCHER})*", selector):
+            raise UsageError("""--selector needs label matchers, such as 'job="prod"'""")
+        return cls(url, selector, _authorization(environment))
+
+    def ask(self, expression: str, end: float, **span: float) -> Series:
+        """Return the result of a query at ``end`` (epoch seconds), or with ``span`` over a range.
+
+        Raises UsageError when access is denied, InfraError without a usable response.
+        """
+        times = {**span, "end": end} if span else {"time": end}
+        path = f"/api/v1/query{'_range' if span else ''}?"
+        path += urlencode({"query": expression, **times})
+        try:
+            status, body = http.get(
+                self.url, path, TIMEOUT, ANSWER_CAP, authorization=self.authorization
+            )
+            if status in (401, 403):
+                raise UsageError(f"Prometheus denied access (HTTP {status}): check {CREDENTIALS}")
+            if status != 200:
+                raise http.Unanswered(f"HTTP {status} {body[:200].decode(errors='replace')}")
+            return list(http.parse_json(body)["data"]["result"])
+        except (http.Unanswered, KeyError, TypeError, ValueError) as exc:
+            raise InfraError(f"Prometheus returned no usable response: {exc}") from exc
+
+
+def _is_url(url: str) -> bool:
+    try:
+        parts = urlsplit(url)
+        complete = parts.scheme in ("http", "https") and bool(parts.hostname) and parts.port != 0
+    except ValueError:
+        return False
+    # A password with / ? or # ends the host early, and would be sent as a part of the path.
+    return complete and not ("@" in parts.path or parts.query or parts.fragment)
+
+
+def _authorization(environment: Mapping[str, str]) -> str:
+    """Return the value of the Authorization header, "" without credentials."""
+    user, password, token = (_value(environment, PREFIX + n) for n in ("USER", "PASSWORD", "TOKEN"))
+    if bool(user) != bool(password) or (user and token):
+        raise UsageError(f"set either {CREDENTIALS}")
+    if user:
+        return f"Basic {b64encode(f'{user}:{password}'.encode()).decode()}"
+    return f"Bearer {token}" if token else ""
+
+
+def _value(environment: Mapping[str, str], name: str) -> str:
+    """Return a variable, or the content of the file in the variable with the suffix _FILE."""
+    value = environment.get(name, "")
+    if file := environment.get(f"{name}_FILE"):
+        try:
+            value = Path(file).read_text("utf-8").rstrip("\r\n")
+        except (OSError, ValueError):
+            raise UsageError(f"{name}_FILE must name a readable text file") from None
+    if not value.isprintable():
+        raise UsageError(f"{name} must be a single line of text")
+    return value

@@ -1,0 +1,112 @@
+"""Finds the targets of one WuKongIM cluster in a Prometheus, including those that are down."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from itertools import combinations
+
+from wktriage.bundle.prometheus_api import Prometheus
+from wktriage.core.errors import UsageError
+from wktriage.core.times import iso
+
+IDENTIFYING = ("wukongim_node_goroutines", "wukongim_gateway_connections_active")
+"""Families with the label node_id. The second only exists once a client has connected."""
+
+LOOK_BACK = 3600
+"""A target that was scraped so many seconds before the window is expected in it."""
+
+RETENTION = "15d"
+"""How far to look back for the id of a node that is down: Prometheus's default retention."""
+
+CLUSTER_LABELS = ("job", "cluster", "namespace", "env", "environment")
+"""Labels that by convention tell clusters apart."""
+
+
+@dataclass(frozen=True)
+class Target:
+    """A scrape target. ``up`` says by time (epoch seconds) whether it answered.
+
+    ``node_id`` is None if it never answered as a node.
+    """
+
+    labels: Mapping[str, str]
+    up: Mapping[float, bool]
+    node_id: int | None
+
+    @property
+    def answers(self) -> list[float]:
+        """The times of the successful scrapes."""
+        return [time for time, up in self.up.items() if up]
+
+    @property
+    def address(self) -> str:
+        """Host and port, unless the label was rewritten."""
+        return self.labels.get("instance", "unknown")
+
+    def matchers(self, names: Iterable[str]) -> str:
+        """Return those of the labels that it has as PromQL, without braces."""
+        own = (name for name in names if name in self.labels)
+        return ",".join(f"{n}={json.dumps(self.labels[n], ensure_ascii=False)}" for n in own)
+
+
+def find(server: Prometheus, start: float, end: float) -> list[Target]:
+    """Return the cluster's targets; a node whose labels changed has several.
+
+    Raises UsageError when there is no cluster in the window (epoch seconds), or more than one.
+    """
+    span = f"{round(end - start) + LOOK_BACK}s"
+    # Recent ones first: an address may have belonged to another node before.
+    nodes = [
+        series["metric"]
+        for back in (span, RETENTION)
+        for family in IDENTIFYING
+        for series in server.ask(f"max_over_time({family}{{{server.selector}}}[{back}])", end)
+        if re.fullmatch("[0-9]{1,9}", series["metric"].get("node_id", ""))
+    ]
+    targets = []
+    for job in sorted({node.get("job", "") for node in nodes}):
+        for series in server.ask(f"up{{job={json.dumps(job)},{server.selector}}}[{span}]", end):
+            labels = {key: value for key, value in series["metric"].items() if key != "__name__"}
+            ids = (int(node["node_id"]) for node in nodes if labels.items() <= node.items())
+            up = {time: value == "1" for time, value in series["values"]}
+            targets.append(Target(labels, up, next(ids, None)))
+    known = [target for target in targets if target.node_id is not None]
+    if not known:
+        raise UsageError(
+            f"Prometheus has no WuKongIM node between {iso(start)} and {iso(end)}: check the "
+            "times, --selector, and that it scrapes /metrics of the nodes"
+        )
+    _refuse_several(known, selected=bool(server.selector))
+    # A target that never answered is a node, unless its job also has other programs.
+    groups = {target.matchers(CLUSTER_LABELS) for target in known}
+    groups -= {t.matchers(CLUSTER_LABELS) for t in targets if t.node_id is None and t.answers}
+    nameless = [t for t in targets if t.node_id is None and max(t.up) > start]
+    return known + [target for target in nameless if target.matchers(CLUSTER_LABELS) in groups]
+
+
+def _refuse_several(targets: Sequence[Target], *, selected: bool) -> None:
+    """Raise UsageError with a selector for each cluster, if there is more than one."""
+    twins = [(a, b) for a, b in combinations(targets, 2) if a.node_id == b.node_id]
+    groups = {target.matchers(CLUSTER_LABELS) for target in targets}
+    spread = any(a.matchers(CLUSTER_LABELS) != b.matchers(CLUSTER_LABELS) for a, b in twins)
+    # Some give each node a job of its own.
+    grouped = spread or len(groups) not in (1, len({target.node_id for target in targets}))
+    if not any(_simultaneous(a, b) for a, b in twins) and (selected or not grouped):
+        return
+    names = sorted({name for target in targets for name in target.labels})
+    shared = [n for n in names if 1 < len({t.labels.get(n) for t in targets}) < len(targets)]
+    telling = [n for n in shared if all(a.labels.get(n) != b.labels.get(n) for a, b in twins)]
+    by = CLUSTER_LABELS if len(groups) > 1 else telling[:1] or ["instance"]
+    choices = sorted({f"--selector '{target.matchers(by)}'" for target in targets})
+    raise UsageError(
+        "Prometheus has more than one cluster. Choose the nodes of one (=~ matches several "
+        f"values): {' or '.join(choices[:20])}"
+    )
+
+
+def _simultaneous(one: Target, other: Target) -> bool:
+    a, b = one.answers, other.answers
+    return bool(a and b) and max(a[0], b[0]) < min(a[-1], b[-1])
