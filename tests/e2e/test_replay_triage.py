@@ -87,7 +87,9 @@ def test_a_replayed_run_is_reproduced_from_its_bundle(tmp_path: Path) -> None:
 
 
 def test_the_name_of_a_bundle_is_nobodys_template(tmp_path: Path) -> None:
-    done = _reproduce(tmp_path / "{{ lookup('pipe', 'touch HERE') }}", tmp_path / "runs")
+    bundle = tmp_path / "{{ lookup('pipe', 'touch HERE') }}"
+    bundle.mkdir()
+    done = _reproduce(bundle, tmp_path / "runs")
     assert done.returncode == 2
     assert "lookup('pipe'" in done.stdout
     assert not (ROOT / "HERE").exists()

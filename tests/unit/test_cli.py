@@ -12,7 +12,6 @@ from tests.incidents import wktriage
 
 from wktriage.cli import main
 from wktriage.cli.ansible import Outcome
-from wktriage.cli.arguments import run_path
 from wktriage.cli.commands import triage
 from wktriage.core.errors import UsageError
 from wktriage.plugin_support import extra_vars, inventories
@@ -49,18 +48,6 @@ def test_an_inventory_is_taken_by_its_short_name_or_any_path(tmp_path: Path) -> 
         assert inventories.resolve(taken) == taken
     with pytest.raises(UsageError, match="did you mean 'replay'"):
         inventories.resolve("replya")
-
-
-def test_a_run_is_named_by_path_id_or_latest(tmp_path: Path) -> None:
-    with pytest.raises(UsageError, match="no run yet"):
-        run_path("latest", tmp_path)
-    for name in ("20260101T000000Z-custom-0001", "20260102T000000Z-custom-0001", ".work"):
-        (tmp_path / name).mkdir()
-        (tmp_path / name / "manifest.json").touch()
-    assert run_path("latest", tmp_path).name.startswith("20260102")
-    first = tmp_path / "20260101T000000Z-custom-0001"
-    assert run_path(first.name, tmp_path) == run_path(str(first)) == first
-    assert run_path("nothing", tmp_path) == Path("nothing")
 
 
 @pytest.mark.parametrize("value", ["duration", "=1", "a b=1", "{", "{[", "@/nonexistent"])

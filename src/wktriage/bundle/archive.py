@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import tarfile
 import tempfile
 from collections.abc import Iterator
@@ -45,5 +46,27 @@ def opened(bundle: Path) -> Iterator[Path]:
         yield bundle
         return
     with tempfile.TemporaryDirectory(prefix="wktriage-") as temporary:
-        convert = unpack_bundle if _is_archive(bundle) else single_file.to_bundle
-        yield convert(bundle, Path(temporary) / "bundle")
+        yield _to_bundle(bundle, Path(temporary) / "bundle")
+
+
+def unpack_cached(archive: Path, cache: Path) -> Path:
+    """Return the bundle of an archive, unpacked into ``cache`` if it isn't there yet.
+
+    Raises UsageError when the archive is damaged or unsafe.
+    """
+    with archive.open("rb") as file:
+        digest = hashlib.file_digest(file, "sha256").hexdigest()[:12]
+    target = cache / f"{archive.name.partition('.')[0]}-{digest}"
+    if not target.is_dir():
+        try:
+            _to_bundle(archive, target)
+        except (UsageError, OSError):
+            # Another process may have unpacked it meanwhile.
+            if not target.is_dir():
+                raise
+    return target
+
+
+def _to_bundle(file: Path, target: Path) -> Path:
+    convert = unpack_bundle if _is_archive(file) else single_file.to_bundle
+    return convert(file, target)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Iterable
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -12,40 +11,14 @@ import click
 from click.shell_completion import CompletionItem
 
 from wktriage.core.durations import parse_duration
-from wktriage.core.errors import UsageError
 from wktriage.core.paths import runs_dirs, work_dir
 from wktriage.core.times import parse_time
-
-LATEST = "latest"
-
-
-def run_path(text: str, runs_dir: Path | None = None) -> Path:
-    """Return the path of a bundle, given as a path, a run's id, or ``latest``.
-
-    Searches only ``runs_dir`` if given, else all known directories of runs. For an unknown id, the
-    returned path doesn't exist. Raises UsageError for ``latest`` if there are no runs.
-    """
-    path = Path(text).expanduser()
-    if path.exists() or path.name != text:
-        return path
-    places = runs_dirs() if runs_dir is None else [runs_dir]
-    runs = _runs(places)
-    if text == LATEST and not runs:
-        raise UsageError(f"no run yet in {', '.join(map(str, places))}")
-    if text == LATEST:
-        return runs[max(runs)]
-    return runs.get(text, path)
-
-
-def _runs(places: Iterable[Path]) -> dict[str, Path]:
-    """Return the bundles in these directories by id."""
-    found = (file.parent for top in places for file in top.glob("[!.]*/manifest.json"))
-    return {path.name: path for path in found}
+from wktriage.incidents.run_names import LATEST, by_name, run_path
 
 
 def _offered(_context: Any, _parameter: Any, typed: str) -> list[CompletionItem]:
-    """Return shell completions: ids of runs, or files if none matches."""
-    ids = (LATEST, *sorted(_runs(runs_dirs()), reverse=True))
+    """Return shell completions: names of runs and incidents, or files if none matches."""
+    ids = sorted(by_name(runs_dirs()), reverse=True)
     fitting = [CompletionItem(name) for name in ids if name.startswith(typed)]
     return fitting or [CompletionItem(typed, type="file")]
 
@@ -69,7 +42,7 @@ def moment(value: str) -> float:
 
 
 RUN = partial(click.argument, "bundle", type=run_path, shell_complete=_offered)
-BUNDLE = RUN(metavar="BUNDLE")
+BUNDLE = RUN(metavar="[BUNDLE]", default=LATEST)
 PATH = click.Path(path_type=Path)
 DIRECTORY = click.Path(exists=True, file_okay=False, path_type=Path)
 CASES = partial(

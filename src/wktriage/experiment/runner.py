@@ -38,6 +38,7 @@ from wktriage.experiment.registration import (
     parse,
 )
 from wktriage.experiment.validation import Control, differing, refusals
+from wktriage.incidents.run_names import lasting_directory, run_path
 from wktriage.stack import drivers
 
 MOST_EQUAL_RUNS = 24
@@ -54,12 +55,8 @@ class Due:
 
 
 def open_bundle(name: str, runs_dir: Path) -> Bundle:
-    """Open a bundle by its directory, its id in ``runs_dir``, or ``latest``. Raises UsageError."""
-    newest = max(runs_dir.glob("[!.]*/manifest.json"), default=runs_dir / name / "none").parent
-    for path in (Path(name).expanduser(), newest if name == "latest" else runs_dir / name):
-        if path.is_dir():
-            return Bundle.open(path)
-    raise UsageError(f"{name}: no such directory, and no bundle in {runs_dir}")
+    """Open the run that a user named, in a place that a case can refer to. Raises UsageError."""
+    return Bundle.open(lasting_directory(run_path(name, runs_dir)))
 
 
 def validated(options: Options, bench: Bench) -> tuple[Case | None, Registration, int]:

@@ -8,7 +8,6 @@ to use for them.
 
 from __future__ import annotations
 
-import hashlib
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -19,7 +18,7 @@ import msgspec
 
 from wkreplay.errors import ReplayError
 from wkreplay.recording import Recording
-from wktriage.bundle.archive import unpack_bundle
+from wktriage.bundle.archive import unpack_bundle, unpack_cached
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import status
 from wktriage.core.declarations import Declared
@@ -114,16 +113,7 @@ def unpack(incident: Incident, target: Path) -> Path:
 
 def unpacked(incident: Incident, cache: Path) -> Path:
     """Return the bundle of an incident, unpacked into ``cache`` if it isn't there yet."""
-    digest = hashlib.sha256(incident.archive.read_bytes()).hexdigest()[:12]
-    target = cache / f"{incident.bundle}-{digest}"
-    if not target.is_dir():
-        try:
-            unpack(incident, target)
-        except (UsageError, OSError):
-            # Another process may have unpacked it meanwhile.
-            if not target.is_dir():
-                raise
-    return target
+    return unpack_cached(incident.archive, cache)
 
 
 def recorded(bundle_dir: Path) -> Recorded:

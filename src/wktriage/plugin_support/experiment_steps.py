@@ -13,7 +13,6 @@ import msgspec
 from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
 from wktriage.core import private_files
-from wktriage.core.errors import UsageError
 from wktriage.diagnosis import verdict_files
 from wktriage.experiment import (
     bisect,
@@ -31,6 +30,7 @@ from wktriage.experiment.bench import Bench
 from wktriage.experiment.case import Answer, Case
 from wktriage.experiment.options import Options
 from wktriage.experiment.runner import Due
+from wktriage.incidents.run_names import LATEST, run_path
 from wktriage.plugin_support import exit_codes
 
 LOOPS = {
@@ -137,9 +137,9 @@ def _reproduce(
     asked: Options, bench: Bench, last: Mapping[str, Any], *, dry: bool
 ) -> dict[str, Any]:
     """Return the request to repeat a bundle's run; after that run, compare both."""
-    if asked.bundle is None:
-        raise UsageError("no bundle: add -e bundle=<a directory or a tar archive>")
-    with opened(Path.cwd() / Path(asked.bundle).expanduser()) as directory:
+    # Looked up once: after the run, "latest" is another one.
+    original = last.get("original") or str(run_path(asked.bundle or LATEST, bench.runs_dir))
+    with opened(Path(original)) as directory:
         old = Bundle.open(directory)
         if not last:
             values = reproduce.request_of(old, asked, bench)
@@ -147,7 +147,7 @@ def _reproduce(
             chosen = {**values, "node_env": ", ".join(values.get("node_env", {})) or "none"}
             shown = ", ".join(f"{k}={v}" for k, v in chosen.items() if k not in bench.stack)
             say = [f"repeating {old.bundle_id}", shown]
-            return {"changed": True, "run": values, "say": say}
+            return {"changed": True, "run": values, "original": original, "say": say}
         if dry:
             return {"changed": True, "run": {}}
         new = bench.runs_dir / last["run"]["bundle_id"]

@@ -88,7 +88,8 @@ def verify_fix(**options: list[str]) -> int:
 def reproduce(bundle: Path, **options: list[str]) -> int:
     """Repeat an earlier run, and compare both.
 
-    Load and settings are the same. BUNDLE is a run's id, "latest", a directory or a tar archive.
+    Load and settings are the same.
+    BUNDLE is a directory, a tar archive, a run's id, an incident's name or "latest" (the default).
     Use -e and -i to say where and how the cluster runs.
     Exit codes: 0 same verdict and cause, 3 a different one, 4 the runs can't be compared.
     """

@@ -24,6 +24,7 @@ from wktriage.core.suggestions import did_you_mean
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.text import clean, show
 from wktriage.diagnosis.verdict import judge, verdict_of
+from wktriage.incidents.run_names import LATEST, run_path
 from wktriage.plugin_support import console, exit_codes
 from wktriage.report import breakdown, verdict_text
 
@@ -71,9 +72,10 @@ def classify(
 ) -> int:
     """Judge evidence that was collected before.
 
-    BUNDLE is a run's id, "latest", a directory or a tar archive. It may come from WuKongIM's own
-    dev-sim-perf-triage.sh. Reports are written into the bundle if it is in your runs directory;
-    --out writes them elsewhere. What can't be read within the budget counts as unknown.
+    BUNDLE is a directory, a tar archive, a run's id, an incident's name or "latest" (the default).
+    It may come from WuKongIM's own dev-sim-perf-triage.sh. Reports are written into the bundle if
+    it is in your runs directory; --out writes them elsewhere. What can't be read within the budget
+    counts as unknown.
 
     Data from Prometheus, and folders written by WuKongIM's bench-wukongim-*.sh or chat-lifecycle
     scripts, are first converted to a new bundle in your runs directory. For credentials, set
@@ -83,8 +85,9 @@ def classify(
     """
     if prometheus is not None:
         bundle = _past(prometheus, selector, start, end, good, runs_dir)
-    if bundle is None:
-        raise UsageError("give a BUNDLE, or --prometheus with --from")
+    elif selector or (start, end, good) != (None, None, None):
+        raise UsageError("--selector, --from, --to and --good need --prometheus URL")
+    bundle = bundle or run_path(LATEST, None if runs_dir == paths.runs_dir() else runs_dir)
     if bundle.is_dir() and not (bundle / MANIFEST).exists():
         from wktriage.bundle import foreign
 
@@ -161,7 +164,7 @@ def explain(bundle: Path, everything: bool, element: str | None, as_json: bool) 
 
     It lists the success criteria, the latency breakdown, and each step to the cause. Then come the
     causes that hold, with values, limits and evidence: + holds, - does not, ? unknown.
-    BUNDLE is a run's id, "latest", a directory or a tar archive.
+    BUNDLE is a directory, a tar archive, a run's id, an incident's name or "latest" (the default).
     """
     with opened(bundle) as folder:
         verdict = verdict_of(folder)

@@ -9,14 +9,16 @@ from pathlib import Path
 import click
 import msgspec
 
+from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
-from wktriage.cli.arguments import CASES, DIRECTORY, JSON, PATH, run_path
+from wktriage.cli.arguments import CASES, DIRECTORY, JSON, PATH
 from wktriage.cli.output import say
 from wktriage.core.categories import CATEGORIES
 from wktriage.core.errors import InfraError
 from wktriage.core.paths import runs_dirs, work_dir
 from wktriage.core.tables import aligned
 from wktriage.diagnosis.text import show, sure
+from wktriage.incidents.run_names import LATEST, run_path
 from wktriage.report.verdict_text import counted, left_on_hosts
 
 PURPOSES = ("target", "baseline", "experiment", "lab")
@@ -137,19 +139,20 @@ def fetch(runs_dir: Path | None) -> None:
 
 @click.command()
 @click.argument("one", metavar="A")
-@click.argument("other", metavar="B")
+@click.argument("other", metavar="[B]", default=LATEST)
 @_RUNS
 @JSON
 def compare(one: str, other: str, runs_dir: Path | None, as_json: bool) -> int:
     """Compare two runs: verdicts, settings and numbers.
 
-    A and B are a run's id, "latest" or a directory. Runs that can't be compared are refused with
-    exit code 2, for example one on empty and one on old data.
+    A and B are a directory, a tar archive, a run's id, an incident's name or "latest" (the default
+    for B). Runs that can't be compared are refused with exit code 2, for example one on empty and
+    one on old data.
     """
     from wktriage.experiment import compare as comparing
 
-    first, second = (Bundle.open(run_path(name, runs_dir)) for name in (one, other))
-    comparison = comparing.compare(first, second)
+    with opened(run_path(one, runs_dir)) as first, opened(run_path(other, runs_dir)) as second:
+        comparison = comparing.compare(Bundle.open(first), Bundle.open(second))
     if as_json:
         say(msgspec.json.format(msgspec.json.encode(comparison), indent=2).decode())
     else:

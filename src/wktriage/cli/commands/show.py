@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import hashlib
+from contextlib import suppress
 from pathlib import Path
 
 import click
@@ -11,25 +13,45 @@ from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
 from wktriage.cli.arguments import BUNDLE
 from wktriage.cli.output import say
-from wktriage.core.errors import UsageError
+from wktriage.core.paths import cache_dir, runs_dirs
 from wktriage.core.tables import aligned
+from wktriage.incidents.run_names import lasting_directory
 from wktriage.request import scenarios
 
 
 @click.command("open")
 @BUNDLE
 def open_command(bundle: Path) -> None:
-    """Open a report in your browser.
+    """Open a report in your browser; write it first if there is none.
 
-    BUNDLE is a run's id, "latest" or a directory.
+    BUNDLE is a directory, a tar archive, a run's id, an incident's name or "latest" (the default).
     """
-    if not bundle.exists():
-        raise UsageError(f"no run {bundle}: wktriage runs lists all")
     page = bundle / "report.html"
     if not page.is_file():
-        raise UsageError(f"{page} does not exist: create it with wktriage classify")
+        page = _write_reports(bundle) / page.name
     say(str(page))
     click.launch(str(page))
+
+
+def _write_reports(run: Path) -> Path:
+    """Write the reports into the user's own run, else into the cache; return the directory."""
+    # Imported late: the other commands don't judge.
+    from wktriage import report
+    from wktriage.diagnosis import verdict_files
+    from wktriage.diagnosis.verdict import judge
+
+    bundle = Bundle.open(lasting_directory(run).resolve())
+    out = bundle.root
+    if not any(verdict_files.is_ours(out, place) for place in runs_dirs()):
+        out = cache_dir() / "reports" / hashlib.sha256(bytes(out)).hexdigest()[:12]
+    verdict = judge(bundle)
+    verdict_files.write(out, verdict)
+    report.write_all(bundle, verdict, out)
+    # Citations are relative links, so the evidence must appear beside the page.
+    for name in {file.partition("/")[0] for file in bundle.files}:
+        with suppress(FileExistsError):
+            (out / name).symlink_to(bundle.root / name)
+    return out
 
 
 @click.command("export")
@@ -38,7 +60,7 @@ def export_command(bundle: Path) -> None:
     """Print the metrics of a run for Prometheus and Grafana.
 
     The format is OpenMetrics with timestamps, for promtool tsdb create-blocks-from openmetrics.
-    BUNDLE is a run's id, "latest", a directory or a tar archive.
+    BUNDLE is a directory, a tar archive, a run's id, an incident's name or "latest" (the default).
     """
     with opened(bundle) as directory:
         for text in openmetrics.texts(Bundle.open(directory)):
