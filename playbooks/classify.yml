@@ -1,5 +1,5 @@
 ---
-# Judges your own bundles that are there already: -e bundle=runs/<id> (a directory).
+# Judges your own bundles that are there already: -e bundle=<id or path>; by default the latest.
 # For one of someone else use "wktriage classify": Ansible templates what stands after -e.
 # A bundle that lies anywhere but under runs_dir is not written into: add -e out=<directory>.
 - name: Classify
@@ -9,15 +9,9 @@
   vars:
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
   tasks:
-    - name: Ask for a bundle
-      ansible.builtin.assert:
-        that: bundle is defined and bundle | length > 0
-        fail_msg: "no bundle: add -e bundle=/path/to/bundle"
-        quiet: true
-
     - name: Judge the bundle and write the reports
       ansible.builtin.include_role:
         name: wukongim.triage.report
       vars:
-        report_bundle: "{{ bundle }}"
+        report_bundle: "{{ bundle | default('latest') }}"
         report_out: "{{ out | default('') }}"

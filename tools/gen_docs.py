@@ -99,9 +99,10 @@ def plugin_page() -> str:
     text += (
         "The roles call them, and their READMEs are where to begin. Logic is in `src/wktriage`.\n"
     )
-    for path in sorted((ROOT / "plugins" / "modules").glob("wk*.yml")):
+    for path in sorted(ROOT.glob("plugins/*/*.yml")):
+        kind = "Filter " if path.parent.name == "filter" else ""
         doc = load(path)["DOCUMENTATION"]
-        text += f"\n## `{path.stem}`\n\n{prose(doc['short_description'])}.\n\n"
+        text += f"\n## {kind}`{path.stem}`\n\n{prose(doc['short_description'])}.\n\n"
         if doc.get("description"):
             text += f"{prose(doc['description'])}\n\n"
         if doc.get("options"):

@@ -1,6 +1,6 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Judges a bundle, and writes its verdict and reports."""
+"""Writes the verdict, the summary and the page of a bundle."""
 
 from __future__ import annotations
 
@@ -8,12 +8,14 @@ from pathlib import Path
 from typing import Any
 
 from wktriage import report
+from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
+from wktriage.core import private_files
 from wktriage.core.categories import HEALTHY
 from wktriage.core.paths import runs_dir
 from wktriage.diagnosis import verdict_files
-from wktriage.diagnosis.verdict import judge
 from wktriage.experiment import case_view
+from wktriage.incidents.run_names import run_path
 from wktriage.plugin_support.action_base import TriageAction
 from wktriage.report.verdict_text import headline
 
@@ -23,27 +25,33 @@ NAMES = ("verdict.json", "summary.md", "report.html")
 class ActionModule(TriageAction):
     ARGUMENTS = {
         "bundle": {"type": "path", "required": True},
+        "verdict": {"type": "dict", "required": True},
+        "summary": {"type": "str", "required": True},
         "out": {"type": "path", "default": ""},
         "runs_dir": {"type": "path", "default": ""},
         "fail_on": {"type": "str", "choices": ["unhealthy", "never"], "default": "never"},
     }
 
     def act(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
-        path = Path(arguments["bundle"])
-        if self.dry and not path.exists():
-            return {"changed": True, "skipped": True}
-        bundle = Bundle.open(path)
         ours = runs_dir(arguments["runs_dir"])
+        path = run_path(arguments["bundle"], ours)
         out = verdict_files.target(path, Path(arguments["out"]) if arguments["out"] else None, ours)
-        verdict, there = judge(bundle), all((out / name).is_file() for name in NAMES)
+        verdict, summary = arguments["verdict"], arguments["summary"]
+        data = summary.encode("utf-8", errors="backslashreplace")
+        current = (
+            all((out / name).is_file() for name in NAMES)
+            and private_files.read(out / NAMES[1], len(data) + 1) == data
+        )
         result = {
-            "changed": verdict_files.write(out, verdict, dry=self.dry) or not there,
+            "changed": verdict_files.write(out, verdict, dry=self.dry) or not current,
             "category": verdict["category"],
             "verdict_file": str(out / NAMES[0]),
         }
         if self.dry:
             return result
-        report.write_all(bundle, verdict, out, case_view.links(path, ours) if out == path else [])
+        cases = case_view.links(path, ours) if out == path else []
+        with opened(path) as directory:
+            report.write_all(Bundle.open(directory), verdict, out, cases, summary_text=summary)
         return {
             **result,
             "summary_file": str(out / NAMES[1]),

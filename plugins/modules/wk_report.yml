@@ -1,15 +1,23 @@
 ---
 DOCUMENTATION:
   module: wk_report
-  short_description: Judge a bundle and write its reports
+  short_description: Write the reports of a bundle
   author: WuKongIM triage harness authors (@WuKongIM)
   description:
     - Writes C(verdict.json), C(summary.md) and C(report.html). Reads only the bundle, which can be anywhere.
     - Role C(report) calls it.
   options:
     bundle:
-      description: Directory of the bundle, in our layout or in WuKongIM's plain one.
+      description: A directory, a tar archive, a run's id, an incident's name or C(latest).
       type: path
+      required: true
+    verdict:
+      description: Its verdict, from the filter C(classify).
+      type: dict
+      required: true
+    summary:
+      description: The text of C(summary.md), from the filter C(summary).
+      type: str
       required: true
     out:
       description: Directory for the files. If empty, they go into the bundle, which must be in O(runs_dir).
@@ -25,6 +33,8 @@ DOCUMENTATION:
       choices: [unhealthy, never]
       default: never
 EXAMPLES: |
-  - name: Judge a bundle
+  - name: Write the reports
     wukongim.triage.wk_report:
       bundle: runs/20261224-101500-smoke-default
+      verdict: "{{ verdict }}"
+      summary: "{{ verdict | wukongim.triage.summary }}"

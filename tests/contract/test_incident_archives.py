@@ -11,6 +11,7 @@ from tools import packing
 
 from wktriage.core.paths import cache_dir
 from wktriage.incidents import library
+from wktriage.request import scenarios
 
 ROOT = Path(__file__).resolve().parents[2]
 ALL = library.list_incidents(ROOT / "incidents")
@@ -35,3 +36,9 @@ def test_archive_names_no_directory_of_its_machine(incident: library.Incident) -
     assert all(source.startswith("/srv/") for source in sources)
     for path in bundle.rglob("*.txt"):
         assert b"/root/" not in path.read_bytes()
+
+
+@pytest.mark.parametrize("name", sorted(set(scenarios.names()) - {"attached", "custom"}))
+def test_every_scenario_with_a_preset_replays_by_name(name: str) -> None:
+    request = library.replay_request(ROOT, {"scenario": name})
+    assert (request["scenario"], request["mode"]) == (name, scenarios.load(name).mode)

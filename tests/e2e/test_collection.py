@@ -7,22 +7,21 @@ from pathlib import Path
 import pytest
 from tests.programs import ROOT, extra, run
 
-INVENTORY = """
-wk_stack:
-  hosts:
-    localhost:
-      ansible_connection: local
-      ansible_python_interpreter: "{{ ansible_playbook_python }}"
-  vars:
-    stack_driver: replay
-"""
+from wktriage.diagnosis.verdict import verdict_of
+
+
+def example(page: str, language: str) -> str:
+    """Return the first block of code in this language on a page of the documentation."""
+    return (ROOT / "docs" / page).read_text().split(f"```{language}\n")[1].partition("```")[0]
 
 
 @pytest.mark.slow
-def test_a_built_collection_works_with_an_inventory_of_ones_own(tmp_path: Path) -> None:
+def test_the_documented_playbook_works_with_the_installed_collection(tmp_path: Path) -> None:
     home = tmp_path / "home"
     (home / "group_vars").mkdir(parents=True)
-    (home / "hosts.yml").write_text(INVENTORY)
+    (home / "hosts.yml").write_text(example("install.md", "yaml"))
+    (home / "ticket.yml").write_text(example("playbooks.md", "yaml"))
+    (home / "ticket.txt.j2").write_text(example("playbooks.md", "jinja"))
     # Words that inventories have for other things.
     (home / "group_vars" / "all.yml").write_text("users: [deploy]\nmode: '0644'\n")
 
@@ -44,4 +43,8 @@ def test_a_built_collection_works_with_an_inventory_of_ones_own(tmp_path: Path) 
     assert "a run can start on localhost" in done(
         "ansible-playbook", "wukongim.triage.check", *given
     )
-    assert "done" in done("ansible-playbook", "wukongim.triage.teardown", *given)
+    done("ansible-playbook", "ticket.yml", *given, *extra(duration=8, profile_seconds=0))
+    (bundle,) = (tmp_path / "runs").glob("2*-smoke-default-*")
+    verdict = verdict_of(bundle)
+    ticket = (home / "ticket.txt").read_text()
+    assert ticket.startswith(f"{verdict['category']}: {verdict['headline']}\n")

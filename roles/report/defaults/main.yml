@@ -2,3 +2,4 @@
 report_out: ""
 report_runs_dir: "{{ runs_dir | default('') }}"
 report_fail_on: never
+report_summary_template: ""

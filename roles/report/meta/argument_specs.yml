@@ -5,9 +5,10 @@ argument_specs:
     description:
       - Writes C(verdict.json), C(summary.md) and C(report.html) from the evidence in the bundle
         alone. Any bundle can be judged again, anywhere, with the same result.
+      - Sets C(report_verdict), the verdict.
     options:
       report_bundle:
-        description: Directory of the bundle, in this harness's layout or in WuKongIM's plain one.
+        description: A directory, a tar archive, a run's id, an incident's name or C(latest).
         type: path
         required: true
       report_out:
@@ -25,3 +26,7 @@ argument_specs:
         type: str
         choices: [unhealthy, never]
         default: never
+      report_summary_template:
+        description: Your own template for C(summary.md), as the filter C(summary) takes it; empty for the standard one.
+        type: path
+        default: ""

@@ -6,7 +6,6 @@
     purpose: "{{ run_purpose }}"
     boot_id: "{{ run_boot_id }}"
     secrets_file: "{{ evidence_secrets_file | default('') }}"
-  register: run_opened
   run_once: true
 
 - name: Run, watch and collect
@@ -40,20 +39,12 @@
           vars:
             stack_state: started
 
-        - name: Wait for the nodes
-          wukongim.triage.wk_ready:
-            nodes: >-
-              {{ (lookup('ansible.builtin.file', run_opened.paths.work ~ '/topology.json') | from_json).nodes
-                 | selectattr('host', 'equalto', inventory_hostname) }}
-            timeout: "{{ run_ready_seconds }}"
-          when: not ansible_check_mode
-
         - name: Start the workload
           ansible.builtin.import_role:
-            name: wukongim.triage.stack
-            rolespec_validate: false
+            name: wukongim.triage.workload
           vars:
-            stack_state: loaded
+            workload_request: "{{ run_request }}"
+            workload_ready_seconds: "{{ run_ready_seconds }}"
 
         - name: Watch the run
           ansible.builtin.import_role:

@@ -12,6 +12,7 @@ from pathlib import Path
 from wkreplay import archive as archives
 from wkreplay.errors import ReplayError
 from wktriage.bundle import single_file
+from wktriage.core import private_files
 from wktriage.core.errors import UsageError
 
 
@@ -58,12 +59,15 @@ def unpack_cached(archive: Path, cache: Path) -> Path:
         digest = hashlib.file_digest(file, "sha256").hexdigest()[:12]
     target = cache / f"{archive.name.partition('.')[0]}-{digest}"
     if not target.is_dir():
-        try:
-            _to_bundle(archive, target)
-        except (UsageError, OSError):
-            # Another process may have unpacked it meanwhile.
-            if not target.is_dir():
-                raise
+        private_files.directory(cache)
+        with tempfile.TemporaryDirectory(dir=cache) as temporary:
+            whole = _to_bundle(archive, Path(temporary) / "bundle")
+            try:
+                whole.rename(target)
+            except OSError:
+                # Another process may have unpacked it meanwhile.
+                if not target.is_dir():
+                    raise
     return target
 
 

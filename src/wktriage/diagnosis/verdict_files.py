@@ -54,7 +54,7 @@ def target(bundle: Path, out: Path | None, runs_dir: Path) -> Path:
     """
     if out is not None:
         return out
-    if not is_ours(bundle, runs_dir):
+    if bundle.is_file() or not is_ours(bundle, runs_dir):
         raise UsageError(
             f"{bundle} is not one of your runs in {runs_dir}, so nothing is written there: "
             "use --out DIR"

@@ -31,6 +31,16 @@ from wktriage.incidents import labels
 from wktriage.request.workload import KEYS
 
 DEFAULT = "mutex"
+OF_SCENARIO = {
+    "smoke-default": "baseline",
+    "sampled-correctness": "delivery-off",
+    "person-hotpath": "hotpath",
+    "group-fanout": "fanout",
+    "mixed-highrate": "highrate",
+    "accumulated-data": "accumulated",
+}
+"""The incident that is replayed when a request names only a scenario."""
+
 _STACK_INPUTS = ("image", "git_revision", "git_diff_sha256", "node_config_sha256")
 
 
@@ -208,6 +218,12 @@ def _settings(values: Mapping[str, Any]) -> str:
     return ", ".join(f"{name}={value}" for name, value in values.items())
 
 
+def _default(root: Path, asked: Mapping[str, Any]) -> str:
+    """Return the incident for a request that names none. A wheel has only a few."""
+    name = OF_SCENARIO.get(str(asked.get("scenario")), DEFAULT)
+    return name if (root / f"{name}.tar.xz").is_file() else DEFAULT
+
+
 def replay_request(project: Path, asked: Mapping[str, Any]) -> dict[str, Any]:
     """Find the incident for a request, and check the request with :func:`check_request`.
 
@@ -215,7 +231,7 @@ def replay_request(project: Path, asked: Mapping[str, Any]) -> dict[str, Any]:
     and ``baseline_dir`` (the unpacked baseline, None if the incident has none).
     """
     root, cache = project / "incidents", cache_dir() / "incidents"
-    incident = find_incident(root, str(asked.get("incident") or DEFAULT))
+    incident = find_incident(root, str(asked.get("incident") or _default(root, asked)))
     bundle_dir = unpacked(incident, cache)
     request = check_request(incident, recorded(bundle_dir), asked)
     request |= {"archive": str(incident.archive), "bundle_dir": str(bundle_dir)}

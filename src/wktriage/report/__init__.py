@@ -26,19 +26,27 @@ class CaseLink:
 
 
 def write_all(
-    bundle: Bundle, verdict: Mapping[str, Any], out: Path, cases: Sequence[CaseLink] = ()
+    bundle: Bundle,
+    verdict: Mapping[str, Any],
+    out: Path,
+    cases: Sequence[CaseLink] = (),
+    *,
+    summary_text: str | None = None,
 ) -> None:
     """Write summary.md and report.html into ``out``.
 
-    ``cases`` are the cases to link to. Raises UsageError or InfraError when a file cannot be
-    written.
+    ``cases`` are the cases to link to; ``summary_text`` is a summary that is rendered already.
+    Raises UsageError or InfraError when a file cannot be written.
     """
     # Imported late: commands that only print do not need templates and plots.
     from wktriage.report import page, summary
 
     left = (bundle.manifest or {}).get(LEFT)
     for name, text in (
-        ("summary.md", summary.render(verdict, cases, left)),
+        (
+            "summary.md",
+            summary.render(verdict, cases, left) if summary_text is None else summary_text,
+        ),
         ("report.html", page.render(bundle, dict(verdict), cases)),
     ):
         data = text.encode("utf-8", errors="backslashreplace")

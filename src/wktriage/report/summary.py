@@ -3,8 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from pathlib import Path
 from typing import Any
 
+from jinja2 import TemplateError
+
+from wktriage.core.errors import UsageError
 from wktriage.diagnosis.text import clean
 from wktriage.report import rendering, verdict_text
 from wktriage.report.rendering import CAP
@@ -37,14 +41,29 @@ def reason_line(verdict: Mapping[str, Any]) -> str:
     return "; ".join(filter(None, [*parts, more, end])) or "no cause was found"
 
 
-def render(verdict: Mapping[str, Any], cases: Sequence[Any] = (), left: object = None) -> str:
+def render(
+    verdict: Mapping[str, Any],
+    cases: Sequence[Any] = (),
+    left: object = None,
+    template: Path | None = None,
+) -> str:
     """Return summary.md for a verdict. Text from evidence is never evaluated as a template.
 
     ``cases`` are :class:`wktriage.report.CaseLink`, ``left`` is the manifest's ``left_on_hosts``.
+    ``template`` is the user's own; UsageError is raised if it can't be read or rendered.
     """
-    template = rendering.templates("md").get_template("summary.md.j2")
-    step = verdict_text.next_step(verdict).change
-    reason = reason_line(verdict)
-    return template.render(
-        v=verdict, text=verdict_text, reason=reason, step=step, cases=cases, left=left
-    )
+    templates = rendering.templates("md")
+    values = {
+        "verdict": verdict,
+        "cases": cases,
+        "left": left,
+        "text": verdict_text,
+        "reason": reason_line(verdict),
+        "step": verdict_text.next_step(verdict).change,
+    }
+    if template is None:
+        return templates.get_template("summary.md.j2").render(values)
+    try:
+        return templates.from_string(template.read_text("utf-8")).render(values)
+    except (OSError, UnicodeDecodeError, TemplateError) as exc:
+        raise UsageError(f"the summary template {template} can't be used: {exc}") from None

@@ -1,0 +1,48 @@
+# Copyright (c) the WuKongIM triage harness authors
+# SPDX-License-Identifier: Apache-2.0
+"""Filters from a bundle to its verdict, and from a verdict to its summary.
+
+Ansible doesn't evaluate what a filter returns, so text from evidence stays text.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+from wktriage.bundle.archive import opened
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.manifest import LEFT
+from wktriage.core import paths
+from wktriage.diagnosis.verdict import verdict_of
+from wktriage.experiment import case_view
+from wktriage.incidents.run_names import run_path
+from wktriage.report.summary import render
+
+
+def classify(run: str, runs_dir: str = "") -> dict[str, Any]:
+    with opened(run_path(run, paths.runs_dir(runs_dir))) as directory:
+        return verdict_of(directory)
+
+
+def summary(
+    verdict: Mapping[str, Any],
+    template: str = "",
+    run: str = "",
+    runs_dir: str = "",
+    link_cases: bool = False,
+) -> str:
+    cases, left = [], None
+    if run:
+        runs = paths.runs_dir(runs_dir)
+        path = run_path(run, runs)
+        cases = case_view.links(path, runs) if link_cases else []
+        with opened(path) as directory:
+            left = (Bundle.open(directory).manifest or {}).get(LEFT)
+    return render(verdict, cases, left, Path(template).expanduser() if template else None)
+
+
+class FilterModule:
+    def filters(self) -> dict[str, Any]:
+        return {"classify": classify, "summary": summary}

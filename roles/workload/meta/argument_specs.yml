@@ -1,0 +1,20 @@
+---
+argument_specs:
+  main:
+    short_description: Wait for the nodes and start the simulator
+    description:
+      - Role C(stack) must have started the nodes with the same request, whose scenario is the simulator's preset.
+        The load runs until the stack is removed.
+    options:
+      workload_request:
+        type: dict
+        required: true
+        description: The checked request.
+      workload_ready_seconds:
+        type: int
+        default: 60
+        description: Seconds to wait for the nodes. Then the simulator starts anyway, since its errors are evidence.
+      workload_work_dir:
+        type: path
+        default: "{{ workload_request.runs_dir }}/.work/{{ workload_request.bundle_id }}"
+        description: Where role C(stack) wrote C(topology.json).
