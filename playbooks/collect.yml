@@ -7,7 +7,6 @@
     - name: Run the scenario
       ansible.builtin.import_role:
         name: wukongim.triage.triage
-        rolespec_validate: false
       vars:
         triage_judge: false
 

@@ -9,4 +9,4 @@
     experiment_program: investigate
   tasks:
     - name: Do the runs that are due
-      ansible.builtin.include_tasks: tasks/next_run.yml
+      ansible.builtin.include_tasks: tasks/runs.yml

@@ -8,4 +8,4 @@
     experiment_program: reproduce
   tasks:
     - name: Do the runs that are due
-      ansible.builtin.include_tasks: tasks/next_run.yml
+      ansible.builtin.include_tasks: tasks/runs.yml

@@ -7,4 +7,3 @@
     - name: Triage the stack
       ansible.builtin.import_role:
         name: wukongim.triage.triage
-        rolespec_validate: false

@@ -1,5 +1,4 @@
 ---
-# Run after run, until the program has its answer: this file includes itself.
 - name: Find the run that is due
   wukongim.triage.wk_experiment:
     program: "{{ experiment_program }}"
@@ -7,15 +6,17 @@
   register: experiment_step
   run_once: true
 
+- name: End when the program has its answer
+  ansible.builtin.meta: end_play
+  when: experiment_step.run | length == 0
+
 - name: Do that run
   ansible.builtin.include_role:
     name: wukongim.triage.triage
-    rolespec_validate: false
   vars:
     triage_extra_vars: "{{ experiment_step.run }}"
     triage_purpose: "{{ experiment_step.purpose | default('target') }}"
     triage_fail_on: never
-  when: experiment_step.run | length > 0
 
 - name: Stop an experiment without a healthy baseline
   ansible.builtin.fail:
@@ -24,7 +25,3 @@
     - experiment_step.purpose | default('') == 'experiment'
     - wk_request.scenario != 'smoke-default'
     - baseline_found.refused
-
-- name: Go on with the next one
-  ansible.builtin.include_tasks: next_run.yml
-  when: experiment_step.run | length > 0

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from tests.programs import ROOT, run
+
 PLAYBOOKS = Path(__file__).resolve().parents[2] / "playbooks"
 
 
@@ -14,3 +16,40 @@ def test_no_included_tasks_are_called_like_a_playbook() -> None:
     assert plays
     assert tasks
     assert plays & tasks == set()
+
+
+def test_no_role_is_used_without_checking_its_arguments() -> None:
+    files = [*PLAYBOOKS.rglob("*.yml"), *ROOT.glob("roles/*/tasks/**/*.yml")]
+    assert [file for file in files if "rolespec_validate" in file.read_text()] == []
+
+
+EXPERIMENT = """
+from ansible.plugins.action import ActionBase
+class ActionModule(ActionBase):
+    _requires_connection = False
+    def run(self, tmp=None, task_vars=None):
+        number, depth, parent = self._task.args["last"].get("number", 0) + 1, 0, self._task
+        while parent := parent._parent:
+            depth += 1
+        with open(task_vars["depths"], "a") as file:
+            print(depth, file=file)
+        return {"number": number, "run": {"scenario": "custom"} if number < 52 else {}}
+"""
+
+
+def test_the_loop_over_runs_does_not_nest_deeper_with_each_run(tmp_path: Path) -> None:
+    collection = tmp_path / "ansible_collections" / "wukongim" / "triage"
+    stand_ins = {"plugins/action/wk_experiment.py": EXPERIMENT, "roles/triage/tasks/main.yml": "[]"}
+    for name, text in stand_ins.items():
+        (collection / name).parent.mkdir(parents=True)
+        (collection / name).write_text(text)
+    done = run(
+        "ansible-playbook",
+        "playbooks/history.yml",
+        f"--extra-vars=depths={tmp_path}/depths",
+        ANSIBLE_COLLECTIONS_PATH=str(tmp_path),
+        ANSIBLE_STDOUT_CALLBACK="default",
+    )
+    assert done.returncode == 0, done.stdout + done.stderr
+    depths = (tmp_path / "depths").read_text().split()
+    assert (len(depths), len(set(depths))) == (52, 2)

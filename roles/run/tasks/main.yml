@@ -22,7 +22,6 @@
         - name: Bring up the stack
           ansible.builtin.import_role:
             name: wukongim.triage.stack
-            rolespec_validate: false
           vars:
             stack_state: created
 
@@ -30,12 +29,10 @@
           ansible.builtin.import_role:
             name: wukongim.triage.evidence
             tasks_from: start
-            rolespec_validate: false
 
         - name: Start the nodes
           ansible.builtin.import_role:
             name: wukongim.triage.stack
-            rolespec_validate: false
           vars:
             stack_state: started
 
@@ -50,7 +47,6 @@
           ansible.builtin.import_role:
             name: wukongim.triage.evidence
             tasks_from: follow
-            rolespec_validate: false
   rescue:
     - name: Ask every host whether it answers
       ansible.builtin.raw: "true"
@@ -81,13 +77,11 @@
               ansible.builtin.import_role:
                 name: wukongim.triage.evidence
                 tasks_from: hand_in
-                rolespec_validate: false
           always:
             # Whatever becomes of the evidence, no node and no load goes on running.
             - name: Take down the stack
               ansible.builtin.import_role:
                 name: wukongim.triage.stack
-                rolespec_validate: false
               vars:
                 stack_state: absent
               when:
@@ -100,7 +94,6 @@
           ansible.builtin.import_role:
             name: wukongim.triage.evidence
             tasks_from: pack
-            rolespec_validate: false
       rescue:
         # The run stays open: the next command finishes its bundle, and this is why it had to.
         - name: Note why there is no bundle yet

@@ -26,5 +26,4 @@ argument_specs:
       triage_fail_on:
         type: str
         choices: [unhealthy, never]
-        default: "{{ wk_request.fail_on }}"
-        description: Whether the play fails for every verdict but C(healthy).
+        description: Whether the play fails for every verdict but C(healthy). If not set, C(fail_on) decides.

@@ -10,7 +10,6 @@
 - name: Check the request and the hosts
   ansible.builtin.import_role:
     name: wukongim.triage.preflight
-    rolespec_validate: false
   vars:
     preflight_extra_vars: "{{ triage_extra_vars }}"
 
@@ -22,19 +21,17 @@
   when: wk_request.scenario != 'smoke-default'
 
 - name: Run the scenario
-  ansible.builtin.import_role:
+  ansible.builtin.include_role:
     name: wukongim.triage.run
-    rolespec_validate: false
   vars:
     run_request: "{{ wk_request }}"
     run_purpose: "{{ triage_purpose }}"
   when: wk_request.scenario == 'smoke-default' or not baseline_found.refused
 
 - name: Judge the bundle and write the reports
-  ansible.builtin.import_role:
+  ansible.builtin.include_role:
     name: wukongim.triage.report
-    rolespec_validate: false
   vars:
     report_bundle: "{{ wk_request.runs_dir }}/{{ wk_request.bundle_id }}"
-    report_fail_on: "{{ triage_fail_on }}"
+    report_fail_on: "{{ triage_fail_on | default(wk_request.fail_on) }}"
   when: triage_judge

@@ -39,7 +39,7 @@ def watch(ring_mb: int, bundles_per_hour: int, **options: list[str]) -> int:
     Choose the cluster with -i, as in docs/your-cluster.md. Nothing in it is changed. When something
     fails, a bundle of the last minutes is written. Ctrl-C ends the watch.
     """
-    ended = run_to_end("playbooks/watch.yml", options, scenario="attached")
+    ended = run_to_end("playbooks/check_attached.yml", options, scenario="attached")
     if ended.rc != 0 or ended.request is None:
         return code_of(ended)
     from wktriage.run.watch import Watch

@@ -1,6 +1,6 @@
 ---
-# Checks what is to be watched. The command watches: a playbook would take too much for days.
-- name: Watch
+# Checks that the inventory names a running cluster that "wktriage watch" can watch from this machine.
+- name: Check the running cluster
   hosts: wk_stack
   gather_facts: false
   tasks:
