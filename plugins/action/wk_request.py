@@ -54,6 +54,7 @@ class ActionModule(TriageAction):
         return {
             "changed": built,
             "request": request.as_dict(),
+            "attached": driver.attached,
             "ports": driver.ports(request),
             "peers": driver.peers(request),
         }

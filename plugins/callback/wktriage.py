@@ -40,12 +40,12 @@ from ansible.plugins.callback.default import CallbackModule as DefaultCallback
 from wktriage.core.errors import UsageError
 from wktriage.core.json_files import read_object
 from wktriage.core.terminal import visible
-from wktriage.plugin_support import console, inventories
+from wktriage.plugin_support import console, headings, inventories
 from wktriage.plugin_support.result_file import RESULT_FILE, tell
 from wktriage.run.record import RunPaths, interrupt
 
-#: Roles without a heading, since they only call others.
-GLUE_ROLES = frozenset({"run", "triage"})
+#: Tasks that only lead to others, and may be skipped with them.
+GLUE_ACTIONS = ("include_tasks", "include_role", "validate_argument_spec")
 DEBUG_ACTIONS = ("debug", "ansible.builtin.debug")
 #: Tasks that take at least this many seconds get their own line.
 SLOW_TASK_S = 2.0
@@ -53,17 +53,15 @@ STACK_GROUP = "wk_stack"
 PR_SET_PDEATHSIG = 1
 
 
-def role_path(task: Any) -> str:
-    """Return the roles that a task belongs to, outermost first, without GLUE_ROLES."""
-    names: list[str] = []
-    item = task
+def place_of(task: Any) -> tuple[list[str], str]:
+    """Return the roles of a task, innermost first, and its step: a stack's state, or its file."""
+    roles, state, item = [], None, task
     while item is not None:
-        role = getattr(item, "_role", None)
-        name = role.get_name(include_role_fqcn=False) if role else None
-        if name and name not in names and name not in GLUE_ROLES:
-            names.append(name)
+        if role := getattr(item, "_role", None):
+            roles.append(role.get_name(include_role_fqcn=False))
+        state = state or item.vars.get("stack_state")
         item = getattr(item, "_parent", None)
-    return " > ".join(reversed(names))
+    return roles, str(state or Path(task.get_path()).stem)
 
 
 def tie_to_controller() -> None:
@@ -103,6 +101,7 @@ class CallbackModule(DefaultCallback):
         self._hidden = False
         self._broken = False
         self._noting = False
+        self._attached = False
         self._run: RunPaths | None = None
         self._checkout: str | None = None
         self._pid = os.getpid()
@@ -133,7 +132,7 @@ class CallbackModule(DefaultCallback):
         self._clear_live()
         took = time.monotonic() - self._task_started
         if self._task is not None and took >= SLOW_TASK_S:
-            self._say(f"        {self._task.get_name(include_role_fqcn=False)} ({took:.1f} s)")
+            self._say(f"        {self._task.name or self._task.action} ({took:.1f} s)")
         self._task = None
 
     def _default(self, event: str, *arguments: Any) -> bool:
@@ -177,9 +176,16 @@ class CallbackModule(DefaultCallback):
     def v2_playbook_on_include(self, included_file: Any) -> None:
         self._default("v2_playbook_on_include", included_file)
 
+    def _heading(self, task: Any) -> str | None:
+        if task.action.endswith(GLUE_ACTIONS):
+            return None
+        topology = read_object(self._run.topology_file) if self._run else None
+        nodes = len(topology["nodes"]) if topology else None
+        return headings.heading(*place_of(task), nodes=nodes, attached=self._attached)
+
     def _begin(self, task: Any, prefix: str) -> None:
         self._finish_task()
-        phase = role_path(task)
+        phase = self._heading(task)
         if phase and phase != self._phase:
             self._phase = phase
             self._head(f"  {phase}")
@@ -189,7 +195,7 @@ class CallbackModule(DefaultCallback):
         # Following a collector shows its own progress.
         if not self._plain and task.args.get("state") != "followed":
             clock = console.elapsed(time.monotonic() - self._started)
-            self._put_live(f"[{clock}]     {task.get_name(include_role_fqcn=False)} ...")
+            self._put_live(f"[{clock}]     {task.name or task.action} ...")
 
     def v2_runner_on_ok(self, result: CallbackTaskResult) -> None:
         self._remember(result.result)
@@ -310,6 +316,7 @@ class CallbackModule(DefaultCallback):
             bundle = Path(str(opened["bundle"]))
             self._run = RunPaths(bundle.parent, bundle.name)
             self._checkout = result.get("checkout")
+        self._attached = result.get("attached", self._attached)
         # Results of an experiment stay hidden until all its runs have finished.
         self._hidden = self._hidden or bool(result.get("hides_verdicts"))
         if result.get("outcome_lines"):
@@ -323,7 +330,7 @@ class CallbackModule(DefaultCallback):
 
     def _box(self, title: str, lines: list[str], color: str) -> None:
         if self._plain:
-            shown = [f"{title.upper()} {line}" for line in lines]
+            shown = [f"{title.capitalize()}:", *(f"  {line}" for line in lines)]
         else:
             shown = console.box(lines, title, self._width())
         self._say("\n".join(shown), color)

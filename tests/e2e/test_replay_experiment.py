@@ -28,7 +28,7 @@ def test_a_setting_is_found_guilty_by_taking_it_away(tmp_path: Path) -> None:
     done = replay("playbooks/investigate.yml", incident="commitwin", **asked)
     assert done.returncode == 0, done.stdout[-4000:]
     assert "run 1 of 4, about" in done.stdout
-    assert "VERDICT" not in done.stdout
+    assert "Verdict:" not in done.stdout
     (name,) = (p.name for p in (tmp_path / "cases").iterdir() if not p.name.startswith("."))
     case = Case.load(tmp_path / "cases", name)
     first, repeated = case.document.runs

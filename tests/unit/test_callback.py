@@ -102,7 +102,7 @@ def test_a_failure_shows_every_cause_and_a_verdict_is_none(playbook: Path) -> No
         "rc: 7",
         "\\x1b[31mlast",
         "a word",
-        "VERDICT category   send_path",
+        "\n  category   send_path",
         "not healthy: n2 was",
     ):
         assert shown in out

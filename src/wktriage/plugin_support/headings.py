@@ -1,0 +1,39 @@
+"""The headings that tell a user what a playbook is doing."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from wktriage.report.verdict_text import counted
+
+_HEADINGS = {
+    "preflight": "Checking the request and the hosts",
+    "baseline": "Looking for a healthy baseline",
+    "stack identified": "Preparing the build",
+    "stack created": "Creating the cluster",
+    "stack started": "Starting {nodes}",
+    "stack loaded": "Starting the load",
+    "stack absent": "Stopping the cluster",
+    "evidence follow": "Measuring",
+    "evidence hand_in": "Fetching the evidence",
+    "evidence pack": "Packing the evidence",
+    "report": "Writing the report",
+}
+
+
+def heading(roles: Sequence[str], step: str, *, nodes: int | None, attached: bool) -> str | None:
+    """Return the heading for a step of the first of ``roles``; None keeps the previous one.
+
+    The other roles are those that called it. An ``attached`` cluster is never started or stopped.
+    """
+    if not roles or (attached and roles[0] == "stack"):
+        return None
+    text = _HEADINGS.get(f"{roles[0]} {step}") or _HEADINGS.get(roles[0])
+    if text is None:
+        return None
+    text = text.format(nodes=counted(nodes, "node") if nodes else "the nodes")
+    if "preflight" in roles and roles[0] != "preflight":
+        return f"{text} (interrupted run)"
+    if "baseline" in roles and {"run", "report"} & set(roles):
+        return f"{text} (baseline)"
+    return text
