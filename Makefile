@@ -20,7 +20,7 @@ PIP_INSTALL = $(BIN)/python -m pip install --quiet --disable-pip-version-check -
 COMPILE = $(BIN)/uv pip compile pyproject.toml --quiet --universal --python-version 3.11 \
   --generate-hashes --no-emit-index-url --no-emit-find-links --no-header --extra build
 
-.PHONY: help setup triage test lint lint-ruff lint-mypy lint-imports lint-hosts lint-yaml lint-ansible sanity format docs samples lock wheel clean
+.PHONY: help setup triage test quick lint lint-ruff lint-mypy lint-imports lint-hosts lint-yaml lint-ansible sanity format docs samples lock wheel clean
 
 help: ## Show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
@@ -35,6 +35,11 @@ test: $(VENV)/.dev ## Run every gate and every test that this machine can run
 	@log=$$(mktemp); nice $(MAKE) --no-print-directory lint JOBS=1 >$$log 2>&1 & gates=$$!; \
 	  $(BIN)/python -m pytest -n $(JOBS) --dist loadgroup --no-loadscope-reorder $(PYTEST_ARGS); \
 	  code=$$?; wait $$gates || code=1; cat $$log; rm $$log; exit $$code
+
+quick: $(VENV)/.dev ## Run ruff and the fast tests
+	@$(MAKE) --no-print-directory lint-ruff
+	$(BIN)/python -m pytest -q -n $(JOBS) tests/unit tests/contract \
+	  -m "not (slow or docker or hosts or browser or go or prometheus)" $(PYTEST_ARGS)
 
 lint: $(VENV)/.dev ## Run the static gates: ruff, mypy, rooms, yamllint, ansible-lint
 	@$(MAKE) --no-print-directory --keep-going --jobs=$(JOBS) --output-sync=target \

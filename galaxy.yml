@@ -10,7 +10,6 @@ description: Says why a WuKongIM cluster is slow, from evidence
 license: [Apache-2.0]
 tags: [monitoring, performance, wukongim]
 dependencies: {}
-repository: https://github.com/WuKongIM/WuKongIM
 build_ignore:
   - .*
   - "*.egg-info"
@@ -22,7 +21,6 @@ build_ignore:
   - collections
   - dist
   - docs
-  - faults
   - incidents
   - inventory
   - knobs
