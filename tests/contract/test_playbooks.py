@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
 from tests.programs import ROOT, run
 
 PLAYBOOKS = Path(__file__).resolve().parents[2] / "playbooks"
@@ -37,6 +38,7 @@ class ActionModule(ActionBase):
 """
 
 
+@pytest.mark.slow
 def test_the_loop_over_runs_does_not_nest_deeper_with_each_run(tmp_path: Path) -> None:
     collection = tmp_path / "ansible_collections" / "wukongim" / "triage"
     stand_ins = {"plugins/action/wk_experiment.py": EXPERIMENT, "roles/triage/tasks/main.yml": "[]"}

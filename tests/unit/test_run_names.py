@@ -13,7 +13,7 @@ from wktriage.core.errors import UsageError
 from wktriage.experiment.runner import open_bundle
 from wktriage.incidents.run_names import run_path
 
-INCIDENT = "b01"  # the smallest
+INCIDENT = "missing-two"  # a small one
 RUN = "20260102T000000Z-custom-0001"
 
 
@@ -42,7 +42,7 @@ def test_an_unknown_run_is_refused(name: str, tmp_path: Path) -> None:
 
 @pytest.mark.usefixtures("runs")
 @pytest.mark.parametrize(
-    "command", ["classify", "explain", "export", "open", "verify", "compare b01"]
+    "command", ["classify", "explain", "export", "open", "verify", "compare refused"]
 )
 def test_commands_take_incidents_and_archives_and_default_to_latest(command: str) -> None:
     words = command.split()

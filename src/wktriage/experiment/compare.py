@@ -72,8 +72,8 @@ def fingerprint_of(bundle: Bundle) -> Mapping[str, Any]:
     document = bundle.shown_json("fingerprint.json")
     if document is None or not isinstance(document.get("inputs"), dict):
         raise UsageError(
-            f"{bundle.root} can't be compared: it has no usable fingerprint.json, which says how "
-            "the run was started"
+            f"{bundle.bundle_id} can't be compared: it has no usable fingerprint.json, which "
+            "says how the run was started"
         )
     return fingerprint.current(document)
 
