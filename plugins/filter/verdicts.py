@@ -21,7 +21,7 @@ from wktriage.incidents.run_names import run_path
 from wktriage.report.summary import render
 
 
-def classify(run: str, runs_dir: str = "") -> dict[str, Any]:
+def classify(run: str, runs_dir: str = "") -> Mapping[str, Any]:
     with opened(run_path(run, paths.runs_dir(runs_dir))) as directory:
         return verdict_of(directory)
 
