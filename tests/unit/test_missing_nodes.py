@@ -92,3 +92,8 @@ def test_messages_that_were_never_sent_are_not_added_to_lost_ones() -> None:
     lost, unsent = impact({"symptom": {"shares": shares}}).split(", ")
     assert (lost.split()[0], unsent.split()[0]) == ("2", "16")
     assert "not_sent" in IMPACTS[unsent.partition("% ")[2]]
+
+
+def test_a_pause_from_before_the_window_is_not_dated(tmp_path: Path) -> None:
+    signals = Scenario(tmp_path, resource=lambda _node, _second: {"state": "paused"}).signals()
+    assert {(s.value, s.since) for s in signals.per_node("node_paused").values()} == {(True, None)}

@@ -50,3 +50,9 @@ def test_another_cluster_on_the_host_hides_no_dead_node(runs: Path, tmp_path: Pa
     with (run / "docker-stats.jsonl").open("a") as stats:
         stats.write('{"Name":"other-wk-node2-1","CPUPerc":"9%"}\n')
     assert signals.compute(Bundle.open(run)).value("node_exited", "wk-node2") is True
+
+
+def test_a_simulator_that_was_running_already_keeps_its_users(runs: Path, tmp_path: Path) -> None:
+    env = Path(shutil.copytree(runs / "healthy", tmp_path / "run")) / "env.txt"
+    env.write_text(env.read_text().replace("UID_PREFIX=", "UID_PREFIX=new-"))
+    assert verdict_of(env.parent)["category"] == "healthy"

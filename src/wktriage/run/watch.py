@@ -353,7 +353,7 @@ class Watch:
             if since < MINUTE and event["action"] in EVENTS:
                 yield name, f"{name} {EVENTS[event['action']]}"
             elif state not in (None, "running"):
-                yield name, f"{name} is {state}"
+                yield name, f"{name} is not running ({state})"
             elif self._run.silent(node):
                 yield name, f"{name} does not answer"
         for signal, value in self._seen.items():

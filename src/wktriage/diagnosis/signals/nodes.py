@@ -236,10 +236,13 @@ def _states(ctx: Context, node: str) -> list[UsageSample]:
 def _state_seen(
     ctx: Context, node: str, states: list[UsageSample], found: list[UsageSample]
 ) -> Seen:
-    """Return true since the first of ``found``, the samples with a certain state."""
+    """Return true since the first of ``found``, the samples with a certain state.
+
+    If the first sample already has it, it is unknown since when.
+    """
     before = [s.time for s in states if s.time < found[0].time]
     cites = ctx.cite_usage(node, found[:2], "state")
-    return Seen(True, cites, found[0].time, before[-1] if before else None)
+    return Seen(True, cites, found[0].time, before[-1]) if before else Seen(True, cites)
 
 
 @of_nodes("node_standstill_ratio", why="no CPU samples of the nodes")

@@ -408,7 +408,8 @@ def _mismatch(ctx: Context) -> Found:
     source = "config/workload.json"
     asked = ctx.bundle.read_json(source)
     if asked is None and ctx.bundle.env:
-        asked, source = ctx.bundle.workload, "env.txt"
+        # WuKongIM's script makes up a new prefix even if it starts no simulator (--no-up).
+        asked, source = {**ctx.bundle.workload, "uid_prefix": None}, "env.txt"
     if not asked or not ctx.config:
         return Seen(None)
     different = [
