@@ -97,3 +97,9 @@ def test_messages_that_were_never_sent_are_not_added_to_lost_ones() -> None:
 def test_a_pause_from_before_the_window_is_not_dated(tmp_path: Path) -> None:
     signals = Scenario(tmp_path, resource=lambda _node, _second: {"state": "paused"}).signals()
     assert {(s.value, s.since) for s in signals.per_node("node_paused").values()} == {(True, None)}
+
+
+def test_a_node_of_an_older_cluster_is_not_said_to_have_never_started(tmp_path: Path) -> None:
+    run = Scenario(tmp_path, sent=lambda s: 900 + s, scrape=lambda _node, _when: None)
+    run.without = ("health.jsonl",)
+    assert run.signals().value("node_never_up", "wk-node1") is None

@@ -85,14 +85,15 @@ def _stats(line: int, data: Mapping[str, Any]) -> Stats:
         line,
         parse_time(data.get("sample_time", data.get("time"))),
         str(data.get("Name") or data.get("name") or ""),
-        _fraction(data.get("CPUPerc")),
+        parse_percent(data.get("CPUPerc")),
         parse_duration(data.get("cpu_time")) if nanoseconds is None else nanoseconds / 1e9,
         number(memory) or parse_size(used),
         number(data.get("MemLimit")) or parse_size(limit),
     )
 
 
-def _fraction(percent: object) -> float | None:
+def parse_percent(percent: object) -> float | None:
+    """Convert a percentage such as ``12.5%`` to a fraction; None for anything else."""
     try:
         return number(float(percent.rstrip("%")) / 100) if isinstance(percent, str) else None
     except ValueError:

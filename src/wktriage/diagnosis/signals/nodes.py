@@ -114,7 +114,8 @@ def _never_up(ctx: Context, node: str) -> Found:
     answers = answers or ctx.cite_templates(ctx.logs[node].matching("internal.app.started")[:1])
     if answers:
         return Seen(False, answers)
-    if _attached(ctx):
+    # In an older cluster, the log with the start-up message may have been rotated.
+    if _attached(ctx) or any(sample.sent for sample in ctx.samples[:1]):
         return "the cluster was running before the collector started"
     failed = [ctx.bundle.cite(rel) for rel in metrics.failed_scrapes(node)[:2]]
     return Seen(True, failed + _cite_probes(ctx, [p for p in probes if p.kind == "healthz"][-1:]))
