@@ -11,9 +11,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 from tests.incidents import copied
 
+from wkreplay.surfaces import parse_size
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.citations import verify_citation
-from wktriage.bundle.readers import prom, status, usage
+from wktriage.bundle.readers import container_stats, prom, status
 from wktriage.cli.commands.verify import citations
 from wktriage.core import json_files
 from wktriage.diagnosis.verdict import judge
@@ -85,6 +86,6 @@ def test_a_family_with_a_value_that_is_not_finite_is_unknown(value: str) -> None
 
 @pytest.mark.parametrize("text", ["nan%", "inf%", "1e999%", "9" * 400 + "%", "%", "", "x"])
 def test_a_percentage_that_is_not_finite_is_unknown(text: str) -> None:
-    assert usage.parse_percent(text) is None
-    assert usage.parse_size("9" * 400 + "GiB") is None
-    assert usage.parse_percent("12.5%") == 0.125
+    assert container_stats.parse_percent(text) is None
+    assert parse_size("9" * 400 + "GiB") is None
+    assert container_stats.parse_percent("12.5%") == 0.125
