@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from tests import signalfakes
 from tests.unit.recorded import NODES, T0, Scenario, at, gateway
 
 from wktriage.diagnosis.verdict import judge
@@ -103,3 +104,9 @@ def test_a_node_of_an_older_cluster_is_not_said_to_have_never_started(tmp_path: 
     run = Scenario(tmp_path, sent=lambda s: 900 + s, scrape=lambda _node, _when: None)
     run.without = ("health.jsonl",)
     assert run.signals().value("node_never_up", "wk-node1") is None
+
+
+def test_nodes_that_gave_up_waiting_for_a_dead_one_are_not_blamed() -> None:
+    waiting = {"node_never_up": True, "node_exited": True}
+    nodes = {node: waiting | {"node_down_throughout": node == "wk-node2"} for node in NODES}
+    assert signalfakes.diagnose(signalfakes.run(nodes)).nodes == ("wk-node2",)

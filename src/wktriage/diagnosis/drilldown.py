@@ -103,6 +103,9 @@ class Diagnosis:
         """Failures of further nodes, each node once: one dead node must not hide another."""
         if self.cause is None or self.kind not in ("run", "event") or self.cause.everywhere:
             return ()
+        # The peers of a node that does not start give up waiting for it, and exit.
+        if self.cause.element == "never_ran" and self.cause.nodes:
+            return ()
         named, failures = set(self.cause.nodes), []
         for state in self.others:
             if state.cause.kind != "event" or state.component != "node_process":
