@@ -115,7 +115,7 @@ causes:
       and not seen(status_unreadable_rows > 0 and connections_after > 0 and active_channels > 0)
     nodes:
       - node_start_failed == true or node_panics > 0 or node_absent == true
-      - node_never_up == true and node_down_throughout == true
+      - node_never_up == true and node_stopped_at_end == true
       - node_never_up == true
     category: {any: baseline_health}
     message:

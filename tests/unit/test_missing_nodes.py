@@ -108,5 +108,5 @@ def test_a_node_of_an_older_cluster_is_not_said_to_have_never_started(tmp_path: 
 
 def test_nodes_that_gave_up_waiting_for_a_dead_one_are_not_blamed() -> None:
     waiting = {"node_never_up": True, "node_exited": True}
-    nodes = {node: waiting | {"node_down_throughout": node == "wk-node2"} for node in NODES}
+    nodes = {node: waiting | {"node_stopped_at_end": node == "wk-node2"} for node in NODES}
     assert signalfakes.diagnose(signalfakes.run(nodes)).nodes == ("wk-node2",)

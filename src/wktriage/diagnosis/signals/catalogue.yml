@@ -444,6 +444,12 @@ signals:
     scope: node
     meaning: Requests to the node failed, and no answer or running process of it was seen in the window
     source: health.jsonl, metrics/, resources.jsonl, docker-stats.jsonl
+  - name: node_stopped_at_end
+    title: a node that was stopped at the end
+    unit: "bool"
+    scope: node
+    meaning: The node's container or process was not running in the last sample
+    source: resources.jsonl
   - name: node_recent_start
     title: age of a node that started recently
     unit: "s"

@@ -325,6 +325,12 @@ def _gone(ctx: Context, node: str) -> Found:
     }
 
 
+@of_nodes("node_stopped_at_end", why=NO_STATES)
+def _stopped_at_end(ctx: Context, node: str) -> Found:
+    last = _states(ctx, node)[-1:]
+    return Seen(any(s.state in GONE_STATES for s in last), ctx.cite_usage(node, last, "state"))
+
+
 def _cite_event(ctx: Context, event: Row) -> Citation:
     return ctx.cite_row("events.jsonl", event, "/action")
 
