@@ -8,6 +8,7 @@ import gzip
 import html
 import itertools
 import json
+import shutil
 import time
 import tomllib
 from collections.abc import Callable
@@ -330,6 +331,10 @@ HOSTILE = (
     "$2a$",
     "密码是",
     "--a ",
+    " a/b.c/",
+    " a.(*b).",
+    "/token: ",
+    "hook://a/",
     "\\",
     *WORDS["tokens"][::9],
 )
@@ -408,3 +413,44 @@ def test_a_bundle_may_have_many_files_of_configuration() -> None:
     redactor = Redactor()
     text = "".join(f"a{n} = {n}\n" for n in range(2000))
     assert {redact(f"config/node{n}.toml", text, redactor) for n in range(60)} == {text}
+
+
+def test_numbers_and_webhook_tokens_of_the_configuration_go_everywhere(tmp_path: Path) -> None:
+    (tmp_path / "env.txt").write_text(
+        "WK_CLUSTER_JOIN_TOKEN=55102938\nWK_WEBHOOK_HTTP_ADDR=http://biz/im/9f8e7d6c5b\n"
+    )
+    log = tmp_path / "a.log"
+    log.write_text("got 55102938\nPOST /im/9f8e7d6c5b\nsent 1551029384\n")
+    redaction.redact_tree(tmp_path)
+    assert log.read_text() == "got REDACTED\nPOST /im/REDACTED\nsent 1551029384\n"
+
+
+STACKS = Path(__file__).parents[1] / "fixtures" / "go-stacks"
+
+
+@pytest.mark.parametrize(
+    "name", ["goroutine-1.txt", "goroutine-2.txt", "goroutine.pb.gz", "panic.log"]
+)
+def test_functions_and_files_of_go_stay(tmp_path: Path, name: str) -> None:
+    path = Path(shutil.copy(STACKS / name, tmp_path))
+    redaction.redact_tree(tmp_path)
+    assert b"UpdateToken" in read(path)
+    assert read(path) == read(STACKS / name)
+
+
+@pytest.mark.parametrize(
+    "logged",
+    [
+        lambda stack: json.dumps({"msg": "panic", "stack": stack}),
+        lambda stack: json.dumps({"msg": "panic", "stack": stack})[:-2],
+        lambda stack: "".join(f"wk-node1 | {line}\n" for line in stack.splitlines()),
+    ],
+    ids=["in JSON", "in JSON that was cut", "behind a prefix"],
+)
+def test_a_logged_panic_loses_its_secret_but_not_its_stack(logged: Callable[[str], str]) -> None:
+    stack = (STACKS / "panic.log").read_text()
+    assert redaction.redact_text(logged(stack)) == logged(stack)
+    shown = redaction.redact_text(logged(f"token=tangerine \n{stack}"))
+    assert "tangerine" not in shown
+    frames = [line.strip().partition("(0x")[0] for line in stack.splitlines() if "/im/" in line]
+    assert [frame for frame in frames if frame.split()[0] not in shown] == []

@@ -3,26 +3,36 @@
 In configuration, only values known to be harmless are kept: numbers, times, files, hosts, and words
 that WuKongIM and Go use. All others are replaced by a short keyed hash. In rows, logs, scrapes and
 profiles, these are hidden: values of names such as "password", random-looking words, secrets found
-in the configuration, and unknown words in sentences about secrets.
+in the configuration, and unknown words in sentences about secrets. The names of Go's functions
+and files are kept.
 """
 
 from __future__ import annotations
 
 import gzip
 import re
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
 from wktriage.bundle import layout
-from wktriage.bundle.redaction import configuration, vocabulary
+from wktriage.bundle.redaction import configuration, detection, vocabulary
 from wktriage.bundle.redaction.configuration import is_configuration
 from wktriage.bundle.redaction.redactor import Redactor
 from wktriage.core import protobuf
 from wktriage.core.text import HIDDEN
 
-__all__ = ["HIDDEN", "Redactor", "is_configuration", "learn", "redact_text", "redact_tree"]
+__all__ = [
+    "HIDDEN",
+    "Redactor",
+    "is_configuration",
+    "learn",
+    "redact_output",
+    "redact_text",
+    "redact_tree",
+]
 
 SCHEMA_VERSION = 1
 FILE_CAP = 256 << 20
@@ -30,6 +40,7 @@ FILE_CAP = 256 << 20
 
 RULES = {
     "setting": "a value in the configuration that is not known to be harmless",
+    "comment": "a comment in the configuration",
     "named-value": "the value of a name such as password or token",
     "known-secret": "a secret from the configuration or the command's options",
     "form": "a known format of secrets: token, private key, user and password in a URL",
@@ -44,6 +55,17 @@ _BASE64_LINE = re.compile(rb"[A-Za-z0-9+/=]{1,80}\s*")
 def redact_text(text: str, redactor: Redactor | None = None) -> str:
     """Return text from evidence with secrets redacted."""
     return _lines(_encoded(text), redactor or Redactor()).decode("utf-8", "replace")
+
+
+def redact_output(output: bytes, command: str, environment: Mapping[str, str]) -> bytes:
+    """Redact what a shell command printed, including secrets from its text and its environment."""
+    found = [command[start:end] for start, end, _ in detection.find(command, {})]
+    # Of user:password, the password may be printed alone.
+    redactor = Redactor(secret.rpartition(":")[2] for secret in found)
+    for name, value in environment.items():
+        if vocabulary.is_secret_setting(name, value):
+            redactor.learn(value, named=True)
+    return _lines(output, redactor)
 
 
 def learn(name: str, text: str, redactor: Redactor) -> None:
@@ -143,21 +165,27 @@ def _encoded(text: str) -> bytes:
 def _profile(data: bytes, redactor: Redactor) -> bytes:
     """Redact the strings of a pprof profile; their length does not change.
 
-    Field 6 of a profile has the strings, field 2 the samples. Field 3 of a sample has its labels:
-    indexes of key and value in the strings. Raises ValueError for an invalid profile.
+    Field 6 of a profile has the strings, field 5 the functions, field 2 the samples. Fields 2 to 4
+    of a function are its names and its file, and field 3 of a sample has its labels, all as indexes
+    in the strings. Raises ValueError for an invalid profile.
     """
     left = protobuf.Left(protobuf.FIELDS_CAP)
 
-    def inside(message: bytes, wanted: int) -> list[bytes]:
-        found = protobuf.fields(message, left)
-        return [value for n, value in found if n == wanted and isinstance(value, bytes)]
+    def inside(fields: Iterable[tuple[int, int | bytes]], wanted: int) -> list[bytes]:
+        return [value for n, value in fields if n == wanted and isinstance(value, bytes)]
 
     try:
-        strings = inside(data, 6)
-        keys = {n for n, text in enumerate(strings) if vocabulary.says_secret(_decoded(text))}
-        hidden = {text for text in strings if _lines(text, redactor) != text}
-        for sample in inside(data, 2) if keys else ():
-            for label in map(dict, (protobuf.fields(part, left) for part in inside(sample, 3))):
+        profile = [field for field in protobuf.fields(data, left) if field[0] in (2, 5, 6)]
+        strings = inside(profile, 6)
+        functions = (protobuf.fields(function, left) for function in inside(profile, 5))
+        # Nearly all strings are these, which the compiler wrote.
+        symbols = {index for function in functions for n, index in function if n in (2, 3, 4)}
+        others = {n: text for n, text in enumerate(strings) if n not in symbols}
+        keys = {n for n, text in others.items() if vocabulary.says_secret(_decoded(text))}
+        hidden = {text for text in others.values() if _lines(text, redactor) != text}
+        for sample in inside(profile, 2) if keys else ():
+            labels = inside(protobuf.fields(sample, left), 3)
+            for label in (dict(protobuf.fields(part, left)) for part in labels):
                 value = strings[int(label.get(2, 0))]
                 if label.get(1) in keys and not vocabulary.is_plain("", _decoded(value)):
                     hidden.add(value)

@@ -19,6 +19,7 @@ EVIDENCE = frozenset({".jsonl", ".json", ".log", ".prom", ".gz", ".txt", ".err"}
 _SETTING = re.compile(
     r"""(\s*(?:export\s+)?([\w.-]+)(?:[ \t]*[=:][ \t]*|[ \t]+)["']?)(.*?)(["']?\s*)""", re.S
 )
+_COMMENT = re.compile(r"(?:^|[ \t])#.*|^[ \t]*;.*", re.M)
 _SECTION = re.compile(r"\s*\[([^\]]+)\]\s*")
 
 
@@ -32,9 +33,10 @@ def is_configuration(name: str) -> bool:
 def redact(name: str, text: str, redactor: Redactor) -> str:
     """Return a configuration file with a hash for each value that is not known to be harmless.
 
-    If anything is redacted, comments are removed, too. Raises ValueError for an invalid file.
+    Comments are removed: old passwords are kept there. Raises ValueError for an invalid file.
     """
     suffix = PurePath(name).suffix
+    redactor.counts.update("comment" for _ in _COMMENT.finditer(text))
     if suffix not in {".toml", ".yml", ".yaml", ".json"}:
         return "".join(_lines(text, redactor))
     try:
@@ -43,7 +45,7 @@ def redact(name: str, text: str, redactor: Redactor) -> str:
         fresh = redactor.settings(document)
     except RecursionError as exc:
         raise ValueError("nested too deep") from exc
-    if fresh == document and all(redactor.text(said) == said for said in re.findall("#.*", text)):
+    if fresh == document and "#" not in text:
         return text
     if suffix == ".json":
         return object_text(fresh)
@@ -55,10 +57,10 @@ def redact(name: str, text: str, redactor: Redactor) -> str:
 def _lines(text: str, redactor: Redactor) -> Iterator[str]:
     """Redact lines such as ``name = value``; a line without a name counts as a value."""
     section: tuple[str, ...] = ()
-    for line in text.splitlines(keepends=True):
+    for line in _COMMENT.sub("", text).splitlines(keepends=True):
         if named := _SECTION.fullmatch(line):
             section = (named[1],)
-        if named or not line.strip() or line.lstrip()[0] in "#;":
+        if named or not line.strip():
             yield redactor.text(line)
         elif setting := _SETTING.fullmatch(line):
             value = redactor.settings(setting[3], (*section, setting[2])) if setting[3] else ""

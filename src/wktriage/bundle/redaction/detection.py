@@ -34,6 +34,13 @@ _LONG = re.compile(r"[\w!#$%&*+/?^~-]{14,}={0,2}", re.A)
 _SHARED = re.compile(r"sha\d+-|LS0tLS1CRUdJTiBDRVJU|/(?:tmp|var|run)/")
 _OWNER = re.compile(r"""([\w.-]{1,60})["']?[ \t]{0,4}[=:]?[ \t]{0,4}["']?\Z""")
 
+_FRAME = re.compile(rf"""(?:(?<![^\s"`])|(?<=\\[nt]))(?:{one_of("frames").pattern})""")
+# Go puts the reason of an error behind its URL or file: Post "http://n1/user/token": EOF
+_FAILED_PATH = re.compile(r"""(?:://|(?<![^\s"])/)[^\s"?=]*"?: \Z""")
+_WEBHOOK = re.compile("hook|callback|notif", re.I)
+_URL_PATH = re.compile(r"""://[^\s"'<>/]{1,300}+(/[^\s"'<>?#\\]*+)""")
+_SEGMENT = re.compile(r"[\w~-]{8,}")
+
 _TOKENS = any_of(WORDS["tokens"])
 _FORMS = [re.compile(form.replace("TOKENS", _TOKENS), re.S) for form in WORDS["forms"]]
 _ESCAPED = one_of("escapes", re.I)
@@ -67,6 +74,14 @@ def _random(text: str, name: str) -> Iterator[Span]:
                 yield match.span()
 
 
+def webhook_tokens(text: str, name: str) -> Iterator[Span]:
+    """Yield the parts of a webhook's URL path that are not words; ``name`` is the text's field."""
+    for url in _URL_PATH.finditer(text) if _WEBHOOK.search(f"{name} {text}") else ():
+        for segment in _SEGMENT.finditer(text, *url.span(1)):
+            if re.search(r"\d{4}", segment[0]) or not vocabulary.is_known(segment[0]):
+                yield segment.span()
+
+
 def _named(text: str) -> Iterator[Span]:
     """Yield values of names such as "password", and unknown words in sentences about secrets."""
     position, told = 0, False
@@ -96,6 +111,9 @@ def _named(text: str) -> Iterator[Span]:
         hidden = value["value"].rstrip(",;: \t\r\n")
         begins, ends = value.start("value"), value.start("value") + len(hidden)
         bare = value.re is _BARE and text[sign.end() - 1] == " "
+        reason = bare and _FAILED_PATH.search(text, max(0, begins - 300), begins)
+        if reason and vocabulary.is_known(hidden):
+            continue
         if bare and _MORE_WORDS.match(text, ends):
             # A sentence: "password: must be set".
             told |= strong
@@ -142,7 +160,10 @@ def _known(text: str, known: Mapping[str, str]) -> Iterator[Span]:
         while start >= 0:
             pairs = zip(small[start : start + len(secret)], secret, strict=False)
             end = start + len([*itertools.takewhile(lambda pair: pair[0] == pair[1], pairs)])
-            yield start, end
+            # Digits inside a longer number are a measurement.
+            neighbours = small[start - 1 : start] + small[end : end + 1]
+            if not (secret.isdigit() and len(secret) < 12 and any(map(str.isdigit, neighbours))):
+                yield start, end
             start = small.find(head, end)
 
 
@@ -183,6 +204,8 @@ def find(
     is the field or setting that contains the text.
     """
     yield from ((*span, "known-secret") for span in _known(text, known))
+    text = _FRAME.sub(lambda frame: "." * len(frame[0]), text)
+    yield from ((*span, "form") for span in webhook_tokens(text, name))
     yield from ((*m.span("value"), "form") for form in _FORMS for m in form.finditer(text))
     yield from ((*span, "form") for span in _random(text, name))
     yield from ((*span, "named-value") for span in _named(text))

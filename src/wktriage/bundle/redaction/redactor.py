@@ -26,9 +26,12 @@ NODES = 50_000
 TEXT_CAP = 1 << 16
 """Characters kept of one text: a line of a log, or a value in a row."""
 
+LONG_NUMBER = re.compile(r"\d{8,}")
+"""A secret number of this length is hidden everywhere: a counter hardly ever has the same value."""
+
 ENVIRONMENTS = frozenset({"node_env", "environment", "env"})
 _DOCUMENTED = frozenset(name.replace(".", "_") for name in vocabulary.WORDS["settings"])
-_ASSIGNED = re.compile(r"(-{0,2}([A-Za-z_][\w.-]*)=)(.+)", re.S)
+_ASSIGNED = re.compile(r"(-{0,2}([A-Za-z_][\w.-]*)=)(?!=+\Z)(.+)", re.S)
 _LABEL = re.compile(r'([A-Za-z_]\w*)="((?:[^"\\]|\\.)*+)"')
 _SERIES = re.compile(rf"[A-Za-z_:][\w:]*\{{(?:{_LABEL.pattern},?)*+\}} ")
 
@@ -69,6 +72,7 @@ class Redactor:
         """
         for word in map(str.strip, value.splitlines() if named else re.split("[\n/?&=]", value)):
             odd = len(word) >= 6 and not word.isalpha() and not vocabulary.is_plain("", word)
+            odd |= LONG_NUMBER.fullmatch(word) is not None
             if (named and odd) or (len(word) >= 16 and (named or vocabulary.is_made_up(word, 16))):
                 self._know([word])
 
@@ -165,14 +169,23 @@ class Redactor:
             return {key: self._setting(inner, (*path, str(key))) for key, inner in value.items()}
         if isinstance(value, list):
             named = zip(value, self._told(value, *path[-1:]), strict=True)
-            return [self._setting(item, (*path, told)) for item, told in named]
+            # NAME=value has a name of its own.
+            return [
+                self._setting(item, path if _ASSIGNED.match(str(item)) else (*path, told))
+                for item, told in named
+            ]
         text, name = str(value), path[-1] if path else ""
-        if not isinstance(value, str | int | bytes) or vocabulary.is_plain(name, text):
-            return value
-        if assigned := _ASSIGNED.fullmatch(text):
-            return assigned[1] + str(self._setting(assigned[3], (assigned[2],)))
         secret = any(map(says_secret, path)) and not vocabulary.is_about(name)
-        if secret:
+        # A section such as [secrets] also has paths and small numbers that are not secret.
+        owner = "_".join(path[-2:]) if LONG_NUMBER.fullmatch(text) else name
+        if not any(vocabulary.is_secret_setting(each, text) for each in (name, owner)):
+            if not isinstance(value, str | int | bytes) or vocabulary.is_plain(name, text):
+                return value
+            if assigned := _ASSIGNED.fullmatch(text):
+                return assigned[1] + str(self._setting(assigned[3], (assigned[2],)))
+        tokens = [text[start:end] for start, end in detection.webhook_tokens(text, " ".join(path))]
+        self._know(token for token in tokens if not token.isalpha())
+        if secret or tokens:
             self._passwords.add(text)
         # The password may be the same as the user name.
         plain = _documented(path) or (text.isalpha() and vocabulary.is_public(name))

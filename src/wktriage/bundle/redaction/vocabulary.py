@@ -35,7 +35,8 @@ _AFFIX = re.compile(r"\A(?:re|pre|un|sub|non|mis|auto|multi|over)(?=\w{5})|s\Z")
 SHORT_NAMES = frozenset({"key", "keys", "code", "token", "tokens", "pass"})
 """For these names, the word before decides: an API key is secret, a sort key is not."""
 
-_PLAIN, _PUBLIC = one_of("plain", re.I), one_of("public", re.I)
+_PLAIN = re.compile("|".join([*WORDS["plain"], *WORDS["blank"]]), re.I)
+_BLANK, _PUBLIC = one_of("blank", re.I), one_of("public", re.I)
 _PLACE, _ORDINARY = one_of("places"), one_of("ordinary")
 _CODE, _ID = one_of("codes", re.I), one_of("ids", re.I)
 _MADE_UP = re.compile(r"(?=\D*\d)(?=[\W\d_]*[^\W\d_])[^/:]{6,}")
@@ -95,6 +96,13 @@ def is_plain(name: str, value: str) -> bool:
         return False
     identity = name[-2:].lower() == "id" and re.fullmatch("[0-9a-f-]{12,64}", bare)
     return bool(identity or _PUBLIC.search(name) or _PLAIN.fullmatch(bare))
+
+
+def is_secret_setting(name: str, value: str) -> bool:
+    """Return whether a setting is secret by its name alone, even if it is a number or a path."""
+    # The shell keeps its working directory in PWD.
+    other = has_word(name, "amounts") or _PUBLIC.search(name) or name in ("PWD", "OLDPWD")
+    return says_secret(name) and not other and not _BLANK.fullmatch(value.strip())
 
 
 def is_code(name: str, value: str) -> bool:

@@ -50,7 +50,7 @@ hints:
   - '(?<![a-z])(?:auth|jwt|basic|bearer|sign|iv|login|logon|code)(?![a-z])'
 # An address with a user or a long path, the option -u, and characters that stand for others.
 marks:
-  - ':[^\s@:]{0,300}+@|://[^\s"''<>/]{1,300}/[^\s"''<>]{16}|uth["'']?[:=]|\bpw[=: ]|-[uU](?:ser)?[ =]'
+  - ':[^\s@:]{0,300}+@|://[^\s"''<>/]{1,300}/[^\s"''<>]{8}|uth["'']?[:=]|\bpw[=: ]|-[uU](?:ser)?[ =]'
   - '\\[ux"/]|%[0-9A-Fa-f]{2}|&#?\w{2,6};|\$[2a]|\xc2\xad|\xe2\x80|\xe2\x81\xa0|\xef[\xbb-\xbd]'
 # With these in its name a token, a key or a random word is one of data: page_token, cache key.
 data: [
@@ -78,12 +78,17 @@ about: [
   method, alg, algorithm, issuer, username, url, host, version, cache, store, provider, source, driver,
   format, scope, scheme, helper, error, errors, reason, id, ids,
   强度, 长度, 策略, 状态, 数量, 次数]
+# With one of these in its name, a setting is an amount or a switch: token_ttl, max_tokens.
+amounts: [
+  ttl, timeout, expire, expires, expiry, expiration, lifetime, age, interval, rotation, seconds, ms,
+  days, min, max, limit, length, len, size, bytes, bits, count, rate, burst, cost, rounds, retries,
+  attempts, workers, port, "on", enable, disable]
 # What a value says of a secret without telling it: token=expired.
 said: [
   invalid, expired, missing, incorrect, required, empty, mismatch, unknown, unexpected, failed, ok,
   set, unset, wrong, bad, denied, rejected, refused, malformed, error, unauthorized, forbidden, full,
   default, disabled, enabled, present, absent, valid, accepted, created, updated, deleted, revoked,
-  rotated, refreshed, changed, done, bcrypt, scrypt, argon2, argon2id, pbkdf2, sha256, sha512, md5]
+  eof, rotated, refreshed, changed, done, bcrypt, scrypt, argon2, argon2id, pbkdf2, sha256, sha512, md5]
 # What such words begin with in other languages.
 stems: [
   не, слишком, коротк, длин, ист, провер, токен, парол, узел, узла, пользовател, ошиб, доступ, ключ,
@@ -107,6 +112,7 @@ next:
 # Under these names a number is secret, too.
 codes:
   - '(?:passw\w*|pwd|secret|pin|otp|(?:pass|time|sms|login|auth|access|security|verification).?code)\Z|[密口码]|подтвержд'
+  - '(?:join|api|access|auth|admin|manager|refresh).?(?:token|key)\Z'
 # Short ids.
 ids:
   - '[a-z]{1,2}\d{1,6}|(?-i:[A-Z]{2,5}\d{1,2})|(?:debug|node|worker|sim|slot|shard|sha|base|http|utf)\d{1,3}'
@@ -118,6 +124,8 @@ plain:
   # times, and paths of files
   - '\d{4}-\d\d-\d\d[T ][\d:.,]+(?:Z|[+-][\d:]+)?'
   - '\.{0,2}/(?:[\w.-]+/)+[\w.-]*'
+# What is no secret even as the value of a password.
+blank:
   # truth values, signs, and what is hidden already
   - 'true|false|yes|no|on|off|none|null|nil|<nil>?|~|[\W_]*|x{3,}'
   - '\[?REDACTED\S*|[\[(<]?(?:hidden|redacted|masked|removed|omitted)[\])>]?'
@@ -138,6 +146,17 @@ others:
   - '(?!(?:old|new|value|got|have|received|presented|provided|actual|want|expected)=)[\w.-]{1,60}=[^=].*|\w+://.*|/[\w./-]*\?.*'
   - '[0-9a-f]{40}|\d\d/\w{3}/\d{4}:.*|.*REDACTED.*'
 
+# Frames of Go's stack traces. Their names say "token" and look random, but they are evidence.
+frames:
+  # a file: /src/auth/token.go:42, auth/token.go:42 +0x1d
+  - '(?:[\w.@!+~-]{0,100}+/){2,30}+[\w.-]{1,100}\.(?:go|s)(?::\d++)?(?![\w.@/-])'
+  - '[\w./-]{1,200}\.(?:go|s):\d++(?= \+0x)'
+  # a method: user.(*App).UpdateToken
+  - '[\w./%~-]{1,300}+(?<=\.)\(\*\w{1,100}+(?:\[\.\.\.\])?\)\.(?:[\w.-]|\[\.\.\.\]|\(\*\w{1,100}+(?:\[\.\.\.\])?\)){1,300}+'
+  # a function, known by what follows: arguments, an offset, its goroutine, or its file
+  - '(?=[\w/%~-]{1,200}+\.)(?:[\w./%~-]|\[\.\.\.\]){1,400}+(?=\((?:\)|\.\.\.|\{{0,9}(?:0x|_|\}))|\+0x| in goroutine \d|(?:\n\t|\\n\\t)\S{1,300}\.go:)'
+  # a function with its import path, at the end of a line
+  - '[a-z][a-z0-9.-]{0,60}+(?:/[\w.%~-]{1,100}+(?=/)){0,20}+/[a-z][a-z0-9_%-]{0,60}+\.(?:[\w.-]|\[\.\.\.\]){1,200}+$'
 # Names of hosts, containers, runs, commits, and entries of caches: they have digits, too.
 ordinary:
   - '[A-Z]*+[a-z]*+\d*+(?:[._-][A-Z]*+[a-z]*+\d*+)*+|[0-9a-f]{40}(?:\+[0-9a-f]{64})?|(?:[A-Za-z]+-)+[0-9a-f]{12,64}'
@@ -181,7 +200,7 @@ forms:
   # several words as the value of a variable: "DB_PASSWORD=two words"
   - '["''](?i:\w{0,60}(?:pass|token|secret|pwd)\w{0,60})=(?P<value>[^"''\s]{1,200} [^"'']{1,500})["'']'
   # the address of a webhook
-  - '://[^\s"''<>]{1,300}?(?:hook|robot|bot|/services|/in)[^\s"''<>]{0,200}?[/=](?P<value>(?=\D{0,200}\d)[\w-]{16,}+)'
+  - '://(?>[^\s"''<>]{1,300}?(?:hook|robot|bot|/services|/in))[^\s"''<>]{0,200}?[/=](?P<value>(?=[\w-]{16})(?=\D{0,200}+\d)[\w-]++)'
   # user and password of a URL, then a user alone that is no mere name
   - ':(?:\\?/){2}(?P<value>[^\s"''<>@/?#:]{0,200}:(?!\d{1,5}(?:[/?#,]|\Z))[^\s"''<>]{1,300})@'
   - ':(?:\\?/){2}(?P<value>(?=[^@]{0,200}\d)[^\s"''<>@/?#:]{12,300})@'
