@@ -3,9 +3,15 @@
 from __future__ import annotations
 
 import json
+import os
+import signal
+import subprocess
+import sys
+import time
 from pathlib import Path
 from typing import Any
 
+import msgspec
 import pytest
 from msgspec.structs import replace
 from tests.repositories import commit, git
@@ -25,6 +31,13 @@ BINARIES = (
     'for p in wukongim wkbench; do cp code.txt "$WK_BUILD_DIRECTORY/$p"; '
     'chmod +x "$WK_BUILD_DIRECTORY/$p"; done'
 )
+# Like a task of Ansible, it dies of Ctrl-C without an exception.
+TASK = """
+import msgspec, signal, sys
+from wktriage.stack import builds
+signal.signal(signal.SIGINT, signal.SIG_DFL)
+builds.build(msgspec.json.decode(sys.argv[1], type=builds.Code), None)
+"""
 
 
 @pytest.fixture
@@ -96,9 +109,54 @@ class TestBuild:
         state = Path(f"/proc/{mark.read_text().strip()}/stat")
         assert not state.exists() or state.read_text().split()[2] == "Z"
 
+    @pytest.mark.parametrize("how", [signal.SIGINT, signal.SIGKILL])
+    def test_an_interrupted_build_leaves_nothing(
+        self, repository: Path, tmp_path: Path, how: int
+    ) -> None:
+        alive, temporary = tmp_path / "alive", tmp_path / "tmp"
+        os.mkfifo(alive)
+        temporary.mkdir()
+        code = code_of(repository, "old", f"(sleep 60; echo survived) > {alive} & wait")
+        with (
+            subprocess.Popen(
+                [sys.executable, "-c", TASK, msgspec.json.encode(code)],
+                env={**os.environ, "TMPDIR": str(temporary)},
+                start_new_session=True,
+            ) as task,
+            # Opens when the build runs, and ends with the last of its processes.
+            alive.open() as pipe,
+        ):
+            os.killpg(task.pid, how)
+            assert pipe.read() == ""
+        deadline = time.monotonic() + 30
+        while any(Path(code.directory).parent.iterdir()):
+            assert time.monotonic() < deadline
+            time.sleep(0.01)
+        assert git(repository, "worktree", "list").count("\n") == 0
+        assert list(temporary.iterdir()) == []
+
+    @pytest.mark.parametrize("end", [PLAY, "false"], ids=["built", "failed"])
+    def test_its_output_has_no_secrets(
+        self, repository: Path, monkeypatch: pytest.MonkeyPatch, end: str
+    ) -> None:
+        monkeypatch.setenv("REGISTRY_TOKEN", "lavender7")
+        command = (
+            'PASSWORD=tangerine; echo "got $PASSWORD and $REGISTRY_TOKEN"; '
+            f'echo "get https://ci:rosemary@proxy/x: 401"; {end}'
+        )
+        code = code_of(repository, "old", command)
+        try:
+            shown = builds.build(code, REPLAY).output.decode()
+        except BuildError as error:
+            shown = f"{error} {error.output.decode()}"
+        (file,) = Path(code.directory).parent.rglob("*.txt")
+        for text in (shown, file.read_text()):
+            assert "proxy/x: 401" in text
+            assert not any(secret in text for secret in ("tangerine", "lavender", "rosemary"))
+
     def test_a_build_may_clear_its_directory(self, repository: Path) -> None:
-        code = code_of(repository, "old", f'rm "$WK_BUILD_DIRECTORY"/*; {PLAY}')
-        assert [builds.build(code, REPLAY).output for _ in range(2)] == [b"", b""]
+        code = code_of(repository, "old", f'rm -f "$WK_BUILD_DIRECTORY"/*; {PLAY}')
+        assert [builds.build(code, REPLAY).output for _ in range(2)] == [b"built old\n"] * 2
 
     def test_of_output_without_end_the_end_is_kept(self, repository: Path) -> None:
         with pytest.raises(BuildError, match="took longer") as raised:

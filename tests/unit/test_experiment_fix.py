@@ -74,6 +74,7 @@ def test_what_go_said(events: list[str], result: str, tests: tuple[str, ...]) ->
         "go test ./...",
         "sh -c 'go test -run X'",
         "go vet -run X",
+        "GOPROXY=https://ci:tangerine@proxy.example.com go test -run X",
         "LD_PRELOAD=x go test -run X",
         "go test -run X -exec ./evil",
         "go test -run X -count=9",
@@ -83,6 +84,20 @@ def test_what_go_said(events: list[str], result: str, tests: tuple[str, ...]) ->
 def test_anything_but_one_focused_test_is_refused(command: str) -> None:
     with pytest.raises(UsageError, match="regression_test"):
         gotest.command_words(command)
+
+
+def test_settings_of_go_may_precede_the_test() -> None:
+    assert gotest.command_words(f"GOWORK=off {COMMAND}")[0] == {"GOWORK": "off"}
+
+
+@pytest.mark.parametrize("odd", [(Result.PASSED, ("p.A",), ""), (Result.FAILED, ("p.B",), "")])
+def test_one_other_result_in_five_is_flaky(
+    checkout: Path, monkeypatch: pytest.MonkeyPatch, odd: gotest.Attempt
+) -> None:
+    attempts = iter([*[(Result.FAILED, ("p.A",), "")] * 4, odd])
+    monkeypatch.setattr(gotest.shutil, "which", lambda name: name)
+    monkeypatch.setattr(gotest, "_attempt", lambda *_: next(attempts))
+    assert gotest.run(checkout, "base", COMMAND).result is Result.FLAKY
 
 
 def test_without_go_it_is_said(checkout: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -12,6 +12,7 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
 
+from wktriage.core import cleanup
 from wktriage.core.errors import InfraError, UsageError
 
 GIT_SECONDS = 120
@@ -133,18 +134,18 @@ def _log(checkout: Path, *arguments: str) -> list[Commit]:
 def worktree(checkout: Path, commit: str) -> Iterator[Path]:
     """Create a temporary worktree of a commit; the checkout itself does not change.
 
-    Raises InfraError when git can't create it.
+    It is removed even if this process is killed. Raises InfraError when git can't create it.
     """
-    with tempfile.TemporaryDirectory(prefix="wktriage-worktree-") as temporary:
+    temporary = tempfile.mkdtemp(prefix="wktriage-worktree-")
+    # Go makes its module cache read-only; git locks a worktree while it creates it.
+    remove = 'chmod -R u+w "$2"; git -C "$1" worktree remove --force --force "$2/tree"; rm -rf "$2"'
+    with cleanup.afterwards(remove, checkout, temporary):
         path = Path(temporary) / "tree"
         done = run(checkout, "worktree", "add", "--quiet", "--detach", str(path), commit)
         if done.returncode != 0:
             why = done.stderr.decode("utf-8", "replace").strip()[-300:]
             raise InfraError(f"{checkout}: git could not create a worktree of {commit}: {why}")
-        try:
-            yield path
-        finally:
-            run(checkout, "worktree", "remove", "--force", str(path))
+        yield path
 
 
 def run(checkout: Path, *arguments: str) -> subprocess.CompletedProcess[bytes]:

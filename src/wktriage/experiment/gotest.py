@@ -19,7 +19,8 @@ from pathlib import Path
 
 import msgspec
 
-from wktriage.core import git
+from wktriage.bundle.redaction import HIDDEN, redact_text
+from wktriage.core import cleanup, git
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.json_files import parse_object
 
@@ -95,6 +96,11 @@ def command_words(command: str) -> tuple[dict[str, str], list[str]]:
     environment = {}
     while words and _ENV.match(words[0]):
         name, _, value = words.pop(0).partition("=")
+        if HIDDEN in redact_text(value):
+            raise UsageError(
+                f"regression_test is stored in the case, and its {name} contains a secret: "
+                f"export {name} in your shell instead"
+            )
         environment[name] = value
     if words[:2] != ["go", "test"] or not any(w.startswith(("-run", "--run")) for w in words):
         raise UsageError(
@@ -155,7 +161,7 @@ def _add_tests(checkout: Path, tests_from: str | None, directory: Path) -> None:
 
 def _attempt(directory: Path, words: Sequence[str], environment: Mapping[str, str]) -> Attempt:
     # Output goes to a file, as it may not fit into memory. Go ends tests that hang (-timeout).
-    with tempfile.TemporaryFile() as output:
+    with tempfile.TemporaryFile() as output, cleanup.process_group() as group:
         subprocess.run(
             words,
             cwd=directory,
@@ -163,6 +169,7 @@ def _attempt(directory: Path, words: Sequence[str], environment: Mapping[str, st
             stdout=output,
             stderr=subprocess.STDOUT,
             env={**os.environ, **environment},
+            process_group=group,
             check=False,
         )
         output.seek(0)

@@ -9,8 +9,8 @@ import contextlib
 import os
 import secrets
 import shutil
-import signal
 import subprocess
+import tempfile
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -18,7 +18,8 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from wktriage.core import git, private_files
+from wktriage.bundle.redaction import redact_output
+from wktriage.core import cleanup, git, private_files
 from wktriage.core.errors import UsageError
 from wktriage.core.terminal import visible
 from wktriage.request.code import COMMAND, Code
@@ -46,7 +47,7 @@ class BuildError(UsageError):
 
 @dataclass(frozen=True)
 class Build:
-    """A finished build; ``output`` is the end of the command's output."""
+    """A finished build; ``output`` is the end of the command's output, without secrets."""
 
     code: Code
     output: bytes
@@ -79,15 +80,13 @@ def build(
     fresh = final.with_name(f".{final.name}.{secrets.token_hex(8)}")
     private_files.directory(fresh)
     start = time.monotonic()
-    try:
+    with cleanup.afterwards('rm -rf "$1"', fresh):
         # Images run as another user, who must be able to read this.
         with (
             private_files.umask(0o022),
             git.worktree(Path(code.repository), code.commit) as worktree,
         ):
-            problem = _run(code, worktree, fresh, seconds)
-        # There is none if the command has cleared its directory.
-        output = private_files.read(fresh / OUTPUT, KEPT_BYTES) or b""
+            problem, output = _run(code, worktree, fresh, seconds)
         missing = None if problem else driver.unbuilt(replace(code, directory=str(fresh)))
         if missing is not None:
             problem = f"succeeded, but {missing}"
@@ -101,17 +100,16 @@ def build(
                 code.commit,
                 output,
             )
+        private_files.write(fresh / OUTPUT, output)
         shutil.rmtree(final, ignore_errors=True)
         with contextlib.suppress(OSError):  # another process has built it meanwhile
             fresh.rename(final)
-    finally:
-        shutil.rmtree(fresh, ignore_errors=True)
     say(f"built in {time.monotonic() - start:.0f} s")
     return Build(code, output)
 
 
-def _run(code: Code, worktree: Path, directory: Path, seconds: float) -> str | None:
-    """Run the command; return why it failed, or None."""
+def _run(code: Code, worktree: Path, directory: Path, seconds: float) -> tuple[str | None, bytes]:
+    """Run the command; return why it failed (None if it did not), and its redacted output."""
     environment = {
         "WK_BUILD_REF": code.ref,
         "WK_BUILD_COMMIT": code.commit,
@@ -119,31 +117,31 @@ def _run(code: Code, worktree: Path, directory: Path, seconds: float) -> str | N
         "WK_BUILD_IMAGE": code.image,
         "WK_BUILD_DIRECTORY": str(directory),
     }
-    # In its own process group, so that its child processes can be stopped, too.
+    # A file without a name, since the output may contain secrets.
     with (
-        (directory / OUTPUT).open("wb") as output,
+        tempfile.TemporaryFile() as output,
         subprocess.Popen(
-            ["/bin/sh", "-c", code.command],
-            cwd=worktree,
-            env={**os.environ, **environment},
-            stdin=subprocess.DEVNULL,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            start_new_session=True,
-        ) as process,
-        subprocess.Popen(
-            ["tail", "-c", str(KEPT_BYTES)], stdin=process.stdout, stdout=output
+            ["tail", "-c", str(KEPT_BYTES)], stdin=subprocess.PIPE, stdout=output
         ) as tail,
     ):
         try:
-            status = process.wait(seconds)
+            with cleanup.process_group() as group:
+                status = subprocess.call(
+                    ["/bin/sh", "-c", code.command],
+                    cwd=worktree,
+                    env={**os.environ, **environment},
+                    stdin=subprocess.DEVNULL,
+                    stdout=tail.stdin,
+                    stderr=subprocess.STDOUT,
+                    process_group=group,
+                    timeout=seconds,
+                )
+            problem = f"ended with exit code {status}" if status else None
         except subprocess.TimeoutExpired:
-            return f"took longer than {seconds:g} s"
-        finally:
-            with contextlib.suppress(ProcessLookupError, PermissionError):
-                os.killpg(process.pid, signal.SIGKILL)
-            # A daemon started by the build may keep the pipe open.
-            with contextlib.suppress(subprocess.TimeoutExpired):
-                tail.wait(10)
-            tail.kill()
-        return None if status == 0 else f"ended with exit code {status}"
+            problem = f"took longer than {seconds:g} s"
+        # A daemon started by the build may keep the pipe open.
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            tail.communicate(timeout=10)
+        tail.kill()
+        output.seek(0)
+        return problem, redact_output(output.read(), code.command, os.environ)
