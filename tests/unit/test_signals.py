@@ -521,3 +521,12 @@ def test_a_reader_that_trips_leaves_the_others_standing(
     busy: Signal | None = signals.get("host_cpu_busy")
     assert busy is not None
     assert "KeyError" in str(busy.why_unknown)
+
+
+def test_half_of_a_ratio_is_no_ratio(tmp_path: Path) -> None:
+    def halves(node: str, second: int) -> dict[str, Any]:
+        missing = {"cpu_seconds": None, "periods": None}
+        return {"cpu_wait_us": 1000 * second, "throttled_periods": second, **missing}
+
+    found = Scenario(tmp_path, resource=halves).signals()
+    check(found, {"node_cpu_wait_share": [None] * 3, "node_throttled_ratio": [None] * 3})

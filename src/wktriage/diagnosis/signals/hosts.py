@@ -145,7 +145,7 @@ def _of_limit(ctx: Context, entity: str) -> Found:
 @_of_each("throttled_ratio", why="throttling is not recorded")
 def _throttled(ctx: Context, entity: str) -> Found:
     """Return throttled periods over periods in the window."""
-    inside = [s for s in _samples(ctx, entity) if s.throttled_periods is not None]
+    inside = [s for s in _samples(ctx, entity) if None not in (s.periods, s.throttled_periods)]
     if len(inside) < 2:
         return Seen(None)
     periods = throttled = 0.0
@@ -161,11 +161,12 @@ def _throttled(ctx: Context, entity: str) -> Found:
 def _waiting(ctx: Context, node: str) -> Found:
     """Return the share of time in which the node's threads were ready to run, but had no CPU."""
     inside = _samples(ctx, node, "cpu_wait_us")
-    if len(inside) < 2:
+    cores = _mean(ctx, node).value
+    if len(inside) < 2 or cores is None:
         return Seen(None)
     first, last = inside[0], inside[-1]
     waited = (last.counters["cpu_wait_us"] - first.counters["cpu_wait_us"]) / 1e6
-    ran = float(_mean(ctx, node).value or 0) * (last.time - first.time)
+    ran = float(cores) * (last.time - first.time)
     share = ratio(waited, waited + ran) if waited >= 0 else None
     return Seen(share, ctx.cite_usage(node, [first, last]))
 
