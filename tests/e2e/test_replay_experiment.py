@@ -62,7 +62,7 @@ def test_a_setting_is_found_guilty_by_taking_it_away(tmp_path: Path) -> None:
         min_effect="10%",
     )
     assert refused.returncode != 0
-    assert "not recorded: no incident of scenario smoke-default" in " ".join(refused.stdout.split())
+    assert "not recorded" in " ".join(refused.stdout.split())
     assert len(Case.load(tmp_path / "cases", name).experiments) == 1
 
     checkout = tmp_path / "checkout"

@@ -19,12 +19,15 @@ from wktriage.core.model import Signal, SignalSet
 from wktriage.core.times import iso, parse_time
 from wktriage.diagnosis import signals as catalogue_of
 from wktriage.experiment import case as cases
-from wktriage.experiment import case_view, investigate, runner
+from wktriage.experiment import case_view, investigate, runner, validation, variables
 from wktriage.experiment.bench import BETWEEN_SECONDS, Bench
 from wktriage.experiment.case import Case
+from wktriage.experiment.options import Options
+from wktriage.experiment.registration import BundleRef, MinEffect, Registration, Variable
 from wktriage.plugin_support import experiment_steps
 from wktriage.request import code as codes
 from wktriage.request.request import Request, StackHost
+from wktriage.run import baseline as baselines
 from wktriage.stack.builds import BuildError
 
 QUIET = {
@@ -78,6 +81,26 @@ VERDICT: dict[str, Any] = {
 }
 
 
+TEN_PERCENT = MinEffect(0.1, relative=True)
+
+
+def registered(expected: str = "achieved_rate_ratio >= 0.9", **changes: Any) -> Registration:
+    parts: dict[str, Any] = {
+        "question": "Why?",
+        "statement": "It is so.",
+        "cause": "x",
+        "control": BundleRef("c", "0"),
+        "variable": Variable("concurrency", "workload", "workload.concurrency", 2, 64),
+        "expected": expected,
+        "falsified_if": f"not ({expected})",
+        "min_effect": TEN_PERCENT,
+        "registered_at": "2026-11-26T10:00:00Z",
+        "seed": 7,
+        "duration": 60,
+    }
+    return Registration(**{**parts, **changes})
+
+
 def changed(inputs: Mapping[str, Any], path: str, value: Any) -> dict[str, Any]:
     """Return inputs with one dotted path set."""
     result: dict[str, Any] = copy.deepcopy(dict(inputs))
@@ -96,6 +119,8 @@ def bundle(
     *,
     replay_of: str | None = None,
     baseline: Mapping[str, Any] | None = None,
+    manifest: Mapping[str, Any] | None = None,
+    binaries: str | None = "sha256:2",
     **observed: Any,
 ) -> Bundle:
     """Write a small bundle with a manifest and open it."""
@@ -105,11 +130,11 @@ def bundle(
         "fingerprint.json": {
             "schema_version": 1,
             "inputs": dict(inputs),
-            "derived": {"image_digest": "sha256:1"},
+            "derived": {"image_digest": "sha256:1", "binaries": binaries},
             "observed": {"data_bytes_at_start": 0, **observed},
         },
         "window.json": {"start": "2026-11-24T09:00:00Z", "end": "2026-11-24T09:01:00Z"},
-        "references/baseline.json": dict(baseline or {"healthy": True}),
+        "references/baseline.json": {"healthy": True} if baseline is None else dict(baseline),
     }
     for name, document in documents.items():
         (directory / name).write_text(json.dumps(document))
@@ -129,6 +154,8 @@ def bundle(
         "driver": inputs["driver"],
         "replay_of": replay_of,
         "files": files,
+        "complete": True,
+        **(manifest or {}),
     }
     (directory / "manifest.json").write_text(json.dumps(manifest))
     return Bundle.open(directory)
@@ -208,6 +235,9 @@ class Lab:
         for module in (runner, case_view, investigate):
             self.monkeypatch.setattr(module, "judge", self.judge)
         self.monkeypatch.setattr(
+            baselines, "verdict_of", lambda path: self.judge(Bundle.open(path))
+        )
+        self.monkeypatch.setattr(
             catalogue_of, "compute", lambda bundle: signals(**self._signals(bundle.bundle_id))
         )
         self.monkeypatch.setattr(experiment_steps.time, "time", lambda: self.now)
@@ -267,6 +297,42 @@ class Lab:
         found = cases.cases(self.root / "cases")[0][1]
         assert isinstance(found, Case), found
         return found
+
+
+def refusals(
+    lab: Lab,
+    *,
+    variable: tuple[str, str] = ("concurrency", "64"),
+    control: Mapping[str, Any] | None = None,
+    treatment: Mapping[str, Any] | None = None,
+    baseline: Mapping[str, Any] | None = None,
+    data: int = 0,
+    plan: Mapping[str, Any] | None = None,
+    case: Case | None = None,
+    code_only: bool = False,
+    **verdict: Any,
+) -> dict[str, str]:
+    """Return why an experiment is refused; by default it is sound.
+
+    ``control`` changes inputs of both sides and ``treatment`` those of one, by dotted path.
+    ``data`` is the bytes that the control started with, ``plan`` changes the registration.
+    """
+    before = INPUTS
+    for path, value in (control or {}).items():
+        before = changed(before, path, value)
+    one = variables.variable_of(*variable, before)
+    after = variables.applied(before, one)
+    for path, value in (treatment or {}).items():
+        after = changed(after, path, value)
+    run = validation.Control(
+        bundle(lab.root / "runs", "control", before, baseline=baseline, data_bytes_at_start=data),
+        {**VERDICT, "next_experiment": {}, **verdict},
+        signals(achieved_rate_ratio=0.5),
+    )
+    registration = registered(variable=one, **(plan or {}))
+    return validation.refusals(
+        run, registration, after, case, Options(code_only=code_only), lab.bench
+    )
 
 
 @pytest.fixture

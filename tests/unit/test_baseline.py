@@ -2,68 +2,18 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable, Mapping
-from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 from unittest import mock
 
 import pytest
-from msgspec.structs import replace
-from tests.unit.stackfakes import make_checkout
+from tests.unit.baselinefakes import HEALTHY, INPUTS, NOW, STACK, bundle, gate
 
 from wktriage.core.errors import UsageError
+from wktriage.diagnosis.signals.traffic import MET
 from wktriage.run import baseline
-from wktriage.run.baseline import find_baseline, find_twin, missed_closely
-from wktriage.run.record import RunPaths
-from wktriage.stack.drivers import check_request
-
-NOW = datetime(2026, 1, 2, 12, 0, tzinfo=UTC).timestamp()
-STACK: dict[str, Any] = {
-    "driver": "compose",
-    "hosts": ["localhost"],
-    "image_digest": "sha256:a",
-    "node_config_sha256": "c",
-    "node_env": {"WK_LOG_LEVEL": "info"},
-    "boot_id": "b",
-}
-INPUTS: dict[str, Any] = {
-    **{name: STACK[name] for name in ("driver", "hosts", "node_config_sha256", "node_env")},
-    "scenario": "accumulated-data",
-    "workload": {"users": 1000, "rate": "0.25/s"},
-    "mode": "accumulated",
-    "git_revision": "r",
-    "git_diff_sha256": "d",
-    "connect_rate": None,
-    "profiled": "after",
-}
-HEALTHY = {"category": "healthy"}
-
-
-def bundle(runs: Path, at: str = "11", **changes: Any) -> Path:
-    """Make the bundle of a clean smoke-default of this stack; changes go where they belong."""
-    path = runs / f"20260102T{at}0000Z-smoke-default-aaaa"
-    path.mkdir(parents=True)
-    manifest = {
-        "scenario": "smoke-default",
-        "purpose": "baseline",
-        "complete": True,
-        "interrupted": None,
-        "created": f"2026-01-02T{at}:00:00.000Z",
-    }
-    inputs = {**INPUTS, "scenario": "smoke-default", "mode": "clean"}
-    derived = {"image_digest": STACK["image_digest"]}
-    observed = {"boot_id": STACK["boot_id"], "data_bytes_at_start": 0}
-    for key, value in changes.items():
-        next(d for d in (manifest, derived, observed, inputs) if key in d)[key] = value
-    prints = {"inputs": inputs, "derived": derived, "observed": observed}
-    (path / "manifest.json").write_text(json.dumps(manifest))
-    (path / "fingerprint.json").write_text(json.dumps(prints))
-    # A verdict that lies beside the evidence is not trusted.
-    (path / "verdict.json").write_text(json.dumps(HEALTHY))
-    return path
-
+from wktriage.run.baseline import find_baseline, find_twin
 
 Judge = Callable[[Path], Mapping[str, Any]]
 
@@ -86,7 +36,7 @@ def twin(runs: Path, judge: Judge = lambda _: HEALTHY) -> Path | None:
     return found and found[0]
 
 
-def test_the_newest_healthy_one_is_taken(tmp_path: Path) -> None:
+def test_the_newest_one_is_taken(tmp_path: Path) -> None:
     assert look(tmp_path / "none") is None
     bundle(tmp_path / ".work")
     assert look(tmp_path) is twin(tmp_path) is None
@@ -98,7 +48,37 @@ def test_the_newest_healthy_one_is_taken(tmp_path: Path) -> None:
             raise UsageError("torn")
         return HEALTHY
 
-    assert look(tmp_path, judge) == twin(tmp_path, judge) == older
+    assert (look(tmp_path, judge), twin(tmp_path, judge)) == (None, older)
+
+
+@pytest.mark.parametrize("changes", [{"complete": False}, {"interrupted": "by the user"}])
+def test_an_older_baseline_does_not_stand_in_for_an_unfinished_one(
+    tmp_path: Path, changes: dict[str, Any]
+) -> None:
+    bundle(tmp_path, "10").rename(tmp_path / "named-by-the-user")
+    bundle(tmp_path, **changes)
+    assert look(tmp_path) is None
+
+
+def test_newer_runs_of_other_stacks_do_not_matter(tmp_path: Path) -> None:
+    ours = bundle(tmp_path, "09")
+    bundle(tmp_path, "10", hosts=["elsewhere"], complete=False)
+    (bundle(tmp_path) / "fingerprint.json").unlink()
+    assert look(tmp_path) == ours
+
+
+@pytest.mark.parametrize("created", ["2026-01-01T12:00:00.000Z", "2026-01-02T12:01:00.000Z"])
+def test_a_baseline_counts_for_a_day(tmp_path: Path, created: str) -> None:
+    assert bundle(tmp_path, created=created) == look(tmp_path)
+
+
+def test_unknown_on_both_sides_is_not_equal(tmp_path: Path) -> None:
+    bundle(tmp_path, image_digest=None)
+    assert look(tmp_path, image_digest=None) is None
+
+
+def test_a_stack_that_runs_no_baselines_needs_none(tmp_path: Path) -> None:
+    assert gate(tmp_path, runs_baselines=False) == baseline.Gate()
 
 
 UNUSABLE: list[dict[str, Any]] = [
@@ -165,21 +145,16 @@ def test_a_failed_twin_counts_unless_that_says_nothing(tmp_path: Path) -> None:
         ({"send_errors": 1}, False),
         ({"achieved_rate_ratio": 0.9}, False),
         ({"recv_errors": None}, False),
+        ({"achieved_rate_ratio": None}, False),
     ],
 )
 def test_a_baseline_that_was_only_a_little_slow_runs_once_more(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, change: dict[str, Any], close: bool
+    tmp_path: Path, change: dict[str, Any], close: bool
 ) -> None:
-    values = {"send_errors": 0, "recv_errors": 0, "achieved_rate_ratio": 0.99, **change}
-    signals = {name: {"value": value} for name, value in values.items()}
-    verdict = {"category": "local_capacity", "signals": signals}
-    assert missed_closely(verdict) is close
-    monkeypatch.setattr(baseline, "verdict_of", lambda _: verdict)
-    given = {"wukongim_checkout": str(make_checkout(tmp_path / "checkout"))}
-    request = check_request(given, driver="compose", benchmark_host=True, root=tmp_path)
-    request = replace(request, runs_dir=str(tmp_path / "runs"))
-    assert RunPaths.of(request).runs_dir == tmp_path / "runs"
-    assert baseline.gate(request, "b", []).run_next
-    for ran, again in ((["first"], close), (["first", "second"], False)):
-        gate = baseline.gate(request, "b", ran)
-        assert (gate.run_next, gate.refused) == (again, not again)
+    values = {"send_errors": 0, "recv_errors": 0, "achieved_rate_ratio": MET, **change}
+    for runs, again in ((1, close), (2, False)):
+        directory = tmp_path / str(runs)
+        answer = gate(directory, now=["local_capacity"] * runs, signals=values)
+        assert (answer.run_next, answer.refused) == (again, not again)
+        assert answer.found is not None
+        assert answer.found[0] == max(directory.glob("2*"))

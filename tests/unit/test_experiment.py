@@ -3,19 +3,21 @@
 from __future__ import annotations
 
 import json
+import shutil
 from pathlib import Path
 from typing import Any
 
 import pytest
 from tests.repositories import commit
-from tests.unit.experimentlab import Lab, bundle, changed
+from tests.unit.experimentlab import Lab, StandIn, bundle, changed
 from tests.unit.experimentlab import lab as lab
 
-from wktriage.core.errors import UsageError
+from wktriage.core.errors import TriageError, UsageError
 from wktriage.experiment import case_view, validation
 from wktriage.experiment.case import Case
 from wktriage.experiment.registration import TamperedError
 from wktriage.request import code
+from wktriage.stack.builds import BuildError
 
 ASKED = {
     "control": "control",
@@ -112,6 +114,7 @@ REFUSED: list[tuple[dict[str, Any], dict[str, Any], str]] = [
     ({"hosts": ["old data"]}, {}, "Run both in the same mode"),
     ({"connect_rate": 7}, {"value": "64"}, ""),
     ({"git_revision": None}, {}, "git_revision"),
+    ({}, {"variable": "WK_CLUSTER_JOIN_TOKEN", "value": "tangerine"}, "secret"),
     ({}, {"control": "nowhere"}, "no such directory"),
     ({}, {"variable": "concurency"}, "did you mean 'concurrency'"),
     ({}, {"valeu": "1"}, "did you mean 'value'"),
@@ -192,3 +195,90 @@ def test_what_was_edited_afterwards_is_seen(lab: Lab) -> None:
     (control.root / "window.json").write_text(json.dumps({}))
     with pytest.raises(TamperedError, match="edited"):
         lab.step("experiment", {}, extend=case.document.id, repeats="1")
+
+
+def test_a_swapped_bundle_is_seen(lab: Lab) -> None:
+    lab.control()
+    last = lab.play("experiment", most=2, repeats="1", **ASKED)
+    name = lab.ran[0]["bundle_id"]
+    shutil.rmtree(lab.root / "runs" / name)
+    bundle(lab.root / "runs", name)
+    with pytest.raises(TamperedError, match=name):
+        lab.step("experiment", last, repeats="1", **ASKED)
+
+
+def test_a_decided_experiment_is_not_extended(lab: Lab) -> None:
+    lab.control()
+    lab.play("experiment", **ASKED)
+    with pytest.raises(UsageError, match="supported"):
+        lab.step("experiment", {}, extend=lab.case().id, repeats="2")
+
+
+@pytest.mark.parametrize(
+    "shows",
+    [
+        {"send_errors": None},
+        {"send_errors": 10, "clock_step": 9, "hard_stops": [{"id": "x", "text": "x"}]},
+    ],
+    ids=["unknown", "disturbed"],
+)
+def test_a_run_that_shows_nothing_stops_nothing(lab: Lab, shows: dict[str, Any]) -> None:
+    lab.control()
+    lab.shows = lambda run: shows
+    assert lab.play("experiment", most=2, stop_if="send_errors > 9", **ASKED)["run"]
+
+
+@pytest.mark.parametrize(
+    ("duration", "purpose", "measured"),
+    [(60, "target", True), (30, "target", False), (60, "lab", False)],
+)
+def test_earlier_equal_runs_show_the_noise(
+    lab: Lab, duration: int, purpose: str, measured: bool
+) -> None:
+    lab.control()
+    for number in range(4):
+        lab.seen[f"earlier{number}"] = {"achieved_rate_ratio": 0.5 + number / 100}
+        bundle(lab.root / "runs", f"earlier{number}", manifest={"purpose": purpose})
+    lab.play("experiment", repeats="2", duration=duration, **ASKED)
+    (comparison,) = lab.case().experiments[0].outcomes[0].comparisons
+    assert (comparison.noise_floor is not None) is measured
+
+
+def test_an_experiment_on_code_runs_the_two_registered_builds(lab: Lab) -> None:
+    old, new, other = (commit(lab.root / "checkout", tag) for tag in ("old", "new", "other"))
+    stack = {"wukongim_checkout": str(lab.root / "checkout"), "stack_build_command": "make"}
+    asked = {**ASKED, **stack, "variable": "code", "value": "new", "code_only": "true", "seed": 0}
+    lab.control("not-built")
+    with pytest.raises(UsageError, match="-e code="):
+        lab.step("experiment", {}, **{**asked, "control": "not-built"})
+    lab.inputs |= code.of(stack, lab.root, "old").inputs()
+    lab.control()
+    with pytest.raises(UsageError, match="-e code="):
+        lab.step("experiment", {}, **{**asked, "stack_build_command": "make faster"})
+    lab.monkeypatch.setattr(StandIn, "unbuildable", (other,))
+    with pytest.raises(BuildError):
+        lab.step("experiment", {}, **{**asked, "value": "other"})
+    assert not (lab.root / "cases").exists()
+    last = lab.step("experiment", lab.play("experiment", most=2, **asked), **asked)
+    assert [run["code"] for run in (*lab.ran, last["run"])] == [old, new, new]
+    lab.run({**last["run"], "code": other})
+    with pytest.raises(TamperedError, match="commit"):
+        lab.step("experiment", last, **asked)
+
+
+def test_a_case_is_private_and_stays_in_its_directory(tmp_path: Path) -> None:
+    cases, outside = tmp_path / "cases", tmp_path / "outside"
+    case, second = (Case.create(cases, "Why ../is it slow?", {}) for _ in range(2))
+    assert sorted(cases.iterdir()) == [case.directory, second.directory]
+    case.keep("a.txt", b"a")
+    assert not any(path.stat().st_mode & 0o077 for path in cases.rglob("*"))
+    outside.mkdir()
+    (second.directory / "evidence").symlink_to(outside)
+    with pytest.raises(TriageError):
+        second.keep("a.txt", b"a")
+    with pytest.raises(UsageError):
+        Case.create(cases, "Why?", {}, "../outside")
+    assert list(outside.iterdir()) == []
+    case.directory.rename(cases / "renamed")
+    with pytest.raises(TamperedError):
+        Case.load(cases, "renamed")

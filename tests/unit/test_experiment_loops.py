@@ -353,7 +353,7 @@ def test_a_history_has_a_row_for_each_revision_and_names_where_a_cost_changed(
     lab.monkeypatch.setattr(StandIn, "unbuildable", (commits[2],))
     lab.shows = costs_of(lab, repository, since=since)
     some = repository.asked(refs=f"{commits[0]}..main", every="3")
-    assert lab.play("history", **some)["outcome"] == "same"
+    assert lab.play("history", **some)["outcome"] == "unclear"
     assert {run["code"] for run in lab.ran} == {commits[n] for n in (1, 4, 7, 8)}
     everything = repository.asked(refs=f"{commits[0]},{commits[0]}..main")
     assert lab.play("history", most=2, **everything)["run"]  # interrupted: it goes on
@@ -370,6 +370,67 @@ def test_a_history_has_a_row_for_each_revision_and_names_where_a_cost_changed(
     ]
     page = (lab.case().directory / "case.html").read_text()
     assert f"commit{since}" in page
+
+
+@pytest.mark.parametrize(
+    ("broken", "outcome", "code"),
+    [(range(9), "unclear", 4), ((2, 3), "unclear", 4), ((8,), "unclear", 4), ((2,), "same", 0)],
+    ids=["all", "too many", "the newest", "one in between"],
+)
+def test_a_history_does_not_call_the_same_what_it_could_not_build(
+    lab: Lab, repository: Repository, broken: Any, outcome: str, code: int
+) -> None:
+    lab.monkeypatch.setattr(StandIn, "unbuildable", [repository.commits[n] for n in broken])
+    lab.shows = costs_of(lab, repository, since=9)
+    asked = repository.asked(refs="commit0,commit0..main")
+    ended = lab.play("history", **asked)
+    assert (ended["outcome"], ended["tell"]["exit_code"]) == (outcome, code)
+    assert "it does not build" in str(ended["outcome_lines"])
+    lab.monkeypatch.setattr(StandIn, "unbuildable", ())
+    assert repository.commits.index(lab.step("history", {}, **asked)["run"]["code"]) in broken
+
+
+@pytest.mark.parametrize(
+    ("program", "asked"),
+    [
+        ("history", {"refs": "main"}),
+        ("regress", {"base": "commit0", "head": "main"}),
+        ("bisect", {"good": "commit0", "bad": "main"}),
+        ("investigate", load(code="main", node_env={"WK_CLUSTER_JOIN_TOKEN": "tangerine"})),
+    ],
+)
+def test_a_case_stores_no_secret(
+    lab: Lab, repository: Repository, program: str, asked: dict[str, Any]
+) -> None:
+    lab.shows = lambda run: {"achieved_rate_ratio": 1.0, **dict.fromkeys(COSTS, 100.0)}
+    asked = repository.asked(**asked, stack_build_command="./login tangerine && make")
+    assert lab.play(program, **asked)["outcome"]
+    files = [path for path in (lab.root / "cases").rglob("*") if path.is_file()]
+    assert [path.name for path in files if b"tangerine" in path.read_bytes()] == []
+    assert lab.play(program, case=lab.case().id, **asked)["outcome"]
+    with pytest.raises(UsageError, match="stack_build_command"):
+        lab.play(program, case=lab.case().id, **{**asked, "stack_build_command": None})
+
+
+def test_a_run_whose_host_was_not_measured_is_replaced(lab: Lab, repository: Repository) -> None:
+    usual = costs_of(lab, repository, since=9)
+    lab.shows = lambda run: usual(run) | {"host_cpu_busy": None if len(lab.ran) == 2 else 0.7}
+    assert lab.play("regress", **repository.asked(base="commit0", head="main"))["outcome"] == "same"
+    assert len(lab.ran) == 7
+
+
+def test_a_commit_whose_runs_were_disturbed_is_tried_again(
+    lab: Lab, repository: Repository
+) -> None:
+    lab.shows = lambda run: {
+        "achieved_rate_ratio": 0.97 if run["code"] == repository.commits[0] else 0.5,
+        "foreign_cpu_of_host": 0.9 if len(lab.ran) in (2, 3, 4) else 0.2,
+        # Errors of a bad commit are what is searched for, so they stop nothing.
+        "hard_stops": [] if run["code"] == repository.commits[0] else [{"id": "x", "text": "x"}],
+    }
+    asked = repository.asked(good="commit0", bad="commit1", expect=EXPECT, **load())
+    assert lab.play("bisect", **asked)["outcome"] == "named"
+    assert [bool(each.stopped) for each in lab.case().experiments] == [True, False]
 
 
 def test_a_function_that_takes_more_cpu_time_shows_although_the_machine_was_faster() -> None:
@@ -433,3 +494,36 @@ def test_a_fix_that_changes_nothing_or_weakens_the_cluster_is_not_verified(
     shortcut = commit(repository.directory, "shortcut", code_go="if len(nodes) == 1 { return }\n")
     repository.commits.append(shortcut)
     assert "local-only branch" in lab.play("verify", **fixed)["tell"]["message"]
+
+
+@pytest.mark.parametrize(
+    ("scenario", "shows"),
+    [
+        ("custom", {"send_errors": None}),
+        ("custom", {"send_errors": 1}),
+        ("custom", {"category": "server_hot_path"}),
+        ("smoke-default", {"category": "send_path"}),
+        ("sampled-correctness", {"category": "insufficient_evidence"}),
+    ],
+)
+def test_a_faster_fix_is_not_verified_unless_it_is_known_to_be_healthy(
+    lab: Lab, fixed: dict[str, Any], repository: Repository, scenario: str, shows: dict[str, Any]
+) -> None:
+    usual, affected = lab.shows, (scenario, repository.commits[-1])
+    lab.shows = lambda run: (
+        usual(run) | (shows if (run["scenario"], run["code"]) == affected else {})
+    )
+    assert lab.play("verify", **fixed)["outcome"] == "not_verified"
+    assert lab.case().experiments[-1].outcome == "supported"
+
+
+def test_a_fix_that_fails_its_test_or_its_build_is_not_run(
+    lab: Lab, fixed: dict[str, Any], repository: Repository
+) -> None:
+    assert lab.step("verify", {}, **{**fixed, "fix_ref": "commit3"})["outcome"] == "not_verified"
+    lab.monkeypatch.setattr(StandIn, "unbuildable", (repository.commits[-1],))
+    with pytest.raises(BuildError):
+        lab.step("verify", {}, **fixed)
+    other = TestRun("", "", "", Result.PASSED, ("x.Another",), "")
+    lab.monkeypatch.setattr(gotest, "run", lambda *_: other)
+    assert lab.step("verify", {}, **{**fixed, "fix_ref": "commit4"})["outcome"] == "not_verified"

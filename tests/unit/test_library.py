@@ -9,11 +9,14 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from tests.incidents import recorded
 from tools import packing
 
 from wkreplay.__main__ import main
-from wktriage.bundle import manifest
+from wktriage.bundle import fingerprint, manifest
+from wktriage.bundle.bundle import Bundle
 from wktriage.core.errors import UsageError
+from wktriage.core.paths import PROJECT
 from wktriage.incidents import library
 from wktriage.request.request import Asked, Request
 from wktriage.stack.driver import Site
@@ -177,3 +180,38 @@ def test_host_program_and_controller_agree_on_the_archive(project: Path) -> None
     assert main(["unpack", str(archive), str(project / "b")]) == 0
     assert (project / "b" / "status.jsonl").is_file()
     assert main(["unpack", str(archive), str(project / "b")]) == 2
+
+
+def inputs_of(name: str) -> dict[str, Any]:
+    return json.loads((recorded(name) / "fingerprint.json").read_text())["inputs"]
+
+
+@pytest.mark.parametrize(
+    ("control", "like", "played"),
+    [
+        ("one-in-flight", "one-in-flight", "one-in-flight"),
+        ("one-in-flight", "collector-frozen", None),
+        ("commitwin", "baseline", "baseline"),
+        ("commitwin", "batches", None),
+        # An injected fault is not among the inputs, but a repeat must have it, too.
+        ("paused-node", "paused-node", "paused-node"),
+        ("paused-node", "commitwin", None),
+    ],
+)
+def test_only_a_recording_of_the_treatment_stands_for_it(
+    control: str, like: str, played: str | None
+) -> None:
+    original = Bundle.open(recorded(control))
+    original.replay_of = control
+    if played:
+        assert DRIVER.recall(original, inputs_of(like)) == {"incident": played}
+    else:
+        with pytest.raises(UsageError, match="not recorded"):
+            DRIVER.recall(original, inputs_of(like))
+
+
+def test_a_recorded_treatment_differs_in_one_variable() -> None:
+    for control in library.list_incidents(PROJECT / "incidents"):
+        for treatment in control.treatments:
+            sides = ({"inputs": inputs_of(name)} for name in (control.bundle, treatment))
+            assert len(fingerprint.compare(*sides)) == 1, control.bundle

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import shutil
 from pathlib import Path
 from typing import Any
@@ -106,7 +107,7 @@ def test_every_run_of_an_experiment_on_old_data_begins_with_the_same(
         def snapshot(self, request: Any, name: str) -> dict[str, Any]:
             return {"name": name, "sha256": "s" * 64, "bytes": 9}
 
-        def recall(self, inputs: Any, turn: int) -> dict[str, Any]:
+        def recall(self, original: Any, inputs: Any) -> dict[str, Any]:
             return {}
 
     monkeypatch.setattr(drivers, "named", lambda name: Driver)
@@ -128,3 +129,9 @@ def test_every_run_of_an_experiment_on_old_data_begins_with_the_same(
     lab.run(last["run"])
     with pytest.raises(TamperedError, match="the data at its start"):
         lab.step("experiment", last, **asked)
+    kept = {"sha256": snapshot.sha256}
+    inputs = json.loads(
+        (lab.root / "runs" / last["run"]["bundle_id"] / "fingerprint.json").read_text()
+    )["inputs"]
+    bundle(lab.root / "runs", "restored", inputs, data_bytes_at_start=9, data_snapshot=kept)
+    assert lab.step("experiment", {**last, "run": {"bundle_id": "restored"}}, **asked)["run"]

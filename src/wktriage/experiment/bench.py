@@ -57,10 +57,10 @@ class Bench:
             hosts=self.hosts,
         )
 
-    def request(self, inputs: Mapping[str, Any], duration: int, turn: int = 0) -> dict[str, Any]:
+    def request(self, original: Bundle, inputs: Mapping[str, Any], duration: int) -> dict[str, Any]:
         """Return the extra vars of a run with these inputs and a window of ``duration`` seconds.
 
-        ``turn`` is the number of earlier runs with the same inputs. Raises UsageError if this stack
+        ``original`` is the run that it repeats or varies. Raises UsageError if this stack
         can't do the run.
         """
         values = {**self.stack, **variables.request_of(inputs), "duration": duration}
@@ -70,7 +70,7 @@ class Bench:
         elif profiled == "onset":
             values["profile"] = profiled
         if codes.CODE not in values:
-            values |= drivers.named(self.driver).recall(inputs, turn)
+            values |= drivers.named(self.driver).recall(original, inputs)
         return self.named(values)
 
     def named(self, values: Mapping[str, Any]) -> dict[str, Any]:

@@ -70,7 +70,7 @@ def begin(options: Options, bench: Bench, *, dry: bool = False) -> Case | None:
         "bad": bad.commit,
         "expect": options.expect,
         "min_effect": options.min_effect or MIN_EFFECT,
-        "command": good.command,
+        "build": codes.digest(good.command),
     }
     if options.expect is None:
         run = {**regress.WINDOW, **options.load}

@@ -198,7 +198,8 @@ class Case:
         return self.directory / "evidence" / name
 
     def keep(self, name: str, data: bytes) -> None:
-        """Write an evidence file."""
+        """Write an evidence file. Raises UsageError if it or its directory is a link."""
+        private_files.directory(self.evidence(name).parent)
         private_files.write(self.evidence(name), data)
 
     def kept(self, name: str, kind: type[T]) -> T | None:

@@ -22,6 +22,8 @@ from wktriage.experiment.registration import MinEffect, Registration, effects, p
 from wktriage.report.verdict_text import counted
 
 NO_MORE = "More runs won't help, since every treatment run has to meet the expectation."
+REQUIRED_COUNTERS = ("send_errors", "recv_errors")
+"""Every run has these. Other error counters depend on the stack and the version of the servers."""
 
 
 class Outcome(StrEnum):
@@ -50,14 +52,15 @@ class Comparison(msgspec.Struct, frozen=True):
     low: float | None = None
     high: float | None = None
 
-    @property
     def change(self) -> Literal["more", "less", "same", "unclear"]:
-        """The direction of the change, if it exceeds both the minimum effect and the noise."""
+        """Return the direction of the change, if it exceeds the minimum effect and the noise."""
         if self.low is None or self.high is None:
             return "unclear"
         beyond = max(self.min_effect, self.noise_floor or 0.0)
-        if self.low > beyond or self.high < -beyond:
-            return "more" if self.low > 0 else "less"
+        if self.low > beyond:
+            return "more"
+        if self.high < -beyond:
+            return "less"
         return "same" if -self.min_effect < self.low <= self.high < self.min_effect else "unclear"
 
     def amount(self, size: float | None, sign: str = "+") -> str:
@@ -89,26 +92,27 @@ class Count(msgspec.Struct, frozen=True):
     control: tuple[int | None, ...]
     treatment: tuple[int | None, ...]
 
-    @property
     def appeared(self) -> bool:
-        """Whether it occurs in a treatment run but in no control run."""
+        """Return whether it occurs in a treatment run, and was seen in no control run."""
         return any(self.treatment) and not any(self.control)
 
     def __str__(self) -> str:
         parts = []
         for side, counts in (("control", self.control), ("treatment", self.treatment)):
-            unknown = f" (unknown in {counts.count(None)})" if None in counts else ""
-            runs = counted(len(counts), f"{side} run")
-            parts.append(f"in {sum(map(bool, counts))} of {runs}{unknown}")
+            if measured := known(counts):
+                runs = counted(len(measured), f"{side} run")
+                parts.append(f"in {sum(map(bool, measured))} of {runs}")
+            if None in counts:
+                parts.append(f"unknown in {counted(counts.count(None), f'{side} run')}")
         return f"{self.what} {' and '.join(parts)}"
 
 
 class Evaluation(msgspec.Struct, frozen=True):
     """The result of an experiment.
 
-    ``held`` says which runs met the expectation, ``errors`` which error counters rose, ``level``
-    how much of alpha this evaluation spent. ``more_pairs`` is how many more pairs of runs would
-    probably decide it; None if unknown.
+    ``held`` says which runs met the expectation, ``errors`` which error counters rose or are
+    unknown, ``level`` how much of alpha this evaluation spent. ``more_pairs`` is how many more
+    pairs of runs would probably decide it; None if unknown.
     """
 
     outcome: Outcome
@@ -207,9 +211,7 @@ def compare(
 def _measured(comparison: Comparison, later: float, *, rises: bool) -> Part:
     """Return whether a signal moved as expected. ``later`` is the next evaluation's level."""
     outcome = _moved(comparison, rises=rises)
-    if outcome is not Outcome.INCONCLUSIVE:
-        return outcome, f"{comparison}.", None
-    if comparison.shift is None:
+    if outcome is not Outcome.INCONCLUSIVE or comparison.shift is None:
         return outcome, f"{comparison}.", None
     left, right = known(comparison.control), known(comparison.treatment)
     size = MinEffect(comparison.min_effect, comparison.relative)
@@ -225,7 +227,7 @@ def _measured(comparison: Comparison, later: float, *, rises: bool) -> Part:
 
 
 def _moved(comparison: Comparison, *, rises: bool) -> Outcome:
-    if comparison.change == ("more" if rises else "less"):
+    if comparison.change() == ("more" if rises else "less"):
         return Outcome.SUPPORTED
     against = comparison.high if rises else comparison.low
     if against is not None and (against if rises else -against) < comparison.min_effect:
@@ -268,15 +270,20 @@ def _more(pairs: int | None) -> str:
 
 
 def _errors(control: Sequence[SignalSet], treatment: Sequence[SignalSet]) -> tuple[Count, ...]:
-    """Return the error counters that rose in any run."""
+    """Return the error counters that rose in a run, or are missing from one."""
     names = [
         name
         for name, entry in signals.catalogue().items()
         if name.endswith("_errors") and entry["unit"] == "count" and entry["scope"] != "node"
     ]
 
-    def risen(side: Sequence[SignalSet], name: str) -> tuple[int, ...]:
-        return tuple(round(number(run.value(name)) or 0) for run in side)
+    def values(side: Sequence[SignalSet], name: str) -> tuple[int | None, ...]:
+        numbers = (number(run.value(name)) for run in side)
+        return tuple(None if value is None else round(value) for value in numbers)
 
-    counts = [Count(name, risen(control, name), risen(treatment, name)) for name in names]
-    return tuple(count for count in counts if any(count.control) or any(count.treatment))
+    def matters(count: Count) -> bool:
+        seen = {*count.control, *count.treatment}
+        return seen != {0} and (seen != {None} or count.what in REQUIRED_COUNTERS)
+
+    counts = (Count(name, values(control, name), values(treatment, name)) for name in names)
+    return tuple(filter(matters, counts))

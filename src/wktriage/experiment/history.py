@@ -23,7 +23,7 @@ from wktriage.experiment.bench import Bench
 from wktriage.experiment.case import Answer, Case, Run, find_or_create
 from wktriage.experiment.options import Options
 from wktriage.experiment.runner import Due
-from wktriage.experiment.statistics import steps
+from wktriage.experiment.statistics import FEWEST_OF_SERIES, steps
 from wktriage.report.verdict_text import counted
 from wktriage.request import code as codes
 from wktriage.stack.builds import BuildError
@@ -47,7 +47,7 @@ class Row(msgspec.Struct, frozen=True):
     subject: str
     bundle: str | None = None
     problem: str | None = None
-    full: bool = False
+    full: bool | None = None
     values: dict[str, float] = {}
 
 
@@ -78,9 +78,14 @@ def begin(options: Options, bench: Bench, *, dry: bool = False) -> Case | None:
     """Find or create the case for the rows; ``dry`` creates none. Raises UsageError."""
     command = bench.code(_revisions(options, bench)[-1].hash).command
     run = {**WINDOW, **options.load}
-    request = {"program": "history", "command": command, "run": run}
+    request = {"program": "history", "build": codes.digest(command), "run": run}
     question = "How did the cost per message develop?"
-    return find_or_create(Path(options.cases_dir), options.case, request, question, dry=dry)
+    case = find_or_create(Path(options.cases_dir), options.case, request, question, dry=dry)
+    if case is not None and not dry:
+        # Failed builds are tried again: a compiler may have been missing, or the network down.
+        earlier = read(case)
+        _write(case, replace(earlier, rows=tuple(row for row in earlier.rows if row.bundle)))
+    return case
 
 
 def step(case: Case, options: Options, bench: Bench, _left: float) -> Due | Answer:
@@ -108,8 +113,12 @@ def step(case: Case, options: Options, bench: Bench, _left: float) -> Due | Answ
     repository = Path(bench.code(_revisions(options, bench)[-1].hash).repository)
     ordered = [rows[commit.hash] for commit in git.in_order(repository, rows)]
     history = History(rows=tuple(ordered), changes=tuple(_changes(ordered, repository)))
-    case.keep(ROWS, msgspec.json.format(msgspec.json.encode(history), indent=2))
+    _write(case, history)
     return due or _answer(history)
+
+
+def _write(case: Case, history: History) -> None:
+    case.keep(ROWS, msgspec.json.format(msgspec.json.encode(history), indent=2))
 
 
 def _measured(row: Row, run: Run, bench: Bench) -> Row:
@@ -135,8 +144,19 @@ def _answer(history: History) -> Answer:
             place = f"the {first.commits} commits up to {place}"
         claims = f". Claimed: {', '.join(first.claims)}" if first.claims else ""
         lines.append(f"{rows[commit].day}: {', '.join(moved)}, in {place}{claims}")
-    why = f"{counted(len(history.rows), 'revision')}, {counted(len(lines), 'change')}."
-    return Answer("changed" if lines else "same", why, tuple(lines))
+    failed = [row for row in history.rows if row.problem]
+    measured = len(rows) - len(failed)
+    extent = f"{measured} of {counted(len(rows), 'revision')} measured"
+    if lines:
+        return Answer("changed", f"{extent}, {counted(len(lines), 'change')}.", tuple(lines))
+    problems = tuple(f'"{row.subject}": {row.problem}' for row in failed[-1:])
+    if measured < FEWEST_OF_SERIES:
+        why = f"{extent}, but it takes {FEWEST_OF_SERIES} to tell a change from noise."
+        more = "Add revisions, or compare two of them with wktriage regress."
+        return Answer("unclear", why, problems or (more,))
+    if history.rows[-1].problem:
+        return Answer("unclear", f"{extent}, without a change, but not the newest.", problems)
+    return Answer("same", f"{extent}, no change.", problems)
 
 
 def read(case: Case) -> History:

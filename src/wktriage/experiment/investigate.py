@@ -82,7 +82,7 @@ def step(case: Case, options: Options, bench: Bench, left: float) -> Due | Answe
     seconds = bench.run_seconds([run.bundle_id for run in case.bundles()], window)
     if again is None:
         window = _longer(control, window)
-        due: Due | Answer = Due(f"{AGAIN}, for {window} s", bench.request(inputs, window, 1))
+        due: Due | Answer = Due(f"{AGAIN}, for {window} s", bench.request(control, inputs, window))
     elif again.category == HEALTHY:
         if first.category == ABSTAIN:
             return Answer("healthy", "The repeat could be classified, and it is healthy.")
@@ -140,7 +140,9 @@ def _experiment(
             if isinstance(found, Part):
                 inputs = dict(fingerprint_of(control)["inputs"])
                 inputs |= {"workload": found.workload, "scenario": found.scenario}
-                return Due(change, bench.request(inputs, options.duration or window_of(control)))
+                return Due(
+                    change, bench.request(control, inputs, options.duration or window_of(control))
+                )
             asked = _asked(found, options, case, control, repeats)
             if 2 * repeats * seconds > left:
                 runner.validated(asked, bench)

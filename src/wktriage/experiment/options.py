@@ -10,10 +10,12 @@ from typing import Annotated, Any
 import msgspec
 from msgspec import Meta
 
+from wktriage.bundle.redaction import HIDDEN, Redactor
 from wktriage.core.durations import parse_duration
 from wktriage.core.errors import UsageError
 from wktriage.core.suggestions import did_you_mean
 from wktriage.experiment.registration import FOREIGN_LOAD
+from wktriage.request import code as codes
 from wktriage.request.request import FOREIGN_PREFIXES, KNOWN
 from wktriage.request.workload import KEYS
 
@@ -111,15 +113,30 @@ class Options(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
     because: str | None = None
 
     def as_dict(self) -> dict[str, Any]:
-        """Return the options to store in a case, without its id and the budget."""
-        kept = msgspec.structs.replace(self, budget=DEFAULT_BUDGET, case=None, cases_dir="")
+        """Return the options to store in a case, without its id, the budget and secrets."""
+        run = dict(self.run)
+        if codes.COMMAND in run:
+            run[codes.COMMAND] = f"{HIDDEN}-{codes.digest(str(run[codes.COMMAND]))}"
+        if "node_env" in run:
+            run["node_env"] = Redactor().settings(run["node_env"])
+        kept = msgspec.structs.replace(
+            self, run=run, budget=DEFAULT_BUDGET, case=None, cases_dir=""
+        )
         document: dict[str, Any] = msgspec.to_builtins(kept)
         return document
 
     def after(self, earlier: Mapping[str, Any]) -> Options:
-        """Return the ``earlier`` options, from :meth:`as_dict`, updated with these."""
+        """Return the ``earlier`` options, from :meth:`as_dict`, updated with these.
+
+        Raises UsageError if one that was left out as a secret is not given again.
+        """
         now: dict[str, Any] = msgspec.to_builtins(self)
         run = {**earlier.get("run", {}), **self.run}
+        if hidden := [name for name, value in run.items() if HIDDEN in str(value)]:
+            raise UsageError(
+                f"give {' and '.join(hidden)} again with -e: a case stores nothing that may "
+                "contain a secret"
+            )
         return msgspec.convert({**earlier, **now, "run": run}, Options)
 
     @property

@@ -98,7 +98,7 @@ def begin(options: Options, bench: Bench, *, dry: bool = False) -> Case | None:
         "program": "regress",
         "base": base.commit,
         "head": head.commit,
-        "command": head.command,
+        "build": codes.digest(head.command),
         "run": {**WINDOW, **options.load},
     }
     question = f"Is {options.head} worse than {options.base}?"
@@ -140,20 +140,21 @@ def step(case: Case, options: Options, bench: Bench, _left: float) -> Due | Answ
 def counted(case: Case, bench: Bench) -> Mapping[str, Runs]:
     """Return the usable runs with their signals, by the first word of their purpose.
 
-    Runs on a full host are used only if there are no others.
+    Runs on a host that was full, or may have been, are used only if there are no others.
     """
     seen = [(run, signals.compute(run.bundle.open(bench.runs_dir))) for run in case.document.runs]
     costs = [(run, found) for run, found in seen if found.value("cost_cpu") is not None]
-    free = [(run, found) for run, found in costs if not full(found)]
+    free = [(run, found) for run, found in costs if full(found) is False]
     sides: defaultdict[str, Runs] = defaultdict(list)
     for run, found in free or costs:
         sides[run.what.split()[0]].append((run, found))
     return sides
 
 
-def full(seen: SignalSet) -> bool:
-    """Return whether a run's host had no CPU left."""
-    return (number(seen.value("host_cpu_busy")) or 0) > FULL
+def full(seen: SignalSet) -> bool | None:
+    """Return whether a run's host had no CPU left; None if that was not measured."""
+    busy = number(seen.value("host_cpu_busy"))
+    return None if busy is None else busy > FULL
 
 
 def least_effect(name: str) -> float:
@@ -172,7 +173,7 @@ def changed(
     compared = compare(name, base, head, effect, ALPHA)
     worse, better = ("less", "more") if name == "sent_rate" else ("more", "less")
     changes: Mapping[str, Change] = {worse: "worse", better: "better", "same": "same"}
-    return compared, changes.get(compared.change, "unclear")
+    return compared, changes.get(compared.change(), "unclear")
 
 
 def outcome_of(changes: Collection[Change]) -> Change:
@@ -248,11 +249,12 @@ def _functions(name: str, sides: Mapping[str, Runs], bench: Bench) -> tuple[str,
     """Return the functions whose cost per message changed most, each with its change."""
     grown: defaultdict[str, float] = defaultdict(float)
     for side, sign in (("head", 1), ("base", -1)):
-        for run, seen in sides[side]:
-            cost = sign * (number(seen.value(name)) or 0.0) / len(sides[side])
+        costs = [(run, number(seen.value(name))) for run, seen in sides[side]]
+        measured = [(run, cost) for run, cost in costs if cost is not None]
+        for run, cost in measured:
             samples = _samples(run, name, bench)
             for function, weight in samples.items():
-                grown[function] += weight / samples.total() * cost
+                grown[function] += sign * weight / samples.total() * cost / len(measured)
     unit = signals.catalogue()[name]["unit"]
     top = sorted(grown, key=lambda f: (-abs(grown[f]), f))[:FUNCTIONS]
     return tuple(

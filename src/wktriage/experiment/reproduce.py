@@ -38,7 +38,7 @@ def request_of(old: Bundle, options: Options, bench: Bench) -> dict[str, Any]:
     if codes.built(inputs) is not None and codes.COMMAND not in bench.stack:
         # There is no command to build the ref, so run the stack's own code, which may differ.
         inputs["image"] = None
-    values = bench.request(inputs, window_of(old))
+    values = bench.request(old, inputs, window_of(old))
     # The bundle may come from somebody else, so its values are checked like user input.
     bench.check(values)
     return values

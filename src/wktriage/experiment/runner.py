@@ -25,7 +25,7 @@ from wktriage.experiment import case as cases
 from wktriage.experiment import variables
 from wktriage.experiment.bench import Bench, window_of
 from wktriage.experiment.case import ATTEMPTS, VERDICT, Case, Run
-from wktriage.experiment.compare import fingerprint_of, measured_mode
+from wktriage.experiment.compare import fingerprint_of, measured_mode, other_class
 from wktriage.experiment.evaluation import evaluate
 from wktriage.experiment.hypothesis import registration_of
 from wktriage.experiment.options import Options
@@ -81,7 +81,7 @@ def validated(options: Options, bench: Bench) -> tuple[Case | None, Registration
     treatment, impossible = variables.applied(inputs, registration.variable), []
     if registration.variable.kind != "code":  # its inputs are known after the build
         try:
-            request = bench.request(treatment, registration.duration)
+            request = bench.request(bundle, treatment, registration.duration)
             treatment = bench.predict(request, inputs)
         except UsageError as exc:
             impossible = [str(exc)]
@@ -126,11 +126,11 @@ def next_run(case: Case, number: int, bench: Bench) -> Due | None:
     if not experiment.due:
         return None
     control = registration.control.unchanged(bench.runs_dir)
-    *done, side = experiment.sides()
+    side = experiment.sides()[-1]
     inputs = fingerprint_of(control)["inputs"]
     if side is Side.TREATMENT:
         inputs = variables.applied(inputs, registration.variable)
-    values = bench.request(inputs, registration.duration, done.count(side))
+    values = bench.request(control, inputs, registration.duration)
     if registration.snapshot is not None:
         values["data_snapshot"] = registration.snapshot.name
     total = 2 * experiment.repeats
@@ -254,7 +254,7 @@ def _snapshot(control: Bundle, bench: Bench) -> Snapshot | None:
             "refused: The control ran on accumulated data, and this stack can't restore it before "
             "each run. Use a stack that supports snapshots, or a clean control."
         )
-    values = bench.request(document["inputs"], window_of(control))
+    values = bench.request(control, document["inputs"], window_of(control))
     name = str(values.pop("data_snapshot", None) or f"after-{control.bundle_id[:16].lower()}")
     kept = driver.snapshot(bench.check(values), name)
     return Snapshot(str(kept["name"]), str(kept["sha256"]), int(kept["bytes"]))
@@ -266,7 +266,7 @@ def _check_inputs(control: Bundle, run: Bundle, registration: Registration, side
     paths = fingerprint.compare(then, now)
     if fingerprint.same_binaries(then, now) is False:
         paths.append("binaries")
-    wrong = set(differing(paths, then["inputs"], now["inputs"]))
+    wrong = {*differing(paths, then["inputs"], now["inputs"]), *other_class(then, now)}
     variable = registration.variable
     if side is Side.TREATMENT:
         wrong ^= {variable.fingerprint_input}

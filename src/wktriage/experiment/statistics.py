@@ -24,6 +24,8 @@ STEP = 4.5
 """Smallest step between two levels, in standard errors. In 45 values without a step, one is found
 in less than 2 % of cases; a step of three standard deviations is found in 97 %."""
 FEWEST_OF_LEVEL = 2
+FEWEST_OF_SERIES = 8
+"""With fewer values, the scatter between neighbours is unknown, and so is any step."""
 NEIGHBOURS_DIFFER = 0.954
 """Median difference of two neighbours in standard deviations, for a normal distribution."""
 
@@ -43,8 +45,7 @@ def interval(
     return median(differences), differences[left_out], differences[-1 - left_out]
 
 
-@cache
-def _risks(controls: int, treatments: int) -> list[float]:
+def mann_whitney(controls: int, treatments: int) -> list[float]:
     """Return the two-sided p-value of the Mann-Whitney test for each U up to the middle.
 
     U counts the pairs in which the control has the larger value. The number of orders with a given
@@ -60,6 +61,10 @@ def _risks(controls: int, treatments: int) -> list[float]:
     return [min(1.0, 2 * count / every) for count in below]
 
 
+# Not a decorator, since `make mutants` leaves decorated functions alone.
+_risks = cache(mann_whitney)
+
+
 def attained(controls: int, treatments: int, alpha: float) -> float:
     """Return the actual significance level of a test with this many runs, at most ``alpha``.
 
@@ -68,7 +73,6 @@ def attained(controls: int, treatments: int, alpha: float) -> float:
     return max((risk for risk in _risks(controls, treatments) if risk <= alpha), default=0.0)
 
 
-@cache
 def fisher(control: tuple[int, int], treatment: tuple[int, int]) -> float:
     """Return the two-sided p-value of Fisher's exact test; a side is (positive runs, all runs)."""
     (shown, runs), (others, other_runs) = control, treatment
@@ -99,7 +103,8 @@ def more_pairs(
     of the same side, others from normal distributions with each side's median and the pooled
     standard deviation.
     """
-    scatter = math.sqrt((variance(control) + variance(treatment)) / 2)
+    # One run per side is enough to draw from, but has no variance.
+    scatter = 0.0 if counted else math.sqrt((variance(control) + variance(treatment)) / 2)
 
     def like(side: Sequence[float], random: Random, pairs: int) -> list[float]:
         if counted:
@@ -128,7 +133,7 @@ def steps(values: Sequence[float]) -> list[int]:
     differ most, then each part is split again. A split must exceed the scatter between neighbours,
     and each part needs two values, or one at an end of the series, such as the newest.
     """
-    if len(values) < 4 * FEWEST_OF_LEVEL:
+    if len(values) < FEWEST_OF_SERIES:
         return []
     scatter = median(abs(b - a) for a, b in pairwise(values)) / NEIGHBOURS_DIFFER
 

@@ -13,18 +13,18 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.core.categories import ABSTAIN
 from wktriage.core.durations import parse_rate
 from wktriage.core.git import git_state
-from wktriage.core.json_files import read_object
 from wktriage.core.model import SignalSet, Tri
 from wktriage.diagnosis.next_experiment import BASELINES
 from wktriage.experiment import variables
 from wktriage.experiment.bench import Bench
 from wktriage.experiment.case import Case
-from wktriage.experiment.compare import at, fingerprint_of, other_class
+from wktriage.experiment.compare import at, fingerprint_of, measured_mode, other_class
 from wktriage.experiment.evaluation import Outcome
 from wktriage.experiment.options import Options
 from wktriage.experiment.registration import Registration, Variable, parse
 from wktriage.request import code as codes
 from wktriage.request import scenarios
+from wktriage.run.baseline import earlier_runs
 
 DURABILITY = {
     "WK_CLUSTER_COMMIT_COORDINATOR_SYNC": "commits are no longer synced to disk",
@@ -38,6 +38,16 @@ DURABILITY = {
 """Node settings that trade durability for speed, and what is lost."""
 FILES_SHOWN = 5
 CODE = frozenset({"image", "git_revision", "git_diff_sha256", "binaries"})
+STACK = (
+    "driver",
+    "hosts",
+    "image",
+    "git_revision",
+    "git_diff_sha256",
+    "node_config_sha256",
+    "node_env",
+)
+"""Fingerprint inputs that an isolated run must share with the mixed one."""
 
 
 @dataclass(frozen=True)
@@ -90,13 +100,8 @@ def refusals(
         )
     if not resets(variable) and not (options.code_only and variable.kind == "code"):
         found["workload_first"] = _simpler_first(verdict, registration, case)
-        isolates = scenarios.load(scenario).isolates if scenario in scenarios.names() else ()
-        waiting = [name for name in isolates if name not in _ran(bench.runs_dir, then["inputs"])]
-        if waiting and (verdict["next_experiment"] or {}).get("kind") == "isolate":
-            found["isolate"] = (
-                f"{scenario} mixes several kinds of traffic, and one of them may be the cause. "
-                f"Run {' and '.join(waiting)} on the same stack first."
-            )
+        if verdict["next_experiment"].get("kind") == "isolate":
+            found["isolate"] = _isolated_first(scenario, then, bench.runs_dir)
     result = parse(registration.expected, "expect").evaluate(control.signals)
     if result.tri is Tri.YES:
         found["satisfied"] = (
@@ -109,8 +114,8 @@ def refusals(
     stop_if = registration.stop_if
     if stop_if and parse(stop_if, "stop_if").evaluate(control.signals).tri is Tri.YES:
         found["stop"] = f"The control already meets the stop condition: {stop_if}. Choose another."
-    before, after = (parse_rate(value) or 0.0 for value in (variable.before, variable.after))
-    if variable.knob == "rate" and after < before:
+    before, after = parse_rate(variable.before), parse_rate(variable.after)
+    if variable.knob == "rate" and before is not None and after is not None and after <= before:
         found["same_prediction"] = (
             "A lower rate helps whatever the cause is, so it proves nothing. "
             "Change the variable that the hypothesis blames."
@@ -181,7 +186,9 @@ def _some(files: Collection[str]) -> str:
 def resets(variable: Variable) -> bool:
     """Return whether a variable resets a setting to its default, which is always allowed."""
     knob = variables.knob_of(variable.knob)
-    shipped = (None, str(knob.default) if knob is not None else None)
+    default = None if knob is None else str(knob.default)
+    # An environment variable is "true" where Python says "True".
+    shipped = (None, default, default and default.lower())
     return (
         variable.kind == "config" and variable.after in shipped and variable.before not in shipped
     )
@@ -223,12 +230,28 @@ def _simpler_first(
     )
 
 
-def _ran(runs_dir: Path, inputs: Mapping[str, Any]) -> set[str]:
-    """Return the scenarios that ran on the control's code and configuration."""
-    same = ("image", "git_revision", "git_diff_sha256", "node_env", "driver")
-    found = ((read_object(p) or {}).get("inputs") for p in runs_dir.glob("[!.]*/fingerprint.json"))
-    return {
-        str(theirs.get("scenario"))
-        for theirs in found
-        if isinstance(theirs, dict) and all(theirs.get(n) == inputs.get(n) for n in same)
-    }
+def _isolated_first(scenario: str, control: Mapping[str, Any], runs_dir: Path) -> str | None:
+    """Refuse experiments on mixed traffic until each of its parts has run alone."""
+    isolates = scenarios.load(scenario).isolates if scenario in scenarios.names() else ()
+    waiting = [name for name in isolates if not _has_run(name, control, runs_dir)]
+    if not waiting:
+        return None
+    return (
+        f"{scenario} mixes several kinds of traffic, and one of them may be the cause. "
+        f"Run {' and '.join(waiting)} first: on the same stack, in the same mode, and to the end."
+    )
+
+
+def _has_run(scenario: str, control: Mapping[str, Any], runs_dir: Path) -> bool:
+    """Return whether a scenario has a result on the stack of the control, given by fingerprint."""
+
+    def fits(manifest: Mapping[str, Any], prints: Mapping[str, Any]) -> bool:
+        return (
+            prints["inputs"]["scenario"] == scenario
+            and all(prints["inputs"][name] == control["inputs"][name] for name in STACK)
+            and measured_mode(prints) == measured_mode(control)
+            and manifest.get("purpose") != "lab"
+        )
+
+    no_result = (ABSTAIN, "baseline_health")
+    return any(run.verdict["category"] not in no_result for run in earlier_runs(runs_dir, fits))

@@ -9,6 +9,7 @@ from typing import Any
 
 import msgspec
 
+from wktriage.bundle.redaction import HIDDEN, redact_text
 from wktriage.core.durations import parse_duration, parse_rate
 from wktriage.core.errors import UsageError
 from wktriage.core.suggestions import did_you_mean
@@ -43,6 +44,11 @@ def variable_of(name: str, value: Any, inputs: Mapping[str, Any]) -> Variable:
             after = None
         elif knob is not None:
             after = _checked(knob, text)
+        elif HIDDEN in redact_text(f"{env}={text}"):
+            raise UsageError(
+                f"the value of {env} contains a secret, and a case shows the value of its "
+                "variable: choose another value or variable"
+            )
         before = (inputs.get("node_env") or {}).get(env)
         variable = Variable(knob.name if knob else name, "config", f"node_env.{env}", before, after)
     elif knob is None:

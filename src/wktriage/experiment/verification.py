@@ -44,6 +44,7 @@ _LOCAL_ONLY = re.compile(
 )
 _WEAKER = re.compile(r"(NoSync\b|\bSync: *false|sync *= *false|min_?isr *= *1\b)", re.IGNORECASE)
 _FEWEST_WORDS = 5
+_LINE_SHOWN = 120
 
 
 def verdict_of(case: Case) -> dict[str, Any]:
@@ -128,6 +129,9 @@ def eligible(case: Case, asked: Mapping[str, Any]) -> tuple[Condition, ...]:
 
 def _unnamed(verdict: Mapping[str, Any]) -> str | None:
     """Return why a verdict doesn't blame a part of the server, or None if it does."""
+    for stop in verdict["hard_stops"]:
+        if stop["id"] == "client_is_the_limit":
+            return str(stop["text"])
     category, component, confidence = (verdict[k] for k in ("category", "component", "confidence"))
     server = category in categories.SERVERS and component not in (None, "none")
     if server and confidence >= POSSIBLE:
@@ -186,15 +190,15 @@ def semantics_problem(diff: str) -> str | None:
     file = ""
     for line in diff.splitlines():
         if line.startswith("+++ "):
-            file = line[4:].removeprefix("b/").strip()
+            file = line.removeprefix("+++ ").removeprefix("b/").strip()
         elif line.startswith("+") and file.endswith(".go") and not file.endswith("_test.go"):
-            code = line[1:].split("//")[0]
+            code = line.removeprefix("+").split("//")[0]
             for pattern, does in (
                 (_LOCAL_ONLY, "adds a local-only branch"),
                 (_WEAKER, "weakens durability or quorum"),
             ):
                 if pattern.search(code):
-                    return f"{file} {does}: {code.strip()[:120]}"
+                    return f"{file} {does}: {code.strip()[:_LINE_SHOWN]}"
     return None
 
 
@@ -252,9 +256,9 @@ def step(case: Case, options: Options, bench: Bench, _left: float) -> Due | Answ
     first = case.experiments[0].registration
     on_base = f"run {target} on {base[:12]}"
     if on_base not in ran:
-        inputs = dict(fingerprint_of(first.control.open(bench.runs_dir))["inputs"])
-        inputs |= bench.code(base).inputs()
-        return Due(on_base, bench.request(inputs, first.duration))
+        failed = first.control.open(bench.runs_dir)
+        inputs = {**fingerprint_of(failed)["inputs"], **bench.code(base).inputs()}
+        return Due(on_base, bench.request(failed, inputs, first.duration))
     control = ran[on_base].bundle.open(bench.runs_dir)
     asked = replace(
         options,
@@ -277,9 +281,11 @@ def step(case: Case, options: Options, bench: Bench, _left: float) -> Due | Answ
     if outcome is None or outcome.outcome is not Outcome.SUPPORTED:
         why = compared.stopped if outcome is None else outcome.why
         return _no(f"{target} did not improve: {why}")
-    new = next((error for error in outcome.errors if error.appeared), None)
-    if new is not None:
-        return _no(f"{target} has new errors with the fix: {new}.")
+    for error in outcome.errors:
+        if error.appeared():
+            return _no(f"{target} has new errors with the fix: {error}.")
+        if None in error.treatment:
+            return _no(f"{target} may have new errors with the fix: {error}.")
     fixed = compared.runs_of(Side.TREATMENT)
     for scenario in ALWAYS:
         what = f"run {scenario} on {fix[:12]}"

@@ -25,6 +25,7 @@ class Label(Declared, frozen=True):
     are the lab's checks that the fault had an effect. ``element`` describes what was at fault;
     ``components`` has the components that a verdict may name for it, () if that is unclear.
     For a defect in the code, a verdict must name one of the ``functions``, or the ``error``.
+    ``treatments`` are recordings of the same run with one variable changed, and nothing else.
     """
 
     bundle: Annotated[str, Meta(pattern=ID)]
@@ -42,6 +43,7 @@ class Label(Declared, frozen=True):
     components: tuple[ComponentName, ...] = ()
     functions: tuple[str, ...] = ()
     error: str | None = None
+    treatments: tuple[str, ...] = ()
 
 
 def read(path: Path) -> list[Label]:

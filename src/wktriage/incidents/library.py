@@ -242,27 +242,26 @@ def replay_request(project: Path, asked: Mapping[str, Any]) -> dict[str, Any]:
     }
 
 
-def with_inputs(project: Path, inputs: Mapping[str, Any]) -> list[Incident]:
-    """Return the incidents that were recorded with these fingerprint inputs.
+def recording_for(project: Path, original: Bundle, inputs: Mapping[str, Any]) -> Incident:
+    """Return the incident that repeats the replay ``original`` with these fingerprint inputs.
 
-    Driver and hosts may differ. Incidents with an injected fault are left out, since inputs don't
-    include the fault. Raises UsageError if none is left.
+    That is its own incident, or one that its label lists under ``treatments``. Equal inputs are not
+    enough, since they don't include faults. Raises UsageError "not recorded: ..." if there is none.
     """
     names = (*_STACK_INPUTS, "scenario", "mode", "node_env", "workload", "connect_rate")
-    found = []
-    for incident in list_incidents(project / "incidents"):
-        if incident.checks or incident.fault_at_s is not None or incident.nodes or incident.shared:
-            continue
-        if incident.scenario != inputs.get("scenario") or not incident.archive.is_file():
-            continue
-        bundle = Bundle.open(unpacked(incident, cache_dir() / "incidents"))
-        theirs = (bundle.read_json("fingerprint.json") or {}).get("inputs")
-        if isinstance(theirs, dict) and all(theirs.get(n) == inputs.get(n) for n in names):
-            found.append(incident)
-    if not found:
-        values = _settings({**(inputs.get("workload") or {}), **(inputs.get("node_env") or {})})
-        raise UsageError(
-            f"not recorded: no incident of scenario {inputs.get('scenario')} has exactly these "
-            f"inputs: {values}. Run the experiment on a real cluster (-i inventory/compose)"
-        )
-    return found
+
+    def has_inputs(bundle: Bundle) -> bool:
+        theirs = (bundle.shown_json("fingerprint.json") or {}).get("inputs")
+        return isinstance(theirs, dict) and all(theirs.get(n) == inputs.get(n) for n in names)
+
+    remedy = "Use a real cluster (-i inventory/compose)"
+    if original.replay_of is None:
+        raise UsageError(f"not recorded: {original.bundle_id} is not a replayed incident. {remedy}")
+    incident = find_incident(project / "incidents", original.replay_of)
+    if has_inputs(original):
+        return incident
+    for name in incident.treatments:
+        treatment = find_incident(project / "incidents", name)
+        if has_inputs(Bundle.open(unpacked(treatment, cache_dir() / "incidents"))):
+            return treatment
+    raise UsageError(f"not recorded: incident {incident.bundle} with this change. {remedy}")

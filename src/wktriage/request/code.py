@@ -73,7 +73,7 @@ def of(values: Mapping[str, Any], runs_dir: Path, ref: str | None = None) -> Cod
     if not repository.is_dir():
         raise UsageError(f"{REPOSITORY} {repository} is not a directory")
     commit = git.resolve(repository, name)
-    mark = hashlib.sha256(command.encode()).hexdigest()[:8]
+    mark = digest(command)
     return Code(
         ref=name,
         commit=commit,
@@ -82,6 +82,11 @@ def of(values: Mapping[str, Any], runs_dir: Path, ref: str | None = None) -> Cod
         image=f"wktriage-build:{commit}-{mark}",
         directory=str(runs_dir / DIRECTORY / f"{commit}-{mark}"),
     )
+
+
+def digest(command: str) -> str:
+    """Return a short hash that stands for a build command, which may contain a password."""
+    return hashlib.sha256(command.encode()).hexdigest()[:8]
 
 
 def inputs_of(commit: str, image: str) -> dict[str, str]:

@@ -7,7 +7,7 @@ twin has the same inputs as a run on accumulated data, except for the mode.
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -30,6 +30,8 @@ from wktriage.stack import drivers
 
 BASELINE_SCENARIO = "smoke-default"
 MAX_AGE = 24 * 3600.0
+CLOCK_TOLERANCE = 60.0
+"""Seconds by which a bundle may seem to come from the future, after the clock was corrected."""
 
 ACCEPTED_PURPOSES = frozenset({"target", "baseline"})
 """Runs of the lab, which breaks the cluster, and of experiments don't count as baselines."""
@@ -44,21 +46,28 @@ Found = tuple[Path, Mapping[str, Any]]
 """A bundle and its verdict, which is computed anew and not read from verdict.json."""
 
 
-def find_baseline(runs_dir: Path, stack: Mapping[str, Any]) -> Found | None:
-    """Return the newest healthy smoke-default on the same stack, or None.
+Fits = Callable[[Mapping[str, Any], Mapping[str, Any]], bool]
+"""A condition on the manifest and the fingerprint of a run."""
 
-    ``stack`` has the driver's facts (stack.json) and the ``boot_id`` of its hosts. Unknown facts
-    never count as equal.
+
+def find_baseline(runs_dir: Path, stack: Mapping[str, Any]) -> Found | None:
+    """Return the newest smoke-default on the same stack if it is healthy, or else None.
+
+    An older one never stands in for one that failed or did not finish. ``stack`` has the driver's
+    facts (stack.json) and the ``boot_id`` of its hosts. Unknown facts never count as equal.
     """
     target = _identity(stack)
 
     def fits(manifest: Mapping[str, Any], prints: Mapping[str, Any]) -> bool:
-        asked = manifest.get("scenario") == BASELINE_SCENARIO
+        asked = manifest.get("scenario") == BASELINE_SCENARIO and _is_recent(manifest)
         candidate = _identity({**prints["observed"], **prints["derived"], **prints["inputs"]})
         same = candidate == target and None not in target.values()
         return asked and same and manifest.get("purpose") in ACCEPTED_PURPOSES
 
-    return _search(runs_dir, fits, lambda _, verdict: verdict["category"] == HEALTHY)
+    newest = next(earlier_runs(runs_dir, fits), None)
+    if newest is None or newest.verdict["category"] != HEALTHY:
+        return None
+    return newest.bundle, newest.verdict
 
 
 def _identity(facts: Mapping[str, Any]) -> dict[str, Any]:
@@ -125,19 +134,19 @@ def find_twin(runs_dir: Path, inputs: Mapping[str, Any], image_digest: str | Non
     Unclassified runs are skipped, and so are failed lab runs, as inputs don't include their faults.
     """
 
-    def fits(_manifest: Mapping[str, Any], prints: Mapping[str, Any]) -> bool:
+    def fits(manifest: Mapping[str, Any], prints: Mapping[str, Any]) -> bool:
         theirs = prints["inputs"]
         clean = theirs["mode"] == "clean" and prints["observed"]["data_bytes_at_start"] == 0
         same_image = image_digest is not None and prints["derived"]["image_digest"] == image_digest
         differing = set(fingerprint.compare({"inputs": inputs}, prints)) - {"mode", "scenario"}
         asked = _ask_the_same(str(inputs["scenario"]), str(theirs["scenario"]))
-        return clean and same_image and asked and not differing
+        return clean and same_image and asked and not differing and _is_recent(manifest)
 
-    def tells(manifest: Mapping[str, Any], verdict: Mapping[str, Any]) -> bool:
-        decided = verdict["category"] != ABSTAIN and manifest.get("purpose") != "lab"
-        return decided or verdict["category"] == HEALTHY
-
-    return _search(runs_dir, fits, tells)
+    for run in earlier_runs(runs_dir, fits):
+        category = run.verdict["category"]
+        if category == HEALTHY or (category != ABSTAIN and run.manifest.get("purpose") != "lab"):
+            return run.bundle, run.verdict
+    return None
 
 
 def _ask_the_same(one: str, other: str) -> bool:
@@ -147,28 +156,39 @@ def _ask_the_same(one: str, other: str) -> bool:
         return False
 
 
-Test = Callable[[Mapping[str, Any], Mapping[str, Any]], bool]
-"""A condition on a manifest and a fingerprint or verdict."""
+@dataclass(frozen=True)
+class EarlierRun:
+    """A bundle in the directory of runs.
+
+    If it is interrupted, incomplete or unreadable, its verdict only says "insufficient evidence".
+    """
+
+    bundle: Path
+    manifest: Mapping[str, Any]
+    verdict: Mapping[str, Any]
 
 
-def _search(runs_dir: Path, fits: Test, tells: Test) -> Found | None:
-    # Bundle ids start with the time, so they sort by age.
-    for bundle in sorted(runs_dir.glob("[!.]*"), reverse=True):
-        manifest = read_object(bundle / "manifest.json") or {}
-        prints = read_object(bundle / "fingerprint.json") or {}
-        created = parse_time(manifest.get("created"))
-        fresh = created is not None and -60 <= time.time() - created <= MAX_AGE
+def earlier_runs(runs_dir: Path, fits: Fits) -> Iterator[EarlierRun]:
+    """Yield the runs that fit, newest first. Each is judged when it is reached."""
+    manifests = {path: read_object(path / MANIFEST) or {} for path in runs_dir.glob("[!.]*")}
+    # Not by id, which the user may choose. Times in UTC sort as text.
+    for bundle in sorted(manifests, key=lambda b: str(manifests[b].get("created")), reverse=True):
+        manifest = manifests[bundle]
         try:
-            alike = fresh and fits(manifest, prints)
+            if not fits(manifest, read_object(bundle / "fingerprint.json") or {}):
+                continue
         except (KeyError, TypeError, AttributeError):
             continue  # its fingerprint is incomplete
-        if not alike or manifest.get("interrupted") or not manifest.get("complete"):
-            continue
-        with suppress(TriageError):  # one that can't be judged is skipped
-            verdict = verdict_of(bundle)
-            if tells(manifest, verdict):
-                return bundle, verdict
-    return None
+        verdict = {"category": ABSTAIN}
+        if manifest.get("complete") and not manifest.get("interrupted"):
+            with suppress(TriageError):
+                verdict = verdict_of(bundle)
+        yield EarlierRun(bundle, manifest, verdict)
+
+
+def _is_recent(manifest: Mapping[str, Any]) -> bool:
+    created = parse_time(manifest.get("created"))
+    return created is not None and -CLOCK_TOLERANCE <= time.time() - created <= MAX_AGE
 
 
 def reference(bundle: Path, verdict: Mapping[str, Any]) -> dict[str, Any]:

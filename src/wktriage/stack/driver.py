@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from wktriage.bundle.bundle import Bundle
 from wktriage.core.errors import TriageError, UsageError
 from wktriage.core.topology import Node, Sim, Topology
 from wktriage.request.code import Code
@@ -175,10 +176,10 @@ class Driver(ABC):
         """Return what is missing in a build for a run, or None."""
         return "this driver can't run builds"
 
-    def recall(self, inputs: Mapping[str, Any], turn: int) -> dict[str, Any]:
+    def recall(self, original: Bundle, inputs: Mapping[str, Any]) -> dict[str, Any]:
         """Return further extra vars that a run with these fingerprint inputs needs.
 
-        ``turn`` is the number of earlier runs with the same inputs. Raises UsageError if the stack
+        ``original`` is the run that it repeats or varies. Raises UsageError if the stack
         can't do such a run.
         """
         return {}

@@ -65,7 +65,7 @@ def history(**options: list[str]) -> int:
     wukongim_checkout=REPOSITORY; -e every=N takes every Nth commit. Each revision runs once, for
     under a minute; later calls only run new ones. The page names the commits that changed a cost,
     latency or rate.
-    Exit codes: 0 all revisions measured, 2 refused.
+    Exit codes: 0 changes found or ruled out, 2 refused, 4 too few revisions could be measured.
     """
     return run_to_answer("playbooks/history.yml", options)
 

@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
+from wktriage.bundle.bundle import Bundle
 from wktriage.core import zipapps
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import PROJECT
@@ -140,10 +141,9 @@ class ReplayDriver(Driver):
             return str(exc)
         return None
 
-    def recall(self, inputs: Mapping[str, Any], turn: int) -> dict[str, Any]:
-        """Return an incident that was recorded with these inputs; several are used in turn."""
-        incidents = library.with_inputs(PROJECT, inputs)
-        return {"incident": incidents[turn % len(incidents)].bundle}
+    def recall(self, original: Bundle, inputs: Mapping[str, Any]) -> dict[str, Any]:
+        """Return the incident to play: that of the original, or one of its treatments."""
+        return {"incident": library.recording_for(PROJECT, original, inputs).bundle}
 
 
 def _recording(request: Request) -> library.Recorded:
