@@ -9,6 +9,8 @@ from pathlib import Path
 import pytest
 from tools import gen_docs
 
+from wktriage.core.paths import PROJECT
+
 ROOT = Path(__file__).resolve().parents[2]
 # In pieces, so that this file does not hold what it looks for.
 FORBIDDEN = {
@@ -68,3 +70,11 @@ def test_locks_name_no_index() -> None:
         text = path.read_text(encoding="utf-8")
         assert "://" not in text
         assert "--hash=sha256:" in text
+
+
+def test_no_page_says_how_to_compile_wukongim() -> None:
+    """That is for WuKongIM to document, and it changes without us."""
+    pages = [
+        page for where in ("*.md", "docs/**/*.md", "skills/**/*.md") for page in PROJECT.glob(where)
+    ]
+    assert [p.name for p in pages if re.search(r"\b(go|docker) build ", p.read_text())] == []
