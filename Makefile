@@ -20,7 +20,7 @@ PIP_INSTALL = $(BIN)/python -m pip install --quiet --disable-pip-version-check -
 COMPILE = $(BIN)/uv pip compile pyproject.toml --quiet --universal --python-version 3.11 \
   --generate-hashes --no-emit-index-url --no-emit-find-links --no-header --extra build
 
-.PHONY: help setup triage test quick lint lint-ruff lint-mypy lint-imports lint-hosts lint-yaml lint-ansible sanity format docs samples lock wheel clean
+.PHONY: help setup triage test quick mutants lint lint-ruff lint-mypy lint-imports lint-hosts lint-yaml lint-ansible sanity format docs samples lock wheel clean
 
 help: ## Show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
@@ -40,6 +40,9 @@ quick: $(VENV)/.dev ## Run ruff and the fast tests
 	@$(MAKE) --no-print-directory lint-ruff
 	$(BIN)/python -m pytest -q -n $(JOBS) tests/unit tests/contract \
 	  -m "not (slow or docker or hosts or browser or go or prometheus)" $(PYTEST_ARGS)
+
+mutants: $(VENV)/.dev ## Break the hard stops and the statistics, and check that tests notice
+	$(BIN)/python -m tools.mutants
 
 lint: $(VENV)/.dev ## Run the static gates: ruff, mypy, rooms, yamllint, ansible-lint
 	@$(MAKE) --no-print-directory --keep-going --jobs=$(JOBS) --output-sync=target \
