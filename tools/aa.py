@@ -190,7 +190,7 @@ def told(name: str, values: Sequence[float], asked: argparse.Namespace) -> bool:
                 size,
                 alpha,
                 rest,
-            ).change
+            ).change()
             found += change == "more" if factor > 1 else change in ("more", "less")
         return found / int(asked.comparisons)
 

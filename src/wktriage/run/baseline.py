@@ -179,7 +179,7 @@ def earlier_runs(runs_dir: Path, fits: Fits) -> Iterator[EarlierRun]:
                 continue
         except (KeyError, TypeError, AttributeError):
             continue  # its fingerprint is incomplete
-        verdict = {"category": ABSTAIN}
+        verdict: Mapping[str, Any] = {"category": ABSTAIN}
         if manifest.get("complete") and not manifest.get("interrupted"):
             with suppress(TriageError):
                 verdict = verdict_of(bundle)
