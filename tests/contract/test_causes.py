@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+import shutil
+from pathlib import Path
+
 import pytest
 from tests.signalfakes import diagnose, element, run
 
 from wktriage.core.categories import SERVERS
+from wktriage.core.errors import UsageError
 from wktriage.diagnosis import causes
 
 HALF = {"achieved_rate_ratio": 0.5, "worst_achieved_rate_ratio": 0.5}
@@ -36,6 +40,14 @@ def test_workers_that_wait_for_a_cpu_are_not_too_few(task: float, busy: float, n
     waiting = {"store_task_mean": task, "host_cpu_busy": busy, "storage_commit_mean": 0.007}
     queue = {"append_pool_wait_share": 0.8, "append_pool_wait_mean": 0.5, "worker_saturation": 0.8}
     assert element(diagnose(run({}, **HALF, **SLOW, **waiting, **queue))) == name
+
+
+def test_a_mistake_is_one_error_with_its_place(tmp_path: Path) -> None:
+    copy = Path(shutil.copytree(causes.DIRECTORY, tmp_path / "causes"))
+    path = copy / "limit.yml"
+    path.write_text(path.read_text().replace("node_gc_headroom <=", "node_gc_headrom <="))
+    with pytest.raises(UsageError, match="did you mean 'node_gc_headroom'"):
+        causes.load(copy)
 
 
 def test_every_category_can_be_the_answer() -> None:

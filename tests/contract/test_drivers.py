@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from wktriage.core.errors import UsageError
 from wktriage.stack import drivers
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -38,6 +39,13 @@ def test_a_driver_has_its_task_files(name: str) -> None:
     states = ("absent", "identified", "created", "started", "loaded")
     whole = all((tasks / name / f"{state}.yml").is_file() for state in states)
     assert (tasks / f"{name}.yml").is_file() != whole
+
+
+def test_an_unknown_driver_is_one_clear_error() -> None:
+    with pytest.raises(
+        UsageError, match=r"'podman': it must be one of attach, compose, .*see inventory/"
+    ):
+        drivers.named("podman")
 
 
 def test_every_inventory_names_a_driver() -> None:

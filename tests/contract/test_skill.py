@@ -67,6 +67,35 @@ def test_commands_and_paths_exist(page: Path) -> None:
             assert (ROOT / named).exists(), named
 
 
+def test_a_wrong_command_is_seen() -> None:
+    for wrong in (["experimnt"], ["case", "break"], ["classify", "DIR", "--force"]):
+        with pytest.raises(AssertionError):
+            check_command(wrong)
+
+
+def test_skill_has_front_matter_and_what_the_seed_asks_for() -> None:
+    text = SKILL.read_text(encoding="utf-8")
+    front = yaml.safe_load(text.split("---")[1])
+    assert front["name"] == SKILL.parent.name
+    assert front["description"].startswith("Use when investigating WuKongIM")
+    for command in group.list_commands(click.Context(group)):
+        named = f"wktriage {command}" in text
+        assert named or command == "collect", f"the skill omits {command}"
+    for word in (
+        "smoke-default",
+        "sampled-correctness",
+        "hypothesis",
+        "send_errors",
+        "recv_errors",
+        "last_error",
+        "accumulated",
+        "isolated",
+        "local-only",
+    ):
+        assert word in text
+    assert len(text.splitlines()) < 90
+
+
 def test_skill_has_front_matter() -> None:
     front = yaml.safe_load(SKILL.read_text(encoding="utf-8").split("---")[1])
     assert front["name"] == SKILL.parent.name

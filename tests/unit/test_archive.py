@@ -180,6 +180,50 @@ def zeros(path: Path) -> Path:
     return extended(path, member.tobuf(), bytes(member.size + 1024))
 
 
+@pytest.mark.parametrize("kind", [tarfile.XHDTYPE, tarfile.GNUTYPE_LONGNAME, tarfile.XGLTYPE])
+def test_a_header_of_gigabytes_is_not_read(kind: bytes, tmp_path: Path) -> None:
+    member = tarfile.TarInfo("a/x")
+    member.type, member.size = kind, 3 << 30
+    packed = tmp_path / "a.tar"
+    with packed.open("wb") as file:
+        file.write(member.tobuf(tarfile.GNU_FORMAT))
+        file.truncate(4 << 30)
+    with pytest.raises(ReplayError, match="header"):
+        archive.unpack_bundle(packed, tmp_path / "out")
+
+
+def test_headers_that_follow_each_other_for_ever_are_damage(tmp_path: Path) -> None:
+    member = tarfile.TarInfo("a/x")
+    member.type, member.size = tarfile.GNUTYPE_LONGNAME, 0
+    packed = tmp_path / "a.tar"
+    packed.write_bytes(member.tobuf(tarfile.GNU_FORMAT) * 5000)
+    with pytest.raises(ReplayError):
+        archive.unpack_bundle(packed, tmp_path / "out")
+
+
+def test_members_without_end_are_refused_and_not_remembered(tmp_path: Path) -> None:
+    packed = tmp_path / "a.tar"
+    packed.write_bytes(tarfile.TarInfo("a/x").tobuf(tarfile.GNU_FORMAT) * 100_000)
+    limits = archive.Limits(members=2000, member_bytes=10, total_bytes=10)
+    tracemalloc.start()
+    refused = archive.unpack(packed, tmp_path / "out", limits)
+    _, most = tracemalloc.get_traced_memory()
+    tracemalloc.stop()
+    assert refused == ["the rest: more than the limits allow"]
+    assert most < 3_000_000
+
+
+def test_what_is_skipped_is_bounded_too(tmp_path: Path) -> None:
+    packed = tmp_path / "a.tar"
+    member = tarfile.TarInfo("a/x")
+    member.size = 1 << 40
+    with packed.open("wb") as file:
+        file.write(member.tobuf(tarfile.GNU_FORMAT))
+        file.truncate(1 << 41)
+    with pytest.raises(ReplayError, match="limits"):
+        archive.unpack_bundle(packed, tmp_path / "out")
+
+
 @pytest.mark.parametrize(
     "plant",
     [

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import tarfile
 from pathlib import Path
+from typing import Any
 
 import pytest
 from tests.unit.bundlefakes import Run, host_row, packed
@@ -184,6 +185,45 @@ def test_bad_reference_name_is_refused(tmp_path: Path) -> None:
     with pytest.raises(UsageError, match="reference"):
         run.make({}, references={"../x": tmp_path})
     assert not (run.bundle / "manifest.json").exists()
+
+
+@pytest.mark.parametrize(
+    ("run", "text"),
+    [
+        ({"git": {"branch": "main", "revision": "r1", "status": " M a\n"}}, "main\nr1\n M a\n"),
+        ({"git": None, "git_revision": "r2"}, "unknown\nr2\n"),
+        ({}, "unknown\nunknown\n"),
+    ],
+)
+def test_git_state_of_the_run_is_carried(tmp_path: Path, run: dict[str, Any], text: str) -> None:
+    made = Run(tmp_path, "a")
+    made.run |= run
+    made.make({})
+    assert (made.bundle / "git.txt").read_text() == text
+
+
+def test_host_without_evidence_is_recorded_and_costs_nothing_else(tmp_path: Path) -> None:
+    run = Run(tmp_path, "a", "b")
+    made = run.make({"a": packed(tmp_path, "a", lead=True)})
+    assert made["complete"] is False
+    assert run.status(made, "collector", "b") == "failed"
+    assert run.status(made, "cluster", "a") == "ok"
+    assert run.json("window.json")["valid"] is True
+
+
+def test_without_the_lead_the_window_is_invalid(tmp_path: Path) -> None:
+    run = Run(tmp_path, "a", "b")
+    run.make({"b": packed(tmp_path, "b", lead=False)})
+    assert run.json("window.json")["valid"] is False
+    assert "simulator" in run.json("window.json")["reason"]
+
+
+def test_nothing_at_all_is_a_bundle_too(tmp_path: Path) -> None:
+    run = Run(tmp_path, "a")
+    made = run.make({}, interrupted="killed")
+    assert made["interrupted"].startswith("killed; a, where the simulator ran: ")
+    assert made["complete"] is False
+    assert run.json("window.json")["valid"] is False
 
 
 def test_hostile_archive_stays_inside(tmp_path: Path) -> None:

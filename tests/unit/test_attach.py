@@ -86,6 +86,13 @@ def test_a_node_whose_container_was_removed_is_still_expected(tmp_path: Path) ->
     assert [node.id for node in topology.load(tmp_path / "topology.json").nodes] == [1, 2]
 
 
+def test_runs_are_in_nobodys_way(tmp_path: Path) -> None:
+    docker = cluster(tmp_path, "wk-node1")
+    one, other = (attach(docker, tmp_path, stack_project="mine") for _ in range(2))
+    assert one.project != other.project
+    assert one.data_root != other.data_root
+
+
 @pytest.mark.parametrize(
     ("message", "down"),
     [

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.citations import verify_citation
+from wktriage.bundle.citations import resolve, verify_citation
 from wktriage.core.errors import UsageError
 
 PAUSED = Path(__file__).parents[1] / "fixtures" / "signals" / "paused"
@@ -171,6 +171,25 @@ def test_citations_hold_and_stop_holding(tmp_path: Path) -> None:
         assert verify_citation(bundle, citation), citation
     write(tmp_path, "metrics/node1.prom", "b 3e2\nchanged 1\n")
     assert "checksum mismatch" in str(verify_citation(Bundle.open(tmp_path), good[2]))
+
+
+@pytest.mark.parametrize(
+    "content", [b"", b"{", b"[1]", b"null", b"\xff" * 50, b"[" * 100_000, b'{"start": 5}']
+)
+def test_damaged_json_is_absent_not_an_error(tmp_path: Path, content: bytes) -> None:
+    write(tmp_path, "status.jsonl", status(1) + "\n")
+    for rel in ("manifest.json", "topology.json", "window.json", "config/workload.json"):
+        write(tmp_path, rel, content)
+    bundle = Bundle.open(tmp_path)
+    assert bundle.window is None or bundle.window[1] > bundle.window[0]
+
+
+def test_json_pointer_follows_rfc_6901() -> None:
+    document = {"a/b": {"~": [1, {"": 2}]}}
+    assert resolve(document, "/a~1b/~0/1/") == 2
+    assert resolve(document, "") == document
+    with pytest.raises(ValueError, match="x"):
+        resolve(document, "x")
 
 
 def test_nothing_is_cited_that_is_not_there(tmp_path: Path) -> None:

@@ -123,6 +123,16 @@ def test_ctrl_c_finishes_the_bundle(monkeypatch: pytest.MonkeyPatch, tmp_path: P
     assert asked == [tmp_path]
 
 
+def test_our_errors_are_one_line(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr("sys.argv", ["wktriage", "triage", "-e", "nonsense"])
+    with pytest.raises(SystemExit) as caught:
+        main.main()
+    assert caught.value.code == 2
+    assert capsys.readouterr().err.startswith("wktriage: -e 'nonsense': write key=value")
+
+
 @pytest.mark.parametrize(
     ("typed", "offered"),
     [

@@ -13,7 +13,7 @@ from tests.unit.stackfakes import FakeDocker, asks, make_checkout
 
 from wktriage.core import topology
 from wktriage.core.errors import InfraError, UsageError
-from wktriage.stack.compose.checkout import read_services
+from wktriage.stack.compose.checkout import numbers, read_services
 from wktriage.stack.compose.driver import ComposeDriver
 from wktriage.stack.compose.stack import SOURCE_LABEL
 from wktriage.stack.driver import Site
@@ -200,6 +200,28 @@ def test_node_configuration_hash_sees_settings_and_no_secret(
     assert known("workers = 1") != known("workers = 2")
     # Who has the rest of the file could try passwords until the hash is right.
     assert known('password = "a1234567"') == known('password = "b7654321"')
+
+
+@pytest.mark.parametrize("nodes", [1, 5])
+def test_any_number_of_nodes_takes_the_same_path(tmp_path: Path, nodes: int) -> None:
+    checkout = make_checkout(tmp_path / "checkout", nodes=nodes)
+    docker = FakeDocker(checkout)
+    made = Stack(checkout, docker)
+    made.create()
+    assert made.start()
+    assert len(topology.load(tmp_path / "work" / "topology.json").nodes) == nodes
+
+
+def test_removing_needs_no_checkout_and_is_idempotent(checkout: Path) -> None:
+    docker = FakeDocker(checkout)
+    docker.add("wk-sim")
+    assert ComposeDriver(docker).remove("wktriage", Path())
+    assert not ComposeDriver(docker).remove("wktriage", Path())
+
+
+def test_nodes_are_ordered_by_number_not_by_text() -> None:
+    services = {f"wk-node{n}": {} for n in (10, 2, 1)} | {"wk-nodes": {}, "wk-sim": {}}
+    assert list(numbers(services)) == ["wk-node1", "wk-node2", "wk-node10"]
 
 
 @pytest.mark.parametrize(

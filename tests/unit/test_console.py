@@ -63,6 +63,21 @@ def test_a_healthy_verdict_needs_no_step_and_gets_no_command() -> None:
     assert console.command_lines(verdict) == []
 
 
+@pytest.mark.parametrize(
+    ("seconds", "shown"),
+    [(59.9, "0:59"), (3661, "1:01:01"), (-3, "0:00")],
+)
+def test_elapsed(seconds: float, shown: str) -> None:
+    assert console.elapsed(seconds) == shown
+
+
+def test_a_failure_tells_everything_it_knows() -> None:
+    long = "\n".join(f"line {n}" for n in range(500))
+    lines = console.cause_lines({"msg": "no", "rc": 3, "cmd": ["a", "b"], "stderr": long})
+    assert lines[:4] == ["msg: no", "rc: 3", "cmd: a b", "stderr:"]
+    assert lines[-1] == "  line 499"
+
+
 def test_why_a_task_failed_tells_no_secret() -> None:
     result = {"cmd": ["wk", "--token", "q7Zk2Wm9"], "stderr": "dial redis://:hunter22@r:1: refused"}
     lines = console.cause_lines(result)

@@ -14,11 +14,13 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from click.testing import CliRunner
 from tests.incidents import recorded
 
 from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.readers import prom
+from wktriage.bundle.readers import prom, usage
+from wktriage.cli import main
 from wktriage.diagnosis.verdict import judge, verdict_of
 from wktriage.request import scenarios
 
@@ -159,6 +161,39 @@ def test_no_figure_depends_on_how_a_python_adds(monkeypatch: pytest.MonkeyPatch)
     monkeypatch.setattr(builtins, "sum", left_to_right)
     verdict_of(recorded("paused-node"))
     assert differing == []
+
+
+def test_rows_are_read_in_order_of_time_and_once(tmp_path: Path) -> None:
+    rows = [
+        f'{{"Name": "wk-node1", "CPUPerc": "{n}%", "sample_time": "2026-01-01T00:00:{n:02}Z"}}\n'
+        for n in range(20)
+    ]
+    found = []
+    for name, written in (("a", rows), ("b", rows[5:] + rows[:9])):
+        (tmp_path / name).mkdir()
+        (tmp_path / name / "docker-stats.jsonl").write_text("".join(written))
+        samples = usage.read(Bundle.open(tmp_path / name), ["wk-node1"])["wk-node1"].samples
+        found.append([(sample.time, sample.cpu_cores) for sample in samples])
+    assert found[0] == found[1]
+
+
+def test_changed_counters_print_no_more_than_others(
+    recorded: Callable[[str], Path], tmp_path: Path
+) -> None:
+    def hurt(root: Path) -> None:
+        file = root / "metrics/node1.prom"
+        text = file.read_text()
+        for series, value in (
+            (r'replication_stage_duration_seconds_sum\{.*"quorum_local_end_to_end"\}', "1e6"),
+            (r'pool_wait_duration_seconds_sum\{.*"channelv2-store-append".*"ok"\}', "-4e7"),
+        ):
+            text, changed = re.subn(f"({series}) .*", rf"\1 {value}", text)
+            assert changed
+        file.write_text(text)
+
+    bundle = tmp_path / "b"
+    judged(recorded("paused-node"), bundle, hurt)
+    assert len(CliRunner().invoke(main.group, ["explain", str(bundle)]).output) < 20_000
 
 
 @pytest.mark.parametrize(

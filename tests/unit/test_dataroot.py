@@ -69,6 +69,13 @@ def test_what_the_user_may_not_remove_is_left_to_root(
     assert asked == [(tmp_path, ["node1"])]
 
 
+def test_home_and_slash_are_refused(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    monkeypatch.setenv("HOME", str(tmp_path))
+    for path in (Path("/"), tmp_path):
+        with pytest.raises(UsageError, match="home directory"):
+            data_root.check(path, wipe=False)
+
+
 def test_what_cannot_be_read_is_unknown(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "node1").mkdir()
 

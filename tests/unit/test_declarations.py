@@ -2,17 +2,24 @@
 
 from __future__ import annotations
 
+import json
 import shutil
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any
+from typing import Annotated, Any
 
 import pytest
 import yaml
+from hypothesis import given
+from hypothesis import strategies as st
+from msgspec import Meta, field
+from tests.unit.test_topology import sample
 from tools import packing
 from tools.lab import faults
 
-from wktriage.core.errors import TriageError, UsageError
+from wktriage.core import topology as topologies
+from wktriage.core.declarations import Declared, convert
+from wktriage.core.errors import InfraError, TriageError, UsageError
 from wktriage.core.paths import PROJECT
 from wktriage.diagnosis.project_data import check_project_data
 from wktriage.incidents import labels
@@ -184,6 +191,91 @@ def test_faults_are_checked(
     said = refused(UsageError, lambda: faults.load("pause-node"))
     assert said.startswith(f"{file}: " + (f"at {place}: " if place else ""))
     assert told in said
+
+
+@pytest.mark.parametrize(
+    ("change", "place", "told"),
+    [
+        (renamed("node", "nodes"), "", "unknown key 'node'; did you mean 'nodes'?"),
+        (put(["sned_path"], "also_ok"), "/also_ok/0", "did you mean 'send_path'?"),
+    ],
+)
+def test_labels_are_checked_row_by_row(
+    project: Path, change: Change, place: str, told: str
+) -> None:
+    file = project / "incidents" / "labels.jsonl"
+    rows = [json.loads(line) for line in file.read_text("utf-8").splitlines()]
+    change(rows[2])
+    file.write_text("".join(json.dumps(row) + "\n" for row in rows))
+    said = refused(UsageError, lambda: check_project_data(project))
+    assert said.startswith(f"{file}:3: " + (f"at {place}: " if place else ""))
+    assert told in said
+
+
+@pytest.mark.parametrize(
+    ("change", "place", "told"),
+    [
+        (renamed("data_rot", "data_root"), "", "unknown key 'data_rot'; did you mean 'data_root'?"),
+        (
+            put("containers", "nodes", 0, "handle", "kind"),
+            "/nodes/0/handle/kind",
+            "did you mean 'container'?",
+        ),
+        (put("", "driver"), "/driver", "'' is not text like"),
+    ],
+)
+def test_topologies_are_checked(tmp_path: Path, change: Change, place: str, told: str) -> None:
+    document = json.loads(json.dumps(sample().as_dict()))
+    change(document)
+    file = tmp_path / "topology.json"
+    file.write_text(json.dumps(document))
+    said = refused(InfraError, lambda: topologies.load(file))
+    assert said.startswith(f"{file}: " + (f"at {place}: " if place else ""))
+    assert told in said
+
+
+JSON = st.recursive(
+    st.none() | st.booleans() | st.integers(-5, 5) | st.text("sizewordn", max_size=5),
+    lambda inner: (
+        st.lists(inner, max_size=3)
+        | st.dictionaries(
+            st.sampled_from(["inner", "by_name", "many", "size", "words", "sise"]),
+            inner,
+            max_size=4,
+        )
+    ),
+    max_leaves=12,
+)
+
+
+class Inner(Declared, frozen=True):
+    size: Annotated[int, Meta(ge=1)]
+    words: tuple[str, ...] = ()
+
+
+class Outer(Declared, frozen=True):
+    inner: Inner
+    by_name: dict[str, Inner] = field(default_factory=dict)
+    many: tuple[Inner, ...] = ()
+
+
+@given(JSON)
+def test_whatever_a_file_holds_is_either_as_declared_or_one_error(document: object) -> None:
+    told = "file.yml: "
+    try:
+        convert(document, Outer, "file.yml")
+    except UsageError as exc:
+        told = str(exc)
+    assert told.startswith("file.yml: ")
+    assert "`" not in told
+
+
+@given(st.text("abcxyz-", min_size=1, max_size=6), st.integers(-3, 0))
+def test_a_mistake_inside_a_mapping_names_its_key(name: str, size: int) -> None:
+    good = {"size": 1}
+    document = {"inner": good, "by_name": {"first": good, f"n{name}": {"size": size}}}
+    with pytest.raises(UsageError, match=f"at /by_name/n{name}/size: expected a whole number >= 1"):
+        convert(document, Outer, "file.yml")
 
 
 def test_the_project_is_as_declared() -> None:

@@ -10,7 +10,7 @@ from tests.signalfakes import NODES, SUCCESS, diagnose, element, run, signal_set
 from wktriage.core.errors import UnknownSignalError
 from wktriage.core.model import Signal, SignalSet, Tri
 from wktriage.diagnosis import breakdown, signals, symptom
-from wktriage.diagnosis.text import Speaker
+from wktriage.diagnosis.text import Speaker, show
 
 HALF = {"messages_sent": 6000, "achieved_rate_ratio": 0.5, "worst_achieved_rate_ratio": 0.4}
 FAILING = {"send_errors": 900, "send_error_ratio": 0.07}
@@ -239,6 +239,39 @@ def test_a_sentence_with_an_unknown_figure_is_not_said() -> None:
     ] == [False, True, True]
     with pytest.raises(UnknownSignalError, match="did you mean 'send_errors'"):
         Speaker(found).say("{send_erors}")
+
+
+def test_what_cannot_be_counted_leaves_it_open_what_dominates() -> None:
+    open_ = symptom.of(run(send_errors=1, **(HALF | {"messages_sent": None})), SUCCESS)
+    assert open_.kind == "unknown"
+    assert open_.dominant["capacity"] is Tri.UNKNOWN
+
+
+def test_receives_that_fail_more_than_sends_are_of_the_deliveries() -> None:
+    assert symptom.of(run(recv_errors=9, send_errors=1), SUCCESS).kind == "failed_receives"
+
+
+@pytest.mark.parametrize("gone", ["local_store_mean", "dispatch_wait_mean", "append_mean"])
+def test_a_rest_of_something_unknown_is_unknown(gone: str) -> None:
+    known = {name: value for name, value in APPEND.items() if name != gone}
+    stages = breakdown.of(run(send_server_latency_mean=0.8, **known)).cluster.stages
+    assert None in (stages["route"], stages["append_rest"])
+
+
+@pytest.mark.parametrize(
+    ("value", "unit", "text"),
+    [
+        (0.0123, "s", "12.3 ms"),
+        (2.5, "s", "2.5 s"),
+        (None, "s", "unknown"),
+        (True, "bool", "yes"),
+        (3e6, "bytes", "3 MB"),
+        (49.9912, "1/s", "49.99/s"),
+        (123456, "count", "123456"),
+    ],
+)
+def test_values_are_shown_with_their_unit(value: Any, unit: str, text: str) -> None:
+    assert show(value, unit) == text
 
 
 def test_a_figure_is_that_of_the_node_at_fault_which_shows_it_most() -> None:

@@ -266,6 +266,20 @@ def test_an_experiment_on_code_runs_the_two_registered_builds(lab: Lab) -> None:
         lab.step("experiment", last, **asked)
 
 
+def test_it_is_refuted_when_nothing_changes(lab: Lab) -> None:
+    lab.control()
+    lab.shows = lambda run: {"achieved_rate_ratio": 0.5 + len(lab.ran) / 1000}
+    ended = lab.play("experiment", **ASKED)
+    assert (ended["outcome"], ended["tell"]["exit_code"]) == ("refuted", 3)
+
+
+def test_the_verdict_s_own_proposal_can_be_taken(lab: Lab) -> None:
+    lab.control()
+    assert lab.play("experiment", control="control", proposal="1")["outcome"] == "supported"
+    made = lab.case().experiments[0].registration
+    assert (made.cause, made.variable.after) == ("raise_concurrency", 128)
+
+
 def test_a_case_is_private_and_stays_in_its_directory(tmp_path: Path) -> None:
     cases, outside = tmp_path / "cases", tmp_path / "outside"
     case, second = (Case.create(cases, "Why ../is it slow?", {}) for _ in range(2))

@@ -127,6 +127,34 @@ def test_compare_names_each_input_that_differs(tmp_path: Path) -> None:
     assert fingerprint.compare(one, other) == ["node_env.WK_X", "workload.rate"]
 
 
+@pytest.mark.parametrize(
+    ("asked", "profiled"),
+    [
+        ({"profile": "onset"}, "onset"),
+        ({"profile": "after"}, "after"),
+        ({"profile": "onset", "profile_seconds": 0}, "none"),
+        ({"profile_seconds": None}, None),
+    ],
+)
+def test_it_says_when_profiles_were_asked_for(
+    tmp_path: Path, asked: dict[str, Any], profiled: str | None
+) -> None:
+    root = bundle(tmp_path, node_cpu=[0.0] * 11)
+    made = fingerprint.build({**RUN, **asked}, TOPOLOGY, root, {})
+    assert made["inputs"]["profiled"] == profiled
+
+
+def test_replay_shows_what_was_observed_then(tmp_path: Path) -> None:
+    recorded = {"observed": {"kernel": "Linux 5", "foreign_cpu": 0.5, "boot_id": "then"}}
+    made = fingerprint.build(
+        RUN, {**TOPOLOGY, "driver": "replay"}, tmp_path, {"here": {"kernel": "now"}}, recorded
+    )
+    assert made["observed"]["kernel"] == "Linux 5"
+    assert made["observed"]["foreign_cpu"] == 0.5
+    assert made["observed"]["boot_id"] is None
+    assert made["inputs"]["driver"] == "replay"
+
+
 def test_unknown_inputs_are_not_equal(tmp_path: Path) -> None:
     one = fingerprint.build({**RUN, "git_diff_sha256": None}, TOPOLOGY, tmp_path, {})
     assert fingerprint.compare(one, copy.deepcopy(one)) == ["git_diff_sha256"]

@@ -19,7 +19,7 @@ from wktriage.cli import main
 from wktriage.cli.commands.verify import citations
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis.verdict import judge
-from wktriage.diagnosis.verdict_files import is_ours, target, write
+from wktriage.diagnosis.verdict_files import dump, is_ours, target, write
 
 SECRET, PASSWORD = "q7Zk2Wm9Xc4V", "hunter2-of-redis"
 RAW = "\x9b\x7f\u202e\x84"
@@ -155,6 +155,12 @@ def test_derived_files_go_through_no_link(name: str, bundle: Path, tmp_path: Pat
     with pytest.raises(UsageError, match="not a regular file"):
         (write(bundle, verdict), report.write_all(opened, verdict, bundle))
     assert not (tmp_path / "precious").exists()
+
+
+def test_the_bytes_of_a_verdict_hold_no_raw_control() -> None:
+    data = dump({"x": RAW}).decode()
+    assert not set(RAW) & set(data)
+    assert json.loads(data) == {"x": RAW}
 
 
 def test_an_empty_out_is_refused(bundle: Path) -> None:

@@ -10,6 +10,12 @@ from tests.repositories import commit
 from wktriage.core.git import GitState, git_state
 
 
+def test_a_directory_without_git_is_unknown(tmp_path: Path) -> None:
+    state = git_state(tmp_path / "absent")
+    assert state == GitState(None, None, None, None)
+    assert state.mark is None
+
+
 def test_uncommitted_changes_have_a_mark_of_their_own(tmp_path: Path) -> None:
     root = tmp_path / "checkout"
     assert git_state(root) == GitState(None, None, None, None)

@@ -70,6 +70,21 @@ def test_a_port_of_our_own_process_counts_as_free(tmp_path: Path) -> None:
         process.kill()
 
 
+def test_a_refused_connection_is_not_ready(listening: int) -> None:
+    with socket.socket() as free:
+        free.bind(("127.0.0.1", 0))
+        port = free.getsockname()[1]
+    assert "refused" in module("wk_ready").ask(f"http://127.0.0.1:{port}")
+
+
+def test_a_taken_port_names_its_process(listening: int) -> None:
+    probe = module("wk_host_probe")
+    who = probe.taken(listening, "")
+    assert who is not None
+    if Path("/proc/net/tcp").exists():
+        assert who.startswith("pid ")
+
+
 def test_a_data_root_of_somebody_else_is_told(tmp_path: Path) -> None:
     probe = module("wk_host_probe")
     (tmp_path / "precious").touch()

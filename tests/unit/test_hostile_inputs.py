@@ -13,12 +13,13 @@ from tests.hostileplants import field
 
 from wkreplay.archive import DEPTH_CAP
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.readers import status
+from wktriage.bundle.readers import prom, status
 from wktriage.bundle.readers.jsonl import rows
 from wktriage.core.budget import Budget
+from wktriage.core.yaml_files import parse_evidence
 from wktriage.diagnosis.verdict import judge
 from wktriage.profiles import pprof
-from wktriage.report import write_all
+from wktriage.report import plots, write_all
 
 SECONDS = 5.0
 """CPU seconds within which each of these is to be judged here: alone they take one or two."""
@@ -94,6 +95,38 @@ def test_what_is_read_twice_is_counted_once(bundle: Path) -> None:
     opened = Bundle.open(bundle, Budget(60, 1))
     for _ in range(100):
         assert len(list(rows(opened, "status.jsonl"))) == 60
+
+
+def test_merging_goes_as_far_as_real_files_do() -> None:
+    assert parse_evidence("a: &a {k: 1}\nb: {<<: *a, l: 2}") == {
+        "a": {"k": 1},
+        "b": {"k": 1, "l": 2},
+    }
+    with pytest.raises(ValueError, match="too deep"):
+        parse_evidence("[" * 100_000)
+
+
+def test_the_figures_of_any_length_of_time_are_few() -> None:
+    panel = {"lines": [{"name": "a", "x": [0.0, 2.5e11], "y": [1.0, 2.0]}]}
+    assert len(plots.table(panel, 0.0, 2.5e11)) <= plots.ROWS + 5
+
+
+def test_series_that_are_known_are_read_alike() -> None:
+    text = '# TYPE a gauge\na{l="x"} 1e3\na{l="y"} 2\n# TYPE b counter\nb_total 7\n'
+    known: dict[str, prom.Point] = {}
+    first = prom.parse(text.encode(), ["a", "b"], known=known)
+    again = prom.parse(text.encode(), ["a", "b"], known=known)
+    assert again.families == first.families
+    assert again.families == prom.parse(text.encode(), ["a", "b"]).families
+    for value in ("x", "NaN", "1_0", "", "1e999"):
+        spoilt = prom.parse(text.replace(" 2", f" {value}").encode(), ["a"], known=known)
+        assert not spoilt.known("a")
+
+
+def test_a_normal_bundle_leaves_nothing_unread(bundle: Path) -> None:
+    opened = Bundle.open(bundle)
+    judge(opened)
+    assert opened.budget.statements() == []
 
 
 def test_directories_are_followed_so_deep_and_files_counted_so_far(

@@ -12,11 +12,12 @@ from hypothesis import strategies as st
 from tests.incidents import copied
 
 from wkreplay.surfaces import parse_size
+from wktriage.bundle import archive
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.citations import verify_citation
 from wktriage.bundle.readers import container_stats, prom, status
 from wktriage.cli.commands.verify import citations
-from wktriage.core import json_files
+from wktriage.core import json_files, paths
 from wktriage.diagnosis.verdict import judge
 from wktriage.diagnosis.verdict_files import dump
 
@@ -82,6 +83,35 @@ def test_a_family_with_a_value_that_is_not_finite_is_unknown(value: str) -> None
     scrape = prom.parse(text.encode(), ["a_total", "b"])
     assert not scrape.known("a_total")
     assert scrape.points("b")[0].value == 1
+
+
+@pytest.fixture(scope="module")
+def healthy(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    root = tmp_path_factory.mktemp("numbers") / "bundle"
+    return archive.unpack_bundle(paths.PROJECT / "incidents" / "baseline.tar.xz", root)
+
+
+@pytest.mark.parametrize(
+    ("field", "text"), [(COUNTERS[n % len(COUNTERS)], text) for n, text in enumerate(NO_NUMBERS)]
+)
+def test_a_counter_that_is_none_is_never_healthy(
+    field: str, text: str, healthy: Path, tmp_path: Path
+) -> None:
+    root = copied(healthy, tmp_path / "bundle")
+    with_status(root, field, text)
+    verdict = judged(root)
+    name = "send_errors" if field in status.COUNTERS else "active_users_changes"
+    assert verdict["signals"][name]["value"] is None
+    if field in status.COUNTERS:
+        assert verdict["category"] == "insufficient_evidence"
+
+
+@pytest.mark.parametrize("text", NO_NUMBERS)
+def test_what_is_no_finite_number_is_unknown(text: str) -> None:
+    parsed = json_files.parse_object(f'{{"a": {text}, "b": 1}}')
+    assert parsed is not None
+    assert parsed["b"] == 1
+    assert status.number(parsed["a"]) is None
 
 
 @pytest.mark.parametrize("text", ["nan%", "inf%", "1e999%", "9" * 400 + "%", "%", "", "x"])

@@ -52,6 +52,23 @@ def test_a_named_scenario_takes_no_workload_but_its_own() -> None:
     assert command.hold_seconds(smoke) == 45 + 5 + command.HEAL_MARGIN_S
 
 
+@pytest.mark.parametrize("name", faults.names())
+def test_every_fault_file_loads_and_says_how_it_is_labelled(name: str) -> None:
+    fault = faults.load(name)
+    assert fault.labels
+    if fault.at != "run":
+        assert fault.inject
+        assert fault.check is not None
+    if any(label.names_target for label in fault.labels):
+        assert fault.targets.startswith("nodes")
+
+
+def test_parameters_replace_what_names_them() -> None:
+    fault = faults.load("cpu-quota-node", {"cpus": "0.3"})
+    assert fault.inject[0] == {"do": "update", "cpus": 0.3}
+    assert fault.check == {"do": "limited", "cpus": 0.3}
+
+
 def test_a_fault_with_a_volume_of_its_own_takes_no_other_data_root(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

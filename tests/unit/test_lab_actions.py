@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+import resource
+import subprocess
+import sys
 import time
+from collections.abc import Iterator
 from pathlib import Path
 from typing import get_args
 
@@ -12,7 +16,7 @@ from tests.unit.labfakes import topology
 from tools.lab import actions as lab
 from tools.lab import faults
 from tools.lab.actions import LoadKind
-from tools.lab.containers import Containers
+from tools.lab.containers import Containers, control_group
 
 from wktriage.core import topology as topologies
 from wktriage.core.errors import InfraError, UsageError
@@ -101,6 +105,71 @@ def test_nothing_is_done_to_this_machine_for_a_target_that_has_ended(
     monkeypatch.setattr("tools.lab.containers.inspect", lambda *_: "0")
     with pytest.raises(InfraError, match="no process"):
         Containers().perform(step, nodes[:1])
+
+
+@pytest.mark.parametrize(
+    ("groups", "expected"),
+    [
+        ("7:blkio:/docker/c1\n4:memory:/docker/c1\n0::/docker/c1\n", "blkio/docker/c1/v1"),
+        ("9:cpu,blkio:/x\n", "blkio/x/v1"),
+        ("0::/system.slice/docker-c1.scope\n", "system.slice/docker-c1.scope/v2"),
+    ],
+)
+def test_limits_are_set_in_either_version_of_control_groups(
+    groups: str, expected: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    node = topologies.load(topology(tmp_path)).nodes[0]
+    monkeypatch.setattr("tools.lab.containers.inspect", lambda *_: "42")
+    monkeypatch.setattr(Path, "read_text", lambda *_: groups)
+    assert str(control_group(node, "blkio", "v1", "v2")) == f"/sys/fs/cgroup/{expected}"
+
+
+def test_targets_of_a_partition_drop_only_what_the_others_send(
+    nodes: tuple[Node, ...], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    rules: list[list[str]] = []
+
+    def run(argv: list[str], **_more: object) -> str:
+        if argv[0] == "docker":
+            return "10.0.0.9 " if "IPAddress" in argv[3] else "42"
+        if "-A" in argv:
+            rules.append(argv[argv.index("-A") :])
+        return ""
+
+    monkeypatch.setattr("tools.lab.actions.run", run)
+    Containers().perform({"do": "part", "port": 7000}, nodes[:2])
+    drop = ["-A", "WKTRIAGE", "-s", "10.0.0.9", "-p", "tcp", "--dport", "7000", "-j", "DROP"]
+    assert rules == [drop, drop]
+
+
+@pytest.fixture
+def sleeper() -> Iterator[int]:
+    process = subprocess.Popen([sys.executable, "-c", "import time; time.sleep(60)"])
+    yield process.pid
+    process.kill()
+    process.wait()
+
+
+def test_descriptors_are_taken_and_given_back(
+    nodes: tuple[Node, ...], sleeper: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    group = tmp_path / "cgroup.procs"
+    group.write_text(f"{sleeper}\n")
+    monkeypatch.setattr("tools.lab.containers.control_group", lambda *_: group)
+    monkeypatch.setattr(
+        "tools.lab.containers.not_said", lambda target, text: f"{target.name}: {text}"
+    )
+    before = resource.prlimit(sleeper, resource.RLIMIT_NOFILE)
+    actions = Containers()
+    actions.perform({"do": "limit_descriptors", "count": 90}, nodes[:1])
+    assert resource.prlimit(sleeper, resource.RLIMIT_NOFILE) == (90, before[1])
+    assert actions.perform({"do": "descriptors_exhausted"}, nodes[:1]) == [
+        "wk-node1: too many open files"
+    ]
+    actions.perform({"do": "limit_descriptors", "count": 2}, nodes[:1])
+    assert actions.perform({"do": "descriptors_exhausted"}, nodes[:1]) == []
+    actions.perform({"do": "unlimit_descriptors"}, nodes[:1])
+    assert resource.prlimit(sleeper, resource.RLIMIT_NOFILE) == before
 
 
 @pytest.mark.parametrize("name", faults.names())

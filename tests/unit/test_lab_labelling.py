@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -97,6 +98,40 @@ def test_a_labelled_run_becomes_an_incident_that_names_its_targets(tmp_path: Pat
     assert row["checks"] == ["state equals=paused on wk-node3, wk-node2"]
     assert row["title"] == faults.load("pause-node").purpose
     assert row["components"] == ["node_process"]
+
+
+def test_a_slow_run_with_one_failed_send_of_thousands_is_both() -> None:
+    slow = {
+        "send_error_ratio": 0.0001,
+        "send_errors": 1,
+        "send_server_latency_mean": 0.53,
+        "send_server_latency_p99": 2.5,
+        "achieved_rate_ratio": 0.935,
+    }
+    for errors, also in ((1, ("send_path",)), (0, ())):
+        signals = SignalSet(names=catalogue(), nodes=("wk-node1",))
+        for name, value in {**slow, "send_errors": errors}.items():
+            signals.add(Signal(name, "count", value))
+        label = measured_label(faults.load("few-appenders"), signals)
+        assert label is not None
+        assert (label.label, label.also_ok) == ("server_hot_path", also)
+
+
+@pytest.mark.parametrize(
+    ("name", "title"),
+    [
+        ("healthy", "Nothing was injected, and the run was healthy"),
+        ("pause-node", "Healthy all the same: freeze one node whole"),
+    ],
+)
+def test_the_title_of_a_healthy_run_says_that_it_was(name: str, title: str, tmp_path: Path) -> None:
+    fault = faults.load(name)
+    healthy = next(x for x in faults.load("healthy").labels if x.label == "healthy")
+    run = replace(label_run(fault, record(), FIXTURE), label=healthy)
+    run.store("made-up", tmp_path, None)
+    row = json.loads((tmp_path / "labels.jsonl").read_text())
+    assert row["title"].startswith(title)
+    assert row["components"] == []
 
 
 def test_a_fault_that_did_not_take_hold_makes_no_incident(tmp_path: Path) -> None:

@@ -210,6 +210,56 @@ def test_only_a_recording_of_the_treatment_stands_for_it(
             DRIVER.recall(original, inputs_of(like))
 
 
+def test_full_recording_says_what_it_holds() -> None:
+    held = library.recorded(FIXTURES / "full")
+    assert (held.scenario, held.mode, held.duration_s) == ("sampled-correctness", "clean", 8)
+    assert held.workload["users"] == 20
+    assert "uid_prefix" not in held.workload
+    assert held.node_env == {"WK_LOG_LEVEL": "info"}
+    assert held.connect_rate == 10
+    assert held.stack["git_revision"] == "b249d3a61"
+    assert not held.plain
+
+
+def test_nothing_to_replay_is_not_packed(tmp_path: Path) -> None:
+    (tmp_path / "bundle").mkdir()
+    with pytest.raises(UsageError, match="nothing to replay"):
+        packing.pack(tmp_path / "bundle", incident(tmp_path / "incidents"))
+    assert not (tmp_path / "incidents").exists()
+
+
+def test_the_label_is_not_in_the_archive(project: Path) -> None:
+    bundle = library.unpack(
+        library.find_incident(project / "incidents", "made-up"), project / "out"
+    )
+    everything = b"".join(p.read_bytes() for p in bundle.rglob("*") if p.is_file())
+    assert b"send_path" not in everything
+    assert b"made-up" not in everything
+
+
+def test_packing_twice_gives_the_same_bytes_and_one_label(project: Path) -> None:
+    root = project / "incidents"
+    first = (root / "made-up.tar.xz").read_bytes()
+    packing.pack(FIXTURES / "full", incident(root))
+    assert (root / "made-up.tar.xz").read_bytes() == first
+    assert [i.bundle for i in library.list_incidents(root)] == ["made-up"]
+
+
+def test_odd_label_row_is_one_clear_error(tmp_path: Path) -> None:
+    (tmp_path / "labels.jsonl").write_text('{"bundle": "../x"}\n')
+    with pytest.raises(UsageError, match=r"labels\.jsonl:1: at /bundle: '\.\./x' is not"):
+        library.list_incidents(tmp_path)
+
+
+def test_plain_recording_reads_the_workload_from_status() -> None:
+    held = library.recorded(FIXTURES / "plain")
+    assert (held.scenario, held.duration_s, held.plain) == ("smoke-small", 8, True)
+    assert held.workload["rate"] == "1/s"
+    assert held.workload["users"] == 20
+    assert held.node_env == {}
+    assert held.stack["git_revision"] == "b249d3a6169f1b532c57a72314ad30c7c97f8438"
+
+
 def test_a_recorded_treatment_differs_in_one_variable() -> None:
     for control in library.list_incidents(PROJECT / "incidents"):
         for treatment in control.treatments:

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import json
 import os
+import signal
 import subprocess
 import sys
+import time
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -61,6 +63,56 @@ def test_cpu_is_limited_by_a_group_that_goes_again(place: Path) -> None:
     assert json.loads(ask("state", place))["cpus"] is None
     assert host_limits.own_path(pid_of(place), "cpu") == before
     assert not group.exists()
+
+
+def test_the_state_of_a_process_is_told(place: Path) -> None:
+    first = json.loads(ask("state", place))
+    assert first["state"] == "running"
+    os.kill(pid_of(place), signal.SIGSTOP)
+    end = time.monotonic() + 5
+    while (state := json.loads(ask("state", place)))["state"] != "paused":
+        assert time.monotonic() < end
+    assert state["started"] == first["started"]
+    os.kill(pid_of(place), signal.SIGKILL)
+    while json.loads(ask("state", place))["state"] != "exited":
+        assert time.monotonic() < end
+    with pytest.raises(RuntimeError, match="wk-node1 does not run"):
+        ask("descriptors", place, 20)
+
+
+FILLING = """\
+set -e
+mount -t tmpfs -o size=8m tmpfs {top}
+mkdir -p {top}/data/node1
+{program} fill {place} 1 {top}/data/node1
+{program} state {place}
+{program} unfill {place}
+{program} state {place}
+ls {top}/data
+touch {top}/precious
+! {program} fill {place} 1 {top}/data/node1
+"""
+
+
+@pytest.mark.skipif(
+    os.geteuid() != 0 or subprocess.run(["unshare", "--mount", "true"]).returncode != 0,
+    reason="nothing can be mounted here",
+)
+def test_only_a_volume_of_the_data_alone_is_filled(place: Path, tmp_path: Path) -> None:
+    top = tmp_path / "volume"
+    top.mkdir()
+    script = FILLING.format(
+        top=top, place=place, program=f"{sys.executable} {host_limits.__file__}"
+    )
+    done = subprocess.run(
+        ["unshare", "--mount", "sh", "-c", script], capture_output=True, text=True, timeout=30
+    )
+    assert done.returncode == 0, done.stderr
+    filled, freed, *left = done.stdout.splitlines()
+    assert 0.5 < json.loads(filled)["filled_mb_left"] <= 1
+    assert json.loads(freed)["filled_mb_left"] is None
+    assert left == ["node1"]
+    assert "holds more than the stack's data" in done.stderr
 
 
 def test_the_volume_of_the_host_itself_is_never_filled(place: Path, tmp_path: Path) -> None:

@@ -122,6 +122,35 @@ def test_a_name_that_is_not_in_the_catalogue_is_a_mistake_and_not_unknown() -> N
     assert some.get("b") is None
 
 
+@pytest.mark.parametrize(
+    ("raw", "place"),
+    [
+        ({"signal": "aa", "op": ">", "value": 1}, "did you mean 'a'?"),
+        ({"all": [{"signal": "a", "op": "=>", "value": 1}]}, "f.yml/all/0/op"),
+        ({"signal": "n", "op": ">", "value": 1}, "any_node"),
+        ({"signal": "a", "op": ">"}, "either value or other_signal"),
+    ],
+)
+def test_errors_name_file_and_place(raw: Any, place: str) -> None:
+    with pytest.raises(UsageError) as caught:
+        predicates.parse(raw, "f.yml", CATALOGUE)
+    assert "f.yml" in str(caught.value)
+    assert place in str(caught.value)
+
+
+@given(st.lists(TREES, min_size=1, max_size=4), WORLD)
+def test_de_morgan(items: list[Any], values: Any) -> None:
+    found = world(values)
+    negated = [{"not": i} for i in items]
+    assert tri({"not": {"all": items}}, found) is tri({"any": negated}, found)
+    assert tri({"not": {"any": items}}, found) is tri({"all": negated}, found)
+
+
+def test_no_nodes_known_is_unknown() -> None:
+    empty = SignalSet(names=CATALOGUE)
+    assert tri({"all_nodes": {"signal": "n", "op": ">", "value": 0}}, empty) is Tri.UNKNOWN
+
+
 def test_what_can_never_be_evaluated_is_refused() -> None:
     for raw, why in (
         ({"all": [{"signal": "a", "op": "=>", "value": 1}]}, "f.yml/all/0/op"),

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import gzip
+import math
+import re
 from pathlib import Path
 
 import pytest
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.files import LINE_CAP
-from wktriage.bundle.readers import health, logs, prom, usage
+from wktriage.bundle.readers import health, logs, pprof, prom, usage
 from wktriage.core.durations import parse_duration, parse_rate
 from wktriage.core.times import iso, parse_time
 
@@ -210,6 +213,95 @@ def test_every_valid_form_of_a_scrape_has_the_same_values(classic: bytes, other:
     assert [point.value for point in parsed.points("b_total", c="bad")] == [7]
     expected = prom.histogram(None, prom.parse(BEFORE, WANTED), "a_seconds", {})
     assert prom.histogram(None, parsed, "a_seconds", {}) == expected
+
+
+def test_absent_is_zero_only_where_the_text_goes_past_it() -> None:
+    found = prom.parse(BEFORE, WANTED)
+    assert found.known("m_total")
+    assert prom.increase(found, found, "m_total") == (0, [])
+    assert not found.known("zz_total")
+    assert prom.increase(found, found, "zz_total") is None
+    cut = prom.parse(BEFORE[: BEFORE.index(b"b_total{c")], WANTED)
+    assert not cut.known("m_total")
+    half = prom.parse(BEFORE[: BEFORE.index(b'b_total{c="bad"') + 9], WANTED)
+    assert not half.known("b_total")
+
+
+@pytest.mark.parametrize("damage", [b"b_total{c=", b"b_total garbage", b"\xff\xff{} 1"])
+def test_a_damaged_family_is_unknown_and_the_others_are_not(damage: bytes) -> None:
+    found = prom.parse(BEFORE.replace(b'b_total{c="bad"} 7', damage), WANTED)
+    assert not found.known("b_total")
+    assert found.known("a_seconds")
+
+
+def test_a_p99_needs_as_many_observations_as_the_documentation_says() -> None:
+    page = (Path(__file__).parents[2] / "docs" / "experiments.md").read_text(encoding="utf-8")
+    (needed,) = map(int, re.findall(r"(\d+) messages for a p99", page))
+    few, enough = (prom.Histogram(n, n, ((1.0, n), (math.inf, 0))) for n in (needed - 1, needed))
+    assert few.quantile(0.99) is None
+    assert few.quantile(0.9) is not None
+    assert enough.quantile(0.99) is not None
+
+
+@pytest.mark.parametrize("data", [b"", b"\0" * 100, b"<html>502</html>", b"# TYPE \n", b"# TYPE a"])
+def test_what_is_no_scrape_says_nothing(data: bytes) -> None:
+    scrape = prom.parse(data, WANTED)
+    assert not any(scrape.known(f) for f in WANTED)
+
+
+def test_what_is_no_whole_profile_is_none() -> None:
+    whole = gzip.decompress((PAUSED / "pprof" / "node1-cpu.pb.gz").read_bytes())
+    damaged = (b"", b"\0", b"\xff" * 99, b"\x0a\x05\x08\x01", b"\x1a\xff\x01")
+    assert {pprof.decode(data) for data in (*damaged, whole[: len(whole) // 2])} == {None}
+
+
+@pytest.mark.parametrize(
+    ("text", "size"), [("6.605MiB", 6925844.48), ("1kB", 1000.0), ("0B", 0.0), ("x", None)]
+)
+def test_docker_sizes(text: str, size: float | None) -> None:
+    assert usage.parse_size(text) == (None if size is None else pytest.approx(size))
+
+
+def test_what_was_not_recorded_or_tells_nothing_is_no_probe(tmp_path: Path) -> None:
+    rows = (
+        b'{"sample_time":"2026-01-01T00:00:01Z","node":"n","probe":"healthz","ok":false,'
+        b'"http_status":501,"took_ms":1,"error":"HTTP 501","body":"not recorded"}\n'
+        b'{"sample_time":"2026-01-01T00:00:02Z","node":"n","probe":"healthz","ok":false,'
+        b'"http_status":503,"took_ms":250,"error":"HTTP 503","body":""}\nnot json\n'
+        b'{"sample_time":"2026-01-01T00:00:03Z","node":"n","probe":"healthz","ok":"yes"}\n'
+    )
+    found = health.read(bundle_with(tmp_path, **{"health.jsonl": rows}))["n"]
+    assert [(probe.line, probe.took) for probe in found] == [(2, 0.25)]
+
+
+@pytest.mark.parametrize(
+    ("text", "seconds"),
+    [
+        ("10s", 10.0),
+        ("1m30s", 90.0),
+        ("250us", 0.00025),
+        ("0", 0.0),
+        (2, 2.0),
+        ("soon", None),
+        ("10", None),
+        ("10s later", None),
+        ("9" * 400 + "s", None),
+        (10**400, None),
+        (float("nan"), None),
+        (True, None),
+        (None, None),
+    ],
+)
+def test_go_durations(text: object, seconds: float | None) -> None:
+    assert parse_duration(text) == seconds
+
+
+def test_rates_need_their_unit() -> None:
+    assert parse_rate("0.25/s") == 0.25
+    assert parse_rate("0.25") is None
+    assert parse_rate("inf/s") is None
+    assert parse_rate("9" * 400 + "/s") is None
+    assert parse_rate(3) is None
 
 
 @pytest.mark.parametrize(("form", "cores"), [("arrays", 0.1018), ("rows", 0.0228)])

@@ -265,6 +265,42 @@ def test_the_guard_of_a_run_on_other_machines_has_it_fetched(paths: RunPaths) ->
     assert not recovery.await_guard(paths)
 
 
+@pytest.mark.parametrize(
+    ("failed", "by_user", "reason"),
+    [
+        ("No space left on device", False, "task 'Make the bundle' failed: No space left on"),
+        (None, True, BY_USER),
+    ],
+)
+def test_the_bundle_says_what_the_run_itself_noted_of_its_end(
+    paths: RunPaths, failed: str | None, by_user: bool, reason: str
+) -> None:
+    interrupted(paths)
+    if failed:
+        record.note_failure(paths, "Make the bundle", failed)
+    if by_user:
+        note(paths, interrupted=BY_USER)
+    recovery.finalise_all(paths.runs_dir)
+    assert read(paths, "manifest.json")["interrupted"].startswith(reason)
+    assert CONTROLLER_GONE not in read(paths, "manifest.json")["interrupted"]
+
+
+def test_the_guard_finishes_when_the_controller_is_gone(
+    paths: RunPaths, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    controller = subprocess.Popen([sys.executable, "-c", "input()"], stdin=subprocess.PIPE)
+    begin(paths, RUN, pid=controller.pid)
+
+    def end_it(_seconds: float) -> None:
+        controller.kill()
+        controller.communicate()
+
+    monkeypatch.setattr(recovery.time, "sleep", end_it)
+    recovery.watch(paths, controller.pid)
+    assert not paths.pending_file.exists()
+    recovery.watch(paths, controller.pid)  # it ends with the run
+
+
 def test_the_guard_ends_a_controller_that_hangs_after_its_interruption(
     paths: RunPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:

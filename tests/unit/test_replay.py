@@ -20,7 +20,7 @@ from wkreplay import times
 from wkreplay.errors import ReplayError
 from wkreplay.process import MARKER
 from wkreplay.recording import LEAD_S, Recording, classify_error
-from wkreplay.surfaces import Clock, ControlSurface, NodeSurface, SimSurface
+from wkreplay.surfaces import Clock, ControlSurface, NodeSurface, SimSurface, failure
 from wkreplay.times import shift_log_line
 from wktriage.core import zipapps
 
@@ -230,6 +230,20 @@ def test_a_directory_of_ours_is_replaced_and_removed(tmp_path: Path) -> None:
     assert run("remove", place).stdout == "removed\n"
     assert not place.exists()
     assert run("remove", place).stdout == "nothing there\n"
+
+
+def test_a_path_of_its_own_that_failed_fails_again_beside_a_healthy_node(tmp_path: Path) -> None:
+    (tmp_path / "metrics").mkdir()
+    window = {"start": "2026-11-01T10:00:02Z", "end": "2026-11-01T10:00:08Z"}
+    (tmp_path / "window.json").write_text(json.dumps(window))
+    (tmp_path / "metrics" / "node1.prom.err").write_text("timed out\n")
+    write(tmp_path / "status.jsonl", [stamped(0, status={"state": "running"})])
+    probe = {"node": "wk-node1", "probe": "healthz", "ok": True, "http_status": 200}
+    write(tmp_path / "health.jsonl", [stamped(s, **probe) for s in range(10)])
+    surface = node(Recording(tmp_path), 1)
+    assert surface.answer("/healthz", "", at(8.5)).state == states.UP
+    assert surface.answer("/metrics", "", at(8.5)).state == states.HANG
+    assert failure("HTTP 503").code == 503
 
 
 @pytest.mark.parametrize("kind", ["no marker", "linked marker", "link"])

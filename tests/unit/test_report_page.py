@@ -15,6 +15,7 @@ from tests.incidents import recorded
 from tests.unit.recorded import Scenario, at
 
 from wktriage.bundle.bundle import Bundle
+from wktriage.diagnosis.breakdown import STAGES
 from wktriage.diagnosis.verdict import judge
 from wktriage.report import evidence, node_timeline, page, plots, rendering
 from wktriage.run.baseline import reference
@@ -209,6 +210,27 @@ def test_files_say_whether_they_are_what_the_manifest_lists(tmp_path: Path) -> N
     assert found["metrics/node1.prom.err"] == ("unknown", "not fetched: timed out")
     assert found["health.jsonl"] == ("no", "not in the manifest, not used")
     assert "differs from the manifest" in rendered(where)
+
+
+def test_figures_of_a_plot_are_there_as_text() -> None:
+    plot = {"lines": [{"name": "sent", "x": [0, 4, 10, 14], "y": [1.0, 3.0, None, 5.0]}]}
+    rows = dict(plots.table(plot, -10, 35))
+    assert (rows["lowest"], rows["mean"], rows["highest"]) == (["1"], ["3"], ["5"])
+    assert rows["12 to 16 s"] == ["5"]
+    assert "8 to 12 s" not in rows
+
+
+def test_the_cause_comes_first_in_the_table(verdict: dict[str, Any]) -> None:
+    first, *others = evidence.causes(verdict)
+    assert len(others) == len(verdict["causes"]) - 1
+    assert first["result"] == "cause"
+    assert (first["values"][0]["node"], first["values"][0]["result"]) == ("wk-node2", "yes")
+
+
+def test_every_stage_of_the_breakdown_has_a_colour_of_its_own() -> None:
+    style, _ = rendering.assets("report.css")
+    colours = [re.search(rf"\.stage-{stage} {{ fill: (#\w+)", style) for stage in STAGES]
+    assert len({found.group(1) for found in colours if found}) == len(STAGES)
 
 
 def test_address_of_a_file_is_relative_whatever_its_name() -> None:

@@ -98,6 +98,11 @@ def test_hostile_text_stays_text_on_its_line(verdicts: dict[str, dict[str, Any]]
     assert max(map(len, text.splitlines())) < 2000
 
 
+def test_a_replay_says_so_first(verdicts: dict[str, dict[str, Any]]) -> None:
+    text = summary.render({**verdicts["p01"], "replay_of": "p01"})
+    assert text.startswith("> **REPLAY** of the recorded incident p01")
+
+
 def test_since_and_whole_citations_survive_many_long_reasons(
     verdicts: dict[str, dict[str, Any]],
 ) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -152,6 +153,41 @@ def test_an_inventory_means_the_load_only_by_its_own_name() -> None:
         "warmup": "5s",
         "runs_dir": "/srv/runs",
     }
+
+
+def test_data_without_marker_is_refused_only_when_it_would_be_emptied(
+    tmp_path: Path, checkout: Path
+) -> None:
+    data = tmp_path / "data"
+    data.mkdir()
+    (data / "precious").write_text("x")
+    asked = {"wukongim_checkout": str(checkout), "data_root": str(data)}
+    with pytest.raises(UsageError, match="mode=clean will not empty"):
+        ask(tmp_path, **asked)
+    assert ask(tmp_path, mode="accumulated", **asked).data_root == str(data)
+
+
+class Lazy(dict[str, Any]):
+    """A mapping whose items are only resolved when they are asked for, as Ansible's are."""
+
+    def __getitem__(self, key: str) -> Any:
+        return super().__getitem__(key)()
+
+
+class Tagged(int):
+    """A number that remembers where it was written, as Ansible's are."""
+
+
+def test_a_request_survives_the_values_of_ansible(tmp_path: Path, checkout: Path) -> None:
+    asked = ask(tmp_path, wukongim_checkout=str(checkout), duration=Tagged(10))
+    assert type(asked.as_dict()["duration"]) is int
+
+    def lazy(value: Any) -> Any:
+        if not isinstance(value, dict):
+            return value
+        return Lazy({key: partial(lazy, item) for key, item in value.items()})
+
+    assert from_dict(lazy(asked.as_dict())) == asked
 
 
 def test_a_request_with_an_unknown_key_is_refused(tmp_path: Path, checkout: Path) -> None:

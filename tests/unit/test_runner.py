@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import locale
 import os
 import signal
 import subprocess
@@ -67,6 +68,14 @@ def test_hosts_are_connected_to_as_the_operator_has_set(tmp_path: Path) -> None:
     assert " here " not in said
     assert "ServerAliveInterval" in said
     assert "StrictHostKeyChecking=no" not in said
+
+
+@pytest.mark.parametrize("name", ["C", "xx_XX.UTF-8"])
+def test_ansible_starts_in_any_locale(monkeypatch: pytest.MonkeyPatch, name: str) -> None:
+    before = locale.setlocale(locale.LC_ALL)
+    monkeypatch.setenv("LC_ALL", name)
+    assert ansible.environment("/tmp")["LC_ALL"] == "C.UTF-8"
+    locale.setlocale(locale.LC_ALL, before)
 
 
 def test_a_setting_of_the_operator_is_never_replaced(

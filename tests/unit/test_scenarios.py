@@ -6,6 +6,7 @@ import pytest
 
 from wktriage.core.errors import UsageError
 from wktriage.request import scenarios
+from wktriage.request import workload as workloads
 
 CUSTOM: dict[str, Any] = {"users": 40, "person_channels": 10, "rate": "0.5/s"}
 
@@ -17,6 +18,27 @@ def test_presets_are_those_of_the_product() -> None:
     )
     assert smoke == (1000, 500, 500, 10, "0.25/s", 128, "10s", "none")
     assert mixed == (500, 250, 250, 10, "1/s", 256, "10s", "none")
+
+
+def test_presets_take_no_overrides() -> None:
+    with pytest.raises(UsageError, match="scenario=custom"):
+        scenarios.effective_workload("smoke-default", {"users": 10})
+
+
+def test_unknown_scenario_lists_those_there_are() -> None:
+    with pytest.raises(UsageError, match="mixed-highrate"):
+        scenarios.load("mixed-highrates")
+    with pytest.raises(UsageError, match="unknown scenario"):
+        scenarios.load("../scenarios/custom")
+
+
+def test_workload_becomes_the_simulators_variables() -> None:
+    workload = scenarios.effective_workload("custom", CUSTOM) | {"uid_prefix": "x"}
+    env = workloads.environment(workload)
+    assert env["WK_SIM_USERS"] == "40"
+    assert env["WK_SIM_TRAFFIC_CONCURRENCY"] == "128"
+    assert env["WK_SIM_UID_PREFIX"] == "x"
+    assert len(env) == 9
 
 
 @pytest.mark.parametrize(

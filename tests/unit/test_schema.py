@@ -6,6 +6,7 @@ import json
 from pathlib import Path
 
 import jsonschema
+import pytest
 
 from wktriage.core import schemas
 
@@ -17,6 +18,12 @@ def test_every_schema_is_one() -> None:
     assert set(schemas.ROW_SCHEMAS.values()) <= names
     for name in names:
         jsonschema.Draft202012Validator.check_schema(schemas.load(name))
+
+
+def test_mistake_is_named_with_its_place() -> None:
+    schemas.validate("event_row", ROW)
+    with pytest.raises(schemas.SchemaError, match=r"at /attributes/x: 1 is not of type"):
+        schemas.validate("event_row", {**ROW, "attributes": {"x": 1}})
 
 
 def test_rows_are_checked_first_and_last_included(tmp_path: Path) -> None:

@@ -4,17 +4,27 @@ from __future__ import annotations
 
 import gzip
 import json
+import shutil
 from collections.abc import Callable
 from pathlib import Path
+from statistics import median
 from typing import Any
 
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
 from tests.unit.recorded import NODES, T0, P, Scenario, at, exposition
 
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.citations import verify_citation
 from wktriage.bundle.host_evidence import fell_silent
+from wktriage.bundle.readers.jsonl import Row
+from wktriage.bundle.readers.status import Sample
+from wktriage.bundle.readers.usage import Busy, UsageSample
 from wktriage.core.model import Signal, SignalSet
 from wktriage.diagnosis.signals import catalogue, compute
+from wktriage.diagnosis.signals.context import beside
+from wktriage.diagnosis.signals.traffic import steps
 from wktriage.diagnosis.verdict import judge
 
 PAUSED = Path(__file__).parents[1] / "fixtures" / "signals" / "paused"
@@ -521,6 +531,104 @@ def test_a_reader_that_trips_leaves_the_others_standing(
     busy: Signal | None = signals.get("host_cpu_busy")
     assert busy is not None
     assert "KeyError" in str(busy.why_unknown)
+
+
+@pytest.fixture(scope="module")
+def paused() -> SignalSet:
+    return compute(Bundle.open(PAUSED), strict=True)
+
+
+def test_signals_are_the_same_everywhere_and_can_be_checked(
+    paused: SignalSet, tmp_path: Path
+) -> None:
+    bundle = Bundle.open(Path(shutil.copytree(PAUSED, tmp_path / "renamed")))
+    assert list(compute(bundle, strict=True)) == list(paused)
+    assert [v for s in paused for c in s.citations if (v := verify_citation(bundle, c))] == []
+
+
+def sampled(
+    counted: dict[float, float], late: dict[int, float] | None = None, gap: range = range(0)
+) -> list[Sample]:
+    """Return a sample a second for half a minute; some answers take longer (s), some fail."""
+    samples = []
+    for second in range(31):
+        took = (late or {}).get(second, 0.002)
+        sent = max((n for when, n in counted.items() if when <= second + took), default=0.0)
+        state, row = None if second in gap else "running", Row(1, second, {"took_ms": took * 1000})
+        samples.append(Sample(row, float(second), state, "r", sent, 0.0, 0.0, 1.0, 0.0, "", {}))
+    return samples
+
+
+PUBLISHED = {5.1: 1000.0, 15.1: 3500.0, 25.1: 6000.0}
+
+
+@pytest.mark.parametrize(
+    ("samples", "seconds"),
+    [
+        (sampled(PUBLISHED), [10, 10]),
+        (sampled(PUBLISHED, {5: 0.2}), [10, 10]),
+        (sampled(PUBLISHED, {5: 0.2, 25: 0.3}), [10, 10]),
+        (sampled({5.1: 1000.0, 17.6: 3500.0}), [12]),  # published late
+        (sampled(PUBLISHED, gap=range(12, 17)), [11, 9]),
+    ],
+)
+def test_a_step_is_as_long_as_the_simulator_made_it(
+    samples: list[Sample], seconds: list[float]
+) -> None:
+    assert [step.seconds for step in steps(samples, (5.0, 28.0))] == seconds
+
+
+@given(st.dictionaries(st.sampled_from("abcdefg"), st.integers(0, 5).map(float), min_size=2))
+def test_nodes_are_compared_with_all_others(values: dict[str, float]) -> None:
+    rest = {name: [v for n, v in values.items() if n != name] for name in values}
+    assert beside(values) == {name: median(others) for name, others in rest.items()}
+    assert beside(values, best=True) == {name: min(others) for name, others in rest.items()}
+
+
+@given(
+    st.dictionaries(
+        st.sampled_from("abcd"),
+        st.lists(
+            st.tuples(st.integers(0, 20), st.sampled_from([None, 0.0, 0.01, 1.0])), max_size=6
+        ),
+    ),
+    st.integers(0, 20),
+)
+def test_busy_peers_are_those_of_any_other_node(
+    recorded: dict[str, list[tuple[int, float | None]]], moment: int
+) -> None:
+    samples = {
+        node: [UsageSample(float(t), 1, cores, None, None, None) for t, cores in rows]
+        for node, rows in recorded.items()
+    }
+    busy = Busy(samples, 0.05)
+    for node in [*samples, "z"]:
+        peers = [rows for other, rows in recorded.items() if other != node]
+        near = [cores for rows in peers for time, cores in rows if abs(time - moment) <= 2]
+        assert busy.near(node, moment) == any((cores or 0) > 0.05 for cores in near)
+
+
+def test_a_recorded_paused_node_is_named_from_every_side(paused: SignalSet) -> None:
+    check(
+        paused,
+        {
+            "send_errors": 2153,
+            "active_users_changes": 0,
+            "last_error_seen": False,
+            "node_unreachable": [False, True, False],
+            "node_frozen": [False, True, False],
+            "peers_reporting_failures": [0, 2, 0],
+            "push_errors_to": [0, 271, 0],
+        },
+    )
+    assert value(paused, "push_rpc_latency_to_vs_others", "wk-node2") > 100
+    # channel_append_duration_seconds is exported too and never fed: it would say 0 observations.
+    assert value(paused, "append_mean", "wk-node1") > 0.01
+    errors = paused.get("send_errors")
+    assert errors is not None
+    # Counters tell it to ten seconds, the log line to the millisecond.
+    dated = errors.since_not_before, errors.since
+    assert dated == ("2026-11-24T06:06:24.355Z", "2026-11-24T06:06:29.538Z")
 
 
 def test_half_of_a_ratio_is_no_ratio(tmp_path: Path) -> None:

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from click.testing import CliRunner
 from tests.incidents import copied, wktriage
 
 from wktriage.bundle.bundle import Bundle
@@ -96,6 +97,27 @@ def test_a_damaged_verdict_is_refused_in_words(
     (bundle / "verdict.json").write_text(json.dumps(damaged))
     with pytest.raises(UsageError, match="is not a valid verdict"):
         wktriage(command, bundle)
+
+
+def run(*words: str | Path) -> tuple[int, str]:
+    ended = CliRunner().invoke(main.group, [str(w) for w in words], standalone_mode=False)
+    if ended.exception is not None:
+        raise ended.exception
+    return int(ended.return_value), ended.output
+
+
+def test_the_manifests_hash_identifies_the_bundle_everywhere(bundle: Path, tmp_path: Path) -> None:
+    opened = Bundle.open(bundle)
+    verdict = judge(opened)
+    digest = opened.sha256("manifest.json")
+    assert verdict["manifest_sha256"] == digest
+    write_all(opened, verdict, tmp_path / "out")
+    for name in ("summary.md", "report.html"):
+        assert digest[:16] in (tmp_path / "out" / name).read_text()
+    assert digest[:16] in run("classify", bundle)[1]
+    code, text = run("verify", bundle)
+    assert code == 0
+    assert digest[:16] in text
 
 
 def test_an_error_that_nobody_foresaw_is_one_line(

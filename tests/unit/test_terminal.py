@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import json
+import re
 import unicodedata
+from pathlib import Path
 
 from hypothesis import given
 from hypothesis import strategies as st
 
+import wktriage
 from wktriage.core.terminal import blanked, json_visible, visible
 from wktriage.diagnosis.text import clean
 
@@ -32,6 +35,25 @@ def test_controls_are_shown() -> None:
     assert visible("a\x9b2Jb\x7fc\u202ed\n") == "a\\x9b2Jb\\x7fc\\u202ed\n"
     assert safe(visible(DRIVING))
     assert visible("早上好 ü \U0001f600") == "早上好 ü \U0001f600"
+
+
+def test_json_means_the_same() -> None:
+    document = {DRIVING: [DRIVING, "早上好 ü \U0001f600"]}
+    text = json_visible(json.dumps(document, ensure_ascii=False))
+    assert safe(text)
+    assert json.loads(text) == document
+    assert "早上好" in text
+
+
+def test_there_is_one_way_to_print() -> None:
+    rooms = Path(wktriage.__file__).parent
+    printing = {
+        file.relative_to(rooms).as_posix()
+        for file in rooms.rglob("*.py")
+        if re.search(r"\bclick\.(?:echo|secho)\(|(?<![\w.])print\(\w", file.read_text("utf-8"))
+    }
+    # A program for another Python, as text, prints there.
+    assert printing - {"run/collector.py"} == {"cli/output.py"}
 
 
 @given(st.text(st.characters(codec=None) | st.sampled_from(DRIVING), max_size=60))

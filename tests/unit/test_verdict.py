@@ -13,7 +13,7 @@ from tests.signalfakes import run as signals_of_run
 
 from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
-from wktriage.diagnosis import eligibility, next_experiment, settings
+from wktriage.diagnosis import eligibility, next_experiment, settings, signals, typed_predicates
 from wktriage.diagnosis.settings import Setting
 from wktriage.diagnosis.text import Speaker
 from wktriage.diagnosis.verdict import judge, verdict_of
@@ -231,6 +231,44 @@ def test_failed_baseline_is_the_verdict_with_its_own_words(tmp_path: Path) -> No
     assert "baseline_failed" in [s["id"] for s in verdict["hard_stops"]]
     assert verdict["headline"].endswith(told["headline"])
     assert verdict["next_experiment"]["action"] == told["next_step"]
+
+
+def test_hypotheses_expect_numbers_and_never_a_lower_load() -> None:
+    for name, entry in knobs.hypotheses().items():
+        check = getattr(entry.experiment, "check", None)
+        if check is not None:
+            typed_predicates.parse(check, name, signals.catalogue())
+        if entry.expect is not None:
+            predicate = typed_predicates.parse(entry.expect, name, signals.catalogue())
+            assert list(predicate.signals())
+        assert getattr(entry.experiment, "knob", None) != "rate"
+
+
+def test_expectation_is_one_that_the_run_does_not_satisfy() -> None:
+    missed = signals_of_run(achieved_rate_ratio=0.6)
+    assert next_experiment.unmet("send_error_ratio <= 0.5", missed) == "achieved_rate_ratio >= 0.95"
+    slow = signals_of_run(achieved_rate_ratio=1, send_server_latency_p99=3)
+    assert (
+        next_experiment.unmet("achieved_rate_ratio >= 0.95", slow) == "send_server_latency_p99 <= 1"
+    )
+    assert next_experiment.unmet("achieved_rate_ratio >= 0.95", RUN) is None
+
+
+def test_what_differs_from_the_shipped_configuration_is_listed() -> None:
+    own = {"concurrency": 128, "rate": "1/s"}
+    told = differing("smoke-default", own, {FLUSH: "400ms", "WK_GATEWAY_SEND_TIMEOUT": "5s"})
+    assert [(s.name, s.value, s.shipped) for s in told] == [
+        (FLUSH, "400ms", "1ms"),
+        ("rate", "1/s", "0.25/s"),
+    ]
+    assert differing("custom", {"rate": "9/s"}, {}) == []
+
+
+def test_proposed_clean_run_leaves_the_old_data_alone() -> None:
+    run = next_experiment.Run("accumulated-data", {}, "accumulated", 60)
+    _, experiment = next_experiment.propose("accumulated_data", run, Speaker(RUN))
+    assert "mode=clean" in experiment["command"]
+    assert "data_root=.data-clean" in experiment["command"]
 
 
 def test_empty_bundle_abstains_and_is_written_alike_anywhere(tmp_path: Path) -> None:

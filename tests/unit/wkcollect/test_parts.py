@@ -201,6 +201,13 @@ def test_who_uses_the_cpu_is_said_by_name(tmp_path: Path) -> None:
     assert seconds == {"wk-node1": 4.0, "wk-sim": 2.0, "kworker": 1.0}
 
 
+def test_what_is_damaged_costs_itself_and_no_other(tmp_path: Path) -> None:
+    files = {"proc/7/stat": "7 (a", "proc/7/net/snmp": "Tcp: A\n", "proc/7/net/dev": "a\nb\ne: x"}
+    counters = KernelCounters(fake_host(tmp_path, "0::/\n", files)).sample(7) or {}
+    assert (counters["descriptor_limit"], counters["tcp_time_wait"]) == (120, 30)
+    assert not any(k.startswith(("link_", "tcp_segments", "major")) for k in counters)
+
+
 def test_devices_are_those_under_the_directories(tmp_path: Path) -> None:
     (tmp_path / "diskstats").write_text(
         " 8 0 sda 10 0 20 30 40 0 50 60 0 70 80 0 0 0 0 90 100\n 8 16 sdb 1 0 2 3 4 0 5 6 0 7 8\n"
