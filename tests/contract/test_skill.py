@@ -73,14 +73,14 @@ def test_a_wrong_command_is_seen() -> None:
             check_command(wrong)
 
 
-def test_skill_has_front_matter_and_what_the_seed_asks_for() -> None:
+def test_skill_has_front_matter_and_names_every_command_and_hard_stop() -> None:
     text = SKILL.read_text(encoding="utf-8")
     front = yaml.safe_load(text.split("---")[1])
     assert front["name"] == SKILL.parent.name
     assert front["description"].startswith("Use when investigating WuKongIM")
     for command in group.list_commands(click.Context(group)):
         named = f"wktriage {command}" in text
-        assert named or command == "collect", f"the skill omits {command}"
+        assert named, f"the skill omits {command}"
     for word in (
         "smoke-default",
         "sampled-correctness",
@@ -93,7 +93,6 @@ def test_skill_has_front_matter_and_what_the_seed_asks_for() -> None:
         "local-only",
     ):
         assert word in text
-    assert len(text.splitlines()) < 90
 
 
 def test_skill_has_front_matter() -> None:

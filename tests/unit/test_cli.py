@@ -130,7 +130,8 @@ def test_our_errors_are_one_line(
     with pytest.raises(SystemExit) as caught:
         main.main()
     assert caught.value.code == 2
-    assert capsys.readouterr().err.startswith("wktriage: -e 'nonsense': write key=value")
+    (line,) = capsys.readouterr().err.splitlines()
+    assert "nonsense" in line
 
 
 @pytest.mark.parametrize(

@@ -79,8 +79,10 @@ def test_the_bundle_has_the_readings_and_says_which_clock_was_set(tmp_path: Path
     assert "clock of one was set 5.000 s forward" in row["error"]
 
 
-def test_an_answer_that_says_enough_is_not_asked_for_again() -> None:
-    found = collector.read_clock(answers("190.02"), now=answers(100.0, 100.04))
+def test_an_answer_that_says_enough_is_not_asked_for_again(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(time, "time", answers(100.0, 100.04))
+    found = collector.read_clock(answers("190.02"))
+    monkeypatch.undo()
     assert found["offset_s"] == pytest.approx(90.0)
 
 

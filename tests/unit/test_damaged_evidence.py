@@ -177,9 +177,7 @@ def test_rows_are_read_in_order_of_time_and_once(tmp_path: Path) -> None:
     assert found[0] == found[1]
 
 
-def test_changed_counters_print_no_more_than_others(
-    recorded: Callable[[str], Path], tmp_path: Path
-) -> None:
+def test_changed_counters_print_no_more_than_others(tmp_path: Path) -> None:
     def hurt(root: Path) -> None:
         file = root / "metrics/node1.prom"
         text = file.read_text()

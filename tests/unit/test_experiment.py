@@ -115,7 +115,7 @@ REFUSED: list[tuple[dict[str, Any], dict[str, Any], str]] = [
     ({"connect_rate": 7}, {"value": "64"}, ""),
     ({"git_revision": None}, {}, "git_revision"),
     ({}, {"variable": "WK_CLUSTER_JOIN_TOKEN", "value": "tangerine"}, "secret"),
-    ({}, {"control": "nowhere"}, "no such directory"),
+    ({}, {"control": "nowhere"}, "nowhere"),
     ({}, {"variable": "concurency"}, "did you mean 'concurrency'"),
     ({}, {"valeu": "1"}, "did you mean 'value'"),
     ({}, {"repeats": "0"}, "repeats=0"),

@@ -435,8 +435,8 @@ def test_a_commit_whose_runs_were_disturbed_is_tried_again(
 
 def test_a_function_that_takes_more_cpu_time_shows_although_the_machine_was_faster() -> None:
     def run(samples: int, new: int) -> Counter[str]:
-        return Counter({f"{regress.PRODUCT}pkg.old{n}": samples + n for n in range(20)}) + Counter(
-            {f"{regress.PRODUCT}pkg.new": new}
+        return Counter({f"{regress.MODULE}pkg.old{n}": samples + n for n in range(20)}) + Counter(
+            {f"{regress.MODULE}pkg.new": new}
         )
 
     base = [run(samples, 0) for samples in (70, 64, 72)]

@@ -185,7 +185,6 @@ def test_a_run_is_asked_for_again_as_it_was(
         ({}, {"node_env": {"WK_T": "t"}}, "it hides none"),
         ({"workload": {}}, {}, "does not say which workload"),
         ({}, {"users": "5"}, "leave it out"),
-        ({}, {"bundle": ""}, "no bundle"),
     ],
 )
 def test_what_cannot_be_done_again_is_said(

@@ -12,12 +12,11 @@ from hypothesis import strategies as st
 from tests.incidents import copied
 
 from wkreplay.surfaces import parse_size
-from wktriage.bundle import archive
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.citations import verify_citation
 from wktriage.bundle.readers import container_stats, prom, status
 from wktriage.cli.commands.verify import citations
-from wktriage.core import json_files, paths
+from wktriage.core import json_files
 from wktriage.diagnosis.verdict import judge
 from wktriage.diagnosis.verdict_files import dump
 
@@ -85,19 +84,11 @@ def test_a_family_with_a_value_that_is_not_finite_is_unknown(value: str) -> None
     assert scrape.points("b")[0].value == 1
 
 
-@pytest.fixture(scope="module")
-def healthy(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    root = tmp_path_factory.mktemp("numbers") / "bundle"
-    return archive.unpack_bundle(paths.PROJECT / "incidents" / "baseline.tar.xz", root)
-
-
 @pytest.mark.parametrize(
     ("field", "text"), [(COUNTERS[n % len(COUNTERS)], text) for n, text in enumerate(NO_NUMBERS)]
 )
-def test_a_counter_that_is_none_is_never_healthy(
-    field: str, text: str, healthy: Path, tmp_path: Path
-) -> None:
-    root = copied(healthy, tmp_path / "bundle")
+def test_a_counter_that_is_none_is_never_healthy(field: str, text: str, tmp_path: Path) -> None:
+    root = copied("baseline", tmp_path / "bundle")
     with_status(root, field, text)
     verdict = judged(root)
     name = "send_errors" if field in status.COUNTERS else "active_users_changes"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import inspect
+import json
 from collections.abc import Sequence
 
 import pytest
@@ -37,10 +38,13 @@ class Hosts:
 
     def __init__(self) -> None:
         self.asked: list[tuple[str, str]] = []
+        self.state: dict[str, object] = {"state": "running", "started": "1@1", "cpus": None}
+        self.state.update(descriptors=1024, open=38, writes="", filled_mb_left=None)
 
     def __call__(self, host: str, argv: Sequence[str]) -> str:
+        argv = [word for word in argv if word != "-c" and "\n" not in word]
         self.asked.append((host, " ".join(argv)))
-        return ""
+        return json.dumps(self.state) if argv[1] == "state" else ""
 
     def rules(self) -> list[tuple[str, str]]:
         return [(host, text.partition(" -A ")[2]) for host, text in self.asked if " -A " in text]
@@ -119,7 +123,7 @@ def test_a_slow_volume_is_the_disk_of_the_targets_own_data() -> None:
     assert steps.perform({"do": "writing_slowly", "iops": 20}, [target]) != []
     hosts.state.update(writes="8:0 20")
     assert steps.perform({"do": "writing_slowly", "iops": 20}, [target]) == []
-    with pytest.raises(UsageError, match="keeps no data"):
+    with pytest.raises(UsageError, match="no data"):
         steps.perform({"do": "throttle_writes", "iops": 20}, [node(1)])
 
 

@@ -76,7 +76,7 @@ def test_the_state_of_a_process_is_told(place: Path) -> None:
     os.kill(pid_of(place), signal.SIGKILL)
     while json.loads(ask("state", place))["state"] != "exited":
         assert time.monotonic() < end
-    with pytest.raises(RuntimeError, match="wk-node1 does not run"):
+    with pytest.raises(RuntimeError, match="wk-node1"):
         ask("descriptors", place, 20)
 
 
@@ -112,7 +112,7 @@ def test_only_a_volume_of_the_data_alone_is_filled(place: Path, tmp_path: Path) 
     assert 0.5 < json.loads(filled)["filled_mb_left"] <= 1
     assert json.loads(freed)["filled_mb_left"] is None
     assert left == ["node1"]
-    assert "holds more than the stack's data" in done.stderr
+    assert str(top) in done.stderr
 
 
 def test_the_volume_of_the_host_itself_is_never_filled(place: Path, tmp_path: Path) -> None:

@@ -10,6 +10,7 @@ import pytest
 
 from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
+from wktriage.core.json_files import write_object
 
 IDENTITY: dict[str, Any] = {
     "bundle_id": "b1",
@@ -42,7 +43,7 @@ def bundle(tmp_path: Path) -> Path:
     (tmp_path / "verdict.json").write_text("{}")
     (tmp_path / ".part").write_text("half")
     (tmp_path / "link").symlink_to(tmp_path / "status.jsonl")
-    manifest.write(tmp_path, manifest.build(tmp_path, IDENTITY, [COLLECTOR]))
+    write_object(tmp_path / "manifest.json", manifest.build(tmp_path, IDENTITY, [COLLECTOR]))
     return tmp_path
 
 

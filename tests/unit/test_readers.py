@@ -11,9 +11,10 @@ import pytest
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.files import LINE_CAP
-from wktriage.bundle.readers import health, logs, pprof, prom, usage
+from wktriage.bundle.readers import health, logs, prom, usage
 from wktriage.core.durations import parse_duration, parse_rate
 from wktriage.core.times import iso, parse_time
+from wktriage.profiles import pprof
 
 PAUSED = Path(__file__).parents[1] / "fixtures" / "signals" / "paused"
 
@@ -236,7 +237,7 @@ def test_a_damaged_family_is_unknown_and_the_others_are_not(damage: bytes) -> No
 
 def test_a_p99_needs_as_many_observations_as_the_documentation_says() -> None:
     page = (Path(__file__).parents[2] / "docs" / "experiments.md").read_text(encoding="utf-8")
-    (needed,) = map(int, re.findall(r"(\d+) messages for a p99", page))
+    (needed,) = map(int, re.findall(r"(\d+) for a p99", page))
     few, enough = (prom.Histogram(n, n, ((1.0, n), (math.inf, 0))) for n in (needed - 1, needed))
     assert few.quantile(0.99) is None
     assert few.quantile(0.9) is not None
@@ -252,14 +253,8 @@ def test_what_is_no_scrape_says_nothing(data: bytes) -> None:
 def test_what_is_no_whole_profile_is_none() -> None:
     whole = gzip.decompress((PAUSED / "pprof" / "node1-cpu.pb.gz").read_bytes())
     damaged = (b"", b"\0", b"\xff" * 99, b"\x0a\x05\x08\x01", b"\x1a\xff\x01")
-    assert {pprof.decode(data) for data in (*damaged, whole[: len(whole) // 2])} == {None}
-
-
-@pytest.mark.parametrize(
-    ("text", "size"), [("6.605MiB", 6925844.48), ("1kB", 1000.0), ("0B", 0.0), ("x", None)]
-)
-def test_docker_sizes(text: str, size: float | None) -> None:
-    assert usage.parse_size(text) == (None if size is None else pytest.approx(size))
+    assert pprof.decode(whole, ["samples"])
+    assert not any(pprof.decode(data, ["samples"]) for data in (*damaged, whole[: len(whole) // 2]))
 
 
 def test_what_was_not_recorded_or_tells_nothing_is_no_probe(tmp_path: Path) -> None:

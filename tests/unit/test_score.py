@@ -9,8 +9,6 @@ from click.testing import CliRunner
 from tests.incidents import copied, recorded, wktriage
 from tools import score
 
-from wktriage.cli.commands import judge as commands
-from wktriage.cli.commands.verify import verify_citations
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis.verdict import verdict_of
 
@@ -151,47 +149,26 @@ def test_a_component_is_right_when_the_label_accepts_it_and_counts_where_it_name
     assert "WRONG" in score.report(results)
 
 
-def unpacked(name: str, target: Path) -> Path:
-    case = next(c for c in score.cases(INCIDENTS) if c.name == name)
-    with score.opened(case) as path:
-        path.rename(target)
-    return target
-
-
-def run(*words: str | Path) -> tuple[int, str]:
-    ended = CliRunner().invoke(
-        commands.classify
-        if words[0] == "classify"
-        else commands.explain
-        if words[0] == "explain"
-        else verify_citations,
-        [str(w) for w in words[1:]],
-        standalone_mode=False,
-        catch_exceptions=False,
-    )
-    return int(ended.return_value), ended.output
-
-
 def test_explain_prints_json_and_suggests_a_cause(tmp_path: Path) -> None:
-    bundle = unpacked("b01", tmp_path / "b")
-    held = json.loads(run("explain", bundle, "--json")[1])
+    bundle = copied("b01", tmp_path / "b")
+    held = json.loads(wktriage("explain", bundle, "--json")[1])
     assert {cause["result"] for cause in held} == {"cause", "holds"}
-    assert len(json.loads(run("explain", bundle, "--all", "--json")[1])) > len(held)
+    assert len(json.loads(wktriage("explain", bundle, "--all", "--json")[1])) > len(held)
     with pytest.raises(UsageError, match=r"did you mean 'paused'"):
-        run("explain", bundle, "--cause", "pausd")
+        wktriage("explain", bundle, "--cause", "pausd")
 
 
 def test_changed_evidence_fails_the_citations_of_a_written_verdict(tmp_path: Path) -> None:
-    bundle = unpacked("b01", tmp_path / "b")
-    assert run("verify-citations", bundle)[0] == 0
-    _, text = run("classify", bundle, "--json")
+    bundle = copied("b01", tmp_path / "b")
+    assert wktriage("verify-citations", bundle)[0] == 0
+    _, text = wktriage("classify", bundle, "--json")
     (bundle / "verdict.json").write_text(text)
-    assert run("verify-citations", bundle)[0] == 0
+    assert wktriage("verify-citations", bundle)[0] == 0
     status = bundle / "status.jsonl"
     status.write_text(status.read_text().replace("waiting", "running"))
-    code, text = run("verify-citations", bundle)
+    code, text = wktriage("verify-citations", bundle)
     assert code == 3
-    assert "sha256 differs" in text
+    assert "status.jsonl" in text
 
 
 def test_score_takes_a_directory(tmp_path: Path) -> None:

@@ -555,7 +555,7 @@ def sampled(
         took = (late or {}).get(second, 0.002)
         sent = max((n for when, n in counted.items() if when <= second + took), default=0.0)
         state, row = None if second in gap else "running", Row(1, second, {"took_ms": took * 1000})
-        samples.append(Sample(row, float(second), state, "r", sent, 0.0, 0.0, 1.0, 0.0, "", {}))
+        samples.append(Sample(row, float(second), state, "r", sent, 0.0, 0.0, 1.0, "", {}))
     return samples
 
 

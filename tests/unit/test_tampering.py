@@ -7,7 +7,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from click.testing import CliRunner
 from tests.incidents import copied, wktriage
 
 from wktriage.bundle.bundle import Bundle
@@ -99,13 +98,6 @@ def test_a_damaged_verdict_is_refused_in_words(
         wktriage(command, bundle)
 
 
-def run(*words: str | Path) -> tuple[int, str]:
-    ended = CliRunner().invoke(main.group, [str(w) for w in words], standalone_mode=False)
-    if ended.exception is not None:
-        raise ended.exception
-    return int(ended.return_value), ended.output
-
-
 def test_the_manifests_hash_identifies_the_bundle_everywhere(bundle: Path, tmp_path: Path) -> None:
     opened = Bundle.open(bundle)
     verdict = judge(opened)
@@ -114,8 +106,8 @@ def test_the_manifests_hash_identifies_the_bundle_everywhere(bundle: Path, tmp_p
     write_all(opened, verdict, tmp_path / "out")
     for name in ("summary.md", "report.html"):
         assert digest[:16] in (tmp_path / "out" / name).read_text()
-    assert digest[:16] in run("classify", bundle)[1]
-    code, text = run("verify", bundle)
+    assert digest[:16] in wktriage("classify", bundle)[1]
+    code, text = wktriage("verify", bundle)
     assert code == 0
     assert digest[:16] in text
 

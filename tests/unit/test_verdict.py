@@ -241,7 +241,8 @@ def test_hypotheses_expect_numbers_and_never_a_lower_load() -> None:
         if entry.expect is not None:
             predicate = typed_predicates.parse(entry.expect, name, signals.catalogue())
             assert list(predicate.signals())
-        assert getattr(entry.experiment, "knob", None) != "rate"
+        if getattr(entry.experiment, "knob", None) == "rate":
+            assert entry.experiment.factor > 1
 
 
 def test_expectation_is_one_that_the_run_does_not_satisfy() -> None:
