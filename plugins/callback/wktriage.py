@@ -266,7 +266,8 @@ class CallbackModule(DefaultCallback):
         color = constants.COLOR_UNREACHABLE if how == "UNREACHABLE" else constants.COLOR_ERROR
         lines = console.cause_lines(result.result)
         how = "failed, ignored" if ignored else how
-        self._head(f"  {how}: {task.get_name(include_role_fqcn=False)} [{host}]{item}", color)
+        name = task.get_name().removeprefix("wukongim.triage.")
+        self._head(f"  {how}: {name} [{host}]{item}", color)
         self._say(f"        at {task.get_path()}")
         self._say("\n".join(f"        {line}" for line in lines), color)
         if self._display.verbosity >= 3:

@@ -36,6 +36,9 @@ BROKEN = """
       ansible.builtin.fail: {msg: "item {{ item }} is wrong"}
       loop: [one, two]
       ignore_errors: true
+    - ansible.builtin.include_role: {name: any}
+      when: no_such_condition
+      ignore_errors: true
     - name: Use what is not there
       ansible.builtin.debug: {msg: "{{ never_set.x }}"}
 """
@@ -114,6 +117,7 @@ def test_a_failure_shows_every_cause_and_a_verdict_is_none(playbook: Path) -> No
     for shown in (
         "item one is wrong",
         "item two is wrong",
+        "no_such_condition",
         "'never_set' is undefined",
         f"at {playbook}:",
         "failed on localhost",
