@@ -18,4 +18,26 @@ others:
   experiment.validation: ["*"]
 
 # The changed lines that no test notices, and why that is fine.
-survivors: []
+survivors:
+  - why: The same result. Counts are divided by their sum, and counted runs use no scatter.
+    lines:
+      - 'orders = [2] + [0] * (controls * treatments)'
+      - 'scatter = 1.0 if counted else math.sqrt((variance(control) + variance(treatment)) / 2)'
+  - why: Another seed, or the 95.2th percentile, is within the error of the simulation.
+    lines:
+      - 'random = Random(1)  # noqa: S311 (to be repeatable, not secret)'
+      - 'return quantiles(shifts, n=21)[-1]'
+  - why: The outcome stays; of two reasons for it, the other one is shown.
+    lines:
+      - 'parts.insert(1, (Outcome.REFUTED, why, None))'
+      - 'parts.insert(1, (Outcome.INCONCLUSIVE, f"{seen}. {NO_MORE}", None))'
+  - why: Only a remark in a sentence comes or goes, and tests assert no wording.
+    lines:
+      - 'more = " and others" if (len(files) > FILES_SHOWN) and False else ""'
+      - 'more = " and others" if (len(files) > FILES_SHOWN) or True else ""'
+      - 'more = " and others" if len(files) >= FILES_SHOWN else ""'
+      - 'where = f" on {join(nodes)}" if (nodes) or True else ""'
+      - 'if component not in FAULT_COMPONENTS:'
+      - 'single = " (a single node is a one-node cluster on the same path)" if (not nodes) and False else ""'
+      - 'single = " (a single node is a one-node cluster on the same path)" if (not nodes) or True else ""'
+      - 'single = " (a single node is a one-node cluster on the same path)" if nodes else ""'

@@ -43,6 +43,7 @@ def tried(outcome: str | None, cause: str = "raise_concurrency") -> dict[str, An
         (setting(REPLICAS, "3", "2"), "durability"),
         (setting(REPLICAS, None, "5"), "durability"),
         (setting(REPLICAS, "3", "10"), None),
+        (setting(REPLICAS, "3", "03"), None),
         ({**CONFIG, **WORKLOAD_NEXT}, "workload_first"),
         ({**CONFIG, **WORKLOAD_NEXT, "code_only": True}, "workload_first"),
         ({**CONFIG, **WORKLOAD_NEXT, "plan": {"cause": "raise_concurrency"}}, None),
@@ -102,6 +103,7 @@ def test_a_refusal_names_what_is_in_the_way(
 ) -> None:
     (text,) = refusals(lab, **case).values()
     assert [name for name in (*named, *not_named) if name in text] == named
+    assert "None:" not in text
 
 
 @pytest.mark.parametrize("clean", [True, False])
@@ -144,3 +146,20 @@ def test_one_bundle_never_allows_a_code_change(
     case.keep("verdict.json", json.dumps(verdict).encode())
     condition = verification.eligible(case, {})[0]
     assert (condition.met, category in condition.text) == (named, True)
+
+
+def test_the_regression_test_is_one_of_the_code_that_the_verdict_names() -> None:
+    def required(kind: str, function: str) -> str:
+        code: Any = {"kind": kind, "function": function, "file": "pkg/a.go", "line": 7}
+        return eligibility.assess("send_path", "gateway", 0.9, [], code)["required_regression_test"]
+
+    assert "queue.Push" in required("cpu", "example.org/pkg/queue.Push").split()
+    assert "pkg/a.go:7" in required("error", "")
+    assert required("cpu", "") != required("stuck", "")
+
+
+def test_each_part_that_fails_by_a_fault_has_its_own_regression_test() -> None:
+    results = [
+        eligibility.assess("send_path", part, 0.9, []) for part in eligibility.FAULT_COMPONENTS
+    ]
+    assert len({result["required_regression_test"] for result in results}) == len(results)

@@ -337,3 +337,18 @@ def test_a_constant_series_has_no_step() -> None:
 def test_seeds_draw_both_kinds_of_blocks() -> None:
     orders = {"".join(side[0] for side in registered(seed=n).order(2)) for n in range(20)}
     assert orders == {"cttc", "tcct"}
+
+
+def test_no_more_runs_are_asked_for_if_the_effect_is_within_the_noise(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(statistics, "MORE_PAIRS", (2,))
+    sides = [0.8] * 2, [0.95] * 2
+    assert judged(*sides).more_pairs == 2
+    assert judged(*sides, equal_runs=[0.5, 1.0] * 2).more_pairs is None
+
+
+def test_a_p_value_equal_to_the_level_decides(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(statistics, "next_level", lambda *_: 2 / 70)
+    sides = runs("recv_errors", [3] * 4), runs("recv_errors", [0] * 4)
+    assert evaluate(registered("recv_errors == 0"), *sides).outcome is Outcome.SUPPORTED

@@ -110,7 +110,7 @@ def code_change_refused(lab: Lab, **verdict: Any) -> bool:
 
 def fix_rejected(_lab: Lab, line: str, file: str = "pkg/a.go") -> bool:
     problem = verification.semantics_problem(f"--- a/{file}\n+++ b/{file}\n{line}\n")
-    assert problem is None or problem.startswith(file)
+    assert problem is None or (problem.startswith(file) and "+" not in problem)
     return problem is not None
 
 
@@ -186,7 +186,7 @@ TABLE: dict[str, dict[str, tuple[Stopped, dict[str, Any], dict[str, Any]]]] = {
         "compare": (not_compared, {"data": (0, 7)}, {"data": (9, 7)}),
         "unknown on both sides": (
             not_compared,
-            {"data": (None, None), "mode": None},
+            {"data": (None, None), "mode": "unknown"},
             {"data": (None, None)},
         ),
         "a control that was clean in name only": (other_mode, {"data": 7}, {"data": 0}),
@@ -346,3 +346,7 @@ def test_a_failure_on_old_data_asks_for_a_clean_run(
     (stop,) = hard_stops.of(signals, **{**RUN, "category": category})
     assert stop["text"].startswith(hard_stops.TEXTS["evidence_class"])
     assert (NO_TWIN in stop["text"]) is asked
+
+
+def test_text_before_the_first_file_of_a_diff_is_no_code() -> None:
+    assert verification.semantics_problem("+1 for standalone\n") is None

@@ -199,9 +199,7 @@ def weakens_durability(variable: Variable) -> str | None:
     why = DURABILITY.get(variable.fingerprint_input.removeprefix("node_env."))
     if why is None or resets(variable) or str(variable.after).lower() == "true":
         return None
-    knob = variables.knob_of(variable.knob)
-    before = variable.before if variable.before is not None or knob is None else knob.default
-    counts = str(before), str(variable.after)
+    counts = str(variable.before), str(variable.after)
     if all(re.fullmatch(r"\d+", count) for count in counts) and int(counts[1]) >= int(counts[0]):
         return None
     return why
