@@ -17,6 +17,7 @@ from wktriage.diagnosis import verdict_files
 from wktriage.experiment import case_view
 from wktriage.incidents.run_names import run_path
 from wktriage.plugin_support.action_base import TriageAction
+from wktriage.report import source
 from wktriage.report.verdict_text import headline
 
 NAMES = ("verdict.json", "summary.md", "report.html")
@@ -29,6 +30,7 @@ class ActionModule(TriageAction):
         "summary": {"type": "str", "required": True},
         "out": {"type": "path", "default": ""},
         "runs_dir": {"type": "path", "default": ""},
+        "checkout": {"type": "path", "default": ""},
         "fail_on": {"type": "str", "choices": ["unhealthy", "never"], "default": "never"},
     }
 
@@ -50,10 +52,14 @@ class ActionModule(TriageAction):
         if self.dry:
             return result
         cases = case_view.links(path, ours) if out == path else []
+        checkout = Path(arguments["checkout"]) if arguments["checkout"] else None
         with opened(path) as directory:
-            report.write_all(Bundle.open(directory), verdict, out, cases, summary_text=summary)
+            bundle = Bundle.open(directory)
+            code = source.read(bundle, verdict, checkout)
+            report.write_all(bundle, verdict, out, cases, summary_text=summary, source=code)
         return {
             **result,
+            "source": code.rows(verdict),
             "summary_file": str(out / NAMES[1]),
             "report_file": str(out / NAMES[2]),
             "msg": f"{headline(verdict)}: see {out / NAMES[2]}",

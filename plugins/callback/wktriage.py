@@ -340,7 +340,8 @@ class CallbackModule(DefaultCallback):
         verdict = read_object(Path(str(self._verdict["verdict_file"]))) or {}
         healthy = verdict.get("category") == "healthy"
         color = constants.COLOR_OK if healthy else constants.COLOR_CHANGED
-        self._box("verdict", console.verdict_lines(verdict, self._width()), color)
+        source = self._verdict.get("source", ())
+        self._box("verdict", console.verdict_lines(verdict, self._width(), source), color)
         if command := console.command_lines(verdict, self._checkout):
             self._say("\n".join(command))
         for name in ("report", "summary"):

@@ -30,6 +30,10 @@ DOCUMENTATION:
       description: Whether to link to the cases that use O(run). The links work from the run's directory.
       type: bool
       default: false
+    checkout:
+      description: A WuKongIM checkout. With it and O(run), the summary has the source line of the cause.
+      type: str
+      default: ""
 EXAMPLES: |
   - name: Render a verdict as Markdown
     ansible.builtin.debug:

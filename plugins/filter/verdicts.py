@@ -18,6 +18,7 @@ from wktriage.core import paths
 from wktriage.diagnosis.verdict import verdict_of
 from wktriage.experiment import case_view
 from wktriage.incidents.run_names import run_path
+from wktriage.report import source
 from wktriage.report.summary import render
 
 
@@ -32,15 +33,18 @@ def summary(
     run: str = "",
     runs_dir: str = "",
     link_cases: bool = False,
+    checkout: str = "",
 ) -> str:
-    cases, left = [], None
+    cases, left, code = [], None, source.NO_SOURCE
     if run:
         runs = paths.runs_dir(runs_dir)
         path = run_path(run, runs)
         cases = case_view.links(path, runs) if link_cases else []
         with opened(path) as directory:
-            left = (Bundle.open(directory).manifest or {}).get(LEFT)
-    return render(verdict, cases, left, Path(template).expanduser() if template else None)
+            bundle = Bundle.open(directory)
+            left = (bundle.manifest or {}).get(LEFT)
+            code = source.read(bundle, verdict, Path(checkout).expanduser() if checkout else None)
+    return render(verdict, cases, left, Path(template).expanduser() if template else None, code)
 
 
 class FilterModule:

@@ -4,7 +4,7 @@ DOCUMENTATION:
   short_description: Write the reports of a bundle
   author: WuKongIM triage harness authors (@WuKongIM)
   description:
-    - Writes C(verdict.json), C(summary.md) and C(report.html). Reads only the bundle, which can be anywhere.
+    - Writes C(verdict.json), C(summary.md) and C(report.html). The verdict depends only on the bundle.
     - Role C(report) calls it.
   options:
     bundle:
@@ -25,6 +25,10 @@ DOCUMENTATION:
       default: ""
     runs_dir:
       description: The directory of bundles; empty for C(runs).
+      type: path
+      default: ""
+    checkout:
+      description: A WuKongIM checkout, from which the reports show source lines; empty for none.
       type: path
       default: ""
     fail_on:

@@ -23,6 +23,14 @@ QUIET = (
 AXE = ROOT / "tests" / "e2e" / "vendor" / "axe.min.js"
 PROBE = """<script>
 addEventListener("load", () => setTimeout(async () => {
+  const graph = document.querySelector(".graph[open]");
+  const boxes = () => graph.querySelectorAll("g.frame:not(.fade)").length;
+  const whole = boxes();
+  graph.querySelector(".functions button").click();
+  const zooms = boxes() < whole && !!graph.querySelector('rect[fill*="found"]');
+  graph.querySelector(".tools button").click();
+  const flame = [zooms, boxes() === whole];
+  document.querySelectorAll("#code details, .group").forEach(box => { box.open = true; });
   const wide = document.documentElement.scrollWidth > innerWidth + 1;
   const charts = document.querySelectorAll("canvas").length;
   const asked = performance.getEntriesByType("resource").length;
@@ -34,7 +42,8 @@ addEventListener("load", () => setTimeout(async () => {
   dispatchEvent(new Event("beforeprint"));
   const printed = reasons.open;
   dispatchEvent(new Event("afterprint"));
-  const seen = {wide, charts, asked, dark, reasons: [before, printed, reasons.open], axe: wrong};
+  const folded = [before, printed, reasons.open];
+  const seen = {wide, charts, asked, dark, reasons: folded, axe: wrong, flame};
   document.body.dataset.probe = Object.entries(seen).map(e => e.join("=")).join(" ");
 }, 300));
 </script>"""
@@ -45,11 +54,11 @@ pytestmark = pytest.mark.skipif(CHROMIUM is None, reason="no chromium on this ma
 @pytest.fixture(scope="module")
 def page(tmp_path_factory: pytest.TempPathFactory) -> Path:
     out = tmp_path_factory.mktemp("page")
-    bundle = Bundle.open(recorded("p01"))
+    bundle = Bundle.open(recorded("hotpath"))
     verdict = judge(bundle)
     # Those after the third are folded on the screen, and not on paper.
     verdict["reasons"] = (verdict["reasons"] * 4)[:4]
-    report.write_all(bundle, verdict, out)
+    report.write_all(bundle, verdict, out, healthy=Bundle.open(recorded("baseline")))
     return out / "report.html"
 
 
@@ -72,7 +81,8 @@ def said(done: subprocess.CompletedProcess[str]) -> list[str]:
 def test_page_draws_under_its_own_policy(page: Path, tmp_path: Path) -> None:
     done = dump(page, tmp_path, "--window-size=1280,800")
     assert said(done) == []
-    assert done.stdout.count("<canvas") == 4
+    assert done.stdout.count("<canvas") == 9
+    assert done.stdout.count('class="frame"') > 50
 
 
 @pytest.mark.parametrize(("size", "scheme"), [("1280,800", "light"), ("400,800", "dark")])
@@ -91,5 +101,5 @@ def test_page_asks_for_nothing_fits_and_is_accessible(
     found = re.search(r'data-probe="([^"]*)"', done.stdout)
     assert found is not None
     dark = str(scheme == "dark").lower()
-    expected = f"wide=false charts=4 asked=0 dark={dark} reasons=false,true,false axe=nothing"
-    assert found.group(1) == expected
+    expected = f"wide=false charts=9 asked=0 dark={dark} reasons=false,true,false axe=nothing"
+    assert found.group(1) == f"{expected} flame=true,true"

@@ -98,6 +98,12 @@ def run(playbook: Path, **extra: str) -> str:
     return done.stdout
 
 
+def test_the_verdict_has_the_source_that_the_report_found(playbook: Path) -> None:
+    verdict = str(playbook.with_name("verdict.json"))
+    returns(playbook.parent, verdict_file=verdict, failed=True, source=[("line", "T{{7 * 7}}")])
+    assert "T{{7 * 7}}" in run(playbook)
+
+
 def test_a_failure_shows_every_cause_and_a_verdict_is_none(playbook: Path) -> None:
     out = run(playbook)
     for shown in (

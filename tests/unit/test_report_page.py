@@ -61,7 +61,7 @@ def test_page_is_one_file_that_allows_only_its_own_script_and_style(shown: str) 
     assert not [a for tag, a in elements if "style" in a or (tag == "script" and "src" in a)]
     (script,) = re.findall(r"<script>(.*?)</script>", shown, re.DOTALL)
     assert "unsafe-inline" not in shown
-    assert rendering.assets("uPlot.iife.min.js", "report.js") == (
+    assert rendering.assets(*page.SCRIPTS) == (
         script,
         re.findall(r"script-src 'sha256-([^']+)'", shown)[0],
     )

@@ -1,5 +1,6 @@
 ---
 report_out: ""
 report_runs_dir: "{{ runs_dir | default('') }}"
+report_checkout: "{{ wukongim_checkout | default('') }}"
 report_fail_on: never
 report_summary_template: ""

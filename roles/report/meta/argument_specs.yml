@@ -21,6 +21,10 @@ argument_specs:
         description: Your directory of runs; empty for C(runs).
         type: path
         default: "{{ runs_dir | default('') }}"
+      report_checkout:
+        description: A WuKongIM checkout, from which the reports show source lines; empty for none.
+        type: path
+        default: "{{ wukongim_checkout | default('') }}"
       report_fail_on:
         description: Whether the task fails for every verdict but C(healthy).
         type: str

@@ -12,9 +12,11 @@
     verdict: "{{ report_verdict }}"
     summary: >-
       {{ report_verdict | wukongim.triage.summary(
-           report_summary_template, run=report_bundle, runs_dir=report_runs_dir, link_cases=not report_out) }}
+           report_summary_template, run=report_bundle, runs_dir=report_runs_dir, link_cases=not report_out,
+           checkout=report_checkout) }}
     out: "{{ report_out }}"
     runs_dir: "{{ report_runs_dir }}"
+    checkout: "{{ report_checkout }}"
     fail_on: "{{ report_fail_on }}"
   register: report_result
   run_once: true

@@ -37,6 +37,11 @@ def _is_name(name: object) -> bool:
     return isinstance(name, str) and 0 < len(name) <= NAME_CAP
 
 
+def is_bundle(directory: Path) -> bool:
+    """Return whether a directory has any of the files that mark a bundle, in either layout."""
+    return any((directory / mark).exists() for mark in _MARKS)
+
+
 @dataclass
 class Bundle(EvidenceFiles):
     """One bundle, opened with :meth:`open`; nothing in it is ever written.
@@ -64,7 +69,7 @@ class Bundle(EvidenceFiles):
         root = Path(path)
         if not root.is_dir():
             raise UsageError(f"{root} is not a directory: use the directory of a bundle")
-        if not any((root / mark).exists() for mark in _MARKS):
+        if not is_bundle(root):
             raise UsageError(
                 f"{root} is not a bundle: it has none of {', '.join(_MARKS)}; "
                 "use the directory with status.jsonl or manifest.json"

@@ -124,6 +124,16 @@ def in_order(checkout: Path, hashes: Iterable[str]) -> list[Commit]:
     return [commit for commit in found if commit.hash in wanted]
 
 
+def last_change(checkout: Path, commit: str, file: str, line: int) -> Commit | None:
+    """Return the commit that last touched a line; None if the history does not reach it."""
+    blamed = run(checkout, "blame", "--porcelain", f"-L{line},{line}", commit, "--", file).stdout
+    # A shallow clone blames its oldest commit for all that came before.
+    shallow = run(checkout, "rev-parse", "--is-shallow-repository").stdout.startswith(b"true")
+    if not blamed or (shallow and b"\nboundary\n" in blamed):
+        return None
+    return next(iter(_log(checkout, "-1", blamed.split()[0].decode())), None)
+
+
 def _log(checkout: Path, *arguments: str) -> list[Commit]:
     done = run(checkout, "log", "--format=%H %cs %s", *arguments)
     lines = done.stdout.decode("utf-8", "replace").split("\n")[:-1]

@@ -70,12 +70,14 @@ def cause_lines(result: Mapping[str, Any]) -> list[str]:
     return lines or ["the task gave no reason: run it again with -vvv"]
 
 
-def verdict_lines(verdict: Mapping[str, Any], width: int = 100) -> list[str]:
+def verdict_lines(
+    verdict: Mapping[str, Any], width: int = 100, source: Sequence[tuple[str, str]] = ()
+) -> list[str]:
     """Return a verdict as labelled lines of at most ``width`` columns (at least 40).
 
     Control characters are made visible, since texts in verdict.json may come from evidence.
     """
-    return labelled(verdict_text.rows(verdict), width)
+    return labelled(verdict_text.rows(verdict, source), width)
 
 
 def labelled(rows: Iterable[Sequence[str | None]], width: int = 100) -> list[str]:

@@ -1,6 +1,6 @@
 """Writes the reports about a bundle: summary.md and report.html.
 
-The same bundle, verdict and cases always give the same reports. They are not in the manifest.
+The same inputs always give the same reports. They are not in the manifest.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ from typing import Any
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.manifest import LEFT
 from wktriage.core import private_files
+from wktriage.report.source import NO_SOURCE, Source
 
 
 @dataclass(frozen=True)
@@ -32,22 +33,24 @@ def write_all(
     cases: Sequence[CaseLink] = (),
     *,
     summary_text: str | None = None,
+    source: Source = NO_SOURCE,
+    healthy: Bundle | None = None,
 ) -> None:
     """Write summary.md and report.html into ``out``.
 
     ``cases`` are the cases to link to; ``summary_text`` is a summary that is rendered already.
-    Raises UsageError or InfraError when a file cannot be written.
+    Profiles are compared with ``healthy``. Raises UsageError or InfraError when a file cannot be
+    written.
     """
     # Imported late: commands that only print do not need templates and plots.
     from wktriage.report import page, summary
 
     left = (bundle.manifest or {}).get(LEFT)
+    if summary_text is None:
+        summary_text = summary.render(verdict, cases, left, source=source)
     for name, text in (
-        (
-            "summary.md",
-            summary.render(verdict, cases, left) if summary_text is None else summary_text,
-        ),
-        ("report.html", page.render(bundle, dict(verdict), cases)),
+        ("summary.md", summary_text),
+        ("report.html", page.render(bundle, dict(verdict), cases, source, healthy)),
     ):
         data = text.encode("utf-8", errors="backslashreplace")
         private_files.write(out / name, data, synced=False)

@@ -1,4 +1,4 @@
-"""The report's tables of evidence: causes, logs, profiles, collectors and files."""
+"""The report's tables of evidence: causes, logs, collectors and files."""
 
 from __future__ import annotations
 
@@ -9,17 +9,16 @@ from urllib.parse import quote
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.manifest import LEFT
-from wktriage.bundle.readers import profiles, usage
+from wktriage.bundle.readers import usage
 from wktriage.bundle.readers.jsonl import number
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.signals.context import Context
 from wktriage.diagnosis.signals.logs import templates as log_templates
 from wktriage.diagnosis.text import clean, show
-from wktriage.profiles import consumers
 from wktriage.report.rendering import clock
-from wktriage.report.verdict_text import counted, percent
+from wktriage.report.verdict_text import counted
 
-TEMPLATES_SHOWN, FUNCTIONS_SHOWN, VALUES_SHOWN, FILES_SHOWN, CITATIONS_SHOWN = 40, 8, 6, 5000, 3
+TEMPLATES_SHOWN, VALUES_SHOWN, FILES_SHOWN, CITATIONS_SHOWN = 40, 6, 5000, 3
 
 
 def read(bundle: Bundle, verdict: Mapping[str, Any]) -> dict[str, Any]:
@@ -32,7 +31,6 @@ def read(bundle: Bundle, verdict: Mapping[str, Any]) -> dict[str, Any]:
             for template in log_templates(context)[:TEMPLATES_SHOWN]
         ],
         "logged": any(context.logs[n].files for n in (*bundle.nodes, usage.SIM)),
-        "profiles": [_profile(bundle, node) for node in bundle.nodes],
         "baseline": bundle.shown_json("references/baseline.json"),
         "fingerprint": flat(bundle.shown_json("fingerprint.json") or {}),
         "collectors": collectors(bundle),
@@ -68,18 +66,6 @@ def _values(cause: Mapping[str, Any]) -> dict[str, Any]:
     ]
     citations = [citation for one in compared for citation in one["citations"][:1]]
     return {"values": shown, "more": len(compared) - len(shown), "citations": citations}
-
-
-def _profile(bundle: Bundle, node: str) -> dict[str, Any]:
-    """Return each package group's share of a node's CPU profile."""
-    rel = f"pprof/{bundle.metrics_key(node)}-cpu.pb.gz"
-    cpu = profiles.read(bundle)[node].cpu
-    if cpu is None or cpu.profile.total <= 0 or cpu.profile.duration <= 0:
-        return {"node": node, "why": bundle.error(rel) or "not recorded", "groups": []}
-    total = cpu.profile.total
-    top = list(consumers.by_function({node: cpu.profile.stacks}).values())[:FUNCTIONS_SHOWN]
-    groups = [(clean(each.frame.name, 60), percent(each.value / total)) for each in top]
-    return {"node": node, "groups": groups, "cores": show(total / 1e9 / cpu.profile.duration)}
 
 
 def href(rel: object) -> str:

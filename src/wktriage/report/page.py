@@ -9,16 +9,34 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers.jsonl import number
 from wktriage.core import categories
 from wktriage.core.times import iso
-from wktriage.report import breakdown, evidence, node_timeline, plots, rendering, verdict_text
+from wktriage.report import (
+    breakdown,
+    evidence,
+    flames,
+    node_timeline,
+    plots,
+    rendering,
+    verdict_text,
+)
+from wktriage.report.source import NO_SOURCE, Source
+
+SCRIPTS = ("uPlot.iife.min.js", "d3-flame-graph.min.js", "report.js", "flames.js")
+STYLES = ("uPlot.min.css", "d3-flame-graph.min.css", "report.css")
 
 
-def render(bundle: Bundle, verdict: dict[str, Any], cases: Sequence[Any] = ()) -> str:
+def render(
+    bundle: Bundle,
+    verdict: dict[str, Any],
+    cases: Sequence[Any] = (),
+    source: Source = NO_SOURCE,
+    healthy: Bundle | None = None,
+) -> str:
     """Return report.html for a bundle and its verdict. Deterministic; needs no network.
 
-    ``cases`` are :class:`wktriage.report.CaseLink`.
+    ``cases`` are :class:`wktriage.report.CaseLink`. Profiles are compared with ``healthy``.
     """
-    script, script_hash = rendering.assets("uPlot.iife.min.js", "report.js")
-    style, style_hash = rendering.assets("uPlot.min.css", "report.css")
+    script, script_hash = rendering.assets(*SCRIPTS)
+    style, style_hash = rendering.assets(*STYLES)
     environment = rendering.templates("html")
     environment.filters.update(href=evidence.href, links=evidence.links)
     return environment.get_template("report.html.j2").render(
@@ -26,6 +44,7 @@ def render(bundle: Bundle, verdict: dict[str, Any], cases: Sequence[Any] = ()) -
         text=verdict_text,
         meaning=categories.MEANINGS.get(verdict["category"], ""),
         cases=cases,
+        source=source,
         script=script,
         script_hash=script_hash,
         style=style,
@@ -33,6 +52,7 @@ def render(bundle: Bundle, verdict: dict[str, Any], cases: Sequence[Any] = ()) -
         breakdown=breakdown,
         nodes=bundle.nodes,
         **_over_time(bundle, verdict),
+        **flames.read(bundle, verdict, healthy),
         **evidence.read(bundle, verdict),
     )
 

@@ -12,7 +12,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import health, host_cpu, prom, status, usage
 from wktriage.bundle.readers.jsonl import exact_sum, number
 from wktriage.core.times import parse_time
-from wktriage.diagnosis.signals.metrics import ACTIVE, SEND, Metrics
+from wktriage.diagnosis.signals.metrics import ACTIVE, COLLECTIONS, GOROUTINES, HEAP, SEND, Metrics
 from wktriage.diagnosis.text import clean, show
 
 LEAD_S, TAIL_S = 10, 5
@@ -132,7 +132,7 @@ def read(bundle: Bundle, axis: Axis, offered: float | None) -> list[dict[str, An
             "Client connections",
             "",
             {
-                **{node: _connections(bundle, metrics, node) for node in bundle.nodes},
+                **{node: _levels(metrics, node, ACTIVE) for node in bundle.nodes},
                 "users, counted by the simulator": [(s.time, s.active_users) for s in samples],
             },
             "The simulator does not notice lost connections.",
@@ -151,6 +151,26 @@ def read(bundle: Bundle, axis: Axis, offered: float | None) -> list[dict[str, An
             | _hosts(bundle),
         ),
         plot("health", "Health-check latency of each node", "ms", probes),
+        plot(
+            "heap",
+            "Heap in use",
+            "MB",
+            {node: _levels(metrics, node, HEAP, 1e-6) for node in bundle.nodes},
+            "Includes garbage that is not yet collected.",
+        ),
+        plot(
+            "collections",
+            "Garbage collections",
+            "per minute",
+            {node: _collections(metrics, node) for node in bundle.nodes},
+            holds="since",
+        ),
+        plot(
+            "goroutines",
+            "Goroutines",
+            "",
+            {node: _levels(metrics, node, GOROUTINES) for node in bundle.nodes},
+        ),
     ]
 
 
@@ -178,17 +198,33 @@ def _rate(samples: Sequence[status.Sample], counter: str) -> Line:
     return rates
 
 
-def _connections(bundle: Bundle, metrics: Metrics, node: str) -> Line:
-    """Return the number of client connections, as reported by the node."""
-    scrapes = [(moment, scrape) for moment, scrape in metrics.series(node)]
-    for moment, scrape in zip(
-        bundle.window or (), (metrics.before(node), metrics.after(node)), strict=False
-    ):
-        scrapes += [(moment, scrape)] if scrape else []
+def _scrapes(metrics: Metrics, node: str) -> list[tuple[float, prom.Scrape]]:
+    """Return a node's scrapes in the window and at both its ends, with their times."""
+    ends = metrics.before(node), metrics.after(node)
+    timed = [*metrics.series(node), *zip(metrics.bundle.window or (), ends, strict=False)]
+    return sorted(((moment, s) for moment, s in timed if s), key=lambda entry: entry[0])
+
+
+def _levels(metrics: Metrics, node: str, family: str, factor: float = 1.0) -> Line:
+    """Return the sum of a gauge's series, multiplied."""
     return [
-        (moment, sum(point.value for point in points))
-        for moment, scrape in sorted(scrapes, key=lambda entry: entry[0])
-        if (points := scrape.points(ACTIVE))
+        (moment, factor * sum(point.value for point in points))
+        for moment, scrape in _scrapes(metrics, node)
+        if (points := scrape.points(family))
+    ]
+
+
+def _collections(metrics: Metrics, node: str) -> Line:
+    """Return the garbage collections per minute between scrapes; None across a restart."""
+    counts: list[tuple[float, float]] = []
+    for moment, scrape in _scrapes(metrics, node):
+        # The scrape at an end of the window may be too close to its neighbour for a rate.
+        if not counts or moment - counts[-1][0] >= 2:
+            points = scrape.points(COLLECTIONS)
+            counts += [(moment, p.value) for p in points if p.name.endswith("_count")][:1]
+    return [(moment, None) for moment, _ in counts[:1]] + [
+        (end, 60 * (after - before) / (end - start) if after >= before else None)
+        for (start, before), (end, after) in itertools.pairwise(counts)
     ]
 
 

@@ -12,6 +12,7 @@ from wktriage.core.errors import UsageError
 from wktriage.diagnosis.text import clean
 from wktriage.report import rendering, verdict_text
 from wktriage.report.rendering import CAP
+from wktriage.report.source import NO_SOURCE, Source
 
 
 def place(citation: Mapping[str, Any]) -> str:
@@ -46,6 +47,7 @@ def render(
     cases: Sequence[Any] = (),
     left: object = None,
     template: Path | None = None,
+    source: Source = NO_SOURCE,
 ) -> str:
     """Return summary.md for a verdict. Text from evidence is never evaluated as a template.
 
@@ -57,6 +59,7 @@ def render(
         "verdict": verdict,
         "cases": cases,
         "left": left,
+        "source": source.rows(verdict),
         "text": verdict_text,
         "reason": reason_line(verdict),
         "step": verdict_text.next_step(verdict).change,

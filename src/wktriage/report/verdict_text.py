@@ -12,7 +12,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from wktriage.diagnosis.text import clean, sure
+from wktriage.diagnosis.text import clean, show, sure
 
 NODES_SHOWN, REASONS_SHOWN, MISMATCHES_SHOWN, DIGEST_SHOWN = 6, 3, 5, 16
 IMPACTS = {
@@ -22,6 +22,15 @@ IMPACTS = {
     "late": ("slow",),
 }
 """What happened to messages, with the kinds of the symptom that count for it."""
+
+DELIVERY_IMPACTS = {
+    "delivery_delay": ("deliveries take {}", "s"),
+    "deliveries_unacknowledged_ratio": ("{} of deliveries not acknowledged", "share"),
+    "deliveries_per_message": ("only {} deliveries per message", "ratio"),
+}
+"""Words and unit for each criterion of deliveries that can be missed."""
+
+LEAK_IMPACTS = {"heap_leak": "memory keeps growing", "goroutine_leak": "goroutines keep piling up"}
 
 CHECKOUT = "wukongim_checkout=PATH"
 NOTES = {
@@ -61,8 +70,18 @@ def impact(verdict: Mapping[str, Any]) -> str:
         share = sum(shares.get(kind, 0.0) for kind in kinds)
         if share >= 0.001 or (share > 0 and symptom.get("kind") in kinds):
             parts.append(f"{_rounded(share)} {words}")
+    parts[:1] = [part.replace("%", "% of messages") for part in parts[:1]]
+    # Messages that were not accepted are not delivered either: that needs no mention.
+    if symptom.get("kind") == "deliveries":
+        parts += [
+            words.format(show(signals.get(name, {}).get("value"), unit))
+            for name, (words, unit) in DELIVERY_IMPACTS.items()
+            if name in symptom["signs"]
+        ]
+    if leak := LEAK_IMPACTS.get(cause(verdict).get("kind", "")):
+        parts.append(leak)
     if parts:
-        return ", ".join(parts).replace("%", "% of messages", 1)
+        return ", ".join(parts)
     simulated = signals.get("workload_ran", {}).get("value")
     if simulated is False and signals.get("sim_ever_running", {}).get("value") is not None:
         return "no message was sent"
@@ -95,10 +114,18 @@ def headline(verdict: Mapping[str, Any]) -> str:
     return f"{verdict.get('category', 'unknown')}" + (f" on {named}" if named else "")
 
 
+def cause(verdict: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Return the place in the code that is the cause; empty if none is."""
+    return next((p for p in verdict.get("code_locations") or () if p.get("is_cause")), {})
+
+
 def where(verdict: Mapping[str, Any]) -> str:
-    """Return nodes and component."""
+    """Return the nodes, and the line of code if one is the cause, else the component."""
     component = str(verdict.get("component") or "none").replace("_", " ")
     component = {"none": "", "client": "simulator"}.get(component, component)
+    if (place := cause(verdict)).get("file"):
+        logged = "logged at " if place.get("kind") == "error" else ""
+        component = f"{logged}{place.get('file')}:{place.get('line')}"
     parts = [nodes(verdict), component]
     nowhere = "nowhere" if verdict.get("category") == "healthy" else "unknown"
     return ", ".join(filter(None, parts)) or nowhere
@@ -167,10 +194,13 @@ def settings(verdict: Mapping[str, Any]) -> str:
     )
 
 
-def rows(verdict: Mapping[str, Any]) -> list[tuple[str | None, str]]:
+def rows(
+    verdict: Mapping[str, Any], source: Sequence[tuple[str, str]] = ()
+) -> list[tuple[str | None, str]]:
     """Return the verdict as (label, text) rows for the terminal; a label may be None.
 
     The command of the next step is left out: it is printed on its own line, to be copied.
+    ``source`` are the rows of :meth:`wktriage.report.source.Source.rows`.
     """
     step = verdict.get("next_experiment") or {}
     confidence = verdict.get("confidence")
@@ -187,6 +217,7 @@ def rows(verdict: Mapping[str, Any]) -> list[tuple[str | None, str]]:
         (None, verdict.get("headline")),
         ("impact", impact(verdict) if verdict.get("symptom") else None),
         ("where", where(verdict)),
+        *source,
         ("since", since(verdict)),
         ("how sure", likely),
         ("do now", next_step(verdict).change),

@@ -258,17 +258,23 @@ def _classify(line: bytes) -> _Record:
 
 @lru_cache(maxsize=2000)
 def _error_key(site: bytes, error: bytes) -> str:
-    """Return call site and innermost error, without ids; an unknown site is ":0".
+    """Return call site and innermost error, without ids; an unknown site is ":0"."""
+    return _text((site if _SITE.fullmatch(site) else b":0") + b"\t" + innermost_error(error))
+
+
+def innermost_error(error: bytes) -> bytes:
+    """Return the error that the others wrap, with N for each word that has a digit.
 
     Go wraps errors from the left, and the innermost often starts with its package: "pkg: text".
     """
     words = (
-        b"N" + b":" * w.endswith(b":") if b"0" in w else w for w in _ASIDE.sub(b"", error).split()
+        b"N" + b":" * w.endswith(b":") if _NUMBER.search(w) else w
+        for w in _ASIDE.sub(b"", error).split()
     )
     *outer, innermost = b" ".join(words).split(b": ")
     if outer and outer[-1].replace(b"/", b"").isalpha() and outer[-1] != b"N":
         innermost = outer[-1] + b": " + innermost
-    return _text((site if _SITE.fullmatch(site) else b":0") + b"\t" + innermost)
+    return innermost
 
 
 @lru_cache(maxsize=2000)

@@ -7,6 +7,7 @@ import os
 import shutil
 import time
 from collections.abc import Mapping, Sequence
+from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
 
@@ -14,11 +15,11 @@ import click
 import msgspec
 
 from wktriage.bundle.archive import opened
-from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.bundle import Bundle, is_bundle
 from wktriage.bundle.layout import MANIFEST
-from wktriage.cli.arguments import BUNDLE, JSON, RUN, directory, moment
+from wktriage.cli.arguments import BUNDLE, DIRECTORY, JSON, RUN, directory, moment
 from wktriage.cli.output import say
-from wktriage.core import budget, paths
+from wktriage.core import budget, git, paths
 from wktriage.core.errors import UsageError
 from wktriage.core.suggestions import did_you_mean
 from wktriage.diagnosis import verdict_files
@@ -26,7 +27,7 @@ from wktriage.diagnosis.text import clean, show
 from wktriage.diagnosis.verdict import judge, verdict_of
 from wktriage.incidents.run_names import LATEST, run_path
 from wktriage.plugin_support import console, exit_codes
-from wktriage.report import breakdown, verdict_text
+from wktriage.report import breakdown, source, verdict_text
 
 MARKS = {"cause": "+", "holds": "+", "no": "-", "unknown": "?"}
 COMPARISONS = 30
@@ -40,6 +41,11 @@ COMPARISONS = 30
 @click.option("--from", "start", type=moment, help="When it began: a time (UTC), or 20m ago.")
 @click.option("--to", "end", type=moment, help="When it ended. Default: now.")
 @click.option("--good", type=moment, help="When a good window began, for comparison.")
+@click.option("--healthy", type=run_path, metavar="RUN", help="Compare the profiles with this run.")
+@click.option(
+    "--wukongim-checkout", "checkout", type=DIRECTORY, help="Show source lines from this checkout."
+)
+@click.option("--revision", metavar="REF", help="The code that ran. Default: what BUNDLE says.")
 @JSON
 @click.option("--out", type=directory, help="Write verdict.json, summary.md, report.html there.")
 @click.option("--runs-dir", type=directory, default=paths.runs_dir, help="Default: runs/.")
@@ -64,6 +70,9 @@ def classify(
     start: float | None,
     end: float | None,
     good: float | None,
+    healthy: Path | None,
+    checkout: Path | None,
+    revision: str | None,
     as_json: bool,
     out: Path | None,
     runs_dir: Path,
@@ -77,12 +86,21 @@ def classify(
     it is in your runs directory; --out writes them elsewhere. What can't be read within the budget
     counts as unknown.
 
+    With --healthy, code counts by what it costs per message above that run. Such reports are only
+    written with --out, because a run's own verdict depends on its evidence alone.
+
     Data from Prometheus, and folders written by WuKongIM's bench-wukongim-*.sh or chat-lifecycle
     scripts, are first converted to a new bundle in your runs directory. For credentials, set
     WKTRIAGE_PROMETHEUS_USER and _PASSWORD, or _TOKEN; with _FILE appended, they name a file.
 
     Exit codes: 0 healthy, 3 a problem was found, 4 inconclusive, 5 the baseline failed.
     """
+    if checkout is not None:
+        git.resolve(checkout, revision or "HEAD")
+    elif revision:
+        raise UsageError("--revision needs --wukongim-checkout")
+    if healthy and out and is_bundle(out):
+        raise UsageError(f"{out} is a run, which keeps its own verdict: choose another --out")
     if prometheus is not None:
         bundle = _past(prometheus, selector, start, end, good, runs_dir)
     elif selector or (start, end, good) != (None, None, None):
@@ -92,19 +110,21 @@ def classify(
         from wktriage.bundle import foreign
 
         bundle = foreign.left(bundle, runs_dir) or bundle
-    with opened(bundle) as folder:
+    with opened(bundle) as folder, opened(healthy) if healthy else nullcontext() as other:
         evidence = Bundle.open(folder, budget.Budget(budget_seconds, budget_mb))
-        verdict = judge(evidence)
-        ours = verdict_files.is_ours(bundle, runs_dir)
+        usual = Bundle.open(other, budget.Budget(budget_seconds, budget_mb)) if other else None
+        verdict = judge(evidence, usual)
+        code = source.read(evidence, verdict, checkout, revision)
+        ours = usual is None and verdict_files.is_ours(bundle, runs_dir)
         target = out or (bundle if bundle.is_dir() and ours else None)
         if target is not None:
-            _write(evidence, verdict, target, runs_dir)
+            _write(evidence, verdict, target, runs_dir, code, usual)
     if as_json:
         say(verdict_files.dump(verdict).decode("utf-8"), nl=False)
         return exit_codes.exit_code(verdict)
     width = shutil.get_terminal_size((100, 24)).columns
-    say("\n".join(console.verdict_lines(verdict, width)))
-    for line in console.command_lines(verdict):
+    say("\n".join(console.verdict_lines(verdict, width, code.rows(verdict))))
+    for line in console.command_lines(verdict, str(checkout) if checkout else None):
         say(line)
     say(f"Reports: {target or 'not written; add --out DIR to get them'}")
     return exit_codes.exit_code(verdict)
@@ -140,14 +160,21 @@ def _past(
     return bundle
 
 
-def _write(bundle: Bundle, verdict: Mapping[str, Any], where: Path, runs_dir: Path) -> None:
+def _write(
+    bundle: Bundle,
+    verdict: Mapping[str, Any],
+    where: Path,
+    runs_dir: Path,
+    code: source.Source,
+    healthy: Bundle | None,
+) -> None:
     # Imported late: without reports, templates and plots are not needed.
     from wktriage import report
     from wktriage.experiment import case_view
 
     verdict_files.write(where, verdict)
     cases = case_view.links(where, runs_dir) if where.resolve() == bundle.root.resolve() else []
-    report.write_all(bundle, verdict, where, cases)
+    report.write_all(bundle, verdict, where, cases, source=code, healthy=healthy)
 
 
 @click.command()

@@ -21,6 +21,7 @@ P = "wukongim_"
 
 CPU, GOROUTINES = "process_cpu_seconds_total", "go_goroutines"
 HEAP = "go_memstats_heap_inuse_bytes"
+COLLECTIONS = "go_gc_duration_seconds"
 OPEN_FILES, MOST_FILES = "process_open_fds", "process_max_fds"
 DISK, QUEUES = P + "storage_pebble_disk_usage_bytes", P + "runtime_pool_queue_depth"
 DELIVERY_QUEUE = P + "delivery_recipient_worker_queue_depth"
@@ -28,7 +29,7 @@ UNACKNOWLEDGED = P + "delivery_ack_bindings"
 
 SERIES_FAMILIES = (
     *(DELIVERY_QUEUE, UNACKNOWLEDGED),
-    *(CPU, DISK, GOROUTINES, HEAP, MOST_FILES, OPEN_FILES, QUEUES),
+    *(COLLECTIONS, CPU, DISK, GOROUTINES, HEAP, MOST_FILES, OPEN_FILES, QUEUES),
     "process_start_time_seconds",
     P + "channelv2_append_duration_seconds",
     P + "delivery_push_rpc_total",
@@ -54,7 +55,6 @@ SEND = P + "gateway_frame_handle_duration_seconds"
 SENDACKS = P + "gateway_sendacks_total"
 TASK = P + "channelv2_worker_task_duration_seconds"
 ALLOCATED = "go_memstats_alloc_bytes_total"
-COLLECTIONS = "go_gc_duration_seconds"
 MCACHE_IN_USE, MCACHE_SYS = "go_memstats_mcache_inuse_bytes", "go_memstats_mcache_sys_bytes"
 OPENED = P + "gateway_connections_total"
 
@@ -64,7 +64,7 @@ CREATION = "meta_create_write"
 FAMILIES = (
     *SERIES_FAMILIES,
     *(ANTS_CAPACITY, APPEND_STAGE, APPEND_WAIT, EFFECT, POOL_TASK, POOL_WORKERS, RPC, TASK),
-    *(ALLOCATED, COLLECTIONS, MCACHE_IN_USE, MCACHE_SYS, OPENED, prom.LAST_GC),
+    *(ALLOCATED, MCACHE_IN_USE, MCACHE_SYS, OPENED, prom.LAST_GC),
     *(f for s in sources().values() for f in (s.family, s.behind, s.over) if f),
 )
 """Families that are read from the scrapes before and after the window. Never use the channel_

@@ -1,0 +1,233 @@
+"""Looks up a verdict's places in a WuKongIM checkout: their lines, and who last changed them.
+
+File names and the revision come from evidence. So a name only selects one of the Go files that git
+lists for a commit, and the revision must be a full hash.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from fnmatch import fnmatchcase
+from functools import cached_property
+from pathlib import Path
+from textwrap import dedent
+from typing import Any
+
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.readers.logs import innermost_error
+from wktriage.core import git, private_files
+from wktriage.core.errors import TriageError, UsageError
+from wktriage.diagnosis.document import CodeLocation
+from wktriage.diagnosis.text import clean
+
+PLACES, ORIGINS, CONTEXT = 3, 3, 4
+"""Places that are looked up, lines listed that create one error, and lines shown on each side."""
+
+_FILE_CAP, _LINE_CAP = 4_000_000, 160
+_CREATES = r"(errors\.New|Errorf)\("
+_ERROR_TEXT = re.compile(_CREATES + r'["`](?P<text>(?:[^"`\\]|\\.)+)')
+_VERB = re.compile(r"%[-+#\d.]*[a-zA-Z]")
+_DECLARATION = re.compile(r"func (?:\([^)]*\) )?(\w+)|var ")
+
+
+@dataclass(frozen=True)
+class Excerpt:
+    """A line of code among its neighbours, by number and safe to show.
+
+    ``changed`` names the commit that last touched the line.
+    """
+
+    file: str
+    line: int
+    lines: Mapping[int, str]
+    changed: str
+
+    def __str__(self) -> str:
+        return f"{self.file}:{self.line}: {self.lines[self.line].strip()}"
+
+
+@dataclass(frozen=True)
+class Lookup:
+    """The code at a place, or why it is ``missing``. ``origins`` create the text of its error."""
+
+    excerpt: Excerpt | None = None
+    missing: str = ""
+    origins: Sequence[Excerpt] = ()
+
+
+@dataclass(frozen=True)
+class Source:
+    """What a checkout shows for the first places of a verdict; ``note`` names the revision."""
+
+    note: str = ""
+    places: Sequence[Lookup] = ()
+
+    def rows(self, verdict: Mapping[str, Any]) -> list[tuple[str, str]]:
+        """Return labels and texts about the cause, for the terminal and the summary."""
+        if not any(place["is_cause"] for place in verdict["code_locations"][:1]):
+            return []
+        rows = []
+        for cause in self.places[:1]:
+            labelled = [("created at", origin) for origin in cause.origins]
+            if cause.excerpt and not labelled:
+                labelled = [("line", cause.excerpt)]
+            for label, excerpt in labelled:
+                rows += [(label, str(excerpt)), ("last edit", excerpt.changed)]
+            rows.append(("line", cause.missing))
+        return [(label, text) for label, text in (*rows, ("source", self.note)) if text]
+
+
+NO_SOURCE = Source()
+
+
+def read(
+    bundle: Bundle, verdict: Mapping[str, Any], checkout: Path | None, revision: str | None = None
+) -> Source:
+    """Look up the first places at the revision that ran, or at the commit ``revision``.
+
+    Never raises: a report is worth having without its source, and the note says what went wrong.
+    """
+    places = verdict["code_locations"][:PLACES]
+    if checkout is None or not places:
+        return NO_SOURCE
+    try:
+        return _read(bundle, places, checkout, revision)
+    except (TriageError, OSError) as error:
+        return Source(f"The checkout could not be read: {clean(error)}")
+
+
+def _read(
+    bundle: Bundle, places: Sequence[CodeLocation], checkout: Path, revision: str | None
+) -> Source:
+    state = bundle.read_text("git.txt") or ""
+    recorded = re.search(r"^[0-9a-f]{40}$", state, re.MULTILINE)
+    try:
+        commit = git.resolve(checkout, revision or (recorded[0] if recorded else ""))
+    except UsageError:
+        # Line numbers mean nothing in another revision, but the text of an error rarely changes.
+        head = _Tree(checkout, git.resolve(checkout, "HEAD"), {})
+        found = [Lookup(origins=head.origins(place)) for place in places]
+        note = "The run did not record its revision: name it with classify --revision."
+        if recorded:
+            note = (
+                f"The checkout does not have {recorded[0][:12]}, the revision that ran: "
+                "fetch it, or name one with the same code with classify --revision."
+            )
+        if any(place.origins for place in found):
+            note += f" The error was looked up at HEAD ({head.commit[:12]}) instead."
+        return Source(note, found)
+    tree = _Tree(checkout, commit, {} if revision else _uncommitted(bundle, state))
+    note = f"Read at {commit[:12]}, the revision that {'you named' if revision else 'ran'}."
+    if tree.uncommitted:
+        note += " The run also had uncommitted changes."
+    return Source(note, [tree.look_up(place) for place in places])
+
+
+def _uncommitted(bundle: Bundle, state: str) -> dict[str, object]:
+    """Return the Go files that had uncommitted changes, with their sha256 if it was recorded."""
+    derived = (bundle.read_json("fingerprint.json") or {}).get("derived")
+    hashes = derived.get("changed_files") if isinstance(derived, dict) else None
+    files = [word for word in state.split() if word.endswith(".go")]
+    return {file: hashes.get(file) if isinstance(hashes, dict) else None for file in files}
+
+
+@dataclass(frozen=True)
+class _Tree:
+    """The Go files of a commit, with the changes that the run had on top of it."""
+
+    checkout: Path
+    commit: str
+    uncommitted: Mapping[str, object]
+
+    def look_up(self, place: CodeLocation) -> Lookup:
+        origins, name, line = self.origins(place), place["file"], place["line"]
+        if not name:
+            return Lookup(None, "The evidence names no file.", origins)
+        # A log has only the last folder of a file.
+        files = [file for file in self._files if f"/{file}".endswith(f"/{name}")]
+        files = [name] if name in files else files
+        if len(files) != 1:
+            amount = "several files" if files else "no file"
+            return Lookup(None, f"The revision has {amount} named {clean(name)}.", origins)
+        (file,) = files
+        edited = file in self.uncommitted
+        lines = self._working_copy(file) if edited else self._committed(file)
+        if lines is None:
+            why = f"{clean(file)} ran with uncommitted changes that the checkout may not have."
+        elif not 0 < line <= len(lines) or not _ends_inside(lines[:line], place["function"]):
+            why = f"{clean(file)}:{line} is other code in this revision: another one was built."
+        else:
+            changed = "the file has uncommitted changes" if edited else self._changed(file, line)
+            return Lookup(_excerpt(file, line, lines, changed), "", origins)
+        return Lookup(None, why, origins)
+
+    def origins(self, place: CodeLocation) -> list[Excerpt]:
+        """Return the lines whose literal text makes up most of a logged error."""
+        if place["kind"] != "error" or not place["error"]:
+            return []
+        fits = [(_fit(text, place["error"]), file, line) for file, line, text in self._errors]
+        best = max((fit for fit, _, _ in fits), default=0)
+        found = [(file, line) for fit, file, line in fits if fit == best > 0][:ORIGINS]
+        return [
+            _excerpt(file, line, self._committed(file), self._changed(file, line))
+            for file, line in found
+        ]
+
+    @cached_property
+    def _files(self) -> list[str]:
+        listed = self._git("ls-tree", "-r", "-z", "--name-only", self.commit).split("\0")
+        return [file for file in listed if file.endswith(".go")]
+
+    @cached_property
+    def _errors(self) -> list[tuple[str, int, str]]:
+        """File, line and text of each error as a log would give it, with * for a format's verbs."""
+        options = "-InzE", "--no-color", "--no-column"
+        found = self._git("grep", *options, _CREATES, self.commit, "--", "*.go", ":!*_test.go")
+        return [
+            (file, int(line), innermost_error(_VERB.sub("*", literal["text"]).encode()).decode())
+            for file, line, code in re.findall(r"^\w+:(.+?)\0(\d+)\0(.*)", found, re.MULTILINE)
+            if (literal := _ERROR_TEXT.search(code))
+        ]
+
+    def _committed(self, file: str) -> list[str]:
+        return self._git("cat-file", "blob", f"{self.commit}:./{file}").split("\n")
+
+    def _working_copy(self, file: str) -> list[str] | None:
+        """Return the lines of a changed file if it is still as it ran."""
+        data = private_files.read(self.checkout / file, _FILE_CAP) or b""
+        same = hashlib.sha256(data).hexdigest() == self.uncommitted[file]
+        return data.decode("utf-8", "replace").split("\n") if same else None
+
+    def _changed(self, file: str, line: int) -> str:
+        commit = git.last_change(self.checkout, self.commit, file, line)
+        return clean(f"{commit} ({commit.day})") if commit else "not in the checkout's history"
+
+    def _git(self, *arguments: str) -> str:
+        return git.run(self.checkout, *arguments).stdout.decode("utf-8", "replace")
+
+
+def _fit(text: str, error: str) -> int:
+    """Return how many characters of an error a literal supplies; 0 if less than half of them."""
+    pieces = text.split("*")
+    if not all(piece in error for piece in pieces):
+        return 0
+    fixed, pattern = sum(map(len, pieces)), text.replace("[", "[[]")
+    # In "decode: short frame", the first word is either a package or a caller's addition.
+    readings = error, error.rpartition(": ")[2]
+    return fixed * any(2 * fixed >= len(each) and fnmatchcase(each, pattern) for each in readings)
+
+
+def _ends_inside(lines: Sequence[str], function: str) -> bool:
+    """Return whether the last line can belong to a function: images can be older than checkouts."""
+    declared = next(filter(None, map(_DECLARATION.match, reversed(lines))), None)
+    return not function or bool(declared and declared[1] in (None, *re.split(r"\W", function)))
+
+
+def _excerpt(file: str, line: int, lines: Sequence[str], changed: str) -> Excerpt:
+    first = max(1, line - CONTEXT)
+    near = dedent("\n".join(lines[first - 1 : line + CONTEXT]).expandtabs(4)).split("\n")
+    shown = [" " * (len(text) - len(text.lstrip())) + clean(text, _LINE_CAP) for text in near]
+    return Excerpt(clean(file), line, dict(enumerate(shown, first)), changed)
