@@ -128,9 +128,9 @@ def test_only_what_git_tracks_is_inside(tmp_path: Path) -> None:
 
 def test_a_bundle_is_classified(installed: Installed) -> None:
     done = installed.run("classify", str(recorded(library.DEFAULT)), "--out", "verdict")
-    assert "send_path" in done.stdout, done.stdout + done.stderr
+    assert "server_hot_path" in done.stdout, done.stdout + done.stderr
     verdict = json.loads((installed.cwd / "verdict" / "verdict.json").read_text())
-    assert (verdict["category"], verdict["nodes"]) == ("send_path", ["wk-node2"])
+    assert (verdict["category"], verdict["nodes"]) == ("server_hot_path", ["wk-node2"])
 
 
 def test_the_default_incident_is_played_and_nothing_is_written_inside(installed: Installed) -> None:
@@ -142,7 +142,7 @@ def test_the_default_incident_is_played_and_nothing_is_written_inside(installed:
     assert f"REPLAY of {library.DEFAULT}" in done.stdout
     (bundle,) = (p for p in (installed.cwd / "runs").iterdir() if not p.name.startswith("."))
     verdict = json.loads((bundle / "verdict.json").read_text())
-    assert (verdict["category"], verdict["nodes"]) == ("send_path", ["wk-node2"])
+    assert (verdict["category"], verdict["nodes"]) == ("server_hot_path", ["wk-node2"])
     # Every output says what it is.
     manifest = json.loads((bundle / "manifest.json").read_text())
     for document in (manifest, verdict):

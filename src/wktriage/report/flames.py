@@ -11,8 +11,8 @@ from dataclasses import dataclass
 from functools import cache, cached_property
 from typing import Any
 
+from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.readers import profiles
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.code import costs, waits
 from wktriage.diagnosis.code.location import WAITS, Load

@@ -7,9 +7,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
 
+from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.readers import profiles
-from wktriage.bundle.readers.profiles import Source
+from wktriage.bundle.profiles import Source
 from wktriage.diagnosis.code import location
 from wktriage.diagnosis.code.location import EXPLAINS, Load, Location, Proof, named
 from wktriage.diagnosis.document import Kind

@@ -6,9 +6,9 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
+from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.readers import profiles
-from wktriage.bundle.readers.profiles import Source
+from wktriage.bundle.profiles import Source
 from wktriage.diagnosis.code import location
 from wktriage.diagnosis.code.location import Load, Location, Proof, named
 from wktriage.diagnosis.signals.metrics import ACTIVE, HEAP, Metrics

@@ -19,8 +19,8 @@ LISTED, CITED, CALLERS = 3, 4, 5
 """Places of each kind that a verdict lists, and citations and callers of each."""
 
 EXPLAINS = 0.3
-"""From this share of a message's time or of a node's CPU on, one place can be the cause. In a healthy
-server, the largest function has up to half of that."""
+"""From this share of a message's time or of a node's CPU on, one place can be the cause. In a
+healthy server, the largest function has up to half of that."""
 
 BUSY = 0.8
 """From this usage of the host on, work waits longer for one of two CPUs than it runs (M/M/2)."""

@@ -13,8 +13,8 @@ from dataclasses import replace
 from itertools import takewhile
 from statistics import median
 
+from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.readers import profiles
 from wktriage.core.model import Citation
 from wktriage.diagnosis.code import location
 from wktriage.diagnosis.code.location import EXPLAINS, Load, Location, Proof, named

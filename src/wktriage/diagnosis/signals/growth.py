@@ -8,7 +8,8 @@ from datetime import UTC, datetime
 from itertools import pairwise
 from typing import NamedTuple
 
-from wktriage.bundle.readers import profiles, prom
+from wktriage.bundle import profiles
+from wktriage.bundle.readers import prom
 from wktriage.bundle.readers.jsonl import exact_sum, number
 from wktriage.bundle.readers.prom import Scrape
 from wktriage.diagnosis.signals.context import Context, Found, Seen, of_nodes

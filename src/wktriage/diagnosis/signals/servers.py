@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from wktriage.bundle.readers import profiles, prom
+from wktriage.bundle import profiles
+from wktriage.bundle.readers import prom
 from wktriage.bundle.readers.jsonl import exact_sum, number
 from wktriage.bundle.readers.prom import Histogram, Point, Scrape
 from wktriage.core.model import Citation
