@@ -31,8 +31,8 @@
         - {state: started, changed: true, check: true}
         - {state: started, changed: true}
         - {state: started, changed: false}
-        - {state: loaded, changed: true}
-        - {state: loaded, changed: false}
+        - {state: loaded, changed: true, role: workload}
+        - {state: loaded, changed: false, role: workload}
       loop_control:
         loop_var: wanted
         label: "{{ wanted.state }}"

@@ -71,11 +71,19 @@
       ansible.builtin.include_role:
         name: wukongim.triage.preflight
 
+    - name: Keep accumulated data
+      ansible.builtin.include_tasks: ../shared/tasks/accumulated.yml
+
     - name: Run the scenario
       ansible.builtin.include_role:
         name: wukongim.triage.run
       vars:
         run_request: "{{ wk_request }}"
+
+    - name: The clean run removed the old data
+      ansible.builtin.assert:
+        that: old_data is not exists
+        quiet: true
 
     - name: Look at the bundle
       ansible.builtin.command:

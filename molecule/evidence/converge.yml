@@ -12,6 +12,12 @@
       ansible.builtin.include_role:
         name: wukongim.triage.preflight
 
+    - name: Find the recorded baseline
+      ansible.builtin.include_role:
+        name: wukongim.triage.baseline
+      vars:
+        baseline_request: "{{ wk_request }}"
+
     - name: Open the run
       wukongim.triage.wk_run:
         state: opened
@@ -72,4 +78,11 @@
           - not (manifest.content | b64decode | from_json).complete
           - "'status.jsonl' in ((manifest.content | b64decode | from_json).files | map(attribute='path'))"
         fail_msg: "{{ evidence_result }}; {{ manifest.content | b64decode }}"
+        quiet: true
+
+    - name: The bundle refers to its healthy baseline
+      ansible.builtin.assert:
+        that:
+          - not baseline_found.refused
+          - (lookup('ansible.builtin.file', opened.paths.bundle ~ '/references/baseline.json') | from_json).healthy
         quiet: true

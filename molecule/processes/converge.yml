@@ -106,8 +106,8 @@
         - {state: started, changed: false}
         - {state: started, changed: false, check: true}
         - {state: loaded, changed: true, check: true}
-        - {state: loaded, changed: true}
-        - {state: loaded, changed: false}
+        - {state: loaded, changed: true, role: workload}
+        - {state: loaded, changed: false, role: workload}
         - {state: absent, changed: true, check: true}
       loop_control: *wanted
 

@@ -3,11 +3,13 @@
 # expects it to say whether that changes something, as `wanted.changed` says.
 - name: "State {{ wanted.state }}"
   ansible.builtin.include_role:
-    name: wukongim.triage.stack
+    name: "wukongim.triage.{{ wanted.role | default('stack') }}"
     apply:
       check_mode: "{{ wanted.check | default(false) }}"
   vars:
     stack_state: "{{ wanted.state }}"
+    workload_request: "{{ wk_request }}"
+    workload_work_dir: "{{ runs_dir }}/.work/trial"
 
 - name: Look whether it says rightly that something changed
   ansible.builtin.assert:
