@@ -130,19 +130,19 @@ def test_a_bundle_is_classified(installed: Installed) -> None:
     done = installed.run("classify", str(recorded(library.DEFAULT)), "--out", "verdict")
     assert "server_hot_path" in done.stdout, done.stdout + done.stderr
     verdict = json.loads((installed.cwd / "verdict" / "verdict.json").read_text())
-    assert (verdict["category"], verdict["nodes"]) == ("server_hot_path", ["wk-node2"])
+    assert (verdict["category"], verdict["code_locations"][0]["line"]) == ("server_hot_path", 488)
 
 
 def test_the_default_incident_is_played_and_nothing_is_written_inside(installed: Installed) -> None:
     before = installed.files()
-    # Shorter than it was recorded, but with the publication that counts the first failed sends.
+    # Shorter than it was recorded, but with two publications of the counters.
     shorter = ("-e", "duration=25", "-e", "profile_seconds=0")
     done = installed.run("triage", "-i", "replay", "-e", "stack_project=e2e-wheel", *shorter)
     assert done.returncode == 3, done.stdout + done.stderr
     assert f"REPLAY of {library.DEFAULT}" in done.stdout
     (bundle,) = (p for p in (installed.cwd / "runs").iterdir() if not p.name.startswith("."))
     verdict = json.loads((bundle / "verdict.json").read_text())
-    assert (verdict["category"], verdict["nodes"]) == ("server_hot_path", ["wk-node2"])
+    assert (verdict["category"], verdict["code_locations"][0]["line"]) == ("server_hot_path", 488)
     # Every output says what it is.
     manifest = json.loads((bundle / "manifest.json").read_text())
     for document in (manifest, verdict):

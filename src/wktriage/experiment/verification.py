@@ -134,7 +134,8 @@ def _unnamed(verdict: Mapping[str, Any]) -> str | None:
             return str(stop["text"])
     category, component, confidence = (verdict[k] for k in ("category", "component", "confidence"))
     server = category in categories.SERVERS and component not in (None, "none")
-    if server and confidence >= POSSIBLE:
+    in_code = any(step.get("level") == "code" for step in verdict.get("walk", ()))
+    if (server or in_code) and confidence >= POSSIBLE:
         return None
     blamed = f"{category}, {component}, {sure(confidence)}"
     return f"The verdict does not blame a part of the server: {blamed}."

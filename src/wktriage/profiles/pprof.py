@@ -20,7 +20,7 @@ CAP = 8 * 1024 * 1024
 """Largest uncompressed profile that is decoded, in bytes; one of 30 s has about 1 MB."""
 
 _ENTRIES_CAP = 100_000
-"""Most samples, locations and functions in a profile; real ones have up to 10 000 of each."""
+"""Most samples, locations, functions and strings in a profile; real ones have up to 10 000."""
 
 _INLINED_CAP = 16
 
@@ -43,7 +43,12 @@ _MESSAGES = {
     "Label": (("key", 1, "uint64"), ("str", 2, "uint64")),
     "Location": (("id", 1, "uint64"), ("line", 4, "repeated Line")),
     "Line": (("function_id", 1, "uint64"), ("line", 2, "int64")),
-    "Function": (("id", 1, "uint64"), ("name", 2, "uint64"), ("filename", 4, "uint64")),
+    "Function": (
+        ("id", 1, "uint64"),
+        ("name", 2, "uint64"),
+        ("system_name", 3, "uint64"),
+        ("filename", 4, "uint64"),
+    ),
 }
 """The fields that are read. Declared here, they need no compiler and no generated code."""
 
@@ -70,7 +75,10 @@ def parse(data: bytes) -> Any:
         message = _profile_class().FromString(data)
     except DecodeError as error:
         raise ValueError("not a valid profile") from error
-    if max(map(len, (message.sample, message.location, message.function))) > _ENTRIES_CAP:
+    if (
+        max(map(len, (message.sample, message.location, message.function, message.string_table)))
+        > _ENTRIES_CAP
+    ):
         raise ValueError("more entries than any real profile has")
     return message
 

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import gzip
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
@@ -21,8 +21,8 @@ from wktriage.bundle import layout
 from wktriage.bundle.redaction import configuration, detection, vocabulary
 from wktriage.bundle.redaction.configuration import is_configuration
 from wktriage.bundle.redaction.redactor import Redactor
-from wktriage.core import protobuf
 from wktriage.core.text import HIDDEN
+from wktriage.profiles import pprof
 
 __all__ = [
     "HIDDEN",
@@ -165,29 +165,20 @@ def _encoded(text: str) -> bytes:
 def _profile(data: bytes, redactor: Redactor) -> bytes:
     """Redact the strings of a pprof profile; their length does not change.
 
-    Field 6 of a profile has the strings, field 5 the functions, field 2 the samples. Fields 2 to 4
-    of a function are its names and its file, and field 3 of a sample has its labels, all as indexes
-    in the strings. Raises ValueError for an invalid profile.
+    Raises ValueError for an invalid profile.
     """
-    left = protobuf.Left(protobuf.FIELDS_CAP)
-
-    def inside(fields: Iterable[tuple[int, int | bytes]], wanted: int) -> list[bytes]:
-        return [value for n, value in fields if n == wanted and isinstance(value, bytes)]
-
+    profile = pprof.parse(data)
+    strings = profile.string_table
     try:
-        profile = [field for field in protobuf.fields(data, left) if field[0] in (2, 5, 6)]
-        strings = inside(profile, 6)
-        functions = (protobuf.fields(function, left) for function in inside(profile, 5))
         # Nearly all strings are these, which the compiler wrote.
-        symbols = {index for function in functions for n, index in function if n in (2, 3, 4)}
+        symbols = {n for f in profile.function for n in (f.name, f.system_name, f.filename)}
         others = {n: text for n, text in enumerate(strings) if n not in symbols}
         keys = {n for n, text in others.items() if vocabulary.says_secret(_decoded(text))}
         hidden = {text for text in others.values() if _lines(text, redactor) != text}
-        for sample in inside(profile, 2) if keys else ():
-            labels = inside(protobuf.fields(sample, left), 3)
-            for label in (dict(protobuf.fields(part, left)) for part in labels):
-                value = strings[int(label.get(2, 0))]
-                if label.get(1) in keys and not vocabulary.is_plain("", _decoded(value)):
+        for sample in profile.sample if keys else ():
+            for label in sample.label:
+                value = strings[label.str]
+                if label.key in keys and not vocabulary.is_plain("", _decoded(value)):
                     hidden.add(value)
                     redactor.counts["named-value"] += 1
     except IndexError as exc:

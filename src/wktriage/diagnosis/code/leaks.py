@@ -12,7 +12,6 @@ from wktriage.bundle.profiles import Source
 from wktriage.diagnosis.code import location
 from wktriage.diagnosis.code.location import Load, Location, Proof, named
 from wktriage.diagnosis.signals.metrics import ACTIVE, HEAP, Metrics
-from wktriage.diagnosis.signals.plain import SLOW_S
 from wktriage.diagnosis.text import show
 from wktriage.profiles import consumers
 from wktriage.profiles.consumers import Consumer
@@ -49,8 +48,7 @@ def find(bundle: Bundle, load: Load) -> Iterator[Location]:
 
 def _least(growth: float, load: Load) -> float:
     """Return the least growth for a leak: more while messages are held up, as they pile up, too."""
-    held_up = any(seconds and seconds > SLOW_S for seconds in (load.send, load.delivery))
-    return 10 * growth if held_up else growth
+    return 10 * growth if load.held_up else growth
 
 
 def rises(values: Sequence[float]) -> bool:

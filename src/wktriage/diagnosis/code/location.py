@@ -9,6 +9,7 @@ from enum import IntEnum
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import Citation, SignalSet
 from wktriage.diagnosis.document import CodeLocation, Kind
+from wktriage.diagnosis.signals.plain import SLOW_S
 from wktriage.diagnosis.symptom import number
 from wktriage.profiles.stacks import Frame, Frames
 
@@ -118,13 +119,20 @@ class Load:
 
     @classmethod
     def of(cls, signals: SignalSet) -> Load:
-        """Take the servers' own figures, or the simulator's if they have none."""
+        """Take the servers' own rate, or the simulator's if they have none for the window."""
+        answered = None if signals.value("metrics_since_start") else number(signals, "sendack_rate")
+        usage = (number(signals, name) for name in ("host_cpu_busy", "containers_cpu_of_host"))
         return cls(
-            number(signals, "sendack_rate") or number(signals, "attempted_rate"),
+            answered or number(signals, "attempted_rate"),
             number(signals, "send_server_latency_mean"),
             number(signals, "delivery_delay"),
-            (number(signals, "host_cpu_busy") or 0.0) >= BUSY,
+            any(share is not None and share >= BUSY for share in usage),
         )
+
+    @property
+    def held_up(self) -> bool:
+        """Whether sends or deliveries are known to be slow."""
+        return any(seconds and seconds > SLOW_S for seconds in (self.send, self.delivery))
 
 
 def first_of(locations: Sequence[Location], *groups: Sequence[Kind]) -> list[Location]:

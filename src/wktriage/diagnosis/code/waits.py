@@ -250,9 +250,9 @@ def _stuck(place: Place, load: Load) -> Proof:
         last = list(takewhile(bool, reversed(counts)))
         if len(last) >= STILL + 2 * load.host_busy and last == sorted(last, reverse=True):
             return Proof.FIRM
-    # Single dumps: one lone waiter at the same lock on several nodes is hardly chance.
+    # Single dumps: a lone waiter at the same lock on several nodes, while messages are held up.
     dumps = [counts for counts in place.counts.values() if counts == [1]]
-    return Proof.WEAK if len(dumps) > 1 and not load.host_busy else Proof.NONE
+    return Proof.WEAK if len(dumps) > 1 and load.held_up and not load.host_busy else Proof.NONE
 
 
 def _occupied(place: Place) -> float:
