@@ -43,7 +43,7 @@
           - "'WK_SIM_' not in env_of.results[0].stdout"
           - "'WK_SIM_USERS=20' in env_of.results[1].stdout"
           - "'WK_LOG_LEVEL' not in env_of.results[1].stdout"
-        fail_msg: "{{ env_of.results | map(attribute='stdout') }}"
+        fail_msg: "Got {{ env_of.results | map(attribute='stdout') }}"
         quiet: true
 
     - name: Look for what a user's own stack would have
@@ -55,7 +55,7 @@
     - name: Nothing of it was touched
       ansible.builtin.assert:
         that: not users_own.results | map(attribute='stat.exists') is any
-        fail_msg: "{{ users_own.results }}"
+        fail_msg: "Got {{ users_own.results }}"
         quiet: true
 
 - name: Run a scenario on what was left running

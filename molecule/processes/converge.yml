@@ -89,7 +89,7 @@
           - data_root is not exists
           - (stack_work_dir ~ '/topology.json') is not exists
           - (stack_work_dir ~ '/stack.json') is not exists
-        fail_msg: "{{ lookup('ansible.builtin.pipe', 'ls -AR ' ~ runs_dir | dirname) }}"
+        fail_msg: "Got {{ lookup('ansible.builtin.pipe', 'ls -AR ' ~ runs_dir | dirname) }}"
         quiet: true
 
     - name: Go through the states, each of them twice

@@ -47,7 +47,7 @@
           - env_of.results[0].stdout == 'WK_LOG_LEVEL=debug'
           - "'WK_SIM_USERS=20' in env_of.results[1].stdout_lines"
           - "'WK_LOG_LEVEL' not in env_of.results[1].stdout"
-        fail_msg: "{{ env_of.results | map(attribute='stdout') }}"
+        fail_msg: "Got {{ env_of.results | map(attribute='stdout') }}"
         quiet: true
 
     - name: Freeze a node, wake it up, kill it, start it, restart it
@@ -66,7 +66,7 @@
     - name: It is gone and has left a log
       ansible.builtin.assert:
         that: acted.results[1].stdout | length > 0
-        fail_msg: "{{ acted.results }}"
+        fail_msg: "Got {{ acted.results }}"
         quiet: true
 
     - name: Nothing listens on its port any more

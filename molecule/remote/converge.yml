@@ -17,7 +17,7 @@
     - name: It made nothing
       ansible.builtin.assert:
         that: (base ~ '/bench-node1/srv/runs') is not exists
-        fail_msg: "{{ lookup('ansible.builtin.pipe', 'ls -AR ' ~ base ~ '/bench-node1/srv') }}"
+        fail_msg: "Got {{ lookup('ansible.builtin.pipe', 'ls -AR ' ~ base ~ '/bench-node1/srv') }}"
         quiet: true
 
     - name: Put a stranger's file where a host's data would go
@@ -82,7 +82,7 @@
           - (base ~ '/' ~ item ~ '/srv/runs/.processes/.binaries') is exists
           - (base ~ '/' ~ item ~ '/srv/runs/.processes/wktriage-remote') is not exists
           - (base ~ '/' ~ item ~ '/srv/runs/.work') is not exists
-        fail_msg: "{{ lookup('ansible.builtin.pipe', 'ls -AR ' ~ base ~ '/' ~ item ~ '/srv') }}"
+        fail_msg: "Got {{ lookup('ansible.builtin.pipe', 'ls -AR ' ~ base ~ '/' ~ item ~ '/srv') }}"
         quiet: true
       loop: [bench-node1, bench-node2, bench-node3, bench-sim]
 
@@ -98,7 +98,7 @@
     - name: The other was told who has them
       ansible.builtin.assert:
         that: asked.stdout is search('in use by \\w+@\\S+, run 20260101T000000Z-smoke-default-0003')
-        fail_msg: "{{ asked.stdout }}"
+        fail_msg: "Got {{ asked.stdout }}"
         quiet: true
 
     - name: Tear down what it left, and what is down
@@ -145,7 +145,7 @@
         that:
           - (base ~ '/' ~ item ~ '/srv/runs/.processes/wktriage-remote') is not exists
           - (base ~ '/bench-node2/srv/runs/.processes/.binaries/precious') is exists
-        fail_msg: "{{ lookup('ansible.builtin.pipe', 'ls -AR ' ~ base ~ '/' ~ item ~ '/srv') }}"
+        fail_msg: "Got {{ lookup('ansible.builtin.pipe', 'ls -AR ' ~ base ~ '/' ~ item ~ '/srv') }}"
         quiet: true
       loop: [bench-node1, bench-node2, bench-node3, bench-sim]
 

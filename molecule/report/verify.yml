@@ -65,5 +65,5 @@
     - name: It was not written into
       ansible.builtin.assert:
         that: "'--out' in refused_with"
-        fail_msg: "{{ refused_with }}"
+        fail_msg: "Got {{ refused_with }}"
         quiet: true

@@ -35,7 +35,7 @@
           - (runs_dir ~ '/.replay') is not exists
           - (stack_work_dir ~ '/topology.json') is not exists
           - (stack_work_dir ~ '/stack.json') is not exists
-        fail_msg: "{{ lookup('ansible.builtin.pipe', 'ls -AR ' ~ runs_dir | dirname) }}"
+        fail_msg: "Got {{ lookup('ansible.builtin.pipe', 'ls -AR ' ~ runs_dir | dirname) }}"
         quiet: true
 
     # The simulator begins with the nodes: a replay has nothing to load.

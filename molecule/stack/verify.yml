@@ -31,7 +31,7 @@
     - name: It is not made up
       ansible.builtin.assert:
         that: "'not recorded' in unknown.content"
-        fail_msg: "{{ unknown.content }}"
+        fail_msg: "Got {{ unknown.content }}"
         quiet: true
 
     - name: Tear down
@@ -50,5 +50,5 @@
     - name: That changes nothing
       ansible.builtin.assert:
         that: not stack_result.changed
-        fail_msg: "{{ stack_result }}"
+        fail_msg: "Got {{ stack_result }}"
         quiet: true

@@ -103,6 +103,8 @@ class ActionModule(TriageAction):
         for name in (host.name for host in stack_hosts(task_vars) if host.down):
             problem = fell_silent(self.paths.topology_file.stat().st_mtime)
             private_files.write(self.paths.packed / f"{name}{PROBLEM}", problem.encode())
+            # It was down before any collector started, so there is nothing to fetch later.
+            private_files.write(self.paths.cleared(name), b"")
         if not reached(task_vars):
             # The controller is offline. The hosts will stop the stack and keep their evidence.
             reason = f"{record.LOCK_LOST}; no host could be reached"

@@ -79,3 +79,5 @@ def test_every_assertion_shows_its_values() -> None:
     for file in ROOT.glob("molecule/**/*.yml"):
         text = file.read_text()
         assert text.count("builtin.assert:") == text.count("fail_msg:"), file
+        # A lone expression keeps its type, and Ansible refuses a message that is no text.
+        assert not re.search(r'fail_msg: "\{\{[^{}]*\}\}"', text), file

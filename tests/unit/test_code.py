@@ -112,6 +112,11 @@ def sampled(root: Path, counts: Mapping[str, int | Sequence[int]]) -> Path:
             "wait a.go:1",
             id="a timer before the work",
         ),
+        pytest.param(
+            {FUTURE: 200, IDLE: 90, "lock f:3 loop:6": 8, "sleep f:4 loop:6": 1},
+            "lock f.go:3",
+            id="a small pile behind a sleeping holder",
+        ),
         pytest.param({IDLE: 20, "select f:2 loop:6": 80}, "wait f.go:2", id="nobody serves it"),
     ],
 )

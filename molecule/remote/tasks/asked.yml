@@ -25,5 +25,5 @@
 - name: Look at what was said
   ansible.builtin.assert:
     that: (ask.says | default(ask.end | default('failed=0'))) in asked.stdout ~ asked.stderr
-    fail_msg: "{{ asked.stdout }}"
+    fail_msg: "Got {{ asked.stdout }}"
     quiet: true

@@ -48,7 +48,7 @@ class Bundle(EvidenceFiles):
 
     ``window`` is (start, end) in epoch seconds, None when unknown. ``inferred`` lists what the
     bundle does not say itself, ``problems`` what is damaged. ``added`` are files that the manifest
-    does not list; they are ignored.
+    does not list; they are ignored. ``single_file``: it was made of one dump, profile or log.
     """
 
     manifest: dict[str, Any] | None = None
@@ -59,6 +59,7 @@ class Bundle(EvidenceFiles):
     workload: dict[str, Any] = field(default_factory=dict)
     window: tuple[float, float] | None = None
     added: tuple[str, ...] = ()
+    single_file: bool = False
 
     @classmethod
     def open(cls, path: Path, budget: Budget | None = None) -> Bundle:
@@ -229,6 +230,7 @@ class Bundle(EvidenceFiles):
         topology = self.read_json("topology.json") or {}
         self.driver = self._text(manifest, "driver") or self._text(topology, "driver") or "unknown"
         self.replay_of = self._text(manifest, "replay_of") or self._text(topology, "replay_of")
+        self.single_file = topology.get("single_file") is True
         self.nodes = self._find_nodes()
         self._load_workload(manifest)
         self._load_window()

@@ -12,9 +12,6 @@ from wktriage.core.errors import UsageError
 from wktriage.core.json_files import write_object
 from wktriage.profiles import pprof
 
-DRIVER = "single file"
-"""The ``driver`` of such a bundle."""
-
 NODE = "node"
 SIZE_CAP = 1 << 30
 """Bytes that are read of the file, after decompression."""
@@ -46,7 +43,9 @@ def to_bundle(file: Path, target: Path) -> Path:
                     block = source.read(pprof.CAP)
     except (OSError, EOFError, zlib.error) as error:
         raise UsageError(f"{file} cannot be read: {error}") from error
-    write_object(target / "topology.json", {"driver": DRIVER, "nodes": [{"name": NODE, "id": 1}]})
+    write_object(
+        target / "topology.json", {"single_file": True, "nodes": [{"name": NODE, "id": 1}]}
+    )
     return target
 
 

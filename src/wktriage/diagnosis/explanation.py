@@ -11,7 +11,6 @@ from typing import Any
 
 import msgspec
 
-from wktriage.bundle import single_file
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.core.model import Citation, SignalSet, Tri
@@ -139,7 +138,7 @@ def headline(
     if diagnosis.code is not None:
         others = (message(state, signal_set)[0].text for state in diagnosis.other_failures)
         return " ".join([diagnosis.code.text, *others])
-    if bundle.driver == single_file.DRIVER:
+    if bundle.single_file:
         shows = locations[0].text if locations else "It shows no waiting work, error or panic."
         return f"One file is not enough for a verdict. {shows}"
     if diagnosis.cause is not None:

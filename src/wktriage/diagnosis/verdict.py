@@ -13,7 +13,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any, Final
 
-from wktriage.bundle import fingerprint, layout, single_file
+from wktriage.bundle import fingerprint, layout
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.files import EXCERPT_CAP
 from wktriage.core.categories import ABSTAIN, COMPONENTS, HEALTHY
@@ -96,7 +96,7 @@ class Reading:
         diagnosis = self.diagnosis
         if diagnosis.code is not None:
             return "code_wait" if diagnosis.code.kind in WAITS else f"code_{diagnosis.code.kind}"
-        if self.bundle.driver == single_file.DRIVER:
+        if self.bundle.single_file:
             return "collect_more"
         if diagnosis.cause is not None:
             return diagnosis.cause.cause.entry.hypothesis
@@ -140,7 +140,7 @@ class Reading:
         unreadable = invalid / (invalid + samples) if invalid else 0.0
         # If load or nodes never started, missing scrapes are no damage.
         never_ran = self.diagnosis.kind == "run" or counts.value("sim_ever_running") is False
-        gone = 0.0 if never_ran or bundle.driver == single_file.DRIVER else bundle.lost
+        gone = 0.0 if never_ran or bundle.single_file else bundle.lost
         # Notes and other files that somebody put beside the evidence take nothing away from it.
         notes = sum(not layout.is_evidence(file) for file in bundle.added)
         problems = min(0.2 * (len(bundle.problems) + len(bundle.mismatches) - notes), 0.6)
@@ -320,7 +320,7 @@ def _run(
     inputs = (bundle.shown_json("fingerprint.json") or {}).get("inputs")
     inputs = inputs if isinstance(inputs, dict) else {}
     env, rate = inputs.get("node_env"), inputs.get("connect_rate")
-    attached = inputs.get("mode") == next_experiment.ATTACHED or bundle.driver == single_file.DRIVER
+    attached = inputs.get("mode") == next_experiment.ATTACHED or bundle.single_file
     mode = "accumulated" if accumulated is True else "clean"
     return next_experiment.Run(
         scenario=clean(bundle.scenario, 80),

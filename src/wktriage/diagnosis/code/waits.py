@@ -188,6 +188,9 @@ def _behind_holder(bundle: Bundle, pile: Location, place: Place, holder: Place) 
     inside = _same_function(place, holder)
     at = f"at {holder.frame.position}" if inside else f"in {named(holder.frame)}"
     firm = pile.proof and inside and holder.activity in ("sleep", "result")
+    if not pile.proof and inside and holder.activity == "sleep" and _seen(place) >= SEEN:
+        # No load makes a holder sleep, even if a full host hides how much that costs.
+        pile = replace(pile, prominence=EXPLAINS / USUAL, proof=Proof.WEAK)
     return replace(
         pile,
         text=f"{pile.text} Its holder {_KINDS[holder.activity][2]} {at}.",
