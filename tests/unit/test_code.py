@@ -242,3 +242,14 @@ def test_path_hypothesis_and_test_speak_of_the_line_even_behind_a_failed_baselin
     manifest.reseal(target)
     gated = verdict_of(target)
     assert (gated["category"], gated["code_locations"][0]["line"]) == ("baseline_health", 488)
+
+
+def test_a_crash_without_a_stack_is_listed_and_never_healthy(tmp_path: Path) -> None:
+    root = copied("healthy", tmp_path / "crashed")
+    with (root / "logs/compose/wk-node2.log").open("a") as log:
+        log.write("fatal error: concurrent map writes\n")
+    manifest.reseal(root)
+    verdict = verdict_of(root)
+    first = verdict["code_locations"][0]
+    assert (first["kind"], first["nodes"], first["is_cause"]) == ("panic", ["wk-node2"], False)
+    assert verdict["category"] != "healthy"

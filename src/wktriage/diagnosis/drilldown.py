@@ -298,7 +298,7 @@ def _evidence_is_whole(signal_set: SignalSet) -> bool:
         seen = all(signal_set.value("sendack_errors", n) is not None for n in signal_set.nodes)
     else:
         seen = isinstance(covered, int | float) and covered >= COVERED
-    return seen and signal_set.value("last_error_seen") is not True
+    return seen and not any(map(signal_set.value, ("last_error_seen", "node_panics")))
 
 
 def _category(state: State, symptom: Symptom) -> str | None:

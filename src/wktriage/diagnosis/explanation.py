@@ -11,6 +11,7 @@ from typing import Any
 
 import msgspec
 
+from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.core.model import Citation, SignalSet, Tri
@@ -150,6 +151,8 @@ def headline(
             return "Sends meet all criteria. Deliveries were not measured."
         if locations and locations[0].stands_out:
             return f"All criteria are met, but one place stands out: {locations[0].text}"
+        if not all(node.heaps for node in profiles.read(bundle).values()):
+            return "All criteria are met. Leaks were not checked: heap profiles are missing."
         return "The run is healthy: all criteria are met."
     if not diagnosis.path:
         return "There is not enough evidence to decide."
@@ -425,7 +428,9 @@ def alternatives(
         said = Speaker(signal_set).say(entry["say"]) if held else None
         if said is not None and entry["category"] not in (category, *stated):
             stated[entry["category"]] = said.text
-    kept = list(stated.items())[:OTHERS] or [(HEALTHY, "A success criterion was missed.")]
+    kept = list(stated.items())[:OTHERS] or [
+        (HEALTHY, "A success criterion was missed or not measured.")
+    ]
     return [
         {"category": name, "confidence": round((1 - sure) / len(kept), 2), "why_not": why}
         for name, why in kept

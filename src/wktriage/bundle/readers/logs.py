@@ -39,10 +39,10 @@ _LINE_PREFIX = re.compile(_PREFIX)
 _PANIC = re.compile(rb'(?:panic|fatal error)(?:: |": ?")([^"]*)')
 _PANIC_LINES = 400
 
+_CRASHES = (b"panic: ", b"fatal error: ", b"SIGSEGV: ")
 _CANCELED = b"append waiter canceled"
 _PLAIN_KEYS = (
-    ("panic", b"panic: "),
-    ("panic", b"fatal error: "),
+    *(("panic", mark) for mark in _CRASHES),
     ("append waiter canceled stage=store", _CANCELED, b"store_completed=false"),
     ("append waiter canceled stage=quorum", _CANCELED, b"follower_pull_served=false"),
     ("append waiter canceled stage=quorum", _CANCELED, b"ack_offset_observed=false"),
@@ -117,7 +117,7 @@ class Panic(NamedTuple):
 
 
 def panic(bundle: EvidenceFiles, node: str) -> Panic | None:
-    """Return the node's first panic that has a stack, whether it ended the process or not."""
+    """Return the node's first panic, recovered or not; its frames may be unknown."""
     for file in (f"logs/{kind}/{node}.log" for kind in ("compose", "error")):
         for number, line in islice(bundle.grep(file, b" [running"), 1):
             # The message comes up to five lines earlier; a logger puts all of it into one line.
@@ -135,6 +135,10 @@ def panic(bundle: EvidenceFiles, node: str) -> Panic | None:
                 if messages or calls:
                     message, at = next(iter(messages), (b"", number))
                     return Panic(_text(message), stack.frames[max(calls, default=0) :], file, at)
+    file = f"logs/compose/{node}.log"
+    for number, line in bundle.grep(file, *_CRASHES):
+        if (text := _LINE_PREFIX.sub(b"", line)).startswith(_CRASHES):
+            return Panic(_text(text), (), file, number)
     return None
 
 

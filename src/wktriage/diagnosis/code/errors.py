@@ -83,19 +83,20 @@ def _panics(bundle: Bundle) -> Iterator[Location]:
     by_line: dict[Frame, dict[str, logs.Panic]] = defaultdict(dict)
     for node in bundle.nodes:
         panic = logs.panic(bundle, node)
-        if panic and (frame := owner(panic.frames)) and bundle.sha256(panic.file):
-            by_line[frame][node] = panic
+        if panic and bundle.sha256(panic.file):
+            by_line[owner(panic.frames) or Frame("", "", 0, False)][node] = panic
     for frame, by_node in by_line.items():
         panics = list(by_node.values())[: location.CITED]
         message = clean(bundle.shown(panics[0].message), 200)
+        where = f" in {named(frame)}" if frame.own else ""
         yield Location(
             "panic",
             frame,
             1.0,
-            f"{join(by_node)} panicked in {named(frame)}" + (f': "{message}".' if message else "."),
+            f"{join(by_node)} panicked{where}" + (f': "{message}".' if message else "."),
             tuple(bundle.cite(panic.file, line=panic.line) for panic in panics),
             2 * PROMINENCE,
-            Proof.FIRM,
+            Proof.FIRM if frame.own else Proof.NONE,
             nodes=location.affected(bundle, dict.fromkeys(by_node, 1.0)),
             frames=panics[0].frames,
             error=message or None,
