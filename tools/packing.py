@@ -23,7 +23,9 @@ from wktriage.incidents import labels, library
 from wktriage.incidents.labels import Label
 
 SCRUBBED = {"checkout": "/srv/WuKongIM", "data": "/srv/data", "runs": "/srv/runs"}
+# Only absolute paths: in a build with -trimpath, files start with the name of their Go module.
 _CHECKOUT = re.compile(
+    r"(?<![\w./-])"
     r"(/[^\s:'\"]+)/(?:docker/(?:conf|sim|dev-sim|observability)\b|cmd/wukongim/main\.go)"
 )
 _RUNS = re.compile(r"(/[^\s:'\"]+)/\.work/")

@@ -83,6 +83,7 @@
     - name: The clean run removed the old data
       ansible.builtin.assert:
         that: old_data is not exists
+        fail_msg: "{{ old_data }} is still there"
         quiet: true
 
     - name: Look at the bundle

@@ -85,4 +85,5 @@
         that:
           - not baseline_found.refused
           - (lookup('ansible.builtin.file', opened.paths.bundle ~ '/references/baseline.json') | from_json).healthy
+        fail_msg: "Got {{ baseline_found }}"
         quiet: true

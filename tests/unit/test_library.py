@@ -265,3 +265,12 @@ def test_a_recorded_treatment_differs_in_one_variable() -> None:
         for treatment in control.treatments:
             sides = ({"inputs": inputs_of(name)} for name in (control.bundle, treatment))
             assert len(fingerprint.compare(*sides)) == 1, control.bundle
+
+
+def test_packing_leaves_the_name_of_the_go_module_alone(tmp_path: Path) -> None:
+    source = shutil.copytree(FIXTURES / "full", tmp_path / "bundle")
+    dump = "main.main()\n\tgithub.com/WuKongIM/WuKongIM/cmd/wukongim/main.go:15 +0x13\n"
+    (source / "pprof/node1-goroutine.txt").write_text(dump)
+    packing.pack(source, incident(tmp_path / "incidents"))
+    bundle = library.unpack(incident(tmp_path / "incidents"), tmp_path / "out")
+    assert (bundle / "pprof/node1-goroutine.txt").read_text() == dump

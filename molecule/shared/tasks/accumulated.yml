@@ -25,4 +25,5 @@
     that:
       - old_data is exists
       - stack_result.stack.mode_measured == 'accumulated'
+    fail_msg: "{{ old_data }}; {{ stack_result }}"
     quiet: true
