@@ -121,9 +121,9 @@ def refused(error: type[TriageError], load: Callable[[], object]) -> str:
         ),
         (
             "causes/wait.yml",
-            put("gateway_workers", "causes", 1, "element"),
+            put("channel_creation", "causes", 1, "element"),
             "/causes/1/element",
-            "duplicate cause gateway_workers",
+            "duplicate cause channel_creation",
         ),
         (
             "knobs/workload.yml",
