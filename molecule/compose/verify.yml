@@ -18,9 +18,10 @@
         fail_msg: "{{ topology }}; {{ stack }}"
         quiet: true
 
-    - name: Ask every node for its health
+    # The recording has these at any time, but its health only for 15 s after a scrape.
+    - name: Ask every node for its goroutines
       ansible.builtin.uri:
-        url: "{{ item.api_url }}/healthz"
+        url: "{{ item.api_url }}/debug/pprof/goroutine?debug=2"
       loop: "{{ topology.nodes }}"
       loop_control:
         label: "{{ item.name }}"
