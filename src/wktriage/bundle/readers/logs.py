@@ -41,7 +41,7 @@ _PANIC_LINES = 400
 
 _CRASHES = (b"panic: ", b"fatal error: ", b"SIGSEGV: ")
 _CANCELED = b"append waiter canceled"
-_PLAIN_KEYS = (
+_PLAIN_KEYS: tuple[tuple[str, *tuple[bytes, ...]], ...] = (
     *(("panic", mark) for mark in _CRASHES),
     ("append waiter canceled stage=store", _CANCELED, b"store_completed=false"),
     ("append waiter canceled stage=quorum", _CANCELED, b"follower_pull_served=false"),
