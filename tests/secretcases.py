@@ -70,7 +70,7 @@ def _varint(value: int) -> bytes:
 def _cases(part: str) -> list[Case]:
     source = random.Random(13)
 
-    def made_up(match: re.Match[str]) -> str:
+    def generated(match: re.Match[str]) -> str:
         letters = (source.choice(ALPHABETS[match[1]]) for _ in range(int(match[2]) - 2))
         # A letter and a digit: 20 letters could be a word.
         return ("17" if match[1] == "D" else "K7") + "".join(letters)
@@ -78,7 +78,9 @@ def _cases(part: str) -> list[Case]:
     cases = []
     for file, texts in yaml.safe_load(FILE.read_text(encoding="utf-8"))[part].items():
         for text in texts:
-            filled = re.sub(r"@([UD]?)(\d+)(?!\.?\d)", made_up, text) if part == "secrets" else text
+            filled = (
+                re.sub(r"@([UD]?)(\d+)(?!\.?\d)", generated, text) if part == "secrets" else text
+            )
             secrets = tuple(re.findall("«(.*?)»", filled, re.S))
             filled = re.sub("[«»]", "", filled)
             cases.append(Case(file, filled if filled[-1:] == "\n" else f"{filled}\n", secrets))

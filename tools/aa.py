@@ -74,7 +74,7 @@ def main() -> int:
         called_worse = wrongly_worse(series, asked.comparisons, draw)
         print(f"\nwktriage regress calls {called_worse:.1%} of equal builds worse")
         return int(called_worse > FALSE_ALLOWED)
-    honest = [told(name, values, asked) for name, values in series.items()]
+    honest = [print_rates(name, values, asked) for name, values in series.items()]
     return 0 if honest and all(honest) else 1
 
 
@@ -169,7 +169,7 @@ def wrongly_worse(
     return worse / comparisons
 
 
-def told(name: str, values: Sequence[float], asked: argparse.Namespace) -> bool:
+def print_rates(name: str, values: Sequence[float], asked: argparse.Namespace) -> bool:
     """Print the rates for one series; return whether its false positive rate is acceptable."""
     if len(values) < 2 * asked.repeats:
         print(f"{name}: {len(values)} runs, one comparison takes {2 * asked.repeats}")

@@ -20,7 +20,7 @@ from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
 from wktriage.diagnosis.code import costs
 from wktriage.diagnosis.document import CodeLocation
-from wktriage.diagnosis.text import LIKELY, sure
+from wktriage.diagnosis.text import LIKELY, confidence_word
 from wktriage.diagnosis.verdict import judge
 from wktriage.incidents import labels
 from wktriage.profiles.stacks import frame
@@ -81,7 +81,7 @@ def main(directory: Path) -> None:
         ]
         print(
             f"| {label.bundle} | {label.title} | {f'{busy:.0%}' if busy else 'unknown'} "
-            f"| {cause.replace('_', ' ')}, {sure(verdict['confidence'])} "
+            f"| {cause.replace('_', ' ')}, {confidence_word(verdict['confidence'])} "
             f"| {named[position - 1] if position else '-'} | {position or '-'} | `{top}` |"
         )
     print("\n" + "; ".join(f"{what}: {count}" for what, count in totals.items()))

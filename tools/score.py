@@ -289,11 +289,12 @@ def report(results: Sequence[Result]) -> str:
     ]
     lines = aligned([head, *rows])
     names = sorted({r.case.label for r in results})
-    said_names = sorted({r.category for r in results})
+    verdict_categories = sorted({r.category for r in results})
     counts = confusion(results)
-    matrix = [["label \\ said", *said_names]]
+    matrix = [["label \\ said", *verdict_categories]]
     matrix += [
-        [n, *(str(counts[n][s]) if counts[n][s] else "." for s in said_names)] for n in names
+        [n, *(str(counts[n][s]) if counts[n][s] else "." for s in verdict_categories)]
+        for n in names
     ]
     lines += ["", *aligned(matrix), ""]
     lines += [f"{name:36}{interval}" for name, interval in summary(results).items()]

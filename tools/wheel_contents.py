@@ -45,8 +45,8 @@ class WheelContents(BuildHookInterface):  # type: ignore[type-arg]
         for row in rows:
             name = f"{row['bundle']}.tar.xz"
             inside[incidents / name] = f"{INCIDENTS}/{name}"
-        self._made = tempfile.TemporaryDirectory()
-        labels = Path(self._made.name) / LABELS
+        self._scratch = tempfile.TemporaryDirectory()
+        labels = Path(self._scratch.name) / LABELS
         text = "".join(json.dumps(row, ensure_ascii=False) + "\n" for row in rows)
         labels.write_text(text, encoding="utf-8")
         inside[labels] = f"{INCIDENTS}/{LABELS}"
@@ -55,7 +55,7 @@ class WheelContents(BuildHookInterface):  # type: ignore[type-arg]
     def finalize(self, version: str, build_data: dict[str, Any], artifact_path: str) -> None:
         """Remove temporary files."""
         if version != "editable":
-            self._made.cleanup()
+            self._scratch.cleanup()
 
 
 def _tracked(root: Path, names: tuple[str, ...]) -> list[str]:

@@ -11,7 +11,7 @@ from wktriage.experiment.bench import Bench
 from wktriage.plugin_support import experiment_steps
 from wktriage.plugin_support.action_base import TriageAction, known_variables
 from wktriage.plugin_support.extra_vars import typed_variables
-from wktriage.plugin_support.result_file import tell
+from wktriage.plugin_support.result_file import update_result
 
 
 class ActionModule(TriageAction):
@@ -30,5 +30,5 @@ class ActionModule(TriageAction):
         )
         for line in result.pop("say", ()):
             self.say(line)
-        tell(**result.pop("tell", {}))
+        update_result(**result.pop("tell", {}))
         return result

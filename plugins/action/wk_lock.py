@@ -106,12 +106,12 @@ class ActionModule(TriageAction):
         while process_start(controller) == start:
             if time.monotonic() >= due:
                 due = time.monotonic() + RENEW_SECONDS
-                self._say(RENEW.format(**names))
+                self._send_command(RENEW.format(**names))
             time.sleep(1)
         # If the run is unfinished, its stack is still running and must be stopped.
-        self._say((END if interrupted(runs_dir) else LET_GO).format(**names))
+        self._send_command((END if interrupted(runs_dir) else LET_GO).format(**names))
 
-    def _say(self, command: str) -> None:
+    def _send_command(self, command: str) -> None:
         # Ignore errors: the host may be reachable again next time.
         with suppress(AnsibleError):
             self._low_level_execute_command(command)

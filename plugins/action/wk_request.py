@@ -12,7 +12,7 @@ from wktriage.core.paths import note_runs_dir, runs_dir, work_dir
 from wktriage.diagnosis.project_data import check_project_data
 from wktriage.plugin_support.action_base import TriageAction, known_variables
 from wktriage.plugin_support.extra_vars import typed_variables
-from wktriage.plugin_support.result_file import tell
+from wktriage.plugin_support.result_file import update_result
 from wktriage.request import code as codes
 from wktriage.request.request import check_names
 from wktriage.run.record import RunPaths
@@ -50,7 +50,7 @@ class ActionModule(TriageAction):
         )
         if "runs_dir" not in typed:
             note_runs_dir(Path(request.runs_dir))
-        tell(bundle=str(RunPaths.of(request).bundle), request=request.as_dict())
+        update_result(bundle=str(RunPaths.of(request).bundle), request=request.as_dict())
         return {
             "changed": built,
             "request": request.as_dict(),

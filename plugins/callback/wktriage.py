@@ -41,7 +41,7 @@ from wktriage.core.errors import UsageError
 from wktriage.core.json_files import read_object
 from wktriage.core.terminal import visible
 from wktriage.plugin_support import console, headings, inventories
-from wktriage.plugin_support.result_file import RESULT_FILE, tell
+from wktriage.plugin_support.result_file import RESULT_FILE, update_result
 from wktriage.run.record import RunPaths, interrupt
 
 #: Tasks that only lead to others, and may be skipped with them.
@@ -163,7 +163,7 @@ class CallbackModule(DefaultCallback):
         # Ansible itself would end with exit code 0.
         places = context.CLIARGS.get("inventory") or ()
         error = UsageError(inventories.no_hosts(STACK_GROUP, places))
-        tell(exit_code=error.exit_code)
+        update_result(exit_code=error.exit_code)
         self._say(f"        {error!s}", constants.COLOR_ERROR)
         raise SystemExit(error.exit_code)
 

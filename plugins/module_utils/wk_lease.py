@@ -36,7 +36,7 @@ WRITABLE = 0o200
 LENGTH = 600
 
 
-class HeldError(Exception):
+class LockHeldError(Exception):
     """Another controller uses the stack; the message says who, and what to do."""
 
 
@@ -107,7 +107,7 @@ def lock(path: str, holder: dict[str, Any]) -> int | None:
                 return None
             patience = ENDING_SECONDS if other.get("brief") else MOMENT_SECONDS
             if time.monotonic() - began > patience:
-                raise HeldError(
+                raise LockHeldError(
                     "this stack is in use by %s: wait for it, or end that run there (a run whose "
                     "controller is gone ends by itself within 90 s)" % describe(other)
                 ) from None
@@ -141,7 +141,7 @@ def take(files: list[str], holder: dict[str, Any], host_dir: str, project: str) 
             elif not taken:
                 # Several inventory hosts may be one machine: the first one took the lock.
                 return False
-    except (HeldError, OSError):
+    except (LockHeldError, OSError):
         let_go(taken)
         raise
     if os.fork() == 0:

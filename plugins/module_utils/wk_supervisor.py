@@ -106,8 +106,8 @@ class Process:
             check=False,
         )
         if done.stdout:
-            said = done.stdout.decode("utf-8", "replace").strip()
-            raise ProcessError("%s did not start: %s" % (self.name, said.splitlines()[-1]))
+            output = done.stdout.decode("utf-8", "replace").strip()
+            raise ProcessError("%s did not start: %s" % (self.name, output.splitlines()[-1]))
 
     def supervise(self) -> None:
         """Run the process in the background, and restart it when it ends, until it is stopped.

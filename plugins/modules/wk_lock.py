@@ -25,7 +25,7 @@ def main() -> None:
     files, holder = module.params["files"], module.params["holder"]
     try:
         taken = wk_lease.take(files, holder, request["host_dir"], request["project"])
-    except wk_lease.HeldError as exc:
+    except wk_lease.LockHeldError as exc:
         module.fail_json(msg=str(exc), in_use=True)
     except OSError as exc:
         module.fail_json(msg="the stack's lock can't be made beside its data_root: %s" % exc)

@@ -10,7 +10,7 @@ from tests.signalfakes import NODES, SUCCESS, diagnose, element, run, signal_set
 from wktriage.core.errors import UnknownSignalError
 from wktriage.core.model import Signal, SignalSet, Tri
 from wktriage.diagnosis import breakdown, signals, symptom
-from wktriage.diagnosis.text import Speaker, show
+from wktriage.diagnosis.text import SentenceFormatter, show
 
 HALF = {"messages_sent": 6000, "achieved_rate_ratio": 0.5, "worst_achieved_rate_ratio": 0.4}
 FAILING = {"send_errors": 900, "send_error_ratio": 0.07}
@@ -226,7 +226,7 @@ def test_the_stage_is_named_where_no_cause_fits() -> None:
 def test_evidence_is_text_and_never_a_template() -> None:
     found = SignalSet(signals.catalogue())
     found.add(Signal("sendack_error_class", "string", "{send_errors} {{ 7 * 7 }}\x1b[31m\nred"))
-    said = Speaker(found).say("class {sendack_error_class}")
+    said = SentenceFormatter(found).format("class {sendack_error_class}")
     assert said is not None
     assert said.text == "class {send_errors} {{ 7 * 7 }} [31m red"
 
@@ -234,11 +234,11 @@ def test_evidence_is_text_and_never_a_template() -> None:
 def test_a_sentence_with_an_unknown_figure_is_not_said() -> None:
     found = signal_set({"send_errors": 1, "recv_errors": 0, "push_errors": None})
     assert [
-        Speaker(found).say(text) is None
+        SentenceFormatter(found).format(text) is None
         for text in ("{send_errors:send} failed", "{recv_errors} failed", "{push_errors} failed")
     ] == [False, True, True]
     with pytest.raises(UnknownSignalError, match="did you mean 'send_errors'"):
-        Speaker(found).say("{send_erors}")
+        SentenceFormatter(found).format("{send_erors}")
 
 
 def test_what_cannot_be_counted_leaves_it_open_what_dominates() -> None:
@@ -278,7 +278,7 @@ def test_a_figure_is_that_of_the_node_at_fault_which_shows_it_most() -> None:
     nodes = {
         n: {"node_throttled_ratio": share} for n, share in zip(NODES, (0.9, 0.4, 0.6), strict=True)
     }
-    said = Speaker(signal_set({}, nodes), NODES[1:]).say(
+    said = SentenceFormatter(signal_set({}, nodes), NODES[1:]).format(
         "{nodes} {was} throttled {node_throttled_ratio}"
     )
     assert said is not None

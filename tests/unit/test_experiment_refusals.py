@@ -13,7 +13,7 @@ from tests.unit.experimentlab import lab as lab
 from wktriage.core.git import GitState
 from wktriage.core.paths import PROJECT
 from wktriage.diagnosis import eligibility
-from wktriage.diagnosis.text import POSSIBLE, sure
+from wktriage.diagnosis.text import POSSIBLE, confidence_word
 from wktriage.experiment import validation, verification
 from wktriage.experiment.case import Case
 from wktriage.request.code import CLEAN_DIFF
@@ -138,7 +138,7 @@ def test_one_bundle_never_allows_a_code_change(
     assert [condition["met"] for condition in others] == ["unknown"] * 4
     assert result["first_unmet"] == ("experiments" if named else "named_failure_mode")
     server = category == "send_path"
-    assert (sure(confidence) in first["text"]) == (server and not named)
+    assert (confidence_word(confidence) in first["text"]) == (server and not named)
     assert result["required_regression_test"].startswith("none") != server
     # A case comes to the same result.
     case = Case.create(lab.root, "Why?", {})

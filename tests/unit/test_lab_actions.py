@@ -157,7 +157,7 @@ def test_descriptors_are_taken_and_given_back(
     group.write_text(f"{sleeper}\n")
     monkeypatch.setattr("tools.lab.containers.control_group", lambda *_: group)
     monkeypatch.setattr(
-        "tools.lab.containers.not_said", lambda target, text: f"{target.name}: {text}"
+        "tools.lab.containers.missing_from_logs", lambda target, text: f"{target.name}: {text}"
     )
     before = resource.prlimit(sleeper, resource.RLIMIT_NOFILE)
     actions = Containers()

@@ -38,10 +38,10 @@ def take(files: list[str], holder: dict[str, object], runs_dir: Path = Path("/no
 
 def test_another_controller_is_refused_by_name(files: list[str]) -> None:
     assert take(files, ANNA)
-    with pytest.raises(wk_lease.HeldError, match="anna@laptop, run hers, since 12:03"):
+    with pytest.raises(wk_lease.LockHeldError, match="anna@laptop, run hers, since 12:03"):
         take(files, BOB)
     assert not take(files, {**ANNA, "run_id": "her next"})
-    with pytest.raises(wk_lease.HeldError, match="run her next"):
+    with pytest.raises(wk_lease.LockHeldError, match="run her next"):
         take(files, BOB)
 
 
@@ -64,7 +64,7 @@ def test_what_is_held_for_a_moment_is_waited_for(files: list[str]) -> None:
 def test_of_two_locks_both_are_had_or_none(files: list[str], tmp_path: Path) -> None:
     other = str(tmp_path / "srv" / "other.lock")
     assert take([other, files[1]], ANNA)
-    with pytest.raises(wk_lease.HeldError):
+    with pytest.raises(wk_lease.LockHeldError):
         take(files, BOB)
     assert not Path(files[0]).exists()
     Path(other).unlink()
@@ -93,7 +93,7 @@ def test_of_many_that_ask_at_once_one_gets_it(files: list[str]) -> None:
         if os.fork() == 0:
             try:
                 os.write(writer, b"y" if take(files, {**BOB, "id": str(number)}) else b"?")
-            except wk_lease.HeldError:
+            except wk_lease.LockHeldError:
                 os.write(writer, b"n")
             finally:
                 os._exit(0)

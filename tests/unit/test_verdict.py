@@ -15,7 +15,7 @@ from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
 from wktriage.diagnosis import eligibility, next_experiment, settings, signals, typed_predicates
 from wktriage.diagnosis.settings import Setting
-from wktriage.diagnosis.text import Speaker
+from wktriage.diagnosis.text import SentenceFormatter
 from wktriage.diagnosis.verdict import judge, verdict_of
 from wktriage.diagnosis.verdict_files import dump, write_verdict
 from wktriage.request import knobs, scenarios
@@ -54,14 +54,14 @@ WORKLOAD = {
     "verify_recv": "none",
 }
 
-SPEAKER = Speaker(RUN, ("wk-node2",), {"start": "docker start wk-node2", "unpause": ""})
+FORMATTER = SentenceFormatter(RUN, ("wk-node2",), {"start": "docker start wk-node2", "unpause": ""})
 
 
 def proposed(name: str, *, isolate: bool = False, **changes: Any) -> dict[str, Any]:
     run = next_experiment.Run(
         changes.pop("scenario", "mixed-highrate"), WORKLOAD | changes, "clean", 60
     )
-    return next_experiment.propose(name, run, SPEAKER, isolate=isolate)[1]
+    return next_experiment.propose(name, run, FORMATTER, isolate=isolate)[1]
 
 
 def test_mixed_load_proposes_the_isolated_scenarios_and_nothing_else() -> None:
@@ -95,17 +95,17 @@ def test_command_keeps_what_the_run_was_and_nothing_that_ansible_would_template(
     run = next_experiment.Run(
         "person-hotpath", WORKLOAD | {"group_channels": 0}, "clean", 60, "target", env, 100
     )
-    _, experiment = next_experiment.propose("data_device", run, SPEAKER)
+    _, experiment = next_experiment.propose("data_device", run, FORMATTER)
     assert "-e connect_rate=100 " in experiment["command"]
     assert '{"node_env": {"WK_DELIVERY_ENABLE": "false"}}' in experiment["command"]
     assert "profile_seconds" not in experiment["command"]
     assert "-e wukongim_checkout=PATH" in experiment["command"]
     # Seen on a real cluster: the command of a run without profiles took some, a second change.
     bare = replace(run, profiled="none", mode="accumulated")
-    _, experiment = next_experiment.propose("data_device", bare, SPEAKER)
+    _, experiment = next_experiment.propose("data_device", bare, FORMATTER)
     assert "-e profile_seconds=0 " in experiment["command"]
     # The old data is evidence.
-    _, experiment = next_experiment.propose("accumulated_data", bare, SPEAKER)
+    _, experiment = next_experiment.propose("accumulated_data", bare, FORMATTER)
     assert "mode=clean" in experiment["command"]
     assert "data_root=.data-clean" in experiment["command"]
     hostile = {"rate": "{{ lookup('pipe', 'id') }}/s", "group_channels": 0}
@@ -124,7 +124,7 @@ def test_every_hypothesis_can_be_said_of_any_nodes(name: str, nodes: tuple[str, 
     hypothesis, experiment = next_experiment.propose(
         name,
         run,
-        replace(SPEAKER, nodes=nodes, words={**SPEAKER.words, "place": "f", "error": "e"}),
+        replace(FORMATTER, nodes=nodes, words={**FORMATTER.words, "place": "f", "error": "e"}),
         suspects.get(name),
     )
     texts = [*hypothesis.values(), experiment["expected_result"], experiment["action"] or "none"]
@@ -168,7 +168,9 @@ def test_a_workload_that_is_not_the_scenarios_own_is_suspected_as_settings_are()
     assert [s.name for s in settings.suspects(told, "node_process", way, by_load=False)] == [FLUSH]
     run = next_experiment.Run("smoke-default", {"concurrency": 1}, "clean", 60, bundle="b-1")
     failed = signals_of_run(achieved_rate_ratio=0.4)
-    said = next_experiment.propose("raise_concurrency", run, Speaker(failed), named[0], failed)
+    said = next_experiment.propose(
+        "raise_concurrency", run, SentenceFormatter(failed), named[0], failed
+    )
     assert [said[1][key] for key in ("variable", "from", "to")] == ["concurrency", 1, 128]
 
 
@@ -178,7 +180,9 @@ def test_the_setting_is_taken_away_before_anything_else_is_tried() -> None:
     )
     failed = signals_of_run(send_error_ratio=0.4, send_errors=40)
     suspect = Setting(FLUSH, "config", "400ms", "1ms")
-    hypothesis, step = next_experiment.propose("append_pool", run, Speaker(failed), suspect, failed)
+    hypothesis, step = next_experiment.propose(
+        "append_pool", run, SentenceFormatter(failed), suspect, failed
+    )
     assert hypothesis["id"] == next_experiment.SHIPPED
     assert (hypothesis["variable"], step["from"], step["to"]) == (FLUSH, "400ms", "not set")
     assert (step["expect"], step["by"]) == ("send_error_ratio <= 0.001", "harness")
@@ -193,7 +197,7 @@ def test_what_a_person_must_do_says_how_it_is_checked() -> None:
     # A check that the failed run satisfies shows nothing.
     failed = signals_of_run(host_cpu_busy=0.8, achieved_rate_ratio=0.6)
     run = next_experiment.Run("smoke-default", {}, "clean", 60)
-    _, step = next_experiment.propose("more_cpu", run, Speaker(failed), None, failed)
+    _, step = next_experiment.propose("more_cpu", run, SentenceFormatter(failed), None, failed)
     assert step["check"] == "achieved_rate_ratio >= 0.95"
 
 
@@ -267,7 +271,7 @@ def test_what_differs_from_the_shipped_configuration_is_listed() -> None:
 
 def test_proposed_clean_run_leaves_the_old_data_alone() -> None:
     run = next_experiment.Run("accumulated-data", {}, "accumulated", 60)
-    _, experiment = next_experiment.propose("accumulated_data", run, Speaker(RUN))
+    _, experiment = next_experiment.propose("accumulated_data", run, SentenceFormatter(RUN))
     assert "mode=clean" in experiment["command"]
     assert "data_root=.data-clean" in experiment["command"]
 

@@ -64,14 +64,14 @@ def control_group(target: Target, controller: str, v1: str, v2: str) -> Path:
     return Path(f"/sys/fs/cgroup{groups.get('', '/')}") / v2
 
 
-def not_said(target: Target, text: str) -> str | None:
+def missing_from_logs(target: Target, text: str) -> str | None:
     """Check that ``text`` is in the target's log, or in the simulator's last error."""
     argv = ["docker", "logs", "--tail", "2000", str(target.handle.id)]
     done = subprocess.run(argv, capture_output=True, timeout=30, check=False)
-    said = (done.stdout + done.stderr).decode("utf-8", "replace")
+    output = (done.stdout + done.stderr).decode("utf-8", "replace")
     if isinstance(target, Sim):
-        said += str(actions.sim_status(target.status_url).get("last_error"))
-    return None if text in said.lower() else f"{target.name} never reported {text!r}"
+        output += str(actions.sim_status(target.status_url).get("last_error"))
+    return None if text in output.lower() else f"{target.name} never reported {text!r}"
 
 
 class Containers(Actions):
@@ -165,7 +165,7 @@ class Containers(Actions):
             opened = len(list(Path(f"/proc/{pid}/fd").iterdir()))
             if opened >= resource.prlimit(pid, resource.RLIMIT_NOFILE)[0] - 1:
                 return None
-        return not_said(target, "too many open files")
+        return missing_from_logs(target, "too many open files")
 
     # -- disks and data
 
@@ -362,7 +362,7 @@ class Containers(Actions):
 
     def ports_narrowed(self, target: Target) -> str | None:
         """Check that a connection failed for lack of a port, which the simulator reports."""
-        return not_said(target, "cannot assign requested address")
+        return missing_from_logs(target, "cannot assign requested address")
 
 
 def _processes(target: Target) -> list[int]:

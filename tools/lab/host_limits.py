@@ -17,7 +17,7 @@ from typing import Any
 
 PERIOD_US = 100000
 ROOT = "/sys/fs/cgroup"
-MADE = "wktriage-"
+CGROUP_PREFIX = "wktriage-"
 """Prefix for the names of our control groups."""
 FILLER = "wktriage-filler"
 FILLED = "filled"
@@ -205,14 +205,14 @@ def free_bytes(path: str) -> int:
 def limit(directory: str, controller: str, files: dict[str, str]) -> None:
     """Move a process into a control group of ours with these settings, or back without any."""
     stack, name = os.path.split(os.path.abspath(directory))
-    group = place(controller, "%s%s-%s" % (MADE, os.path.basename(stack), name))
+    group = place(controller, "%s%s-%s" % (CGROUP_PREFIX, os.path.basename(stack), name))
     came_from = os.path.join(directory, "group." + controller)
     if not files:
         release(group, place(controller, read(came_from).strip() or "/"))
         return
     pid = pid_of(directory)
     now = own_path(pid, controller)
-    if not os.path.basename(now).startswith(MADE):
+    if not os.path.basename(now).startswith(CGROUP_PREFIX):
         write(came_from, now)
     if is_unified():
         write(os.path.join(ROOT, "cgroup.subtree_control"), "+" + controller)

@@ -98,8 +98,10 @@ def _refuse_several(targets: Sequence[Target], *, selected: bool) -> None:
         return
     names = sorted({name for target in targets for name in target.labels})
     shared = [n for n in names if 1 < len({t.labels.get(n) for t in targets}) < len(targets)]
-    telling = [n for n in shared if all(a.labels.get(n) != b.labels.get(n) for a, b in twins)]
-    by = CLUSTER_LABELS if len(groups) > 1 else telling[:1] or ["instance"]
+    distinguishing = [
+        n for n in shared if all(a.labels.get(n) != b.labels.get(n) for a, b in twins)
+    ]
+    by = CLUSTER_LABELS if len(groups) > 1 else distinguishing[:1] or ["instance"]
     choices = sorted({f"--selector '{target.matchers(by)}'" for target in targets})
     raise UsageError(
         "Prometheus has more than one cluster. Choose the nodes of one (=~ matches several "

@@ -30,8 +30,8 @@ def signer(bundle: Path, signature: Path, allowed: Path) -> tuple[str | None, st
     name, problem = _keygen("find-principals", signature, allowed, manifest)
     if name is None:
         return None, f"its key is not in {allowed}" if "principal" in problem else problem
-    held, problem = _keygen("verify", signature, allowed, manifest, "-I", name, "-n", NAMESPACE)
-    return (None, problem) if held is None else (name, "")
+    verified, problem = _keygen("verify", signature, allowed, manifest, "-I", name, "-n", NAMESPACE)
+    return (None, problem) if verified is None else (name, "")
 
 
 def _keygen(

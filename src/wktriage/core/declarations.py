@@ -89,14 +89,14 @@ def convert(raw: object, kind: type[T], where: str, error: type[TriageError] = U
 
 def schema(kind: type[Any], title: str) -> dict[str, Any]:
     """Return the JSON schema of a declaration."""
-    (made,), components = msgspec.json.schema_components([kind], ref_template="#/$defs/{name}")
+    (generated,), components = msgspec.json.schema_components([kind], ref_template="#/$defs/{name}")
     for component in components.values():
         if "properties" in component:
             component.setdefault("additionalProperties", False)
         if "description" in component:
             component["description"] = " ".join(component["description"].split())
     head = {"$schema": "https://json-schema.org/draft/2020-12/schema", "title": title}
-    return {**head, **made, "$defs": components}
+    return {**head, **generated, "$defs": components}
 
 
 # -- the error ----------------------------------------------------------------------------------

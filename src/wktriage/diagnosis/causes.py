@@ -112,8 +112,8 @@ class Cause:
                 named = next((nodes for nodes in found if nodes), ())
         # If it holds on every node, no single one is at fault.
         everywhere = len(signal_set.nodes) > 1 and len(named) == len(signal_set.nodes)
-        held = evaluation.tri is Tri.YES
-        return State(self, evaluation, named if held and not everywhere else (), everywhere)
+        applies = evaluation.tri is Tri.YES
+        return State(self, evaluation, named if applies and not everywhere else (), everywhere)
 
 
 @dataclass(frozen=True)

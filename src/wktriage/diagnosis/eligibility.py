@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from wktriage.core.categories import ABSTAIN, HEALTHY, SERVERS
 from wktriage.diagnosis.document import CodeLocation, Condition, Eligibility
-from wktriage.diagnosis.text import POSSIBLE, join, sure
+from wktriage.diagnosis.text import POSSIBLE, confidence_word, join
 
 FAULT_COMPONENTS = frozenset({"node_process", "transport", "host"})
 """Components that usually fail because of the machine, the network or an operator."""
@@ -89,7 +89,7 @@ def _unnamed(category: str, confidence: float) -> str:
         return _NOT_NAMED.get(
             category, "This run can't show a defect in the server until its cause is removed."
         )
-    return f"Which part of the server fails is {sure(confidence)}."
+    return f"Which part of the server fails is {confidence_word(confidence)}."
 
 
 def _test_of(code: CodeLocation) -> str:

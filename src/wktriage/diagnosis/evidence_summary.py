@@ -8,7 +8,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.layout import PROMETHEUS
 from wktriage.core.model import SignalSet
 from wktriage.diagnosis.code.location import LEAKS, WAITS, Location, first_of
-from wktriage.diagnosis.text import Speaker, clean, counted, show
+from wktriage.diagnosis.text import SentenceFormatter, clean, counted, show
 
 _REFUSALS = 4
 
@@ -42,7 +42,7 @@ def evidence_lines(
     )
     resources = [f for f in ("docker-stats.jsonl", "resources.jsonl") if bundle.size(f)]
     lines["docker_stats"] = _files(bundle, resources) if resources else "none"
-    costs = Speaker(signal_set).say(COST)
+    costs = SentenceFormatter(signal_set).format(COST)
     lines["metrics"] += f"; a message costs {costs.text}" if costs else ""
     return lines
 

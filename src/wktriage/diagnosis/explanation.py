@@ -34,7 +34,7 @@ from wktriage.diagnosis.symptom import (
     Symptom,
     SymptomKind,
 )
-from wktriage.diagnosis.text import Sentence, Speaker, clean, join, show
+from wktriage.diagnosis.text import Sentence, SentenceFormatter, clean, join, show
 
 CITATIONS = 4
 """Citations of one reason: enough to check it, few enough to read."""
@@ -67,7 +67,7 @@ DETAILS = {
 
 
 @cache
-def _said(part: str) -> Any:
+def _templates(part: str) -> Any:
     """Return a part of explanation.yml."""
     return read_mapping(Path(__file__).with_suffix(".yml"))[part]
 
@@ -97,15 +97,15 @@ def undo(bundle: Bundle, nodes: Sequence[str]) -> dict[str, str]:
     return {word: f"docker {word} {' '.join(names)}" for word in ("unpause", "start")}
 
 
-def speaker(signal_set: SignalSet, state: State | None) -> Speaker:
-    """Return a Speaker for a cause, with its nodes and start time."""
+def formatter_for(signal_set: SignalSet, state: State | None) -> SentenceFormatter:
+    """Return a formatter for a cause, with its nodes and start time."""
     named = () if state is None else state.nodes or (signal_set.nodes if state.everywhere else ())
     host = signal_set.value("busiest_host")
     words = {"host": f"Host {clean(host, 80)}" if host else "The host", "at": ""}
     if state is not None:
         moment = min((m for m, _ in moments(state)), default=None)
         words["at"] = f" at {moment[11:19]}" if moment else ""
-    return Speaker(signal_set, named, words)
+    return SentenceFormatter(signal_set, named, words)
 
 
 def moments(state: State) -> list[tuple[str, str]]:
@@ -119,15 +119,15 @@ def moments(state: State) -> list[tuple[str, str]]:
 
 def message(state: State, signal_set: SignalSet) -> list[Sentence]:
     """Return the sentences about a cause, without those with unknown values."""
-    speaks = speaker(signal_set, state)
-    said = []
+    formatter = formatter_for(signal_set, state)
+    sentences = []
     for part in state.cause.entry.message:
         if isinstance(part, Clause):
-            held = causes.condition(part.if_, "message").evaluate(signal_set).tri is Tri.YES
-            said.append(speaks.say(part.say) if held else None)
+            applies = causes.condition(part.if_, "message").evaluate(signal_set).tri is Tri.YES
+            sentences.append(formatter.format(part.say) if applies else None)
         else:
-            said.append(speaks.say(part))
-    return [s for s in said if s is not None] or [
+            sentences.append(formatter.format(part))
+    return [s for s in sentences if s is not None] or [
         Sentence(f"This is {state.cause.entry.title}.", state.citations)
     ]
 
@@ -144,8 +144,8 @@ def headline(
         return f"One file is not enough for a verdict. {shows}"
     if diagnosis.cause is not None:
         states = (diagnosis.cause, *diagnosis.other_failures)
-        said = " ".join(message(state, signal_set)[0].text for state in states)
-        return f"{said} {of_baseline(bundle, diagnosis, 'headline')}".strip()
+        sentences = " ".join(message(state, signal_set)[0].text for state in states)
+        return f"{sentences} {of_baseline(bundle, diagnosis, 'headline')}".strip()
     if diagnosis.category == HEALTHY:
         if signal_set.value("delivery_delay") is None:
             return "Sends meet all criteria. Deliveries were not measured."
@@ -156,7 +156,7 @@ def headline(
         return "The run is healthy: all criteria are met."
     if not diagnosis.path:
         return "There is not enough evidence to decide."
-    problem = _said("problems")[
+    problem = _templates("problems")[
         "too_few" if diagnosis.category == ABSTAIN else diagnosis.path[0].name
     ]
     if not diagnosis.stage:
@@ -189,9 +189,11 @@ def reasons(
     if state is None and diagnosis.category == ABSTAIN and not diagnosis.path:
         return [_undecided(bundle, signal_set)]
     gate = state is not None and state.cause.kind == "run"
-    speaks = speaker(signal_set, state)
+    formatter = formatter_for(signal_set, state)
     symptom_sentences = (
-        [] if gate else [s for t in _said("symptoms").get(symptom.kind, ()) if (s := speaks.say(t))]
+        []
+        if gate
+        else [s for t in _templates("symptoms").get(symptom.kind, ()) if (s := formatter.format(t))]
     )
     symptom_sentences += [] if symptom_sentences or gate else _missed(missed, signal_set)
     stated = [_reason("symptom", symptom_sentences)] if symptom_sentences else []
@@ -200,9 +202,14 @@ def reasons(
     elif state is None:
         stated.append(_unexplained(diagnosis, signal_set))
     if state is not None:
-        said = message(state, signal_set)
+        sentences = message(state, signal_set)
         extra = _refused_starts(signal_set) + _of_baseline(bundle) if gate else []
-        stated = [*extra[:1], *stated, _reason(state.element, said, state.citations), *extra[1:]]
+        stated = [
+            *extra[:1],
+            *stated,
+            _reason(state.element, sentences, state.citations),
+            *extra[1:],
+        ]
     for other in diagnosis.other_failures:
         stated.append(_reason(other.element, message(other, signal_set), other.citations))
     # Claims without a citation are left out.
@@ -260,42 +267,44 @@ def _missed(rows: Sequence[Mapping[str, Any]], signal_set: SignalSet) -> list[Se
     ]
 
 
-def _reason(rule: str, said: Sequence[Sentence], more: Iterable[Citation] = ()) -> Reason:
+def _reason(rule: str, sentences: Sequence[Sentence], more: Iterable[Citation] = ()) -> Reason:
     """Combine sentences into one reason; the first citations of each sentence come first."""
-    first = [c for s in said for c in s.citations[:2]]
-    kept = list(dict.fromkeys([*first, *(c for s in said for c in s.citations), *more]))[:CITATIONS]
+    first = [c for s in sentences for c in s.citations[:2]]
+    kept = list(dict.fromkeys([*first, *(c for s in sentences for c in s.citations), *more]))[
+        :CITATIONS
+    ]
     return {
         "rule": rule,
-        "text": " ".join(s.text for s in said),
+        "text": " ".join(s.text for s in sentences),
         "citations": [c.as_dict() for c in kept],
     }
 
 
 def _healthy(signal_set: SignalSet) -> Reason:
-    said = [
-        Speaker(signal_set).say(text)
+    sentences = [
+        SentenceFormatter(signal_set).format(text)
         for text in (
             "The simulator sent {sent_rate} of the {offered_rate} offered, and nothing failed.",
             "A send took {send_server_latency_mean} (p99 {send_server_latency_p99}).",
         )
     ]
-    return _reason(HEALTHY, [s for s in said if s is not None])
+    return _reason(HEALTHY, [s for s in sentences if s is not None])
 
 
 def _unexplained(diagnosis: Diagnosis, signal_set: SignalSet) -> Reason:
     """Without a known cause, return the slowest stage and the most frequent log message."""
-    speaks = Speaker(signal_set)
-    said = [Sentence("No cause is proven.")]
+    formatter = SentenceFormatter(signal_set)
+    sentences = [Sentence("No cause is proven.")]
     if diagnosis.stage:
         text = f"Messages spend most of their time here: {TITLES[diagnosis.stage]}."
         latency = signal_set.get("send_server_latency_mean")
-        said.append(Sentence(text, latency.citations if latency else ()))
+        sentences.append(Sentence(text, latency.citations if latency else ()))
     top = signal_set.get("log_top_template")
     if top is not None and top.value not in (None, "none"):
         text = f'The most frequent log message: "{show(top.value)}".'
-        said.append(Sentence(text, top.citations))
-    said += [s for s in [speaks.say("{send_errors:send} failed.")] if s is not None]
-    return _reason("unexplained", said)
+        sentences.append(Sentence(text, top.citations))
+    sentences += [s for s in [formatter.format("{send_errors:send} failed.")] if s is not None]
+    return _reason("unexplained", sentences)
 
 
 def _undecided(bundle: Bundle, signal_set: SignalSet) -> Reason:
@@ -375,7 +384,7 @@ def walk(diagnosis: Diagnosis, breakdown: Breakdown, signal_set: SignalSet) -> l
             return _stage(hop, breakdown, signal_set)
         one = "A delivery" if diagnosis.stage == DELIVERY else "A message"
         takes = f" {one} takes {show(hop.seconds, 's')}." if hop.seconds else ""
-        return f"{_said('problems')[hop.name]}{takes}"
+        return f"{_templates('problems')[hop.name]}{takes}"
 
     return [
         Step(
@@ -396,12 +405,14 @@ def _stage(hop: Hop, breakdown: Breakdown, signal_set: SignalSet) -> str:
     text = f"{show(hop.seconds, 's')} of it: {TITLES[hop.name]}"
     if slowest is not None and len(by_node) > 1:
         text += f", longest on {slowest} ({show(by_node[slowest], 's')})"
-    speaks = Speaker(signal_set, (slowest,) if slowest else ())
+    formatter = SentenceFormatter(signal_set, (slowest,) if slowest else ())
     skewed = float(signal_set.value("appends_vs_peers", slowest) or 0) >= SKEWED
     templates = [
-        t for t in _said("servers").get(hop.name, ()) if skewed or "{appends_vs_peers}" not in t
+        t
+        for t in _templates("servers").get(hop.name, ())
+        if skewed or "{appends_vs_peers}" not in t
     ]
-    return " ".join([f"{text}.", *(s.text for s in map(speaks.say, templates) if s)])
+    return " ".join([f"{text}.", *(s.text for s in map(formatter.format, templates) if s)])
 
 
 # -- alternatives, unknowns and all causes ---------------------------------------------------------
@@ -411,7 +422,7 @@ def alternatives(
     diagnosis: Diagnosis,
     kind: SymptomKind,
     signal_set: SignalSet,
-    sure: float,
+    confidence: float,
 ) -> list[Alternative]:
     """Return other possible categories, and why they were ruled out."""
     stated: dict[str, str] = {}
@@ -423,16 +434,16 @@ def alternatives(
             if name not in (None, category) and other.cause.kind not in ("run", "wait"):
                 title = other.cause.entry.title
                 stated.setdefault(str(name), f"Also seen: {title}. {CONSEQUENCE}")
-    for entry in _said("ruled_out"):
-        held = causes.condition(entry["if"], "ruled_out").evaluate(signal_set).tri is Tri.YES
-        said = Speaker(signal_set).say(entry["say"]) if held else None
-        if said is not None and entry["category"] not in (category, *stated):
-            stated[entry["category"]] = said.text
+    for entry in _templates("ruled_out"):
+        applies = causes.condition(entry["if"], "ruled_out").evaluate(signal_set).tri is Tri.YES
+        sentence = SentenceFormatter(signal_set).format(entry["say"]) if applies else None
+        if sentence is not None and entry["category"] not in (category, *stated):
+            stated[entry["category"]] = sentence.text
     kept = list(stated.items())[:OTHERS] or [
         (HEALTHY, "A success criterion was missed or not measured.")
     ]
     return [
-        {"category": name, "confidence": round((1 - sure) / len(kept), 2), "why_not": why}
+        {"category": name, "confidence": round((1 - confidence) / len(kept), 2), "why_not": why}
         for name, why in kept
     ]
 
@@ -450,7 +461,7 @@ def unknowns(
     """
     rows = _disturbances(signal_set)
     if diagnosis.category == HEALTHY and signal_set.value("delivery_delay") is None:
-        rows.append(_said("deliveries_unseen"))
+        rows.append(_templates("deliveries_unseen"))
     cause = diagnosis.cause
     before = states[: states.index(cause)] if cause in states else states
     for state in before:
@@ -468,16 +479,16 @@ def unknowns(
             first = by_reason.setdefault(row["why"], row)
             if first is not row:
                 first["what"] += f", {row['what']}"
-        rows = [_said("clients_unseen"), *by_reason.values()]
+        rows = [_templates("clients_unseen"), *by_reason.values()]
     return rows[:12]
 
 
 def _disturbances(signal_set: SignalSet) -> list[Unknown]:
     """Return what is unknown because of a host, a clock or the collector itself."""
     rows: list[Unknown] = []
-    speaks = Speaker(signal_set)
-    for entry in _said("disturbances"):
-        what, why = speaks.say(entry["what"]), speaks.say(entry["why"])
+    formatter = SentenceFormatter(signal_set)
+    for entry in _templates("disturbances"):
+        what, why = formatter.format(entry["what"]), formatter.format(entry["why"])
         if signal_set.value(entry["signal"]) not in (None, 0, "none") and what and why:
             text = what.text[:1].lower() + what.text[1:]
             rows.append({"signal": entry["signal"], "what": text, "why": why.text})

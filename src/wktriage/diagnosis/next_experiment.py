@@ -20,7 +20,7 @@ from wktriage.core.model import SignalSet, Tri
 from wktriage.diagnosis import signals, typed_predicates
 from wktriage.diagnosis.document import Experiment, Hypothesis
 from wktriage.diagnosis.settings import Setting
-from wktriage.diagnosis.text import Speaker
+from wktriage.diagnosis.text import SentenceFormatter
 from wktriage.request import knobs, scenarios
 from wktriage.request.request import NODE_ENV
 from wktriage.request.workload import INTEGERS, KEYS
@@ -96,7 +96,7 @@ class Run:
 def propose(
     name: str,
     run: Run,
-    speaker: Speaker,
+    formatter: SentenceFormatter,
     suspect: Setting | None = None,
     seen: SignalSet | None = None,
     *,
@@ -114,7 +114,7 @@ def propose(
         name = "refused_setting"
     if run.mode == ATTACHED:
         name = knobs.hypotheses()[name].attached or name
-    hypothesis, experiment = hypothetical(name, run, speaker, suspect, seen)
+    hypothesis, experiment = hypothetical(name, run, formatter, suspect, seen)
     if isolate and suspect is None:
         experiment = msgspec.convert(_isolate(run) | _NO_TERMS, Experiment)
     return hypothesis, experiment
@@ -123,7 +123,7 @@ def propose(
 def hypothetical(
     name: str,
     run: Run,
-    speaker: Speaker,
+    formatter: SentenceFormatter,
     suspect: Setting | None = None,
     seen: SignalSet | None = None,
 ) -> tuple[Hypothesis, Experiment]:
@@ -134,21 +134,21 @@ def hypothetical(
         "value": suspect.value if suspect is not None else "",
         "shipped": (suspect.shipped if suspect is not None else None) or "not known",
     }
-    speaker = replace(speaker, words={**speaker.words, **words})
-    experiment = _experiment(entry, run, speaker)
-    experiment |= _terms(entry, experiment, run, speaker, seen)
+    formatter = replace(formatter, words={**formatter.words, **words})
+    experiment = _experiment(entry, run, formatter)
+    experiment |= _terms(entry, experiment, run, formatter, seen)
     hypothesis: Hypothesis = {
         "id": name,
-        "statement": _say(speaker, entry.statement),
-        "falsification_test": _say(speaker, entry.falsification_test),
+        "statement": _format(formatter, entry.statement),
+        "falsification_test": _format(formatter, entry.falsification_test),
         "variable": experiment["variable"],
     }
     return hypothesis, msgspec.convert(experiment, Experiment)
 
 
-def _say(speaker: Speaker, template: str) -> str:
-    said = speaker.say(template, whole=True)
-    return said.text if said is not None else ""
+def _format(formatter: SentenceFormatter, template: str) -> str:
+    sentence = formatter.format(template, whole=True)
+    return sentence.text if sentence is not None else ""
 
 
 def must_isolate(run: Run) -> bool:
@@ -166,7 +166,7 @@ def _terms(
     entry: knobs.Hypothesis,
     experiment: Mapping[str, Any],
     run: Run,
-    speaker: Speaker,
+    formatter: SentenceFormatter,
     seen: SignalSet | None,
 ) -> dict[str, Any]:
     """Return who does the experiment, its expectation, and how manual steps are checked.
@@ -179,7 +179,7 @@ def _terms(
         terms["by"] = "nobody"
     elif isinstance(plan, knobs.StateChange):
         if plan.person is not None:
-            action, check = _say(speaker, plan.person), _check(str(plan.check), seen)
+            action, check = _format(formatter, plan.person), _check(str(plan.check), seen)
             terms |= {"by": "person", "action": action, "check": check}
     elif not isinstance(plan, knobs.Recur) and (expect := unmet(entry.expect, seen)) is not None:
         terms |= {"expect": expect, "falsified_if": f"not ({expect})"}
@@ -225,9 +225,9 @@ def of_setting(suspect: Setting) -> str:
     return SHIPPED if suspect.kind == "config" else OWN
 
 
-def _experiment(entry: knobs.Hypothesis, run: Run, speaker: Speaker) -> dict[str, Any]:
+def _experiment(entry: knobs.Hypothesis, run: Run, formatter: SentenceFormatter) -> dict[str, Any]:
     """Return kind, variable, old and new value of an experiment, with its command."""
-    plan, setting = entry.experiment, speaker.words["setting"]
+    plan, setting = entry.experiment, formatter.words["setting"]
     turned: tuple[str, str, Any, Any, str | None]
     before: Any
     match plan:
@@ -239,13 +239,13 @@ def _experiment(entry: knobs.Hypothesis, run: Run, speaker: Speaker) -> dict[str
             before = run.node_env.get(setting, "set")
             turned = "config", setting, before, "not set", _command(run, unset=setting)
         case knobs.OwnWorkload():
-            shipped = speaker.words["shipped"]
+            shipped = formatter.words["shipped"]
             own = int(shipped) if setting in INTEGERS else shipped
             command = _command(run, change={setting: own})
             turned = "workload", setting, run.workload.get(setting), own, command
         case knobs.StateChange():
             command = _command(run, scenario=plan.scenario, mode=plan.mode, duration=plan.duration)
-            turned = "state", _say(speaker, plan.variable), plan.from_, plan.to, command
+            turned = "state", _format(formatter, plan.variable), plan.from_, plan.to, command
         case knobs.ConfigChange():
             knob = knobs.load()[plan.knob]
             # 0 means that the node chooses the value.
@@ -259,8 +259,8 @@ def _experiment(entry: knobs.Hypothesis, run: Run, speaker: Speaker) -> dict[str
             turned = "workload", knob.name, before, after, _command(run, change={knob.name: after})
     return {
         **dict(zip(("kind", "variable", "from", "to", "command"), turned, strict=True)),
-        "expected_result": _say(speaker, entry.expected_result),
-        "stop_condition": _say(speaker, entry.stop_condition),
+        "expected_result": _format(formatter, entry.expected_result),
+        "stop_condition": _format(formatter, entry.stop_condition),
     }
 
 

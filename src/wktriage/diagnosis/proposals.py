@@ -46,12 +46,12 @@ def proposals(bundle: Bundle) -> list[Proposal]:
     for place, setting in enumerate(suspected):
         name = of_setting(setting)
         cause = name if place == 0 else setting.name
-        found[cause] = _proposal(name, reading.sure / len(suspected), reading, cause, setting)
+        found[cause] = _proposal(name, reading.confidence / len(suspected), reading, cause, setting)
     names = [state.cause.entry.hypothesis for state in diagnosis.others]
     if reading.hypothesis != UNEXPLAINED or not names:
         names.insert(0, reading.hypothesis)
     for place, name in enumerate(dict.fromkeys(names)):
-        share = reading.sure if place == 0 else (1 - reading.sure) / len(names)
+        share = reading.confidence if place == 0 else (1 - reading.confidence) / len(names)
         found.setdefault(name, _proposal(name, share, reading, name))
     return list(found.values())
 
@@ -59,10 +59,10 @@ def proposals(bundle: Bundle) -> list[Proposal]:
 def _proposal(
     name: str, share: float, reading: Reading, cause: str, setting: Setting | None = None
 ) -> Proposal:
-    made = next_experiment.hypothetical(
-        name, reading.run, reading.speaker, setting, reading.signals
+    proposed = next_experiment.hypothetical(
+        name, reading.run, reading.formatter, setting, reading.signals
     )
-    return Proposal(cause, share, *made)
+    return Proposal(cause, share, *proposed)
 
 
 @dataclass(frozen=True)

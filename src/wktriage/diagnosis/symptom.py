@@ -8,7 +8,8 @@ send in twelve thousand does not hide that half of the messages were never sent:
 - ``failed_sends``: sends that failed.
 - ``failed_receives``: messages that were sent, but did not arrive.
 - ``displaced``: messages that were not sent because of earlier failures. The simulator limits the
-  messages in flight, and a failed one counts as in flight for :data:`HELD_S` (Little's law). Only
+  messages in flight, and a failed one counts as in flight for :data:`SENDACK_TIMEOUT_S`
+  (Little's law). Only
   an upper bound of the limit is known. So if most attempts in an interval failed, at least the same
   share of the messages that were not attempted counts as displaced, too.
 - ``not_sent``: all other messages that were not sent.
@@ -29,7 +30,7 @@ from wktriage.diagnosis import predicates, signals
 from wktriage.diagnosis.document import Impact
 from wktriage.diagnosis.predicates import kleene_and, kleene_or
 
-HELD_S = 5.0
+SENDACK_TIMEOUT_S = 5.0
 """How long a failed message counts as in flight, in seconds: the simulator's timeout for a sendack
 and for a receive (WuKongIM, internal/bench/workload/person.go, defaultWorkloadTimeout)."""
 
@@ -265,7 +266,7 @@ def _displaced(
     )
     if offered is None or not limit:
         return None
-    return min(gap, max(holding * HELD_S * offered / limit, beside or 0.0))
+    return min(gap, max(holding * SENDACK_TIMEOUT_S * offered / limit, beside or 0.0))
 
 
 def _slow(

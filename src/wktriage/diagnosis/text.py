@@ -32,7 +32,7 @@ LIKELY, POSSIBLE = 0.85, 0.5
 the fault lab don't justify a finer scale (docs/measurements.md)."""
 
 
-def sure(confidence: float) -> str:
+def confidence_word(confidence: float) -> str:
     """Return the word for a confidence (0 to 1): likely, possible or unclear."""
     if confidence >= LIKELY:
         return "likely"
@@ -108,7 +108,7 @@ class Sentence:
 
 
 @dataclass(frozen=True)
-class Speaker:
+class SentenceFormatter:
     """Fills templates of sentences with measured values.
 
     ``{a_signal}`` becomes its value (on a node at fault, if it has values by node), and
@@ -121,7 +121,7 @@ class Speaker:
     nodes: tuple[str, ...] = ()
     words: Mapping[str, str] = field(default_factory=dict)
 
-    def say(self, template: str, *, whole: bool = False) -> Sentence | None:
+    def format(self, template: str, *, whole: bool = False) -> Sentence | None:
         """Return the sentence, or None if a value in it is unknown or zero.
 
         With ``whole``, it is always returned, and such values are shown as they are.

@@ -40,7 +40,7 @@ from wktriage.diagnosis.document import Measurement, Verdict
 from wktriage.diagnosis.drilldown import Diagnosis
 from wktriage.diagnosis.evidence_summary import evidence_lines
 from wktriage.diagnosis.symptom import Symptom
-from wktriage.diagnosis.text import POSSIBLE, Speaker, clean, criteria
+from wktriage.diagnosis.text import POSSIBLE, SentenceFormatter, clean, criteria
 from wktriage.request import scenarios
 
 SCHEMA_VERSION: Final = 2
@@ -54,11 +54,11 @@ SCENARIO_CAP = 20_000
 SHORTEST = 20
 """Shortest window to propose, in seconds: two updates of the simulator's counters."""
 
-SURE = dict.fromkeys((HEALTHY, "run", "client", "event", "limit"), 0.95)
-SURE |= {"code": 0.9, "link": 0.9, "start": 0.85, "wait": 0.85}
+CONFIDENCE = dict.fromkeys((HEALTHY, "run", "client", "event", "limit"), 0.95)
+CONFIDENCE |= {"code": 0.9, "link": 0.9, "start": 0.85, "wait": 0.85}
 """How often a verdict is right if no evidence is missing, by the kind of its cause."""
-SURE_UNEXPLAINED, SURE_BESIDE_FULL_HOST, SURE_OF_NOTHING = 0.4, 0.8, 0.05
-SURE_IF_CONTESTED = 0.7
+CONFIDENCE_UNEXPLAINED, CONFIDENCE_ON_FULL_HOST, MIN_CONFIDENCE = 0.4, 0.8, 0.05
+CONFIDENCE_IF_CONTESTED = 0.7
 """If the evidence fits both a line of code and a slow disk, link or host."""
 FULL = 0.9
 """From this CPU usage of the host on, times say little about a single node."""
@@ -81,14 +81,14 @@ class Reading:
     locations: Sequence[Location]
 
     @property
-    def speaker(self) -> Speaker:
+    def formatter(self) -> SentenceFormatter:
         """Fills sentences about the cause."""
-        speaks = explanation.speaker(self.signals, self.diagnosis.cause)
-        commands = explanation.undo(self.bundle, speaks.nodes)
-        words = {**speaks.words, **commands}
+        formatter = explanation.formatter_for(self.signals, self.diagnosis.cause)
+        commands = explanation.undo(self.bundle, formatter.nodes)
+        words = {**formatter.words, **commands}
         if place := self.diagnosis.code:
             words |= {"place": named(place.frame), "error": place.error or ""}
-        return replace(speaks, words=words)
+        return replace(formatter, words=words)
 
     @property
     def hypothesis(self) -> str:
@@ -106,28 +106,28 @@ class Reading:
         return _OF_OPEN_STAGES.get(stage, next_experiment.UNEXPLAINED)
 
     @cached_property
-    def sure(self) -> float:
+    def confidence(self) -> float:
         """The confidence of the verdict, as a probability (0 to 1)."""
         kind = self.diagnosis.kind
         if not kind and self.diagnosis.category == ABSTAIN:
-            return SURE_OF_NOTHING
+            return MIN_CONFIDENCE
         # Without a known cause, most of the time must pass in the part that is named.
         where = self.diagnosis.stage if self.diagnosis.cause is None else ""
-        unexplained = POSSIBLE if self.breakdown.holds_most(where) else SURE_UNEXPLAINED
-        sure = SURE.get(kind or self.diagnosis.category, unexplained)
+        unexplained = POSSIBLE if self.breakdown.holds_most(where) else CONFIDENCE_UNEXPLAINED
+        confidence = CONFIDENCE.get(kind or self.diagnosis.category, unexplained)
         busy, cause = self.signals.value("host_cpu_busy"), self.diagnosis.cause
         full = isinstance(busy, int | float) and busy >= FULL
         inferred = kind in ("link", "start", "wait") or (cause and cause.cause.entry.inferred)
         # A host without CPU rarely makes sends fail by itself, but it hides what does.
         failed = self.symptom.missed[symptom.FAILED_SENDS] is Tri.YES
         if full and inferred and (failed or self.diagnosis.category != "local_capacity"):
-            sure = min(sure, SURE_BESIDE_FULL_HOST)
+            confidence = min(confidence, CONFIDENCE_ON_FULL_HOST)
         # Times since the nodes started are a mix of the window and what came before it.
         if kind == "wait" and self.bundle.scraped_once:
-            sure = min(sure, POSSIBLE)
+            confidence = min(confidence, POSSIBLE)
         if self.diagnosis.contested:
-            sure = min(sure, SURE_IF_CONTESTED)
-        return round(max(SURE_OF_NOTHING, sure * (1 - self._damage)), 2)
+            confidence = min(confidence, CONFIDENCE_IF_CONTESTED)
+        return round(max(MIN_CONFIDENCE, confidence * (1 - self._damage)), 2)
 
     @property
     def _damage(self) -> float:
@@ -207,11 +207,11 @@ def judge(bundle: Bundle, healthy: Bundle | None = None) -> Verdict:
     """Return the verdict of a bundle, sharpened by the profiles of a ``healthy`` run if given."""
     reading = read(bundle, healthy)
     signal_set, diagnosis, run = reading.signals, reading.diagnosis, reading.run
-    category, sure = diagnosis.category, reading.sure
+    category, confidence = diagnosis.category, reading.confidence
     component, nodes = _where(bundle, diagnosis)
     suspect = next(iter(reading.suspects), None)
     hypothesis, experiment = next_experiment.propose(
-        reading.hypothesis, run, reading.speaker, suspect, signal_set, isolate=reading.isolate
+        reading.hypothesis, run, reading.formatter, suspect, signal_set, isolate=reading.isolate
     )
     if remedy := explanation.of_baseline(bundle, diagnosis, "next_step"):
         experiment["action"] = remedy
@@ -232,7 +232,7 @@ def judge(bundle: Bundle, healthy: Bundle | None = None) -> Verdict:
         "headline": explanation.headline(bundle, diagnosis, signal_set, reading.locations),
         "category": category,
         "component": component,
-        "confidence": sure,
+        "confidence": confidence,
         "nodes": list(nodes),
         "since": since,
         "since_not_before": not_before,
@@ -242,7 +242,9 @@ def judge(bundle: Bundle, healthy: Bundle | None = None) -> Verdict:
             *explanation.worth_a_look(diagnosis, reading.locations),
             *explanation.growing(signal_set),
         ],
-        "alternatives": explanation.alternatives(diagnosis, reading.symptom.kind, signal_set, sure),
+        "alternatives": explanation.alternatives(
+            diagnosis, reading.symptom.kind, signal_set, confidence
+        ),
         "unknown": explanation.unknowns(
             diagnosis, reading.states, signal_set, at_gateways=reading.symptom.at_gateways
         ),
@@ -259,7 +261,7 @@ def judge(bundle: Bundle, healthy: Bundle | None = None) -> Verdict:
         "hypothesis": hypothesis,
         "next_experiment": experiment,
         "fix_eligibility": eligibility.assess(
-            category, component, sure, nodes, places[0] if diagnosis.code else None
+            category, component, confidence, nodes, places[0] if diagnosis.code else None
         ),
         "symptom": reading.symptom.as_dict(),
         "breakdown": reading.breakdown.as_dict(),

@@ -18,7 +18,7 @@ from wktriage.core import categories, git
 from wktriage.core.errors import UsageError
 from wktriage.core.json_files import read_object
 from wktriage.core.suggestions import did_you_mean
-from wktriage.diagnosis.text import POSSIBLE, sure
+from wktriage.diagnosis.text import POSSIBLE, confidence_word
 from wktriage.experiment import gotest, runner
 from wktriage.experiment.bench import Bench
 from wktriage.experiment.case import VERDICT, Answer, Case, Condition
@@ -137,7 +137,7 @@ def _unnamed(verdict: Mapping[str, Any]) -> str | None:
     in_code = any(step.get("level") == "code" for step in verdict.get("walk", ()))
     if (server or in_code) and confidence >= POSSIBLE:
         return None
-    blamed = f"{category}, {component}, {sure(confidence)}"
+    blamed = f"{category}, {component}, {confidence_word(confidence)}"
     return f"The verdict does not blame a part of the server: {blamed}."
 
 

@@ -90,12 +90,12 @@ def list_incidents(root: Path) -> list[Incident]:
     incidents = []
     file = root / "shared.yml"
     extra = load_typed(file, Shared) if file.is_file() else Shared()
-    for directory, said in ((root, Shared()), (root / "shared", extra)):
+    for directory, overrides in ((root, Shared()), (root / "shared", extra)):
         path = directory / labels.LABELS
         for label in labels.read(path) if path.is_file() else ():
             known = msgspec.structs.asdict(label)
-            known["title"] = label.title or said.titles.get(label.bundle) or label.fault
-            known["baseline"] = label.baseline or said.baseline
+            known["title"] = label.title or overrides.titles.get(label.bundle) or label.fault
+            known["baseline"] = label.baseline or overrides.baseline
             archive = directory / f"{label.bundle}.tar.xz"
             incidents.append(Incident(**known, archive=archive, shared=directory != root))
     return incidents

@@ -19,7 +19,7 @@ from wktriage.core.paths import do_without_account
 from wktriage.core.private_files import umask
 from wktriage.core.terminal import visible
 from wktriage.plugin_support import console
-from wktriage.plugin_support.result_file import tell
+from wktriage.plugin_support.result_file import update_result
 from wktriage.request.request import (
     FOREIGN_PREFIXES,
     HOST_SETTINGS,
@@ -87,7 +87,7 @@ class TriageAction(ActionBase):  # type: ignore[misc]
             with umask(0o077):
                 return self.act(arguments, dict(task_vars or {}))
         except TriageError as exc:
-            tell(exit_code=exc.exit_code)
+            update_result(exit_code=exc.exit_code)
             raise AnsibleActionFail(str(exc)) from None
 
     @abstractmethod

@@ -11,7 +11,7 @@ from wktriage.core.json_files import read_object, write_object
 RESULT_FILE = "WKTRIAGE_RESULT_FILE"
 
 
-def tell(**facts: Any) -> None:
+def update_result(**facts: Any) -> None:
     """Pass facts from a plugin to the ``wktriage`` command; later ones replace earlier ones.
 
     Does nothing if ansible-playbook was started directly.

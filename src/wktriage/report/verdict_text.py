@@ -12,7 +12,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from wktriage.diagnosis.text import clean, show, sure
+from wktriage.diagnosis.text import clean, confidence_word, show
 
 NODES_SHOWN, REASONS_SHOWN, MISMATCHES_SHOWN, DIGEST_SHOWN = 6, 3, 5, 16
 IMPACTS = {
@@ -204,7 +204,7 @@ def rows(
     """
     step = verdict.get("next_experiment") or {}
     confidence = verdict.get("confidence")
-    likely = sure(confidence) if isinstance(confidence, int | float) else None
+    likely = confidence_word(confidence) if isinstance(confidence, int | float) else None
     check, fix = step.get("check") or step.get("expect"), verdict.get("fix_eligibility") or {}
     other = (verdict.get("alternatives") or [{}])[0]
     reasons = [reason.get("text") for reason in verdict.get("reasons") or ()]

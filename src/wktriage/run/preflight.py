@@ -140,10 +140,10 @@ def is_down(answer: Mapping[str, Any]) -> bool:
 
 def why_silent(answer: Mapping[str, Any]) -> str:
     """Return why a host could not be probed, from the result of the failed task."""
-    said = " ".join(str(answer.get("msg") or "no answer").split()).removeprefix("Task failed: ")
+    message = " ".join(str(answer.get("msg") or "no answer").split()).removeprefix("Task failed: ")
     remedies = {
         "host key": "log in once with ssh, to see its key and accept it",
         "interpreter": "install Python 3.8 or newer, or set ansible_python_interpreter",
     }
-    todo = [remedy for words, remedy in remedies.items() if words in said.lower()]
-    return f"{said} ({todo[0]})" if todo else said
+    todo = [remedy for words, remedy in remedies.items() if words in message.lower()]
+    return f"{message} ({todo[0]})" if todo else message

@@ -238,7 +238,7 @@ class Watch:
         self._problems = Problems()
         self._waiting: dict[str, str] = {}
         self._disk_warned = -HOUR
-        self._told: dict[tuple[str, str], float] = {}
+        self._reported_at: dict[tuple[str, str], float] = {}
         self._written: deque[float] = deque(maxlen=an_hour)
         self._writer: threading.Thread | None = None
         self._news: deque[str] = deque()
@@ -429,9 +429,9 @@ class Watch:
                     quantity: [point for point in list(points) if point[0] > now - span]
                     for quantity, points in dict(self._history.get(key, {})).items()
                 }
-                for signal, text in growth.told(recent, room).items():
-                    if now - self._told.get((name, signal), 0.0) >= DAY:
-                        self._told[name, signal] = now
+                for signal, text in growth.forecasts(recent, room).items():
+                    if now - self._reported_at.get((name, signal), 0.0) >= DAY:
+                        self._reported_at[name, signal] = now
                         found.append(f"{name}'s {text}.{self._holder(node, signal)}")
         return found
 

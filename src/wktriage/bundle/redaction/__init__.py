@@ -173,7 +173,7 @@ def _profile(data: bytes, redactor: Redactor) -> bytes:
         # Nearly all strings are these, which the compiler wrote.
         symbols = {n for f in profile.function for n in (f.name, f.system_name, f.filename)}
         others = {n: text for n, text in enumerate(strings) if n not in symbols}
-        keys = {n for n, text in others.items() if vocabulary.says_secret(_decoded(text))}
+        keys = {n for n, text in others.items() if vocabulary.names_secret(_decoded(text))}
         hidden = {text for text in others.values() if _lines(text, redactor) != text}
         for sample in profile.sample if keys else ():
             for label in sample.label:

@@ -16,7 +16,7 @@ from functools import lru_cache
 from urllib.parse import unquote
 
 from wktriage.bundle.redaction import vocabulary
-from wktriage.bundle.redaction.vocabulary import SPOKEN, WORDS, any_of, one_of, says_secret
+from wktriage.bundle.redaction.vocabulary import PROSE_WORD, WORDS, any_of, names_secret, one_of
 
 Span = tuple[int, int]
 
@@ -56,8 +56,10 @@ _MARK = re.compile("|".join(WORDS["marks"]).encode())
 @lru_cache(maxsize=65536)
 def _hints(word: bytes) -> bool:
     text = word.decode("utf-8", "replace")
-    told = says_secret(text) or vocabulary.has_word(text, "talk") or vocabulary.is_random(text)
-    return told or _HINT.search(text) is not None
+    mentions_secret = (
+        names_secret(text) or vocabulary.has_word(text, "talk") or vocabulary.is_random(text)
+    )
+    return mentions_secret or _HINT.search(text) is not None
 
 
 def suspicious(data: bytes) -> bool:
@@ -84,7 +86,7 @@ def webhook_tokens(text: str, name: str) -> Iterator[Span]:
 
 def _named(text: str) -> Iterator[Span]:
     """Yield values of names such as "password", and unknown words in sentences about secrets."""
-    position, told = 0, False
+    position, mentions_secret = 0, False
     while match := _NAME.search(text, position):
         position = match.end()
         name = match[0].strip("-.")
@@ -92,16 +94,16 @@ def _named(text: str) -> Iterator[Span]:
             lead = _LEAD.search(text, max(0, match.start() - 32), match.start())
             name = f"{lead[1]}_{name}" if lead else name
         # Redis has a command AUTH.
-        strong = says_secret(name) or name == "AUTH"
-        told |= vocabulary.has_word(name, "talk")
+        strong = names_secret(name) or name == "AUTH"
+        mentions_secret |= vocabulary.has_word(name, "talk")
         if not strong and not vocabulary.weak(name):
             continue
         # The next word is the value of an option.
         option = match[0][0] == "-" and _BLANK.match(text, position)
         sign = _SIGN.match(text, position) or option
         if not sign:
-            speaks = text[match.start() - 1 : match.start()] not in ("/", ".", "=")
-            told |= strong and speaks and name.lower() not in WORDS["rare"]
+            in_prose = text[match.start() - 1 : match.start()] not in ("/", ".", "=")
+            mentions_secret |= strong and in_prose and name.lower() not in WORDS["rare"]
             after = _NEXT.match(text, position)
             if after and vocabulary.stands_out(name, after[1]):
                 yield after.span(1)
@@ -116,19 +118,19 @@ def _named(text: str) -> Iterator[Span]:
             continue
         if bare and _MORE_WORDS.match(text, ends):
             # A sentence: "password: must be set".
-            told |= strong
+            mentions_secret |= strong
             if vocabulary.is_known(hidden):
                 continue
         if vocabulary.is_secret(name, hidden):
             yield begins, ends
-            told, position = told or strong, ends
-    if told:
+            mentions_secret, position = mentions_secret or strong, ends
+    if mentions_secret:
         yield from _odd(text)
 
 
 def _odd(text: str) -> Iterator[Span]:
     """Yield the words of a sentence that are not known, and name no user, host or place."""
-    words, before = list(SPOKEN.finditer(text)), ""
+    words, before = list(PROSE_WORD.finditer(text)), ""
     # A single word is a name, not a sentence.
     for match in words if len(words) > 1 else ():
         word, last = match[0].rstrip(".:!?"), before.rstrip(":")
@@ -136,12 +138,12 @@ def _odd(text: str) -> Iterator[Span]:
             passed = True
         elif word.isalpha():
             # The word list has few words of other languages.
-            passed = not (word.isascii() or before != last or says_secret(last))
+            passed = not (word.isascii() or before != last or names_secret(last))
         else:
             named = word[-1:] == "=" and text[match.end() : match.end() + 1] in ('"', "'")
             passed = bool(named or _OTHER.fullmatch(word))
         passed |= last in WORDS["who"]
-        passed |= last in WORDS["where"] and not (":" in word or vocabulary.is_made_up(word))
+        passed |= last in WORDS["where"] and not (":" in word or vocabulary.looks_generated(word))
         if not (passed or vocabulary.is_harmless(word)):
             yield match.start(), match.start() + len(word)
         before = match[0].lower()

@@ -16,7 +16,7 @@ from typing import Any
 
 from wktriage.bundle.redaction import detection, vocabulary
 from wktriage.bundle.redaction.detection import lowered
-from wktriage.bundle.redaction.vocabulary import says_secret
+from wktriage.bundle.redaction.vocabulary import names_secret
 from wktriage.core.json_files import parse_object
 from wktriage.core.text import HIDDEN
 
@@ -47,7 +47,7 @@ def _writings(secret: str) -> dict[str, str]:
         forms += [whole, whole.replace("+", "-").replace("/", "_")]
     heads = {form[:24]: form for form in map(lowered, forms) if len(form) >= 8}
     plain = lowered(secret)
-    odd = (n for n in range(8, len(plain)) if vocabulary.is_made_up(plain[:n], 8))
+    odd = (n for n in range(8, len(plain)) if vocabulary.looks_generated(plain[:n], 8))
     return {**heads, plain[: next(odd, len(plain))]: plain}
 
 
@@ -73,7 +73,9 @@ class Redactor:
         for word in map(str.strip, value.splitlines() if named else re.split("[\n/?&=]", value)):
             odd = len(word) >= 6 and not word.isalpha() and not vocabulary.is_plain("", word)
             odd |= LONG_NUMBER.fullmatch(word) is not None
-            if (named and odd) or (len(word) >= 16 and (named or vocabulary.is_made_up(word, 16))):
+            if (named and odd) or (
+                len(word) >= 16 and (named or vocabulary.looks_generated(word, 16))
+            ):
                 self._know([word])
 
     def _know(self, secrets: Iterable[str]) -> None:
@@ -131,11 +133,11 @@ class Redactor:
         as configuration.
         """
         if isinstance(value, dict):
-            below = below or says_secret(name)
+            below = below or names_secret(name)
             # In {"reason": "token mismatch", "got": "..."}, the value of "got" is a token.
             texts = (text for text in value.values() if isinstance(text, str))
-            told = any(says_secret(word) for text in texts for word in text[:200].split())
-            secret = vocabulary.WORDS["told"] if told else ()
+            about_secret = any(names_secret(word) for text in texts for word in text[:200].split())
+            secret = vocabulary.WORDS["compared"] if about_secret else ()
             return {
                 self.text(key): self.settings(inner, (key,))
                 if key in ENVIRONMENTS
@@ -143,8 +145,8 @@ class Redactor:
                 for key, inner in value.items()
             }
         if isinstance(value, list):
-            named = zip(value, self._told(value, name), strict=True)
-            return [self.document(item, told, below=below) for item, told in named]
+            named = zip(value, self._item_names(value, name), strict=True)
+            return [self.document(item, key, below=below) for item, key in named]
         if not isinstance(value, str | int):
             return value
         text = str(value)
@@ -168,14 +170,14 @@ class Redactor:
         if isinstance(value, dict):
             return {key: self._setting(inner, (*path, str(key))) for key, inner in value.items()}
         if isinstance(value, list):
-            named = zip(value, self._told(value, *path[-1:]), strict=True)
+            named = zip(value, self._item_names(value, *path[-1:]), strict=True)
             # NAME=value has a name of its own.
             return [
-                self._setting(item, path if _ASSIGNED.match(str(item)) else (*path, told))
-                for item, told in named
+                self._setting(item, path if _ASSIGNED.match(str(item)) else (*path, key))
+                for item, key in named
             ]
         text, name = str(value), path[-1] if path else ""
-        secret = any(map(says_secret, path)) and not vocabulary.is_about(name)
+        secret = any(map(names_secret, path)) and not vocabulary.is_about(name)
         # A section such as [secrets] also has paths and small numbers that are not secret.
         owner = "_".join(path[-2:]) if LONG_NUMBER.fullmatch(text) else name
         if not any(vocabulary.is_secret_setting(each, text) for each in (name, owner)):
@@ -200,12 +202,12 @@ class Redactor:
         digest = hmac.digest(self._key, text.encode("utf-8", "replace"), "sha256").hex()[:8]
         return f"{HIDDEN}-{digest}" if self._key else HIDDEN
 
-    def _told(self, items: list[Any], name: str = "") -> list[str]:
+    def _item_names(self, items: list[Any], name: str = "") -> list[str]:
         """Return a name for each item: in a command, an option can make the next item a secret."""
         text = " ".join(item for item in items if isinstance(item, str))
         spans = detection.find(text, {}) if self.suspects(text.encode("utf-8", "replace")) else ()
-        told = [text[start:end] for start, end, _ in spans if end > start]
-        return ["secret" if any(part in str(item) for part in told) else name for item in items]
+        secrets = [text[start:end] for start, end, _ in spans if end > start]
+        return ["secret" if any(part in str(item) for part in secrets) else name for item in items]
 
 
 def _documented(path: tuple[str, ...]) -> bool:

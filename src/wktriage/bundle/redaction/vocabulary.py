@@ -39,9 +39,9 @@ _PLAIN = re.compile("|".join([*WORDS["plain"], *WORDS["blank"]]), re.I)
 _BLANK, _PUBLIC = one_of("blank", re.I), one_of("public", re.I)
 _PLACE, _ORDINARY = one_of("places"), one_of("ordinary")
 _CODE, _ID = one_of("codes", re.I), one_of("ids", re.I)
-_MADE_UP = re.compile(r"(?=\D*\d)(?=[\W\d_]*[^\W\d_])[^/:]{6,}")
+_GENERATED = re.compile(r"(?=\D*\d)(?=[\W\d_]*[^\W\d_])[^/:]{6,}")
 _HOST = re.compile(r"\A\w+://[\w.:\[\]-]+")
-SPOKEN = re.compile(r"""[^\s"'`<>(){}\[\],;|“”]++""")
+PROSE_WORD = re.compile(r"""[^\s"'`<>(){}\[\],;|“”]++""")
 """A word of a sentence, including characters that addresses and passwords may have."""
 
 
@@ -51,7 +51,7 @@ def _words(name: str) -> tuple[str, ...]:
 
 
 @lru_cache(maxsize=8192)
-def says_secret(name: str) -> bool:
+def names_secret(name: str) -> bool:
     """Return whether a name has a secret value: API_TOKEN_V2, dbPassword, 密码."""
     words = _words(name)
     if not words or is_about(name) or (words[-1] in SHORT_NAMES and has_word(name, "data")):
@@ -102,7 +102,7 @@ def is_secret_setting(name: str, value: str) -> bool:
     """Return whether a setting is secret by its name alone, even if it is a number or a path."""
     # The shell keeps its working directory in PWD.
     other = has_word(name, "amounts") or _PUBLIC.search(name) or name in ("PWD", "OLDPWD")
-    return says_secret(name) and not other and not _BLANK.fullmatch(value.strip())
+    return names_secret(name) and not other and not _BLANK.fullmatch(value.strip())
 
 
 def is_code(name: str, value: str) -> bool:
@@ -110,25 +110,25 @@ def is_code(name: str, value: str) -> bool:
     return value.isdigit() and len(value) >= 4 and _CODE.search(name) is not None
 
 
-def is_made_up(value: str, length: int = 6) -> bool:
+def looks_generated(value: str, length: int = 6) -> bool:
     """Return whether a word looks made up: letters and digits, but not a path, time or call."""
-    made_up = len(value) >= length and _MADE_UP.fullmatch(value) and not is_plain("", value)
-    return bool(made_up) and (length == 6 or not _ORDINARY.fullmatch(value))
+    generated = len(value) >= length and _GENERATED.fullmatch(value) and not is_plain("", value)
+    return bool(generated) and (length == 6 or not _ORDINARY.fullmatch(value))
 
 
 def stands_out(name: str, word: str) -> bool:
     """Return whether a word after a name must be its value, even without a sign between them."""
-    odd = is_made_up(word, weak(name) or 6) and not is_harmless(word)
+    odd = looks_generated(word, weak(name) or 6) and not is_harmless(word)
     return odd or is_code(name, word)
 
 
 def is_secret(name: str, value: str) -> bool:
     """Return whether a value is secret because of its name; a description ("expired") is not."""
-    if not says_secret(name):
-        return is_made_up(value, weak(name) or len(value) + 1)
+    if not names_secret(name):
+        return looks_generated(value, weak(name) or len(value) + 1)
     # "pass" may also mean a pass over data.
-    said = is_known(value) if name.lower() == "pass" else value.lower() in WORDS["said"]
-    return not (said or is_plain(name, value) or _STEMS.match(value))
+    is_status = is_known(value) if name.lower() == "pass" else value.lower() in WORDS["status"]
+    return not (is_status or is_plain(name, value) or _STEMS.match(value))
 
 
 @lru_cache(maxsize=65536)
@@ -153,8 +153,8 @@ def is_public(name: str) -> bool:
 def is_harmless(text: str) -> bool:
     """Return whether a text has only known words, files, hosts and addresses."""
     return all(
-        is_known(_HOST.sub("", word)) or (_PLACE.fullmatch(word) and not is_made_up(word, 16))
-        for word in SPOKEN.findall(text)
+        is_known(_HOST.sub("", word)) or (_PLACE.fullmatch(word) and not looks_generated(word, 16))
+        for word in PROSE_WORD.findall(text)
     )
 
 
@@ -178,4 +178,4 @@ def _is_ordinary(word: str) -> bool:
     """Return whether a word is known, an abbreviation, or not a noun."""
     small = word.lower()
     short = len(word) <= 2 or (word.isupper() and len(word) < 6)
-    return short or bool(_ENDING.fullmatch(small)) or _is_listed(small) or says_secret(small)
+    return short or bool(_ENDING.fullmatch(small)) or _is_listed(small) or names_secret(small)

@@ -58,7 +58,7 @@ data: [
   lexer, parser, syntax, cache, channel, client, public, pub, idempotency, dedup, sort,
   hash, route, routing, partition, primary, foreign, duplicate, range, hot, object, row, index, map]
 # Fields whose value is secret when another one beside them names a secret.
-told: [old, new, value, got, have, received, presented, provided, actual, want, expected]
+compared: [old, new, value, got, have, received, presented, provided, actual, want, expected]
 # A sentence with one of these may tell a secret, too.
 talk: [
   auth, authentication, authenticate, authenticated, authenticating, login, logon, logged,
@@ -84,7 +84,7 @@ amounts: [
   days, min, max, limit, length, len, size, bytes, bits, count, rate, burst, cost, rounds, retries,
   attempts, workers, port, "on", enable, disable]
 # What a value says of a secret without telling it: token=expired.
-said: [
+status: [
   invalid, expired, missing, incorrect, required, empty, mismatch, unknown, unexpected, failed, ok,
   set, unset, wrong, bad, denied, rejected, refused, malformed, error, unauthorized, forbidden, full,
   default, disabled, enabled, present, absent, valid, accepted, created, updated, deleted, revoked,

@@ -17,7 +17,7 @@ from wktriage.core.categories import CATEGORIES
 from wktriage.core.errors import InfraError
 from wktriage.core.paths import runs_dirs, work_dir
 from wktriage.core.tables import aligned
-from wktriage.diagnosis.text import show, sure
+from wktriage.diagnosis.text import confidence_word, show
 from wktriage.incidents.run_names import LATEST, run_path
 from wktriage.report.verdict_text import counted, left_on_hosts
 
@@ -60,7 +60,7 @@ def runs(
         return
     table = [["run", "purpose", "mode", "category", "sure", "where", "size"]]
     for row in rows:
-        likely = "" if row.confidence is None else sure(row.confidence)
+        likely = "" if row.confidence is None else confidence_word(row.confidence)
         where, size = ", ".join(row.nodes), show(row.bytes, "bytes")
         table.append([row.id, row.purpose, row.mode, row.category, likely, where, size])
     say("\n".join(aligned(table, right=(4, 6))))

@@ -48,7 +48,7 @@ def find(bundle: Bundle, load: Load) -> Iterator[Location]:
 
 def _least(growth: float, load: Load) -> float:
     """Return the least growth for a leak: more while messages are held up, as they pile up, too."""
-    return 10 * growth if load.held_up else growth
+    return 10 * growth if load.is_slow else growth
 
 
 def rises(values: Sequence[float]) -> bool:

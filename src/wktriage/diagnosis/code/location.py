@@ -130,7 +130,7 @@ class Load:
         )
 
     @property
-    def held_up(self) -> bool:
+    def is_slow(self) -> bool:
         """Whether sends or deliveries are known to be slow."""
         return any(seconds and seconds > SLOW_S for seconds in (self.send, self.delivery))
 

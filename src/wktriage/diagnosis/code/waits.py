@@ -255,7 +255,7 @@ def _stuck(place: Place, load: Load) -> Proof:
             return Proof.FIRM
     # Single dumps: a lone waiter at the same lock on several nodes, while messages are held up.
     dumps = [counts for counts in place.counts.values() if counts == [1]]
-    return Proof.WEAK if len(dumps) > 1 and load.held_up and not load.host_busy else Proof.NONE
+    return Proof.WEAK if len(dumps) > 1 and load.is_slow and not load.host_busy else Proof.NONE
 
 
 def _occupied(place: Place) -> float:

@@ -101,7 +101,7 @@ def steady(points: Points) -> float | None:
     return mean * PARTS / span if even else None
 
 
-def told(
+def forecasts(
     history: Mapping[Quantity, Points], room_left: Mapping[Quantity, float | None]
 ) -> dict[str, str]:
     """Return a text for each growing quantity: how fast, and when it reaches its limit or doubles.
@@ -172,7 +172,7 @@ def _growth(ctx: Context, node: str) -> Found:
     left = room(last, min(memory, default=None), next(iter(disks), None))
     cites = [ctx.bundle.cite(scrape.file) for scrape in (steps[0][2], last)]
     found = dict.fromkeys((quantity.signal for quantity in QUANTITIES), "none")
-    found |= told(history, left)
+    found |= forecasts(history, left)
     heaps = profiles.read(ctx.bundle)[node].heaps[:2]
     grown = holder(*(heap.profile for heap in heaps)) if len(heaps) == 2 else ""
     both = [ctx.bundle.cite(heap.files[0]) for heap in heaps]
