@@ -109,7 +109,8 @@ def test_ports_are_those_of_the_services_we_start(checkout: Path) -> None:
         "wk-sim": {"ports": ["19091:19091"]},
         "grafana": {"ports": ["3000:3000"]},
     }
-    assert host_ports(services) == [15001, 15100, 17000, 19091]
+    assert host_ports(services, 0) == [15001, 15100, 17000, 19091]
+    assert host_ports(services, 7) == [15008, 15107, 17007, 19098]
 
 
 @pytest.mark.parametrize(

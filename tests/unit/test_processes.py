@@ -95,6 +95,17 @@ def test_any_number_of_nodes_is_a_whole_cluster_on_one_machine(
     assert simulator["online"]["connect_rate"] == "10/s"
 
 
+def test_a_port_offset_moves_every_port_and_is_no_setting(
+    tmp_path: Path, binaries: dict[str, str]
+) -> None:
+    plain, moved = (ask(tmp_path, here(), port_offset=n, **binaries) for n in (0, 500))
+    assert DRIVER.ports(moved) == [port + 500 for port in DRIVER.ports(plain)]
+    one, other = (DRIVER.identify(r, Site(tmp_path))["node_config_sha256"] for r in (plain, moved))
+    assert one == other
+    with pytest.raises(UsageError, match="port_offset"):
+        ask(tmp_path, here(), port_offset=60000, **binaries)
+
+
 def test_an_address_is_bound_and_a_name_is_not() -> None:
     def node(address: str) -> Place:
         return layout(remote(1, address=address))[0]

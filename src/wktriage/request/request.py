@@ -35,6 +35,7 @@ FAIL_ON = ("unhealthy", "never")
 PROFILES = ("after", "onset", "none")
 MIN_DURATION = 5  # s: half of the interval at which the simulator publishes its counters
 MAX_DURATION = 86_000  # s: the simulator stops after 24 h
+MAX_PORT = 65535
 TEXTS = frozenset(
     {
         codes.COMMAND,
@@ -61,6 +62,7 @@ OTHER = (
     "stack_build_command",
     "code",
     "stack_project",
+    "port_offset",
     "node_env",
     "connect_rate",
     "data_root",
@@ -168,6 +170,9 @@ class Request(Declared, frozen=True):
 
     limits: dict[str, float] = msgspec.field(default_factory=dict)
     """The user's limits for the scenario's success criteria, by signal."""
+
+    port_offset: int = 0
+    """Added to every host port of the stack, so that several stacks can run side by side."""
 
 
 def from_dict(raw: Mapping[str, Any]) -> Request:
@@ -328,6 +333,7 @@ class Asked:
         seconds = self.integer("profile_seconds", 10, 0, 300)
         return {
             "project": self._text("stack_project", project, ProjectName),
+            "port_offset": self.integer("port_offset", 0, 0, MAX_PORT),
             "data_root": self.host_path("data_root", self.root / ".data"),
             "host_dir": self.host_path(named, runs_dir) if elsewhere else runs_dir,
             "runs_dir": runs_dir,

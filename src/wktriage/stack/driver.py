@@ -12,7 +12,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.core.errors import TriageError, UsageError
 from wktriage.core.topology import Node, Sim, Topology
 from wktriage.request.code import Code
-from wktriage.request.request import Asked, Request
+from wktriage.request.request import MAX_PORT, Asked, Request
 
 PROGRAMS = ("wukongim", "wkbench")
 """The binaries of every stack: server and simulator."""
@@ -68,6 +68,13 @@ def held_ports(holders: Mapping[str, str]) -> Iterator[str]:
         ports = [port for port, holder in holders.items() if holder == who]
         are = "port {} is" if len(ports) == 1 else "ports {} are"
         yield f"{are.format(', '.join(ports))} held by {who}"
+
+
+def shifted(port: int, offset: int) -> int:
+    """Return a host port after ``port_offset``. Raises UsageError if there is no such port."""
+    if port + offset > MAX_PORT:
+        raise UsageError(f"port_offset={offset} moves port {port} beyond {MAX_PORT}: use less")
+    return port + offset
 
 
 def write_topology(

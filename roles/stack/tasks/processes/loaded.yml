@@ -2,7 +2,11 @@
 - name: Start the simulator
   wukongim.triage.wk_processes:
     state: started
-    directory: "{{ stack_processes_plan.placement.directory }}"
-    names: [wk-sim]
+    directory: "{{ stack_request.host_dir }}/.processes/{{ stack_request.project }}"
+    names: "{{ stack_names }}"
+  vars:
+    stack_names: >-
+      {{ stack_request.own.places | selectattr('host', 'eq', inventory_hostname)
+         | rejectattr('name', 'ne', 'wk-sim') | map(attribute='name') }}
   register: stack_result
-  when: inventory_hostname == stack_processes_plan.placement.sim
+  when: stack_names | length > 0

@@ -2,8 +2,11 @@
 - name: Start the nodes
   wukongim.triage.wk_processes:
     state: started
-    directory: "{{ stack_processes_plan.placement.directory }}"
-    names: >-
-      {{ (stack_processes_plan.placement.hosts[inventory_hostname] | default({'processes': []})).processes
-         | map(attribute='name') | difference(['wk-sim']) }}
+    directory: "{{ stack_request.host_dir }}/.processes/{{ stack_request.project }}"
+    names: "{{ stack_names }}"
+  vars:
+    stack_names: >-
+      {{ stack_request.own.places | selectattr('host', 'eq', inventory_hostname)
+         | selectattr('name', 'ne', 'wk-sim') | map(attribute='name') }}
   register: stack_result
+  when: stack_names | length > 0

@@ -15,5 +15,6 @@
       - --start-at
       - "{{ stack_replay_began }}"
     creates: "{{ stack_replay_dir }}/replay.begin"
+    # Only hosts that serve a part of the recording have it.
+    removes: "{{ stack_replay_dir }}/replay.pid"
   register: stack_result
-  when: inventory_hostname in stack_replay_plan.placement.hosts

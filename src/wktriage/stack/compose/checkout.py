@@ -14,6 +14,7 @@ import yaml
 
 from wktriage.bundle.redaction import Redactor
 from wktriage.core.errors import UsageError
+from wktriage.stack.driver import shifted
 
 COMPOSE_FILE = "docker-compose.yml"
 NODE_SERVICE = re.compile(r"wk-node(\d+)\Z")
@@ -55,19 +56,44 @@ def image_of(services: Mapping[str, Any]) -> str:
     return names.pop()
 
 
-def host_ports(services: Mapping[str, Any]) -> list[int]:
-    """Return the host TCP ports of the services that the harness starts."""
-    ports: set[int] = set()
-    for name in (*numbers(services), SIM_SERVICE):
-        for entry in services[name].get("ports") or []:
-            if isinstance(entry, dict):
-                published = str(entry.get("published", ""))
-            else:
-                # [ip:]host:container[/protocol]; without host, Docker chooses the host port.
-                published = ["", *str(entry).split("/")[0].rsplit(":", 2)][-2]
-            if re.fullmatch(r"\d{1,5}", published):
-                ports.add(int(published))
-    return sorted(ports)
+def port_mappings(service: Mapping[str, Any], offset: int) -> list[dict[str, Any]]:
+    """Return a service's ``ports`` in Compose's long syntax, with host ports moved by ``offset``.
+
+    Raises UsageError for a port that must be moved but isn't a plain number.
+    """
+    mappings = []
+    for entry in service.get("ports") or []:
+        mapping = dict(entry) if isinstance(entry, dict) else _long_syntax(str(entry))
+        published = str(mapping.get("published") or "")
+        if published.isdecimal():
+            mapping["published"] = str(shifted(int(published), offset))
+        elif published and offset:
+            raise UsageError(f"port_offset can't move {entry} in {COMPOSE_FILE}: use a number")
+        mappings.append(mapping)
+    return mappings
+
+
+def _long_syntax(entry: str) -> dict[str, Any]:
+    """Parse ``[[ip:]host:]container[/protocol]``; without host, Docker chooses the host port."""
+    ports, _, protocol = entry.partition("/")
+    address, published, target = ["", "", *ports.rsplit(":", 2)][-3:]
+    parts = {
+        "host_ip": address.strip("[]"),
+        "published": published,
+        "target": int(target) if target.isdecimal() else target,
+        "protocol": protocol,
+    }
+    return {name: value for name, value in parts.items() if value}
+
+
+def host_ports(services: Mapping[str, Any], offset: int) -> list[int]:
+    """Return the host ports of the services that the harness starts."""
+    published = {
+        str(mapping.get("published"))
+        for name in (*numbers(services), SIM_SERVICE)
+        for mapping in port_mappings(services[name], offset)
+    }
+    return sorted(int(port) for port in published if port.isdecimal())
 
 
 def mounted_from(service: Mapping[str, Any], target: str, checkout: Path) -> Path | None:

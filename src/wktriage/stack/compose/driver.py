@@ -60,7 +60,9 @@ class ComposeDriver(Driver):
 
     def ports(self, request: Request) -> list[int]:
         """Return the host ports that the compose file publishes."""
-        return host_ports(read_services(Path(request.checkout))) if request.checkout else []
+        if request.checkout is None:
+            return []
+        return host_ports(read_services(Path(request.checkout)), request.port_offset)
 
     def preflight(
         self, request: Request, probes: Mapping[str, Mapping[str, Any]], findings: Findings
@@ -167,7 +169,7 @@ class ComposeDriver(Driver):
             container = by_port.get(port, {})
             owner = engine.label(container, engine.PROJECT_LABEL)
             if not container:
-                remedy = f"end it, or change the ports in the checkout's {COMPOSE_FILE}"
+                remedy = "end it, or move the stack's ports with -e port_offset=1000"
                 holders[port] = f"{process}: {remedy}"
             elif owner != project or not engine.label(container, engine.OWNER_LABEL):
                 name = engine.name_of(container)

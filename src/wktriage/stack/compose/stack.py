@@ -28,6 +28,7 @@ from wktriage.stack.compose.checkout import (
     image_of,
     mounted_from,
     numbers,
+    port_mappings,
     port_of,
     read_services,
 )
@@ -186,8 +187,12 @@ class ComposeStack:
             ],
             "environment": _literal(self.site.sim_env),
         }
-        # JSON is valid YAML without anchors.
-        self.override_file.write_text(json.dumps({"services": services}, indent=2))
+        if offset := self.request.port_offset:
+            for name, service in services.items():
+                service["ports"] = port_mappings(self.services[name], offset)
+        # JSON is valid YAML without anchors. Without the tag, Compose would add to the ports.
+        text = json.dumps({"services": services}, indent=2)
+        self.override_file.write_text(text.replace('"ports": [', '"ports": !override ['))
 
     def _containers(self) -> dict[str, dict[str, Any]]:
         """Return the stack's containers by service. Raises InfraError when one is missing."""

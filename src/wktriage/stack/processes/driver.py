@@ -92,7 +92,7 @@ class ProcessesDriver(Driver):
                 "wukongim_checkout is only for the compose inventory: set the binaries with "
                 "-e wukongim_binary=FILE -e wkbench_binary=FILE (or a git ref with -e code=REF)"
             )
-        places = layout(asked.hosts)
+        places = tuple(place.moved(request.port_offset) for place in layout(asked.hosts))
         needed = [host for host in asked.hosts if host.name in {place.host for place in places}]
         if left_out := [host.name for host in needed if not host.in_play]:
             raise UsageError(
@@ -149,9 +149,10 @@ class ProcessesDriver(Driver):
         for place in own.places:
             (folder / place.name).write_text(_config(request, own, place, request.data_root))
         settings = hashlib.sha256()
-        for node in own.nodes:
-            # The data directory differs between a run and its baseline, but it is no setting.
-            text = _config(request, own, node, data_root="")
+        # Data directory and port offset differ between comparable runs, and are no settings.
+        plain = replace(own, places=tuple(p.moved(-request.port_offset) for p in own.places))
+        for node in plain.nodes:
+            text = _config(request, plain, node, data_root="")
             settings.update(f"{node.name}\0{hashlib.sha256(text.encode()).hexdigest()}\n".encode())
         hashes = {name: _hash(name, p, site.reports) for name, p in own.programs.items()}
         both = "".join(f"{name}\0{value}\n" for name, value in sorted(hashes.items()))

@@ -6,9 +6,12 @@ import ipaddress
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from wktriage.core.declarations import Declared
 from wktriage.core.errors import UsageError
 from wktriage.request.request import Asked, StackHost
+from wktriage.stack.driver import shifted
 
 NODE_GROUP, SIM_GROUP = "wk_nodes", "wk_sim"
 LISTENERS = ("api", "gateway", "websocket", "cluster")
@@ -29,6 +32,10 @@ class Place(Declared, frozen=True):
     address: str
     ports: dict[str, int]
     id: int | None = None
+
+    def moved(self, offset: int) -> Place:
+        """Return the place with ``offset`` added to its ports. Raises UsageError."""
+        return replace(self, ports={name: shifted(p, offset) for name, p in self.ports.items()})
 
     def at(self, listener: str = "api") -> str:
         """Return the address at which others reach a listener."""
