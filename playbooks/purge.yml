@@ -1,6 +1,6 @@
 ---
 # Removes what runs left on hosts: data, copied binaries, evidence that nobody fetched. Says what there
-# is, and removes it with -e purge_confirmed=true ("wktriage purge" asks).
+# is, and removes it with -e purge_confirmed=true ("wktriage teardown --purge" asks).
 - name: Purge
   hosts: wk_stack
   gather_facts: false

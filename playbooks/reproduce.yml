@@ -1,6 +1,6 @@
 ---
 # Does the run of a bundle again on this inventory, and says what is the same:
-# -e bundle=<directory or archive>. Of somebody else's bundle use "wktriage reproduce".
+# -e bundle=<directory or archive>. Of somebody else's bundle use "wktriage runs reproduce".
 - name: Reproduce
   hosts: wk_stack
   gather_facts: false

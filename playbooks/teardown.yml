@@ -23,6 +23,6 @@
       ansible.builtin.fail:
         msg: >-
           Evidence is left on {{ preflight_finished.left_on | join(', ') }}.
-          Mend what failed above, then run: wktriage fetch
+          Mend what failed above, then run: wktriage runs fetch
       when: preflight_finished.left_on | length > 0
       run_once: true # noqa: run-once[task]

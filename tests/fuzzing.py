@@ -21,7 +21,7 @@ from wktriage.core.errors import TriageError
 
 FIXTURES = Path(__file__).parent / "fixtures"
 SOURCES = ("replay/full", "replay/plain", "signals/paused")
-COMMANDS = ("classify", "explain", "verify-citations", "verify")
+COMMANDS = ("classify", "explain", "runs verify")
 
 TOKENS = (
     b"NaN",
@@ -175,7 +175,7 @@ def trial(number: int, where: Path) -> list[str]:
                 manifest.reseal(root)
         raised = [
             run(["classify", str(root), "--out", str(where / "out")]),
-            run([source.choice(COMMANDS), str(root)]),
+            run([*source.choice(COMMANDS).split(), str(root)]),
         ]
     finally:
         shutil.rmtree(where, ignore_errors=True)

@@ -167,7 +167,7 @@ def _cpu_ticks() -> tuple[int, int]:
 
 def undisturbed(trial: Trial) -> list[float]:
     """Return the seconds that each phase takes. Exits if the run fails."""
-    with trial.running("wktriage", "collect", *trial.options):
+    with trial.running("wktriage", "triage", "--collect-only", *trial.options):
         starts = [trial.reach(phase) for phase in range(len(PHASES) + 1)]
     if not trial.report("undisturbed", trial.problems(None)):
         sys.exit(f"see {trial.log}")
@@ -184,7 +184,9 @@ def failed_fetch(trial: Trial) -> bool:
     checks = {"the summary says where it is": place in summary.read_text()}
     checks["a teardown fails meanwhile"] = trial.command("teardown", *trial.options) != 0
     obstacle.rmdir()
-    checks["fetch works"] = trial.command("fetch", "--runs", str(trial.paths.runs_dir)) == 0
+    checks["fetch works"] = (
+        trial.command("runs", "fetch", "--runs-dir", str(trial.paths.runs_dir)) == 0
+    )
     checks["the summary is new"] = place not in summary.read_text()
     wrong = [f"not true: {claim}" for claim, holds in checks.items() if not holds]
     return trial.report("a failed fetch", wrong + trial.problems(None))
@@ -221,7 +223,7 @@ def interrupted(trial: Trial, phase: int, delay: float, *, busy: int, teardown: 
 def main() -> int:
     """Do the runs; return 1 if one failed."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--runs", type=int, default=30)
+    parser.add_argument("--runs-dir", type=int, default=30)
     parser.add_argument("--seed", type=int, default=random.randrange(10**6))
     parser.add_argument("--busy", type=int, default=3, help="processes beside every other run")
     options = parser.parse_args()

@@ -38,8 +38,8 @@ class ActionModule(TriageAction):
         driver = drivers.named(site["driver"])
         if arguments["attached"] and not driver.attached:
             raise UsageError(
-                "this needs a running cluster: copy inventory/attach.example, set the cluster's "
-                "name there, and use the copy with -i"
+                "this needs a running cluster: add --attach with its Compose project "
+                "(docker compose ls), or with the API URLs of its nodes"
             )
         if driver.notice:
             self.say(driver.notice)

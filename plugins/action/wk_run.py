@@ -78,9 +78,9 @@ class ActionModule(TriageAction):
         """Say what hosts still have of these runs; return their names."""
         left = [host for paths in runs for host in recovery.left_on_hosts(paths)]
         if left:
-            # So that `wktriage fetch` finds it.
+            # So that `wktriage runs fetch` finds it.
             note_runs_dir(self.paths.runs_dir)
-            self.say(f"{verdict_text.left_on_hosts(left)} Run: wktriage fetch")
+            self.say(f"{verdict_text.left_on_hosts(left)} Run: wktriage runs fetch")
         return {host["host"] for host in left}
 
     def _open(self, arguments: Mapping[str, Any], task_vars: Mapping[str, Any]) -> None:

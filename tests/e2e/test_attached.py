@@ -27,8 +27,8 @@ def node() -> Iterator[StandIn]:
 
 
 def inventory(folder: Path, node: StandIn, **first: dict[str, Any]) -> str:
-    """Copy the example, with node 2 on this machine and other hosts before it."""
-    document = yaml.safe_load((ROOT / "inventory/attach.example/hosts.yml").read_text())
+    """Write an inventory with node 2 on this machine and other hosts before it."""
+    document = yaml.safe_load((ROOT / "inventory/attach/hosts.yml").read_text())
     stack = document["wk_stack"]
     stack["hosts"]["localhost"]["wk_api_urls"] = {2: node.url}
     stack["hosts"] = first | stack["hosts"]
@@ -52,7 +52,7 @@ def test_the_node_of_an_unreachable_host_is_the_verdict(tmp_path: Path, node: St
 
 def test_a_closed_terminal_ends_watch_without_leftovers(tmp_path: Path, node: StandIn) -> None:
     command = [str(Path(sys.executable).with_name("wktriage")), "watch"]
-    command += ["-i", inventory(tmp_path, node), f"-eruns_dir={tmp_path}/runs"]
+    command += ["--attach", node.url, f"-eruns_dir={tmp_path}/runs"]
     # The tests themselves may run under nohup.
     inherited = signal.signal(signal.SIGHUP, signal.SIG_DFL)
     with subprocess.Popen(command, stdin=subprocess.DEVNULL, cwd=tmp_path) as watch:

@@ -95,7 +95,7 @@ def test_a_full_disk_ends_the_run_and_purge_removes_what_was_copied(
     assert [path.name for path in (home / "files/.processes").iterdir()] == [".binaries"]
     (home / "data/node1/data").write_text("x" * 200_000)
     (home / "files/precious").touch()
-    code, said = bench.say("purge", inventory, "--yes")
+    code, said = bench.say("teardown", inventory, "--purge", "--yes")
     assert code == 0, said
     # Its lock goes when the command has ended.
     until(lambda: not (home / "data.lock").exists())

@@ -98,4 +98,4 @@ def test_the_name_of_a_bundle_is_nobodys_template(tmp_path: Path) -> None:
 
 def _reproduce(bundle: Path, runs: Path) -> subprocess.CompletedProcess[str]:
     given = extra(runs_dir=runs, stack_project="e2e-reproduce")
-    return run("wktriage", "reproduce", str(bundle), "-i", "replay", *given)
+    return run("wktriage", "runs", "reproduce", str(bundle), "-i", "replay", *given)

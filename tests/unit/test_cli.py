@@ -7,13 +7,15 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+import click
 import pytest
 from tests.incidents import wktriage
 
-from wktriage.cli import main
+from wktriage.cli import main, playbooks
 from wktriage.cli.ansible import Outcome
-from wktriage.cli.commands import triage
+from wktriage.core.commands import SECTIONS
 from wktriage.core.errors import UsageError
+from wktriage.experiment import options as programs
 from wktriage.plugin_support import extra_vars, inventories
 
 BUILD = "docker build --build-arg mode=release ."
@@ -60,6 +62,75 @@ def test_doctor_is_understood() -> None:
     assert wktriage("doctor", "--help")[0] == 0
 
 
+def test_the_help_has_every_command_under_one_heading() -> None:
+    listed = [name for names in SECTIONS.values() for name in names]
+    assert sorted(listed) == sorted(main.group.commands)
+    lines = wktriage("--help")[1].splitlines()
+    assert set(listed) <= {line.split()[0] for line in lines if line}
+
+
+@pytest.fixture
+def variables(monkeypatch: pytest.MonkeyPatch) -> dict[str, Any]:
+    """The extra vars that a command hands to its playbook, which does not run."""
+    seen: dict[str, Any] = {}
+
+    def playbook(_name: str, options: list[str]) -> Outcome:
+        seen.update(extra_vars.read(word for word in options if word.startswith("{")))
+        return Outcome(0)
+
+    monkeypatch.setattr(playbooks, "run_playbook", playbook)
+    return seen
+
+
+@pytest.mark.parametrize("program", sorted(programs.NAMES.keys() - {"reproduce"}))
+def test_what_a_program_declares_is_an_option_with_help(program: str) -> None:
+    name = program.replace("verify", "verify-fix")
+    command = main.group.get_command(click.Context(main.group), name)
+    assert command is not None
+    explained = {p.name for p in command.params if isinstance(p, click.Option) and p.help}
+    assert explained >= set(programs.NAMES[program])
+
+
+@pytest.mark.parametrize(
+    ("typed", "expected"),
+    [
+        ("regress --base main", {"base": "main"}),
+        ("experiment --code-only --duration 9", {"code_only": True, "duration": "9"}),
+        ("watch --attach mine", {"stack_project": "mine", "scenario": "attached"}),
+        (
+            "triage --attach http://a:1,1002=http://[::1]:2",
+            {"wk_api_urls": {"1": "http://a:1", "1002": "http://[::1]:2"}},
+        ),
+    ],
+)
+def test_options_become_variables(
+    variables: dict[str, Any], typed: str, expected: dict[str, Any]
+) -> None:
+    wktriage(*typed.split())
+    assert variables == expected
+
+
+@pytest.mark.usefixtures("variables")
+@pytest.mark.parametrize(
+    "typed",
+    [
+        "teardown --duration 5",
+        "triage --base main",
+        "regress --good main",
+        "bisect --code main",
+        "experiment --scenario custom",
+        "watch --users 4",
+        "triage --attach mine -i replay",
+        "triage --attach im1:5001",
+        "triage --attach http://a,1=http://b",
+        "triage --attach http://me:secret@a",
+    ],
+)
+def test_options_that_do_not_apply_are_refused(typed: str) -> None:
+    with pytest.raises((click.UsageError, UsageError)):
+        wktriage(*typed.split())
+
+
 def play(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, ended: Outcome, category: str | None
 ) -> tuple[int, dict[str, Any]]:
@@ -74,7 +145,7 @@ def play(
             (bundle / "verdict.json").write_text(json.dumps({"category": category, "nodes": []}))
         return replace(ended, bundle=bundle)
 
-    monkeypatch.setattr(triage, "run_playbook", playbook)
+    monkeypatch.setattr(playbooks, "run_playbook", playbook)
     monkeypatch.setattr(
         "sys.argv", ["wktriage", "triage", "-e", f"runs_dir={tmp_path}", "--scenario", "custom"]
     )

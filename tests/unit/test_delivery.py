@@ -232,14 +232,14 @@ def test_a_failed_fetch_is_reported_and_the_next_one_completes_the_bundle(run: R
     assert run.finish() == [run.paths.bundle]
     for name in ("summary.md", "report.html"):
         assert f"{ID}/collector/{HOST}" in run.read(name)
-        assert "wktriage fetch" in run.read(name)
+        assert "wktriage runs fetch" in run.read(name)
     # A case knows its bundles by their hashes.
-    with pytest.raises(UsageError, match="wktriage fetch"):
+    with pytest.raises(UsageError, match="wktriage runs fetch"):
         BundleRef.of(Bundle.open(run.paths.bundle))
     assert (run.finish(), record.interrupted(run.paths.runs_dir)) == ([], [])
     record.note(run.paths, finish=["touch", "tried"], cwd=str(run.host_dir))
     with pytest.raises(InfraError, match=f"collector/{HOST}"):
-        wktriage("fetch", "--runs", run.paths.runs_dir)
+        wktriage("runs", "fetch", "--runs-dir", run.paths.runs_dir)
     assert (run.host_dir / "tried").exists()
 
     verdict, run.refuses = run.read("verdict.json"), None
@@ -247,10 +247,10 @@ def test_a_failed_fetch_is_reported_and_the_next_one_completes_the_bundle(run: R
     assert run.finish() == [run.paths.bundle]
     run.assert_delivered()
     assert run.read("verdict.json") != verdict
-    assert "wktriage fetch" not in run.read("summary.md")
+    assert "wktriage runs fetch" not in run.read("summary.md")
     assert "of-the-caller" not in run.read("pprof/node1-goroutine.txt")
     assert not run.out.exists()
-    assert wktriage("fetch", "--runs", run.paths.runs_dir)[0] == 0
+    assert wktriage("runs", "fetch", "--runs-dir", run.paths.runs_dir)[0] == 0
 
 
 @pytest.mark.usefixtures("unjudged")

@@ -34,7 +34,7 @@ def test_prune_never_removes_what_a_case_or_a_baseline_reference_needs(lab: Lab)
     lab.play("experiment", most=2, control="control", proposal="1")
     for day, name in enumerate(("baseline", "old", "new"), start=1):
         shelved(runs, name, f"2099-11-0{day}T00:00:00Z", "baseline" if name == "new" else None)
-    words = ["runs", "prune", "--keep", "1", "--runs", str(runs), "--cases", str(cases)]
+    words = ["runs", "prune", "--keep", "1", "--runs-dir", str(runs), "--cases-dir", str(cases)]
     told = json.loads(CliRunner().invoke(group, [*words, "--dry-run", "--json"]).output)
     assert "old" in [row["id"] for row in told["removed"]]
     assert {"control", "baseline"} <= {row["id"] for row in told["kept"]}
@@ -66,7 +66,7 @@ def test_prune_takes_the_builds_that_nothing_needs_any_more(tmp_path: Path) -> N
         path.write_text(json.dumps({**json.loads(path.read_text()), **created}))
     places = {letter: built(runs, f"{commit}-00000000") for letter, commit in commits.items()}
     young = built(runs, f"{'e' * 40}-00000000", age=60)
-    words = ["runs", "prune", "--keep", "1", "--runs", str(runs), "--cases", str(cases)]
+    words = ["runs", "prune", "--keep", "1", "--runs-dir", str(runs), "--cases-dir", str(cases)]
     pending = runs / ".pending" / "run-f.json"
     pending.parent.mkdir()
     pending.write_text("{}")
@@ -93,8 +93,8 @@ def test_prune_follows_no_link_out_of_the_builds(tmp_path: Path) -> None:
     builds.mkdir(parents=True)
     (builds / "link").symlink_to(outside)
     os.utime(builds / "link", (0, 0), follow_symlinks=False)
-    words = ["runs", "prune", "--keep", "0", "--runs", str(tmp_path / "runs")]
-    done = CliRunner().invoke(group, [*words, "--cases", str(tmp_path / "cases")])
+    words = ["runs", "prune", "--keep", "0", "--runs-dir", str(tmp_path / "runs")]
+    done = CliRunner().invoke(group, [*words, "--cases-dir", str(tmp_path / "cases")])
     assert done.exit_code == 0, done.output
     assert not (builds / "link").is_symlink()
     assert (outside / "file").read_text() == "mine"
@@ -114,16 +114,16 @@ def test_runs_are_listed_newest_first_and_filtered(tmp_path: Path) -> None:
     (tmp_path / "second" / "verdict.json").write_text(
         json.dumps({"category": "healthy", "confidence": 0.9, "nodes": []})
     )
-    done = CliRunner().invoke(group, ["runs", "--runs", str(tmp_path)])
+    done = CliRunner().invoke(group, ["runs", "--runs-dir", str(tmp_path)])
     lines = done.output.splitlines()
     assert [line.split()[0] for line in lines] == ["run", "second", "first"]
     one = CliRunner().invoke(
-        group, ["runs", "--runs", str(tmp_path), "--category", "healthy", "--json"]
+        group, ["runs", "--runs-dir", str(tmp_path), "--category", "healthy", "--json"]
     )
     assert [json.loads(line)["id"] for line in one.output.splitlines()] == ["second"]
-    wrong = CliRunner().invoke(group, ["runs", "--runs", str(tmp_path), "--category", "helthy"])
+    wrong = CliRunner().invoke(group, ["runs", "--runs-dir", str(tmp_path), "--category", "helthy"])
     assert wrong.exit_code == 2
-    nowhere = CliRunner().invoke(group, ["runs", "--runs", str(tmp_path / "nowhere")])
+    nowhere = CliRunner().invoke(group, ["runs", "--runs-dir", str(tmp_path / "nowhere")])
     assert nowhere.exit_code == 2
 
 
@@ -131,13 +131,13 @@ def test_compare_says_inputs_first_and_refuses_other_modes(tmp_path: Path) -> No
     bundle(tmp_path, "a", INPUTS)
     bundle(tmp_path, "b", changed(INPUTS, "workload.concurrency", 64))
     done = CliRunner().invoke(
-        group, ["compare", "a", "b", "--runs", str(tmp_path)], standalone_mode=False
+        group, ["runs", "compare", "a", "b", "--runs-dir", str(tmp_path)], standalone_mode=False
     )
     assert done.return_value == 0
     assert "workload.concurrency" in done.output
     bundle(tmp_path, "c", INPUTS, data_bytes_at_start=7)
     refused = CliRunner().invoke(
-        group, ["compare", "a", "c", "--runs", str(tmp_path)], standalone_mode=False
+        group, ["runs", "compare", "a", "c", "--runs-dir", str(tmp_path)], standalone_mode=False
     )
     assert refused.return_value == 2
     assert "the other on accumulated data" in refused.output
@@ -146,7 +146,7 @@ def test_compare_says_inputs_first_and_refuses_other_modes(tmp_path: Path) -> No
 def test_cases_are_listed_and_shown(lab: Lab) -> None:
     lab.control()
     lab.play("experiment", most=2, control="control", proposal="1")
-    case, where = lab.case(), ["--cases", str(lab.root / "cases")]
+    case, where = lab.case(), ["--cases-dir", str(lab.root / "cases")]
     (lab.root / "cases" / "broken").mkdir()
     (lab.root / "cases" / "broken" / "case.json").write_text("{")
     listed = CliRunner().invoke(group, ["case", "list", *where]).output

@@ -42,7 +42,7 @@ def test_an_unknown_run_is_refused(name: str, tmp_path: Path) -> None:
 
 @pytest.mark.usefixtures("runs")
 @pytest.mark.parametrize(
-    "command", ["classify", "explain", "export", "open", "verify", "compare refused"]
+    "command", ["classify", "explain", "export", "open", "runs verify", "runs compare refused"]
 )
 def test_commands_take_incidents_and_archives_and_default_to_latest(command: str) -> None:
     words = command.split()

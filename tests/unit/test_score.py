@@ -116,7 +116,7 @@ def test_an_archive_is_judged_like_its_directory(tmp_path: Path) -> None:
         "summary.md",
         "verdict.json",
     ]
-    assert wktriage("verify-citations", archive)[0] == 0
+    assert wktriage("runs", "verify", archive)[0] == 0
     assert "never_ran" in wktriage("explain", archive)[1]
     archive.write_bytes(b"not an archive")
     with pytest.raises(UsageError, match=r"b01\.tar\.xz"):
@@ -160,13 +160,13 @@ def test_explain_prints_json_and_suggests_a_cause(tmp_path: Path) -> None:
 
 def test_changed_evidence_fails_the_citations_of_a_written_verdict(tmp_path: Path) -> None:
     bundle = copied("b01", tmp_path / "b")
-    assert wktriage("verify-citations", bundle)[0] == 0
+    assert wktriage("runs", "verify", bundle)[0] == 0
     _, text = wktriage("classify", bundle, "--json")
     (bundle / "verdict.json").write_text(text)
-    assert wktriage("verify-citations", bundle)[0] == 0
+    assert wktriage("runs", "verify", bundle)[0] == 0
     status = bundle / "status.jsonl"
     status.write_text(status.read_text().replace("waiting", "running"))
-    code, text = wktriage("verify-citations", bundle)
+    code, text = wktriage("runs", "verify", bundle)
     assert code == 3
     assert "status.jsonl" in text
 

@@ -18,7 +18,7 @@ def bundle(tmp_path: Path) -> Path:
 
 def verify(bundle: Path, signature: Path, signers: Path) -> tuple[int, str]:
     words = ("--signature", signature, "--allowed-signers", signers)
-    return wktriage("verify", bundle, *words)
+    return wktriage("runs", "verify", bundle, *words)
 
 
 def key(place: Path, name: str) -> Path:

@@ -41,7 +41,7 @@ def test_it_is_said_on_screen_in_summary_and_page(file: str, bundle: Path, tmp_p
         assert opened.sha256("manifest.json")[:16] in page
     _, screen = wktriage("classify", bundle)
     assert "TAMPERED" in screen
-    code, checked = wktriage("verify", bundle)
+    code, checked = wktriage("runs", "verify", bundle)
     assert code == 3
     assert text in checked
 
@@ -64,17 +64,15 @@ def test_a_manifest_that_lists_nothing_covers_nothing(files: Any, bundle: Path) 
 def test_an_edited_verdict_is_found_out(bundle: Path) -> None:
     verdict = judge(Bundle.open(bundle))
     write(bundle, verdict)
-    assert wktriage("verify-citations", bundle)[0] == 0
-    assert wktriage("verify", bundle)[0] == 0
+    assert wktriage("runs", "verify", bundle)[0] == 0
     write(bundle, {**verdict, "category": "healthy"})
-    code, text = wktriage("verify-citations", bundle)
+    code, text = wktriage("runs", "verify", bundle)
     assert code == 3
     assert "category is healthy, but the evidence says" in text
     write(bundle, {**verdict, "confidence": 0.99})
-    assert wktriage("verify", bundle)[0] == 3
+    assert wktriage("runs", "verify", bundle)[0] == 3
 
 
-@pytest.mark.parametrize("command", ["verify-citations", "verify"])
 @pytest.mark.parametrize(
     "how",
     [
@@ -87,15 +85,13 @@ def test_an_edited_verdict_is_found_out(bundle: Path) -> None:
         {"pointer": 7},
     ],
 )
-def test_a_damaged_verdict_is_refused_in_words(
-    how: dict[str, Any], command: str, bundle: Path
-) -> None:
+def test_a_damaged_verdict_is_refused_in_words(how: dict[str, Any], bundle: Path) -> None:
     verdict = json.loads(json.dumps(judge(Bundle.open(bundle))))
     verdict["reasons"][0]["citations"][0].update(how)
     damaged = verdict if how and "reasons" not in how else how
     (bundle / "verdict.json").write_text(json.dumps(damaged))
     with pytest.raises(UsageError, match="is not a valid verdict"):
-        wktriage(command, bundle)
+        wktriage("runs", "verify", bundle)
 
 
 def test_the_manifests_hash_identifies_the_bundle_everywhere(bundle: Path, tmp_path: Path) -> None:
@@ -107,7 +103,7 @@ def test_the_manifests_hash_identifies_the_bundle_everywhere(bundle: Path, tmp_p
     for name in ("summary.md", "report.html"):
         assert digest[:16] in (tmp_path / "out" / name).read_text()
     assert digest[:16] in wktriage("classify", bundle)[1]
-    code, text = wktriage("verify", bundle)
+    code, text = wktriage("runs", "verify", bundle)
     assert code == 0
     assert digest[:16] in text
 

@@ -20,9 +20,9 @@ from tools.lab.actions import LoadKind
 from tools.lab.injector import Injector
 from wktriage.bundle.layout import MANIFEST
 from wktriage.cli.ansible import run_playbook
-from wktriage.cli.commands.triage import INVENTORY
 from wktriage.cli.main import main
 from wktriage.cli.output import say
+from wktriage.cli.playbooks import INVENTORY
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.paths import work_dir
 from wktriage.core.tables import aligned

@@ -47,7 +47,7 @@ PATH = click.Path(path_type=Path)
 DIRECTORY = click.Path(exists=True, file_okay=False, path_type=Path)
 CASES = partial(
     click.option,
-    "--cases",
+    "--cases-dir",
     "cases_dir",
     help="The directory of cases. Default: cases/.",
     callback=lambda _context, _parameter, named: named or work_dir() / "cases",

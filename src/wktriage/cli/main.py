@@ -13,8 +13,9 @@ from typing import NoReturn
 import click
 
 from wktriage import __version__
-from wktriage.cli.commands import COMMANDS, Commands
+from wktriage.cli.commands import COMMANDS, Sections
 from wktriage.cli.output import say
+from wktriage.core.commands import runnable
 from wktriage.core.errors import InfraError, TriageError, UsageError
 from wktriage.core.paths import do_without_account
 
@@ -23,7 +24,7 @@ DEBUG = "WKTRIAGE_DEBUG"
 
 
 @click.group(
-    cls=Commands, commands=COMMANDS, context_settings={"help_option_names": ["-h", "--help"]}
+    cls=Sections, commands=COMMANDS, context_settings={"help_option_names": ["-h", "--help"]}
 )
 @click.version_option(__version__, prog_name="wktriage")
 def group() -> None:
@@ -66,7 +67,7 @@ def main(command: click.Command = group, name: str = "wktriage") -> NoReturn:
         say(message.getvalue(), err=True, nl=False)
         sys.exit(UsageError.exit_code)
     except TriageError as exc:
-        say(f"{name}: {exc}", err=True)
+        say(f"{name}: {runnable(str(exc))}", err=True)
         sys.exit(exc.exit_code)
     except Exception as exc:  # noqa: BLE001 (last resort)
         say(f"{name}: {unexpected(exc)}", err=True)

@@ -69,6 +69,9 @@ NAMES = {
 }
 """Extra vars of each command, in addition to those of a run."""
 
+_REPEATING = {"experiment": ("duration",), "verify": (), "reproduce": ("node_env",)}
+"""The programs that take their load from an earlier run, and what of it the user may change."""
+
 SETTINGS, WORKLOAD, CONFIGURATION = "settings", "workload", "configuration"
 MAY_CHANGE = (SETTINGS, WORKLOAD, CONFIGURATION)
 """What an investigation may change, in this order. ``settings`` resets settings to defaults."""
@@ -76,41 +79,59 @@ MAY_CHANGE = (SETTINGS, WORKLOAD, CONFIGURATION)
 DEFAULT_BUDGET = "45m"
 
 
+def _help(text: str) -> Meta:
+    """Annotate a field of Options with its text in ``--help``."""
+    return Meta(description=text)
+
+
 class Options(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
     """The options; docs/experiments.md explains them. ``run`` has the extra vars of a run."""
 
     run: dict[str, Any] = {}
-    cases_dir: str = ""
-    case: str | None = None
-    control: str | None = None
-    bundle: str | None = None
-    proposal: Annotated[int, Meta(ge=1, le=1)] | None = None
-    variable: str | None = None
-    value: str = ""
-    expect: str | None = None
-    falsified_if: str | None = None
-    stop_if: str | None = None
-    min_effect: str | None = None
-    statement: str | None = None
-    question: str | None = None
-    cause: str | None = None
-    repeats: Annotated[int, Meta(ge=1, le=100)] | None = None
-    seed: Annotated[int, Meta(ge=0, lt=2**62)] | None = None
-    foreign_load: Annotated[float, Meta(gt=0, lt=1)] = FOREIGN_LOAD
-    extend: str | None = None
-    attribution_only: bool = False
-    code_only: bool = False
+    cases_dir: Annotated[str, _help("The directory of cases. Default: cases/.")] = ""
+    case: Annotated[str | None, _help("The case to continue.")] = None
+    control: Annotated[str | None, _help("The run to start from.")] = None
+    bundle: Annotated[str | None, _help("The run that shows the problem.")] = None
+    proposal: Annotated[
+        Annotated[int, Meta(ge=1, le=1)] | None,
+        _help("1 tests what the control's report proposes."),
+    ] = None
+    variable: Annotated[str | None, _help("The knob or WK_ setting to change.")] = None
+    value: Annotated[str, _help("Its new value; an empty one removes the setting.")] = ""
+    expect: Annotated[str | None, _help("What a good run shows: 'send_errors == 0'.")] = None
+    falsified_if: Annotated[str | None, _help("What would refute the hypothesis.")] = None
+    stop_if: Annotated[str | None, _help("What ends the experiment early.")] = None
+    min_effect: Annotated[str | None, _help("The smallest effect that matters, such as 10%.")] = (
+        None
+    )
+    statement: Annotated[str | None, _help("The hypothesis in your words.")] = None
+    question: Annotated[str | None, _help("The question of the case in your words.")] = None
+    cause: Annotated[str | None, _help("The name of the cause that is tested.")] = None
+    repeats: Annotated[Annotated[int, Meta(ge=1, le=100)] | None, _help("Runs on each side.")] = (
+        None
+    )
+    seed: Annotated[
+        Annotated[int, Meta(ge=0, lt=2**62)] | None, _help("Seed for the order of runs.")
+    ] = None
+    foreign_load: Annotated[
+        float, Meta(gt=0, lt=1), _help("Share of the CPU that other programs may use during a run.")
+    ] = FOREIGN_LOAD
+    extend: Annotated[str | None, _help("An inconclusive case to add runs to.")] = None
+    attribution_only: Annotated[bool, _help("Allow a change that weakens durability.")] = False
+    code_only: Annotated[bool, _help("Change code without trying configuration first.")] = False
     duration: Annotated[int, Meta(ge=5)] | None = None
-    budget: str = DEFAULT_BUDGET
-    may_change: str = f"{SETTINGS},{WORKLOAD}"
-    good: str | None = None
-    bad: str | None = None
-    fix_ref: str | None = None
-    base: str | None = None
-    head: str | None = None
-    refs: str | None = None
-    every: Annotated[int, Meta(ge=1)] = 1
-    because: str | None = None
+    budget: Annotated[str, _help("How long it may take.")] = DEFAULT_BUDGET
+    may_change: Annotated[str, _help("Any of settings, workload, configuration.")] = (
+        f"{SETTINGS},{WORKLOAD}"
+    )
+    good: Annotated[str | None, _help("A revision without the problem.")] = None
+    bad: Annotated[str | None, _help("A revision with the problem.")] = None
+    fix_ref: Annotated[str | None, _help("The revision with the fix.")] = None
+    base: Annotated[str | None, _help("The revision to compare with.")] = None
+    head: Annotated[str | None, _help("The revision to check.")] = None
+    refs: Annotated[str | None, _help("A range A..B, or revisions with commas.")] = None
+    every: Annotated[int, Meta(ge=1), _help("Take every Nth commit.")] = 1
+    because: Annotated[str | None, _help("A text that the test's failure must contain.")] = None
 
     def as_dict(self) -> dict[str, Any]:
         """Return the options to store in a case, without its id, the budget and secrets."""
@@ -168,6 +189,13 @@ class Options(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
         return tuple(name for name in MAY_CHANGE if name in names)
 
 
+def run_variables(program: str) -> list[str]:
+    """Return the variables of a run that the user may set for a program."""
+    if program in _REPEATING:
+        return [name for name in KNOWN if name not in LOAD or name in _REPEATING[program]]
+    return [name for name in KNOWN if name != "code" or program == "investigate"]
+
+
 def read(program: str, extra_vars: Mapping[str, Any], root: Path) -> Options:
     """Return the options of a program in NAMES; ``root`` is the directory for default paths.
 
@@ -187,9 +215,9 @@ def read(program: str, extra_vars: Mapping[str, Any], root: Path) -> Options:
         chosen["duration"] = str(run.pop("duration"))
     if program in ("bisect", "regress", "history") and "code" in run:
         raise UsageError(f"{program} chooses the code itself: leave code out")
-    if program in ("experiment", "verify", "reproduce") or "bundle" in chosen:
+    if program in _REPEATING or "bundle" in chosen:
         for name in run:
-            if name in LOAD and (program, name) != ("reproduce", "node_env"):
+            if name in LOAD and name not in _REPEATING.get(program, ()):
                 raise UsageError(f"{name} is taken from the original run: leave it out")
     cases = Path.cwd() / Path(chosen.get("cases_dir", root / "cases")).expanduser()
     try:

@@ -86,7 +86,9 @@ class BundleRef(msgspec.Struct, frozen=True):
         if bundle.manifest is None or bundle.manifest_sha256 is None:
             raise UsageError(f"{bundle.root} has no usable manifest: record the run again")
         if bundle.manifest.get(LEFT):
-            raise UsageError(f"{bundle.root} has evidence left on hosts: run wktriage fetch first")
+            raise UsageError(
+                f"{bundle.root} has evidence left on hosts: run wktriage runs fetch first"
+            )
         return cls(bundle.bundle_id, bundle.manifest_sha256, str(bundle.root.resolve()))
 
     def open(self, runs_dir: Path) -> Bundle:

@@ -13,6 +13,7 @@ from ansible import constants, context
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
+from wktriage.core.commands import runnable
 from wktriage.core.errors import TriageError
 from wktriage.core.json_files import write_object
 from wktriage.core.paths import do_without_account
@@ -102,7 +103,7 @@ class TriageAction(ActionBase):  # type: ignore[misc]
     def say(self, line: str) -> None:
         """Print a line at once, below the heading of its phase."""
         self.show_live("")  # clear the name of the task
-        self._display.display(f"        {visible(line)}")
+        self._display.display(f"        {visible(runnable(line))}")
 
     def show_live(self, text: str) -> None:
         """Show a text on the terminal's last line until the next output; an empty one clears it."""

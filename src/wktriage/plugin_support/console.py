@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 import os
-import shutil
-import sys
 import textwrap
 from collections.abc import Iterable, Mapping, Sequence
-from pathlib import Path
 from typing import Any
 
 from wktriage.bundle.redaction import redact_text
+from wktriage.core.commands import runnable
 from wktriage.core.terminal import visible
 from wktriage.report import verdict_text
 
@@ -62,7 +60,7 @@ def cause_lines(result: Mapping[str, Any]) -> list[str]:
         if value is None or value in ("", [], {}) or (key, value) == ("rc", 0):
             continue
         text = " ".join(map(str, value)) if isinstance(value, list | tuple) else str(value)
-        first, *rest = visible(redact_text(text)).strip("\n").splitlines() or [""]
+        first, *rest = visible(runnable(redact_text(text))).strip("\n").splitlines() or [""]
         if rest:
             lines += [f"{key}:", *(f"  {line}" for line in (first, *rest))]
         else:
@@ -88,7 +86,7 @@ def labelled(rows: Iterable[Sequence[str | None]], width: int = 100) -> list[str
     lines: list[str] = []
     for label, text in rows:
         lines += textwrap.wrap(
-            visible(text or "").replace("\n", " "),
+            visible(runnable(text or "")).replace("\n", " "),
             max(40, width),
             initial_indent="" if label is None else f"{label:<{LABEL_WIDTH}}",
             subsequent_indent=" " * LABEL_WIDTH,
@@ -102,21 +100,10 @@ def command_lines(verdict: Mapping[str, Any], checkout: str | None = None) -> li
     step = verdict_text.next_step(verdict, checkout)
     if step.command is None:
         return []
-    command = visible(step.command).replace("\n", " ")
-    if command.startswith("wktriage "):
-        command = program() + command.removeprefix("wktriage")
+    command = visible(runnable(step.command)).replace("\n", " ")
     experiment = f"To test it with repeated runs: {visible(step.experiment or '')}"
     notes = [step.note, experiment if step.experiment else ""]
     return ["Command of the next step:", f"  {command}", *(f"  {note}" for note in notes if note)]
-
-
-def program() -> str:
-    """Return how to call ``wktriage``: by name if it is on PATH, else by path."""
-    ours = Path(sys.executable).with_name("wktriage")
-    on_path = shutil.which("wktriage")
-    if on_path is not None and os.path.realpath(on_path) == os.path.realpath(ours):
-        return "wktriage"
-    return os.path.relpath(ours) if ours.is_relative_to(Path.cwd()) else str(ours)
 
 
 def box(lines: Iterable[str], title: str, width: int = 100) -> list[str]:

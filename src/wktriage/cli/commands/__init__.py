@@ -3,31 +3,53 @@
 from __future__ import annotations
 
 from importlib import import_module
+from typing import cast
 
 import click
 
+from wktriage.core.commands import SECTIONS
+
 MODULES = {
     "case": "case",
-    "experiment": "bisect experiment history investigate regress reproduce verify-fix",
+    "experiment": "bisect experiment history investigate regress verify-fix",
     "incidents": "incidents",
     "judge": "classify explain",
-    "runs": "compare fetch runs",
+    "runs": "runs",
     "show": "export open scenarios",
-    "triage": "check collect purge teardown triage",
-    "verify": "verify verify-citations",
+    "triage": "check teardown triage",
     "watch": "watch",
 }
 COMMANDS = {name: module for module, names in MODULES.items() for name in names.split()}
-"""The subcommands in each module."""
+"""The module of each subcommand."""
 
 
 class Commands(click.Group):
-    """A group that imports subcommands on demand, since some don't need Ansible."""
+    """A group that imports subcommands on demand, since some don't need Ansible.
+
+    ``commands`` may have the name of a module in place of a command.
+    """
 
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
         """Import and return a subcommand; None for an unknown name."""
         name = "check" if cmd_name == "doctor" else cmd_name  # its name in other tools
-        if name not in COMMANDS:
-            return None
-        found = vars(import_module(f"{__name__}.{COMMANDS[name]}")).values()
+        entry = cast("click.Command | str | None", self.commands.get(name))
+        if not isinstance(entry, str):
+            return entry
+        found = vars(import_module(f"{__name__}.{entry}")).values()
         return next(c for c in found if isinstance(c, click.Command) and c.name == name)
+
+
+class Sections(Commands):
+    """The top group, whose help is ordered by what the user wants to do."""
+
+    def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """Write the commands under their headings."""
+        width = max(map(len, self.commands))
+        for heading, names in SECTIONS.items():
+            rows = [
+                (name.ljust(width), command.get_short_help_str(formatter.width))
+                for name in names
+                if (command := self.get_command(ctx, name))
+            ]
+            with formatter.section(heading):
+                formatter.write_dl(rows)

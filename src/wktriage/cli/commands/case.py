@@ -79,23 +79,29 @@ def show_command(case_id: str, cases_dir: Path, as_json: bool) -> None:
 @case.command("eligible")
 @click.argument("case_id", metavar="ID")
 @CASES(type=DIRECTORY)
-@click.option("-e", "--extra-vars", "extra", multiple=True, help="regression_test, because, …")
-def eligible_command(case_id: str, cases_dir: Path, extra: tuple[str, ...]) -> int:
+@click.option("--regression-test", help="The test's command, such as 'go test ./pkg -run X'.")
+@click.option("--wukongim-checkout", help="The WuKongIM checkout.")
+@click.option("--base", help="The revision without the fix. Default: that of the control.")
+@click.option("--tests-from", help="The revision with the test. Default: the checkout's changes.")
+@click.option("--because", help="A text that the test's failure must contain.")
+@click.option("--semantics", help="How the fix keeps the semantics of a cluster.")
+@click.option("-e", "--extra-vars", "extra", multiple=True, help="Set an option as key=value.")
+def eligible_command(
+    case_id: str, cases_dir: Path, extra: tuple[str, ...], **options: str | None
+) -> int:
     """Check whether the evidence of a case allows a code change.
 
-    With -e regression_test='go test ./... -run X' -e wukongim_checkout=DIR, the test runs without
-    the fix first and must fail. It runs in a worktree of -e base=REF (default: the revision of the
-    control), with the test files of -e tests_from=REF (default: those changed in the checkout).
-    -e because=TEXT is a text that its failure must contain, -e semantics=TEXT explains how the fix
-    keeps cluster semantics.
+    With --regression-test and --wukongim-checkout, the test runs without the fix first, in a
+    worktree, and must fail.
     Exit codes: 0 eligible, 3 not.
     """
     from wktriage.experiment import case_view, verification
     from wktriage.experiment.case import Case
     from wktriage.plugin_support.extra_vars import read
+    from wktriage.request.request import given
 
     opened = Case.load(cases_dir, case_id)
-    conditions = verification.eligible(opened, read(extra))
+    conditions = verification.eligible(opened, read(extra) | given(options))
     case_view.write(opened)
     unmet = next((condition.text for condition in conditions if not condition.met), None)
     say(f"code change needed: {'yes' if unmet is None else f'no. {unmet}'}")

@@ -9,10 +9,10 @@ import click
 
 from wktriage.cli.arguments import JSON
 from wktriage.cli.output import say
+from wktriage.core.commands import runnable
 from wktriage.core.paths import INSTALLED, PROJECT, cache_dir
 from wktriage.core.tables import aligned
 from wktriage.incidents import library
-from wktriage.plugin_support import console
 from wktriage.report import verdict_text
 
 INCIDENTS = PROJECT / "incidents"
@@ -31,14 +31,8 @@ _ID = click.argument("incident_id", metavar="ID", shell_complete=_ids)
 @click.pass_context
 def incidents_group(context: click.Context, *, as_json: bool) -> None:
     """List, show or unpack recorded incidents."""
-    if context.invoked_subcommand is None:
-        context.invoke(list_command, as_json=as_json)
-
-
-@incidents_group.command("list")
-@JSON
-def list_command(*, as_json: bool = False) -> None:
-    """List the incidents, with category, scenario, size and what happened."""
+    if context.invoked_subcommand is not None:
+        return
     known = library.list_incidents(INCIDENTS)
     if as_json:
         for incident in known:
@@ -53,7 +47,7 @@ def list_command(*, as_json: bool = False) -> None:
     say("\n".join(aligned(rows, right=(3,))))
     say(
         f"{verdict_text.counted(len(known), 'incident')}; * is the default. "
-        f"Replay one: {console.program()} triage -i replay -e incident=ID"
+        + runnable(f"Replay one: wktriage triage -i replay --incident {library.DEFAULT}")
     )
     if INSTALLED:
         say("There are more in a checkout of wktriage.")

@@ -203,7 +203,7 @@ def explain(bundle: Path, everything: bool, element: str | None, as_json: bool) 
         say("\n".join(breakdown.lines(verdict)) + "\n")
     say("\n".join(compared(causes)))
     if left := len(verdict["causes"]) - len(causes):
-        say(f"\n{verdict_text.counted(left, 'more cause')}: wktriage explain --all BUNDLE")
+        say(f"\n{verdict_text.counted(left, 'more cause')}: add --all to see them")
     return 0
 
 

@@ -1,4 +1,4 @@
-"""``wktriage runs|fetch|compare``: list, remove, complete and compare runs."""
+"""``wktriage runs``: list, remove, complete and compare runs."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ import msgspec
 from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
 from wktriage.cli.arguments import CASES, DIRECTORY, JSON, PATH
+from wktriage.cli.commands import Commands
 from wktriage.cli.output import say
 from wktriage.core.categories import CATEGORIES
 from wktriage.core.errors import InfraError
@@ -24,11 +25,16 @@ from wktriage.report.verdict_text import counted, left_on_hosts
 PURPOSES = ("target", "baseline", "experiment", "lab")
 CLASSES = (*CATEGORIES, "not classified")
 _RUNS = click.option(
-    "--runs", "runs_dir", type=DIRECTORY, help="The directory of bundles. Default: runs/."
+    "--runs-dir", "runs_dir", type=DIRECTORY, help="The directory of bundles. Default: runs/."
 )
 
 
-@click.group("runs", invoke_without_command=True)
+@click.group(
+    "runs",
+    cls=Commands,
+    commands={"verify": "verify", "reproduce": "experiment"},
+    invoke_without_command=True,
+)
 @_RUNS
 @click.option("--scenario", help="Only runs of this scenario.")
 @click.option("--category", type=click.Choice(CLASSES), help="Only runs with this verdict.")
@@ -38,9 +44,9 @@ _RUNS = click.option(
 def runs(
     context: click.Context, /, runs_dir: Path | None, as_json: bool, **only: str | None
 ) -> None:
-    """List runs, newest first, or remove old ones.
+    """List, compare, verify, repeat or remove runs.
 
-    Includes other directories that an inventory set as runs_dir.
+    The list has the newest first, and includes other directories that an inventory set as runs_dir.
     """
     if context.invoked_subcommand is not None:
         return
@@ -116,7 +122,7 @@ def _remove(path: Path) -> None:
         path.unlink(missing_ok=True)
 
 
-@click.command()
+@runs.command()
 @_RUNS
 def fetch(runs_dir: Path | None) -> None:
     """Fetch evidence that runs had to leave on hosts.
@@ -137,7 +143,7 @@ def fetch(runs_dir: Path | None) -> None:
     say("No evidence is left on hosts.")
 
 
-@click.command()
+@runs.command()
 @click.argument("one", metavar="A")
 @click.argument("other", metavar="[B]", default=LATEST)
 @_RUNS

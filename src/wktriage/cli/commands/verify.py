@@ -1,4 +1,4 @@
-"""``wktriage verify|verify-citations``: check a bundle and its verdict."""
+"""``wktriage runs verify``: check a bundle and its verdict."""
 
 from __future__ import annotations
 
@@ -25,29 +25,6 @@ from wktriage.report import verdict_text
 
 WRONG = 3
 SHOWN = 200
-CLAIMS = ("bundle", "category", "component", "nodes", "since")
-"""The most important claims of a verdict."""
-
-
-@click.command("verify-citations")
-@BUNDLE
-def verify_citations(bundle: Path) -> int:
-    """Check the citations of BUNDLE's verdict.
-
-    Looks up each citation in the files, and compares category, component and nodes with a new
-    verdict. Uses the verdict.json in the bundle; without one, judges the bundle first. Exit codes:
-    0 all are right, 3 some are wrong.
-    """
-    with opened(bundle) as directory:
-        evidence = Bundle.open(directory)
-        written = _written(directory)
-        fresh = judge(evidence)
-        verdict = written or fresh
-        cited, wrong = _checked(evidence, verdict)
-        wrong += _differences(verdict, fresh, CLAIMS)
-    _say_all(wrong)
-    say(f"{verdict_text.counted(cited, 'citation')}, {len(wrong)} wrong")
-    return WRONG if wrong else 0
 
 
 @click.command()
@@ -75,7 +52,7 @@ def verify(bundle: Path, signature: Path | None, allowed_signers: Path) -> int:
         fresh = judge(evidence)
         amiss = [*evidence.mismatches, *evidence.budget.statements()]
         cited, wrong = _checked(evidence, written or fresh)
-        differences = _differences(written or fresh, fresh, sorted(fresh))
+        differences = _differences(written or fresh, fresh)
     if signature and by is None:
         amiss.append(f"the signature does not hold: {why}")
     _say_all([*amiss, *wrong, *differences])
@@ -130,11 +107,11 @@ def _checked(evidence: Bundle, verdict: Mapping[str, Any]) -> tuple[int, list[st
     return len(checked), wrong + bare
 
 
-def _differences(verdict: Mapping[str, Any], fresh: Mapping[str, Any], keys: Any) -> list[str]:
+def _differences(verdict: Mapping[str, Any], fresh: Mapping[str, Any]) -> list[str]:
     """Return how a verdict differs from a new one."""
     return [
         f"{NAME}: {key} is {_told(verdict[key])}, but the evidence says {_told(fresh[key])}"
-        for key in keys
+        for key in sorted(fresh)
         # Verdicts of earlier releases may lack keys.
         if key in verdict and verdict[key] != fresh[key]
     ]

@@ -10,12 +10,12 @@ from datetime import UTC, datetime
 
 import click
 
-from wktriage.cli.commands.triage import code_of, playbook_command, run_to_end
 from wktriage.cli.output import say
+from wktriage.cli.playbooks import ATTACH, code_of, playbook_command, run_options, run_to_end
 from wktriage.core.private_files import umask
 from wktriage.core.terminal import visible
 from wktriage.plugin_support import console
-from wktriage.request.request import from_dict
+from wktriage.request.request import LIMITS, from_dict
 
 
 @click.option(
@@ -32,11 +32,13 @@ from wktriage.request.request import from_dict
     show_default=True,
     help="Maximum number of bundles per hour.",
 )
-@playbook_command
+@playbook_command(
+    ATTACH, *run_options(["duration", "runs_dir", "profile", "profile_seconds", *LIMITS])
+)
 def watch(ring_mb: int, bundles_per_hour: int, **options: list[str]) -> int:
     """Watch a running cluster, and keep evidence of failures.
 
-    Choose the cluster with -i, as in docs/your-cluster.md. Nothing in it is changed. When something
+    Choose the cluster with --attach, or with -i. Nothing in it is changed. When something
     fails, a bundle of the last minutes is written. Ctrl-C ends the watch.
     """
     ended = run_to_end("playbooks/check_attached.yml", options, scenario="attached")

@@ -139,8 +139,8 @@ class AttachDriver(Driver):
         found = self.docker.services(project) if project else {}
         if not numbers(found):
             raise UsageError(
-                f"no Compose project {project!r} with services wk-node<N>: set its name with "
-                "-e stack_project=NAME (see docker compose ls), or set wk_api_urls for the hosts"
+                f"no Compose project {project!r} with services wk-node<N>: give --attach its "
+                "name (see docker compose ls), or the API URLs of the nodes"
             )
         runs = (found.get(SIM_SERVICE, {}).get("State") or {}).get("Running")
         if not runs or scenario == AT_GATEWAYS:

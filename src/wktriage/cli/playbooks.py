@@ -1,0 +1,187 @@
+"""What all commands that run a playbook share: their options, and the way they end."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import partial
+from typing import Any
+
+import click
+
+from wktriage.cli.ansible import INTERRUPTED, Outcome, run_playbook
+from wktriage.cli.output import say
+from wktriage.core.commands import runnable
+from wktriage.core.errors import InfraError, UsageError
+from wktriage.plugin_support import extra_vars, inventories
+from wktriage.run import recovery
+from wktriage.run.record import BY_USER, RunPaths
+
+
+def run_to_end(playbook: str, options: Mapping[str, Sequence[str]], **own: str) -> Outcome:
+    """Run a playbook; after Ctrl-C, wait for the bundle of the interrupted run and raise Exit.
+
+    ``options`` come from :func:`playbook_command`; ``own`` has further variables.
+    """
+    if options.get("attach") and options.get("inventory"):
+        raise UsageError("--attach and -i both name the cluster: leave one out")
+    words = [word for given in options.values() for word in given]
+    ended = run_playbook(playbook, [*words, "-e", json.dumps(own)])
+    if ended.rc in INTERRUPTED:
+        if ended.bundle is not None:
+            recovery.finalise_all(ended.bundle.parent, reason=BY_USER)
+            if not recovery.await_guard(RunPaths(ended.bundle.parent, ended.bundle.name)):
+                say(runnable("Evidence is still on the hosts. Run: wktriage runs fetch"), err=True)
+            elif (ended.bundle / "summary.md").exists():
+                say(f"The bundle is finished: see {ended.bundle / 'summary.md'}", err=True)
+        raise click.exceptions.Exit(130)
+    return ended
+
+
+def run_to_answer(playbook: str, options: Mapping[str, Sequence[str]], **own: str) -> int:
+    """Run a playbook, and return the exit code that its plugins set."""
+    ended = run_to_end(playbook, options, **own)
+    return code_of(ended) if ended.exit_code is None else ended.exit_code
+
+
+def code_of(ended: Outcome) -> int:
+    """Return the exit code of a playbook without a verdict."""
+    return 0 if ended.rc == 0 else ended.exit_code or InfraError.exit_code
+
+
+def _words(
+    _context: click.Context,
+    option: click.Parameter,
+    given: int | tuple[str, ...],
+    change: Callable[[str], str] = str,
+) -> list[str]:
+    """Return an option in the form for ansible-playbook."""
+    name = option.opts[-1]
+    if isinstance(given, int):
+        return [name] * given
+    return [word for value in given for word in (name, change(value))]
+
+
+INVENTORY = click.option(
+    "-i",
+    "--inventory",
+    multiple=True,
+    callback=partial(_words, change=inventories.resolve),
+    shell_complete=lambda _context, _parameter, typed: [
+        name for name in inventories.names() if name.startswith(typed)
+    ],
+    help="Which stack: compose (default), processes, replay, or the path of an inventory.",
+)
+_EXTRA = click.option(
+    "-e",
+    "--extra-vars",
+    multiple=True,
+    callback=partial(_words, change=extra_vars.checked),
+    help="Set a variable: key=value, a JSON mapping, or @file. docs/your-cluster.md lists them.",
+)
+_RUN_HELP = {
+    "scenario": "Which load to run; wktriage scenarios lists them.",
+    "duration": "Length of the measured window in seconds.",
+    "mode": "clean starts with empty data, accumulated keeps the existing data.",
+    "incident": "Which recorded incident to replay, with -i replay.",
+    "wukongim_checkout": "The WuKongIM checkout.",
+    "stack_build_command": "Your shell command that builds a revision.",
+    "stack_project": "The name of the stack, to keep several apart.",
+    "data_root": "The directory of the cluster's data. Default: .data/.",
+    "runs_dir": "The directory of bundles. Default: runs/.",
+}
+"""Variables of a run that are shown in the help. The others have hidden options."""
+
+_NODE = re.compile(r"(?:(?P<id>[1-9]\d{0,8})=)?(?P<url>https?://[\w.:\[\]-]+[\w./-]*)")
+
+_FLAGS = (
+    "-v --verbose",
+    "-C --check",
+    "-D --diff",
+    "-b --become",
+    "-k --ask-pass",
+    "-K --ask-become-pass",
+    "-J --ask-vault-pass --ask-vault-password",
+)
+_VALUES = (
+    "-l --limit",
+    "-t --tags",
+    "--skip-tags",
+    "-f --forks",
+    "-u --user",
+    "-c --connection",
+    "-T --timeout",
+    "--private-key --key-file",
+    "--ssh-common-args",
+    "--ssh-extra-args",
+    "--become-method",
+    "--become-user",
+    "--become-pass-file --become-password-file",
+    "--conn-pass-file --connection-password-file",
+    "--vault-id",
+    "--vault-pass-file --vault-password-file",
+)
+
+
+def _attach(_context: click.Context, _option: click.Parameter, cluster: str | None) -> list[str]:
+    """Convert the name of a Compose project, or the URLs of nodes, to options of Ansible."""
+    if cluster is None:
+        return []
+    variables: dict[str, Any] = {"stack_project": cluster}
+    if not re.fullmatch(r"[\w-]+", cluster):
+        nodes = [_NODE.fullmatch(part.strip()) for part in cluster.split(",")]
+        urls = {node["id"] or str(n): node["url"] for n, node in enumerate(nodes, 1) if node}
+        if len(urls) < len(nodes):
+            raise click.BadParameter(
+                "must be the name of a Compose project, or one URL for each node, "
+                "such as http://im1:5001,http://im2:5001"
+            )
+        variables = {"wk_api_urls": urls}
+    return ["--inventory", str(inventories.DIRECTORY / "attach"), "-e", json.dumps(variables)]
+
+
+ATTACH = click.Option(
+    ["--attach"],
+    metavar="CLUSTER",
+    callback=_attach,
+    help="Look at a running cluster: its Compose project, or the API URLs of its nodes with commas "
+    "between them (ID=URL if their ids are not 1, 2, 3).",
+)
+
+
+def _variable(_context: click.Context, option: click.Parameter, value: object) -> list[str]:
+    return [] if value in (None, False) else ["-e", json.dumps({option.name: value})]
+
+
+def variable_option(name: str, **attributes: Any) -> click.Option:
+    """Return the option ``--some-name``, which does the same as ``-e some_name=``."""
+    return click.Option([f"--{name.replace('_', '-')}"], callback=_variable, **attributes)
+
+
+def run_options(names: Iterable[str]) -> list[click.Option]:
+    """Return the options for these variables of a run."""
+    return [variable_option(n, hidden=n not in _RUN_HELP, help=_RUN_HELP.get(n)) for n in names]
+
+
+_passed_on = partial(click.option, callback=_words, hidden=True)
+_ANSIBLE_OPTIONS = (
+    *(_passed_on(*names.split(), multiple=True) for names in _VALUES),
+    *(_passed_on(*names.split(), count=True) for names in _FLAGS),
+    *(_EXTRA, INVENTORY),
+)
+
+
+def playbook_command(*own: click.Option) -> Callable[[Callable[..., int]], click.Command]:
+    """Turn a function that runs a playbook into a command with its ``own`` options and Ansible's.
+
+    The function gets the options for ansible-playbook as keywords, for :func:`run_to_end`.
+    """
+
+    def decorate(function: Callable[..., int]) -> click.Command:
+        for option in _ANSIBLE_OPTIONS:
+            function = option(function)
+        epilog = "Options of ansible-playbook, such as -v, --check, --limit or -K, are passed on."
+        return click.command(params=list(own), epilog=epilog)(function)
+
+    return decorate
