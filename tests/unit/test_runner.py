@@ -45,6 +45,25 @@ def test_a_signal_to_the_command_ends_ansible(tmp_path: Path, signum: int) -> No
     assert command.wait(30) == 130
 
 
+@pytest.mark.parametrize(
+    ("first", "grace"), [(":", 60), ("trap '' INT", 0.01)], ids=["loading", "hung"]
+)
+def test_sigterm_ends_a_background_job_whose_ansible_handles_no_signal(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, first: str, grace: float
+) -> None:
+    program = tmp_path / "ansible-playbook"
+    program.write_text(f"#!/bin/sh\n{first}\nkill -TERM $PPID\nexec sleep 30\n")
+    program.chmod(0o755)
+    monkeypatch.setattr(sys, "executable", str(tmp_path / "python"))
+    monkeypatch.setattr(ansible, "GRACE_SECONDS", grace)
+    # As after "wktriage ... &" in a script.
+    inherited = signal.signal(signal.SIGINT, signal.SIG_IGN)
+    try:
+        assert ansible.run_playbook("triage.yml").rc == 130
+    finally:
+        signal.signal(signal.SIGINT, inherited)
+
+
 def test_hosts_are_connected_to_as_the_operator_has_set(tmp_path: Path) -> None:
     log, ssh = tmp_path / "log", tmp_path / "ssh"
     ssh.write_text(f'#!/bin/sh\necho "$@" >> {log}\nexit 255\n')

@@ -26,6 +26,9 @@ from wktriage.plugin_support.result_file import RESULT_FILE
 INTERRUPTIONS = (signal.SIGINT, signal.SIGTERM)
 INTERRUPTED = frozenset({99, 130, -2})  # ansible-playbook's own code for Ctrl-C, and the shell's
 
+GRACE_SECONDS = 60.0
+"""How long Ansible may take to end after an interruption. It normally needs one or two seconds."""
+
 _VARIABLES = {"local_tmp": "ANSIBLE_LOCAL_TEMP", "interpreter_python": "ANSIBLE_PYTHON_INTERPRETER"}
 """Settings of ansible.cfg whose environment variable has another name."""
 
@@ -50,37 +53,52 @@ def run_playbook(playbook: str, options: Sequence[str] = ()) -> Outcome:
     Ansible uses the terminal directly. Ctrl-C and SIGTERM interrupt it. Raises InfraError when it
     can't be started.
     """
-    interrupted = False
-
-    def interrupt(signum: int, _frame: object) -> None:
-        nonlocal interrupted
-        # The terminal sends Ctrl-C to Ansible as well. A second signal would cut off its cleanup.
-        if signum == signal.SIGTERM or interrupted or not _in_foreground():
-            ansible.send_signal(signal.SIGINT)
-        interrupted = True
-
     with tempfile.TemporaryDirectory(prefix="wktriage-") as private:
         result = Path(private) / "result.json"
         sys.stdout.flush()
         program = str(Path(sys.executable).with_name("ansible-playbook"))
         env = {**environment(private), RESULT_FILE: str(result)}
         try:
-            ansible = subprocess.Popen([program, *options, str(PROJECT / playbook)], env=env)
+            rc = _run_interruptibly([program, *options, str(PROJECT / playbook)], env)
         except OSError as exc:
             raise InfraError(f"{program}: {exc.strerror}: install wktriage again") from exc
-        previous = {number: signal.signal(number, interrupt) for number in INTERRUPTIONS}
-        try:
-            rc = ansible.wait()
-        finally:
-            for number, handler in previous.items():
-                signal.signal(number, handler)
         facts = read_object(result) or {}
     return Outcome(
-        130 if interrupted and rc else rc,
+        rc,
         facts.get("exit_code"),
         Path(facts["bundle"]) if "bundle" in facts else None,
         facts.get("request"),
     )
+
+
+def _run_interruptibly(argv: Sequence[str], env: dict[str, str]) -> int:
+    """Run Ansible; return its exit code, or 130 if an interruption ended it."""
+    interrupted = False
+    ansible: subprocess.Popen[bytes] | None = None
+
+    def interrupt(signum: int, _frame: object) -> None:
+        nonlocal interrupted
+        # The terminal sends Ctrl-C to Ansible as well. A second signal would cut off its cleanup.
+        if ansible and (signum == signal.SIGTERM or interrupted or not _in_foreground()):
+            ansible.send_signal(signal.SIGINT)
+        if not interrupted:
+            signal.setitimer(signal.ITIMER_REAL, GRACE_SECONDS)
+        interrupted = True
+
+    # Set before Ansible starts: a script's background job ignores SIGINT. Ansible would inherit
+    # that, miss a signal while it is still loading, and do the whole run.
+    previous = {number: signal.signal(number, interrupt) for number in INTERRUPTIONS}
+    previous[signal.SIGALRM] = signal.signal(signal.SIGALRM, lambda *_: ansible and ansible.kill())
+    try:
+        ansible = subprocess.Popen(argv, env=env)
+        if interrupted:
+            ansible.send_signal(signal.SIGINT)
+        rc = ansible.wait()
+    finally:
+        signal.setitimer(signal.ITIMER_REAL, 0)
+        for number, handler in previous.items():
+            signal.signal(number, handler)
+    return 130 if interrupted and rc else rc
 
 
 def _in_foreground() -> bool:
