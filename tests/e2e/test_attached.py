@@ -17,6 +17,8 @@ from tests.programs import ROOT, run
 from tests.standin import StandIn, node_answers, serving
 from tests.unit.collectstack import until
 
+from wktriage.diagnosis.text import LIKELY
+
 pytestmark = pytest.mark.slow
 
 
@@ -47,6 +49,7 @@ def test_the_node_of_an_unreachable_host_is_the_verdict(tmp_path: Path, node: St
     assert done.returncode == 3, done.stdout
     (verdict,) = tmp_path.glob("runs/*/verdict.json")
     assert json.loads(verdict.read_text())["nodes"] == ["wk-node1"]
+    assert json.loads(verdict.read_text())["confidence"] >= LIKELY
     assert not list(tmp_path.glob("runs/.work/*"))
 
 
@@ -58,7 +61,7 @@ def test_a_closed_terminal_ends_watch_without_leftovers(tmp_path: Path, node: St
     with subprocess.Popen(command, stdin=subprocess.DEVNULL, cwd=tmp_path) as watch:
         signal.signal(signal.SIGHUP, inherited)
         try:
-            until(lambda: node.seen, 90)
+            until(lambda: "/metrics" in node.seen, 90)
         finally:
             watch.send_signal(signal.SIGHUP)
     assert not list(tmp_path.glob("runs/.work/*"))

@@ -46,7 +46,7 @@ def test_what_a_load_tool_left_becomes_a_bundle(tool: tuple[str, str, str], tmp_
     assert any(file.startswith("logs/") and "wk-node3" in file for file in bundle.files)
     inputs = (bundle.read_json("fingerprint.json") or {})["inputs"]
     assert inputs["node_env"] == {"WK_CLUSTER_CHANNEL_RPC_WORKERS": "160"}
-    assert (bundle.lost, bundle.mismatches) == (0, [])
+    assert (bundle.lost(), bundle.mismatches) == (0, [])
 
 
 @pytest.mark.parametrize(

@@ -9,6 +9,7 @@ from __future__ import annotations
 import hashlib
 import itertools
 import re
+from collections.abc import Container
 from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
@@ -114,17 +115,17 @@ class Bundle(EvidenceFiles):
                 amiss.append(f"{rel}: checksum mismatch, the file was changed")
         return [_short(text) for text in amiss]
 
-    @property
-    def lost(self) -> float:
+    def lost(self, silent: Container[str] = ()) -> float:
         """How much evidence is missing, from 0 to 3: the missing shares of rows, scrapes and logs.
 
         Expected are the files that were collected according to the manifest, or, without one, those
-        that WuKongIM's script writes. Files with a recorded reason (``.err``) are not counted.
+        that WuKongIM's script writes. Files with a recorded reason (``.err``) are not counted,
+        nor are the scrapes of ``silent`` nodes.
         """
         collectors = self._entries("collectors")
         collected = {str(c.get("name")): number(c.get("files")) or 0.0 for c in collectors}
         rows = [f for f in layout.ROWS if collected.get(f.removesuffix(".jsonl"))]
-        keys = [self.metrics_key(node) for node in self.nodes]
+        keys = [self.metrics_key(node) for node in self.nodes if node not in silent]
         ends = ("",) if self.scraped_once else ("", "-before")
         shares = [
             sum(not (self.exists(f) or self.exists(f"{f}.err")) for f in kind) / len(kind)

@@ -140,7 +140,9 @@ class Reading:
         unreadable = invalid / (invalid + samples) if invalid else 0.0
         # If load or nodes never started, missing scrapes are no damage.
         never_ran = self.diagnosis.kind == "run" or counts.value("sim_ever_running") is False
-        gone = 0.0 if never_ran or bundle.single_file else bundle.lost
+        # That the host of a blamed node delivered nothing is the finding, not a doubt about it.
+        silent = [node for node in self.diagnosis.nodes if counts.value("node_host_silent", node)]
+        gone = 0.0 if never_ran or bundle.single_file else bundle.lost(silent)
         # Notes and other files that somebody put beside the evidence take nothing away from it.
         notes = sum(not layout.is_evidence(file) for file in bundle.added)
         problems = min(0.2 * (len(bundle.problems) + len(bundle.mismatches) - notes), 0.6)
