@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from tests.standin import serving
 from tests.unit.stackfakes import FakeDocker
 
 from wktriage.core import topology
@@ -103,3 +104,17 @@ def test_runs_are_in_nobodys_way(tmp_path: Path) -> None:
 )
 def test_a_refused_login_is_not_a_missing_node(message: str, down: bool) -> None:
     assert is_down({"unreachable": True, "msg": message}) is down
+
+
+def test_a_v2_cluster_is_recognised_and_not_called_down(tmp_path: Path) -> None:
+    # The routes are those of internal/api in v2.2.5.
+    with serving({"/health": {"status": "ok"}, "/varz": {"server_id": "1001"}}) as node:
+        docker = cluster(tmp_path, "wukongim1")
+        (container,) = docker.containers.values()
+        container["HostConfig"]["PortBindings"]["5001/tcp"][0]["HostPort"] = node.url.split(":")[2]
+        host = StackHost("localhost", "127.0.0.1", True, settings={"wk_api_urls": {1: node.url}})
+        for hosts in ([], [host]):
+            with pytest.raises(UsageError, match="v2"):
+                attach(docker, tmp_path, *hosts, stack_project="mine")
+        node.answers["/healthz"] = (503, b"")
+        assert attach(docker, tmp_path, host).own["nodes"]

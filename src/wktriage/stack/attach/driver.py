@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import re
 import secrets
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from dataclasses import replace
+from http import HTTPStatus
 from pathlib import Path
 from typing import Any
 
 import msgspec
 
+from wkcollect import http
 from wktriage.bundle.files import CONFIG_CAP
 from wktriage.core import private_files
 from wktriage.core.errors import UsageError
@@ -32,6 +34,9 @@ FIXED = {"scenario", "mode", "code", "node_env", "connect_rate", "data_snapshot"
 
 DATA_TARGET, SIM_CONFIG_TARGET = "/var/lib/wukongim", "/etc/wkbench"
 API_PORT, STATUS_PORT = 5001, 19091
+
+PROBE_SECONDS = 2.0
+"""How long a node may take to show its version. One that is slower is looked at all the same."""
 
 _PEER = re.compile(rb'^addr *= *"wk-node(\d{1,9}):', re.MULTILINE)
 
@@ -66,6 +71,9 @@ class AttachDriver(Driver):
         values = dict(asked.values)
         project, workload = str(values.pop("stack_project", "")), {}
         urls = [host for host in asked.hosts if host.settings.get("wk_api_urls")]
+        if asked.needs_stack:
+            here = [host.settings["wk_api_urls"] for host in urls if host.local]
+            _refuse_v2(str(url).rstrip("/") for by_id in here for url in by_id.values())
         if asked.needs_stack and not urls and not at_gateways:
             env = _environment(self._containers(project, CUSTOM).get(SIM_SERVICE, {}))
             named = {key: env[name] for name, key in VARIABLES.items() if name in env}
@@ -138,6 +146,8 @@ class AttachDriver(Driver):
         """
         found = self.docker.services(project) if project else {}
         if not numbers(found):
+            # The Compose files of v2 call their nodes wukongim, or wukongim1 and so on.
+            _refuse_v2(_url(found[name], API_PORT) for name in found if "wukongim" in name)
             raise UsageError(
                 f"no Compose project {project!r} with services wk-node<N>: give --attach its "
                 "name (see docker compose ls), or the API URLs of the nodes"
@@ -146,6 +156,23 @@ class AttachDriver(Driver):
         if not runs or scenario == AT_GATEWAYS:
             found.pop(SIM_SERVICE, None)
         return found
+
+
+def _refuse_v2(urls: Iterable[str]) -> None:
+    """Raise UsageError if the first API that answers is that of v2: it has /varz, but no /healthz.
+
+    Otherwise the nodes of a healthy v2 cluster would be reported as down.
+    """
+    for url in urls:
+        with suppress(http.Unanswered):
+            if http.get(url, "/healthz", PROBE_SECONDS)[0] != HTTPStatus.NOT_FOUND:
+                return
+            if "server_id" in http.get_object(url, "/varz", PROBE_SECONDS):
+                raise UsageError(
+                    "this cluster runs WuKongIM v2, which lacks the health checks and metrics that "
+                    "a verdict needs. A goroutine dump, CPU profile or heap profile of a node can "
+                    "still be read: wktriage classify FILE"
+                )
 
 
 def _without_container(found: Mapping[str, Container], host: str) -> list[Node]:
