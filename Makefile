@@ -15,12 +15,19 @@ unexport PYTHONDONTWRITEBYTECODE
 # The code that is shipped to hosts.
 HOST_CODE = plugins/modules plugins/module_utils src/wkcollect src/wkreplay
 
+# Tests that "make quick" leaves out: they start programs, wait, or judge many bundles.
+NOT_QUICK = builds callback code collecting collector command damaged_evidence delivery \
+  experiment experiment_fix experiment_loops experiment_statistics foreign_bundle fuzzing \
+  host_programs hostile_* incident_archives lab* lease library limits logs playbooks \
+  printed_commands processes recovery redaction replay report_* run_names runner same_bundle \
+  score signature supervisor tampering upstream_script watch
+
 # The locks name every package. They are compiled on all cores.
 PIP_INSTALL = $(BIN)/python -m pip install --quiet --disable-pip-version-check --no-deps --no-compile
 COMPILE = $(BIN)/uv pip compile pyproject.toml --quiet --universal --python-version 3.11 \
   --generate-hashes --no-emit-index-url --no-emit-find-links --no-header --extra build
 
-.PHONY: help setup triage test quick mutants lint lint-ruff lint-mypy lint-imports lint-hosts lint-yaml lint-ansible sanity format docs samples lock wheel clean
+.PHONY: help setup triage test quick mutants lint lint-ruff lint-mypy lint-imports lint-hosts lint-yaml lint-ansible sanity format docs samples lock wheel release clean
 
 help: ## Show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
@@ -38,7 +45,7 @@ test: $(VENV)/.dev ## Run every gate and every test that this machine can run
 
 quick: $(VENV)/.dev ## Run ruff and the fast tests
 	@$(MAKE) --no-print-directory lint-ruff
-	$(BIN)/python -m pytest -q -n $(JOBS) tests/unit tests/contract \
+	$(BIN)/python -m pytest -q -n 2 tests/unit tests/contract $(NOT_QUICK:%=--ignore-glob='*/test_%.py') \
 	  -m "not (slow or docker or hosts or browser or go or prometheus)" $(PYTEST_ARGS)
 
 mutants: $(VENV)/.dev ## Break the hard stops and the statistics, and check that tests notice
@@ -90,6 +97,9 @@ lock: $(VENV)/.dev ## Resolve the dependencies again, newest that pyproject.toml
 
 wheel: $(VENV)/.run ## Build dist/*.whl, which runs without a checkout: pipx install dist/*.whl
 	$(BIN)/hatchling build --target wheel
+
+release: $(VENV)/.dev ## Build and try the wheel and the collection of the last commit, into dist/VERSION
+	tools/release.sh
 
 clean: ## Remove what make setup and the tests made (runs/ stays)
 	rm -rf $(VENV) .cache .ansible .mypy_cache .pytest_cache .ruff_cache .hypothesis build dist

@@ -15,8 +15,8 @@ build_ignore:
   - "*.egg-info"
   - Makefile
   - ansible.cfg
-  - bench
   - build
+  - cases
   - causes
   - collections
   - dist

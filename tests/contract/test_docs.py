@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import re
 import subprocess
+import tomllib
 from pathlib import Path
 
 import pytest
+import yaml
 from tools import gen_docs
 
+from wktriage import __version__
 from wktriage.core.paths import PROJECT
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -78,3 +81,16 @@ def test_no_page_says_how_to_compile_wukongim() -> None:
         page for where in ("*.md", "docs/**/*.md", "skills/**/*.md") for page in PROJECT.glob(where)
     ]
     assert [p.name for p in pages if re.search(r"\b(go|docker) build ", p.read_text())] == []
+
+
+def test_package_and_collection_have_one_version() -> None:
+    assert tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["version"] == __version__
+    assert yaml.safe_load((ROOT / "galaxy.yml").read_text())["version"] == __version__
+
+
+def test_the_chinese_readme_has_the_commands_of_the_english_one() -> None:
+    def commands(name: str) -> list[str]:
+        blocks = re.findall(r"```console\n(.*?)```", (ROOT / name).read_text("utf-8"), re.DOTALL)
+        return [line.partition("#")[0].strip() for block in blocks for line in block.splitlines()]
+
+    assert commands("README.zh-CN.md") == commands("README.md")
