@@ -10,7 +10,7 @@ from typing import Any
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import note_runs_dir, runs_dir, work_dir
 from wktriage.diagnosis.project_data import check_project_data
-from wktriage.plugin_support.action_base import TriageAction, known_variables
+from wktriage.plugin_support.action_base import TriageAction, known_variables, stack_options
 from wktriage.plugin_support.extra_vars import typed_variables
 from wktriage.plugin_support.result_file import update_result
 from wktriage.request import code as codes
@@ -55,6 +55,7 @@ class ActionModule(TriageAction):
             "changed": built,
             "request": request.as_dict(),
             "attached": driver.attached,
+            "stack_options": stack_options(typed),
             "ports": driver.ports(request),
             "peers": driver.peers(request),
         }

@@ -104,6 +104,7 @@ class CallbackModule(DefaultCallback):
         self._attached = False
         self._run: RunPaths | None = None
         self._checkout: str | None = None
+        self._stack: dict[str, str] | None = None
         self._pid = os.getpid()
         self._plain = console.is_plain(sys.stdout.isatty())
 
@@ -239,6 +240,8 @@ class CallbackModule(DefaultCallback):
         if self._outcome:
             lines = console.labelled(self._outcome["outcome_lines"], self._width())
             self._box("outcome", lines, constants.COLOR_CHANGED)
+            for line in console.extension_lines(self._outcome["outcome_lines"], self._stack or {}):
+                self._say(line)
             self._say(f"case:     {self._outcome['case_file']!s}")
         elif self._verdict:
             self._show_verdict()
@@ -317,6 +320,7 @@ class CallbackModule(DefaultCallback):
             bundle = Path(str(opened["bundle"]))
             self._run = RunPaths(bundle.parent, bundle.name)
             self._checkout = result.get("checkout")
+        self._stack = result.get("stack_options", self._stack)
         self._attached = result.get("attached", self._attached)
         # Results of an experiment stay hidden until all its runs have finished.
         self._hidden = self._hidden or bool(result.get("hides_verdicts"))
@@ -342,7 +346,12 @@ class CallbackModule(DefaultCallback):
         color = constants.COLOR_OK if healthy else constants.COLOR_CHANGED
         source = self._verdict.get("source", ())
         self._box("verdict", console.verdict_lines(verdict, self._width(), source), color)
-        if command := console.command_lines(verdict, self._checkout):
+        # The next step after a replay needs a real cluster.
+        replayed = verdict.get("replay_of")
+        stack = console.checkout_options(verdict, self._checkout) if replayed else self._stack
+        if command := console.command_lines(
+            verdict, stack, self._run.bundle if self._run else None
+        ):
             self._say("\n".join(command))
         for name in ("report", "summary"):
             if file := self._verdict.get(f"{name}_file"):

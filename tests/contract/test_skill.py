@@ -93,9 +93,3 @@ def test_skill_has_front_matter_and_names_every_command_and_hard_stop() -> None:
         "local-only",
     ):
         assert word in text
-
-
-def test_skill_has_front_matter() -> None:
-    front = yaml.safe_load(SKILL.read_text(encoding="utf-8").split("---")[1])
-    assert front["name"] == SKILL.parent.name
-    assert front["description"]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import shlex
 import shutil
 import subprocess
 import sys
@@ -14,6 +15,7 @@ from pathlib import Path
 
 import pytest
 from tests.incidents import copied, recorded
+from tests.standin import node_answers, serving
 from tools import wheel_contents
 
 from wktriage.incidents import library
@@ -137,7 +139,10 @@ def test_the_default_incident_is_played_and_nothing_is_written_inside(installed:
     before = installed.files()
     # Shorter than it was recorded, but with two publications of the counters.
     shorter = ("-e", "duration=25", "-e", "profile_seconds=0")
-    done = installed.run("triage", "-i", "replay", "-e", "stack_project=e2e-wheel", *shorter)
+    (hint,) = (line for line in installed.run("incidents").stdout.splitlines() if " -i " in line)
+    program, *printed = shlex.split(hint.partition(": ")[2])
+    assert Path(program) == installed.bin / "wktriage"
+    done = installed.run(*printed, "-e", "stack_project=e2e-wheel", *shorter)
     assert done.returncode == 3, done.stdout + done.stderr
     assert f"REPLAY of {library.DEFAULT}" in done.stdout
     (bundle,) = (p for p in (installed.cwd / "runs").iterdir() if not p.name.startswith("."))
@@ -154,6 +159,13 @@ def test_the_default_incident_is_played_and_nothing_is_written_inside(installed:
     assert json.loads((bundle / "references" / "baseline.json").read_text())["healthy"] is True
     assert list((installed.home / ".cache" / "wktriage" / "incidents").iterdir())
     assert installed.files() == before
+
+
+def test_attaching_needs_no_file(installed: Installed) -> None:
+    with serving(node_answers()) as node:
+        done = installed.run("check", "--attach", node.url)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert node.seen
 
 
 def test_a_checkout_is_asked_for_by_its_name(installed: Installed) -> None:

@@ -44,10 +44,12 @@ def test_the_command_of_the_next_step_is_one_line_that_can_be_run_here(
     monkeypatch.setenv("PATH", "/nonexistent")
     shown = console.command_lines(verdict)
     assert shown[1] == "  .venv/bin/wktriage triage -e users=2 -e wukongim_checkout=PATH"
-    assert "PATH is your WuKongIM checkout" in shown[2]
+    assert "PATH is your WuKongIM checkout" in shown[-1]
     monkeypatch.setenv("PATH", str(ours.parent))
     assert console.command_lines(verdict)[1].startswith("  wktriage triage -e users=2")
-    (_, command, *notes) = console.command_lines(verdict, "/src/my WuKongIM")
+    (_, command, *notes) = console.command_lines(
+        verdict, console.checkout_options(verdict, "/src/my WuKongIM")
+    )
     assert "-e 'wukongim_checkout=/src/my WuKongIM'" in command
     assert not [note for note in notes if "PATH" in note]
 

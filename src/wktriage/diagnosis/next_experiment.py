@@ -184,7 +184,7 @@ def _terms(
     elif not isinstance(plan, knobs.Recur) and (expect := unmet(entry.expect, seen)) is not None:
         terms |= {"expect": expect, "falsified_if": f"not ({expect})"}
         terms["knob"] = getattr(plan, "knob", experiment["variable"])
-        if run.bundle:
+        if run.bundle and run.mode != ATTACHED:
             words = ["wktriage", "experiment", "-e", f"control={run.bundle}", "-e", "proposal=1"]
             terms["experiment"] = f"{shlex.join(words)} {stack_words(run)}"
     return terms
@@ -311,7 +311,7 @@ def _command(
 ) -> str:
     """Return the command that repeats a run with the given changes."""
     if run.mode == ATTACHED:
-        return f"wktriage triage -i attach -e duration={duration or run.duration}"
+        return f"wktriage triage -e duration={duration or run.duration} --attach CLUSTER"
     name = scenario or run.scenario
     workload: dict[str, Any] = {}
     if change or (scenario is None and run.definition is None) or name == scenarios.CUSTOM:

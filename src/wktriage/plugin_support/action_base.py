@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 import shutil
 import sys
 from abc import abstractmethod
@@ -13,14 +14,16 @@ from ansible import constants, context
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
+from wktriage.bundle.redaction import redact_text
 from wktriage.core.commands import runnable
 from wktriage.core.errors import TriageError
 from wktriage.core.json_files import write_object
 from wktriage.core.paths import do_without_account
 from wktriage.core.private_files import umask
 from wktriage.core.terminal import visible
-from wktriage.plugin_support import console
+from wktriage.plugin_support import console, inventories
 from wktriage.plugin_support.result_file import update_result
+from wktriage.request.code import CODE, COMMAND
 from wktriage.request.request import (
     FOREIGN_PREFIXES,
     HOST_SETTINGS,
@@ -49,6 +52,8 @@ OPTIONS = {
     "vault_password_files": "--vault-password-file",
 }
 """Ansible's options for inventory and connections: internal name and flag."""
+
+_MAY_HAVE_SECRETS = ("wk_api_urls", "ssh_common_args", "ssh_extra_args")
 
 # Set when the main process loads this file, since the processes of tasks have no terminal.
 PLAIN = console.is_plain(sys.stdout.isatty())
@@ -157,10 +162,35 @@ def finishing_command(typed: Mapping[str, Any], request: Request, variables: Pat
     if constants.CONFIG_FILE:  # the command runs in another directory
         command = ["env", f"ANSIBLE_CONFIG={constants.CONFIG_FILE}", *command]
     for name, option in OPTIONS.items():
-        value = context.CLIARGS.get(name) or ()
-        for one in (value,) if isinstance(value, str) else value:
-            command += [option, str(one)]
+        for value in _values_of(name):
+            command += [option, value]
     return [*command, *(["--become"] if context.CLIARGS.get("become") else [])]
+
+
+def stack_options(typed: Mapping[str, Any]) -> dict[str, str]:
+    """Return the options of this playbook that a later command needs for the same cluster.
+
+    They are keyed by variable, quoted for a shell, and without secrets.
+    """
+    options = {}
+    for name, option in OPTIONS.items():
+        values = _values_of(name)
+        if name == "inventory" and values != constants.DEFAULT_HOST_LIST:
+            values = [value.removeprefix(f"{inventories.DIRECTORY}/") for value in values]
+        elif name == "inventory" or values == [constants.DEFAULT_BECOME_METHOD]:
+            continue
+        if values:
+            options[name] = " ".join(shlex.join([option, value]) for value in values)
+    names = (*sorted(PLACES), *HOST_SETTINGS, CODE, "port_offset", "cases_dir")
+    variables = {name: typed.get(name) for name in names}
+    variables[COMMAND] = variables[COMMAND] and "YOUR_BUILD_COMMAND"
+    options |= console.variable_options(**variables)
+    return {name: redact_text(o) if name in _MAY_HAVE_SECRETS else o for name, o in options.items()}
+
+
+def _values_of(option: str) -> list[str]:
+    value = context.CLIARGS.get(option) or ()
+    return [value] if isinstance(value, str) else [str(one) for one in value]
 
 
 def stack_hosts(task_vars: Mapping[str, Any]) -> list[StackHost]:

@@ -2,17 +2,24 @@
 
 from __future__ import annotations
 
+import json
 import os
+import re
+import shlex
 import textwrap
 from collections.abc import Iterable, Mapping, Sequence
+from pathlib import Path
 from typing import Any
 
 from wktriage.bundle.redaction import redact_text
 from wktriage.core.commands import runnable
+from wktriage.core.paths import runs_dir
 from wktriage.core.terminal import visible
 from wktriage.report import verdict_text
 
 LABEL_WIDTH = 11
+_NEXT = "Command of the next step:"
+_EXTEND = re.compile(r"wktriage experiment (?:-e extend=|--extend )[\w.-]*\w")
 
 #: Keys of a task's result that may explain a failure, in the order to show them.
 CAUSE_KEYS = (
@@ -95,15 +102,56 @@ def labelled(rows: Iterable[Sequence[str | None]], width: int = 100) -> list[str
     return lines
 
 
-def command_lines(verdict: Mapping[str, Any], checkout: str | None = None) -> list[str]:
-    """Return the command of the next step on its own line, for copying; empty if there is none."""
-    step = verdict_text.next_step(verdict, checkout)
+def variable_options(**variables: object) -> dict[str, str]:
+    """Return the ``-e`` option of each variable that has a value, quoted for a shell."""
+    return {
+        name: "-e "
+        + shlex.quote(
+            json.dumps({name: value}, default=str)
+            if isinstance(value, Mapping)
+            else f"{name}={value}"
+        )
+        for name, value in variables.items()
+        if value
+    }
+
+
+def checkout_options(
+    verdict: Mapping[str, Any], checkout: Path | str | None
+) -> dict[str, str] | None:
+    """Return the options to repeat a recorded run on a checkout; None if that is not enough."""
+    command = str((verdict.get("next_experiment") or {}).get("command"))
+    enough = checkout and "wukongim_checkout=" in command
+    return variable_options(wukongim_checkout=checkout) if enough else None
+
+
+def command_lines(
+    verdict: Mapping[str, Any], stack: Mapping[str, str] | None = None, run: Path | None = None
+) -> list[str]:
+    """Return the commands of the next step, each on its own line for copying; empty without one.
+
+    ``stack`` has the options for the user's cluster by variable, if they are known. ``run`` is the
+    directory or archive that was judged.
+    """
+    elsewhere = run is not None and run.absolute() != runs_dir() / str(verdict.get("bundle"))
+    step = verdict_text.next_step(verdict, stack, str(run) if elsewhere else None)
     if step.command is None:
         return []
-    command = visible(runnable(step.command)).replace("\n", " ")
-    experiment = f"To test it with repeated runs: {visible(step.experiment or '')}"
-    notes = [step.note, experiment if step.experiment else ""]
-    return ["Command of the next step:", f"  {command}", *(f"  {note}" for note in notes if note)]
+    lines = [_NEXT, _to_copy(step.command)]
+    if step.experiment:
+        lines += ["To test it with repeated runs:", _to_copy(step.experiment)]
+    return [*lines, step.note] if step.note else lines
+
+
+def extension_lines(rows: Iterable[Sequence[str]], stack: Mapping[str, str]) -> list[str]:
+    """Return the whole command for more runs, if the outcome of an experiment proposes them."""
+    proposed = _EXTEND.search(" ".join(text for _, text in rows))
+    options = [option for name, option in stack.items() if name != "code"]
+    return [_NEXT, _to_copy(" ".join([proposed[0], *options]))] if proposed else []
+
+
+def _to_copy(command: str) -> str:
+    return "  " + visible(runnable(command)).replace("\n", " ")
 
 
 def box(lines: Iterable[str], title: str, width: int = 100) -> list[str]:

@@ -32,9 +32,13 @@ DELIVERY_IMPACTS = {
 
 LEAK_IMPACTS = {"heap_leak": "memory keeps growing", "goroutine_leak": "goroutines keep piling up"}
 
-CHECKOUT = "wukongim_checkout=PATH"
+_UNKNOWN_STACK = re.compile(r" (?:-e wukongim_(?:checkout|binary)=PATH|--attach CLUSTER).*")
+"""The end of a verdict's commands: placeholders, since a bundle is read on other machines, too."""
+
 NOTES = {
-    CHECKOUT: "PATH is your WuKongIM checkout.",
+    "wukongim_checkout=PATH": "PATH is your WuKongIM checkout.",
+    "--attach CLUSTER": "CLUSTER is its Compose project, or the API URLs of its nodes.",
+    "YOUR_BUILD_COMMAND": "Put your build command in again: it may contain a secret.",
     "wukongim_binary=PATH": "PATH is a binary (wukongim, wkbench), INVENTORY names your hosts.",
     "mode=accumulated": "This uses the existing data: add -e data_root=DIR if it is elsewhere.",
 }
@@ -140,10 +144,13 @@ def since(verdict: Mapping[str, Any]) -> str:
     return f"{day} {time} UTC" if first else ""
 
 
-def next_step(verdict: Mapping[str, Any], checkout: str | None = None) -> NextStep:
+def next_step(
+    verdict: Mapping[str, Any], stack: Mapping[str, str] | None = None, run: str | None = None
+) -> NextStep:
     """Return the next step; none for a healthy run.
 
-    ``checkout`` is the path of the WuKongIM checkout, which verdicts don't contain.
+    ``stack`` has the options that say where the cluster runs, by variable; without it, commands
+    keep their placeholders. ``run`` is the path of a run that its id would not find.
     """
     step = verdict.get("next_experiment") or {}
     if verdict.get("category") == "healthy":
@@ -156,10 +163,23 @@ def next_step(verdict: Mapping[str, Any], checkout: str | None = None) -> NextSt
         change = str(step.get("action") or variable)
     elif after == "not set":
         change = f"Remove the setting {variable} (now {before})"
-    known = shlex.join([f"wukongim_checkout={checkout}"]) if checkout else CHECKOUT
-    command = str(step.get("command") or "").replace(CHECKOUT, known)
+    command = _completed(str(step.get("command") or ""), stack, without="cases_dir")
+    # An experiment takes the code from its control.
+    experiment = _completed(str(step.get("experiment") or ""), stack, without="code")
+    if run:
+        by_id = shlex.quote(f"control={verdict.get('bundle')}")
+        experiment = experiment.replace(by_id, shlex.quote(f"control={run}"))
     notes = [note for word, note in NOTES.items() if word in command]
-    return NextStep(change, command or None, " ".join(notes), step.get("experiment"))
+    return NextStep(change, command or None, " ".join(notes), experiment or None)
+
+
+def _completed(command: str, stack: Mapping[str, str] | None, *, without: str) -> str:
+    """Replace the placeholders of a command. What it sets itself, such as data_root, is kept."""
+    if stack is None or not command:
+        return command
+    command = _UNKNOWN_STACK.sub("", command)
+    missing = [name for name in stack if name != without and f" {name}=" not in command]
+    return " ".join([command, *(stack[name] for name in missing)])
 
 
 def profile_command(verdict: Mapping[str, Any]) -> str:

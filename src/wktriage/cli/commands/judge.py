@@ -124,7 +124,7 @@ def classify(
         return exit_codes.exit_code(verdict)
     width = shutil.get_terminal_size((100, 24)).columns
     say("\n".join(console.verdict_lines(verdict, width, code.rows(verdict))))
-    for line in console.command_lines(verdict, str(checkout) if checkout else None):
+    for line in console.command_lines(verdict, console.checkout_options(verdict, checkout), bundle):
         say(line)
     say(f"Reports: {target or 'not written; add --out DIR to get them'}")
     return exit_codes.exit_code(verdict)
