@@ -454,3 +454,32 @@ def test_a_logged_panic_loses_its_secret_but_not_its_stack(logged: Callable[[str
     assert "tangerine" not in shown
     frames = [line.strip().partition("(0x")[0] for line in stack.splitlines() if "/im/" in line]
     assert [frame for frame in frames if frame.split()[0] not in shown] == []
+
+
+def test_a_series_is_searched_once_whatever_its_value(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    for value in range(20):
+        (tmp_path / f"{value}.prom").write_text(f'sends {value}\nauth_total{{code="ok"}} {value}\n')
+    searched: list[bytes] = []
+    test = redaction.detection.suspicious
+    monkeypatch.setattr(redaction.detection, "suspicious", lambda d: searched.append(d) or test(d))
+    redaction.redact_tree(tmp_path)
+    # Once in its block, once alone.
+    assert [sum(name in data for data in searched) for name in (b"sends", b"auth_total")] == [2, 2]
+
+
+@pytest.mark.parametrize(
+    ("text", "known"), [("pin", ""), ("room", "48151623"), ("room", "room 48151623")]
+)
+def test_a_harmless_line_does_not_vouch_for_another_number(text: str, known: str) -> None:
+    redactor = Redactor([known])
+    assert redaction.redact_text(f"{text} 1\n", redactor) == f"{text} 1\n"
+    assert "48151623" not in redaction.redact_text(f"{text} 48151623\n", redactor)
+
+
+def test_a_harmless_text_is_searched_again_for_a_new_secret() -> None:
+    redactor = Redactor()
+    assert redactor.text("hello kx7-wombat") == "hello kx7-wombat"
+    redactor.learn("kx7-wombat", named=True)
+    assert "wombat" not in redactor.text("hello kx7-wombat")

@@ -20,7 +20,7 @@ from typing import Any
 from wktriage.bundle import layout
 from wktriage.bundle.redaction import configuration, detection, vocabulary
 from wktriage.bundle.redaction.configuration import is_configuration
-from wktriage.bundle.redaction.redactor import Redactor
+from wktriage.bundle.redaction.redactor import NUMERALS, SERIES, Redactor
 from wktriage.core.text import HIDDEN
 from wktriage.profiles import pprof
 
@@ -47,7 +47,7 @@ RULES = {
     "left-out": "a file that can't be searched, or the rest of a line that is too long",
 }
 _ENDS = re.compile(rb"(?<=[^\\]\n)|(?<=\n)(?=\{)")
-_VALUE = re.compile(rb"[\d.e+-]{1,20}\n?")
+_BLOCK = 32
 _BASE64_LINE = re.compile(rb"[A-Za-z0-9+/=]{1,80}\s*")
 
 
@@ -128,27 +128,42 @@ def _rewrite(name: str, path: Path, redactor: Redactor) -> None:
 
 
 def _lines(data: bytes, redactor: Redactor) -> bytes:
-    """Redact the lines of a file."""
-    if not redactor.suspects(data):
-        return data
+    """Redact the lines of a file. Few have a secret, so new ones are first tested in blocks."""
     # A backslash at the end continues a line.
     lines = _ENDS.split(data) if b"\\\n" in data else data.splitlines(keepends=True)
-    certificate = False
-    for place, line in enumerate(lines):
-        certificate = certificate and _BASE64_LINE.fullmatch(line) is not None
-        if certificate:
+    shapes = [*lines] if redactor.suspects_numbers(data) else [*map(_without_value, lines)]
+    harmless, certificate = redactor.harmless, False
+    for start in range(0, len(lines), _BLOCK):
+        block = shapes[start : start + _BLOCK]
+        new = [shape for shape in block if shape not in harmless]
+        if new and not redactor.suspects(b"\n".join(new)):
+            redactor.remember(new)
+        if not certificate and harmless.issuperset(block):
             continue
-        # Scrapes repeat the same series with other values.
-        series, _, value = line.rpartition(b" ")
-        number = _VALUE.fullmatch(value) and value.strip().decode() not in redactor.known
-        if number and series in redactor.harmless:
-            continue
-        certificate = b"-----BEGIN CERTIFICATE" in line
-        if redactor.suspects(line):
-            lines[place] = _encoded(redactor.line(_decoded(line)))
-        elif number:
-            redactor.harmless.add(series)
+        for place, shape in enumerate(block, start):
+            line = lines[place]
+            certificate = certificate and _BASE64_LINE.fullmatch(line) is not None
+            if not certificate and shape not in harmless:
+                certificate = b"-----BEGIN CERTIFICATE" in line
+                lines[place] = _line(line, shape, redactor)
     return b"".join(lines)
+
+
+def _without_value(line: bytes) -> bytes:
+    """Cut off the number at the end: scrapes repeat the same series with other values."""
+    series = line.rstrip(NUMERALS)
+    return series if series[-1:] == b" " else line
+
+
+def _line(line: bytes, shape: bytes, redactor: Redactor) -> bytes:
+    if redactor.suspects(line):
+        text = _decoded(line)
+        fresh = redactor.line(text)
+        # Only in a series is the number sure to be a measurement, and no PIN.
+        if fresh != text or not SERIES.match(text):
+            return _encoded(fresh)
+    redactor.remember([shape])
+    return line
 
 
 def _decoded(data: bytes) -> str:

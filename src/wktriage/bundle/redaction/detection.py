@@ -47,7 +47,10 @@ _ESCAPED = one_of("escapes", re.I)
 _NESTED = 3
 _SMALL = str.maketrans(string.ascii_uppercase, string.ascii_lowercase)
 
-_RUN = re.compile(rb"[\w\x80-\xff!#$%&*+?^~.-]{3,}+")
+# Turns all bytes between words into spaces, which is much faster than a search for words.
+_SPACED = re.sub(rb"[^\w\x80-\xff!#$%&*+?^~.-]", b" ", bytes(range(256)))
+# Most different words are numbers and memory addresses.
+_NUMBER = re.compile(rb"[\d.e+-]++Z?|\+?0x[0-9a-f]++\??")
 _HEADS = "|".join(re.split(r"[\d/]", lead)[0] for lead in WORDS["tokens"])
 _HINT = re.compile("|".join([*WORDS["hints"], f"(?<![a-z])(?:{_HEADS})"]), re.I)
 _MARK = re.compile("|".join(WORDS["marks"]).encode())
@@ -55,6 +58,8 @@ _MARK = re.compile("|".join(WORDS["marks"]).encode())
 
 @lru_cache(maxsize=65536)
 def _hints(word: bytes) -> bool:
+    if len(word) < 3 or _NUMBER.fullmatch(word):
+        return False
     text = word.decode("utf-8", "replace")
     mentions_secret = (
         names_secret(text) or vocabulary.has_word(text, "talk") or vocabulary.is_random(text)
@@ -64,7 +69,7 @@ def _hints(word: bytes) -> bool:
 
 def suspicious(data: bytes) -> bool:
     """Return whether evidence may contain a secret. This is fast, as most words repeat."""
-    return bool(_MARK.search(data)) or any(map(_hints, set(_RUN.findall(data))))
+    return bool(_MARK.search(data)) or any(map(_hints, set(data.translate(_SPACED).split())))
 
 
 def _random(text: str, name: str) -> Iterator[Span]:

@@ -29,11 +29,15 @@ TEXT_CAP = 1 << 16
 LONG_NUMBER = re.compile(r"\d{8,}")
 """A secret number of this length is hidden everywhere: a counter hardly ever has the same value."""
 
+REMEMBERED = 100_000
+"""Most harmless texts that are kept in memory; a node has about 6 000 series."""
+
+NUMERALS = b"0123456789.e+-\n"
 ENVIRONMENTS = frozenset({"node_env", "environment", "env"})
 _DOCUMENTED = frozenset(name.replace(".", "_") for name in vocabulary.WORDS["settings"])
 _ASSIGNED = re.compile(r"(-{0,2}([A-Za-z_][\w.-]*)=)(?!=+\Z)(.+)", re.S)
 _LABEL = re.compile(r'([A-Za-z_]\w*)="((?:[^"\\]|\\.)*+)"')
-_SERIES = re.compile(rf"[A-Za-z_:][\w:]*\{{(?:{_LABEL.pattern},?)*+\}} ")
+SERIES = re.compile(rf"[A-Za-z_:][\w:]*\{{(?:{_LABEL.pattern},?)*+\}} ")
 
 
 def _writings(secret: str) -> dict[str, str]:
@@ -61,7 +65,9 @@ class Redactor:
         self.written: dict[str, str] = {}
         self._key, self._nodes = key, 0
         self._passwords: set[str] = set()
-        self.harmless: set[bytes] = set()  # series without secrets
+        self._heads: list[bytes] = []
+        # What was searched in vain since the last secret was learnt: lines, series and values.
+        self.harmless: set[bytes | tuple[str, str]] = set()
         self._know(word for word in map(str.strip, secrets) if len(word) >= 4)
 
     def learn(self, value: str, *, named: bool) -> None:
@@ -83,16 +89,21 @@ class Redactor:
             self.known.add(secret)
             self.harmless.clear()
             self.written |= _writings(secret)
+            self._heads = [head.encode("utf-8", "replace") for head in self.written]
 
     def text(self, text: str, name: str = "") -> str:
         """Redact a text, which is the value of ``name``. A long text is truncated."""
         if len(text) > TEXT_CAP:
             self.counts["left-out"] += 1
             text = f"{text[:TEXT_CAP]} ...[cut]{text[len(text.rstrip()) :]}"
-        if not self.suspects(text.encode("utf-8", "replace")):
+        if (name, text) in self.harmless:
             return text
+        suspect = self.suspects(text.encode("utf-8", "replace"))
+        spans = sorted(detection.find(text, self.written, name)) if suspect else []
+        if not spans:
+            self.remember([(name, text)])
         pieces, done = [], 0
-        for start, end, rule in sorted(detection.find(text, self.written, name)):
+        for start, end, rule in spans:
             if end > max(start, done) and not text.startswith(HIDDEN, start):
                 if start >= done:
                     pieces += [text[done:start], HIDDEN]
@@ -102,9 +113,18 @@ class Redactor:
 
     def suspects(self, data: bytes) -> bool:
         """Return whether text may contain a secret: a fast test for the common case."""
-        small = data.lower()
-        known = any(head.encode("utf-8", "replace") in small for head in self.written)
-        return known or detection.suspicious(data)
+        return any(map(data.lower().__contains__, self._heads)) or detection.suspicious(data)
+
+    def suspects_numbers(self, data: bytes) -> bool:
+        """Return whether a known secret may reach into a number at the end of a line."""
+        heads = (head for head in self._heads if not head.rpartition(b" ")[2].strip(NUMERALS))
+        return any(map(data.lower().__contains__, heads))
+
+    def remember(self, harmless: Iterable[bytes | tuple[str, str]]) -> None:
+        """Note what has no secret, so that it isn't searched again."""
+        if len(self.harmless) > REMEMBERED:
+            self.harmless.clear()
+        self.harmless.update(harmless)
 
     def line(self, line: str) -> str:
         """Redact a line of evidence: JSON, a Prometheus series or text."""
@@ -119,7 +139,7 @@ class Redactor:
                     )
                     return self.text(line[:start]) + dumped + line[len(line.rstrip()) :]
                 return self.text(line[:start]) + line[start:]
-        if _SERIES.match(line):
+        if SERIES.match(line):
             labels = self.document({m[1]: m[2] for m in _LABEL.finditer(line)})
             return _LABEL.sub(lambda m: f'{m[1]}="{labels.get(m[1], HIDDEN)}"', line)
         # Truncated JSON fields are searched separately from the message before them.

@@ -49,8 +49,9 @@ hints:
   - 'curl|mysql|mariadb|sshpass|redis-|mongo|docker|sudo|sk-'
   - '(?<![a-z])(?:auth|jwt|basic|bearer|sign|iv|login|logon|code)(?![a-z])'
 # An address with a user or a long path, the option -u, and characters that stand for others.
+# Each alternative starts with a fixed character, so that the search skips all others quickly.
 marks:
-  - ':[^\s@:]{0,300}+@|://[^\s"''<>/]{1,300}/[^\s"''<>]{8}|uth["'']?[:=]|\bpw[=: ]|-[uU](?:ser)?[ =]'
+  - ':[^\s@:]{0,300}+@|://[^\s"''<>/]{1,300}/[^\s"''<>]{8}|uth["'']?[:=]|p(?<!\wp)w[=: ]|-[uU](?:ser)?[ =]'
   - '\\[ux"/]|%[0-9A-Fa-f]{2}|&#?\w{2,6};|\$[2a]|\xc2\xad|\xe2\x80|\xe2\x81\xa0|\xef[\xbb-\xbd]'
 # With these in its name a token, a key or a random word is one of data: page_token, cache key.
 data: [
