@@ -29,6 +29,8 @@ class ActionModule(TriageAction):
         answer = gate(self.request, boot_id, ran)
         if answer.run_next:
             following = planning.baseline_request(self.request)
+            both = planning.expected_time(following, self.request)
+            self.say(f"A baseline has to run first. Both runs together take about {both}.")
             return {**result, "run": following.as_dict(), "ran": [*ran, following.bundle_id]}
         if answer.found is None or self.dry:
             return result

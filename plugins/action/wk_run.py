@@ -64,6 +64,8 @@ class ActionModule(TriageAction):
             return {"changed": bool(finished), "left_on": sorted(left_on & set(hosts))}
         if state == "opened":
             self._open(arguments, task_vars)
+            if arguments["purpose"] == "target":
+                self.say(f"This run takes about {planning.expected_time(self.request)}.")
             return {"changed": True, "paths": places, "checkout": self.request.checkout}
         if state == "packed":
             return self._pack(arguments["secrets_file"], arguments["interrupted"], task_vars)

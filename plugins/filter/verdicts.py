@@ -15,11 +15,11 @@ from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.manifest import LEFT
 from wktriage.core import paths
-from wktriage.diagnosis.verdict import verdict_of
 from wktriage.experiment import case_view
 from wktriage.incidents.run_names import run_path
 from wktriage.report import source
 from wktriage.report.summary import render
+from wktriage.run.verdicts import verdict_of
 
 
 def classify(run: str, runs_dir: str = "") -> Mapping[str, Any]:

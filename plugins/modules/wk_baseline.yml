@@ -6,7 +6,7 @@ DOCUMENTATION:
   description:
     - >-
       Finds a healthy C(smoke-default) with the same image, node configuration, hosts, driver and boot that is at most
-      24 h old. The verdict of each candidate is computed anew.
+      24 h old. It is judged again if its files or the rules have changed.
     - >-
       If a baseline has to run first, returns its request as RV(ignore:run). If the baseline is not healthy, creates a
       bundle that says so and returns RV(ignore:refused).

@@ -8,6 +8,7 @@ import pytest
 from msgspec.structs import replace
 from tests.unit.stackfakes import make_checkout
 
+from wktriage.experiment.variables import request_of
 from wktriage.request.request import Request, new_bundle_id
 from wktriage.run import planning
 from wktriage.stack.drivers import check_request
@@ -55,3 +56,21 @@ def test_slow_connects_are_waited_for(asked: Request) -> None:
     fast = planning.ready_timeout(asked)
     slow = planning.ready_timeout(replace(asked, connect_rate=None))
     assert slow - fast == pytest.approx(2 * 500 / 10 - 2 * 500 / 50)
+
+
+@pytest.mark.parametrize("rate", [None, 50])
+def test_an_earlier_run_is_repeated_at_its_own_connect_rate(
+    asked: Request, tmp_path: Path, rate: int | None
+) -> None:
+    values = request_of({**asked.as_dict(), "connect_rate": rate})
+    values["wukongim_checkout"] = asked.checkout
+    again = check_request(values, driver="compose", benchmark_host=True, root=tmp_path)
+    assert again.connect_rate == rate
+
+
+def test_the_estimate_counts_what_the_run_waits_for(asked: Request) -> None:
+    longer = replace(asked, duration=asked.duration + 100, connect_rate=10)
+    assert planning.expected_seconds(longer) - planning.expected_seconds(asked) == 100 + 50 - 10
+    usual = replace(asked, connect_rate=200)
+    assert planning.expected_time(planning.baseline_request(usual), usual) == "3.5 min"
+    assert planning.expected_time(replace(asked, driver="attach", workload={})) == "80 s"

@@ -124,7 +124,7 @@ def compare(one: Mapping[str, Any], other: Mapping[str, Any]) -> list[str]:
     An input that is unknown (None) on both sides counts as different.
     """
     left, right = (dict(_leaves(current(each)["inputs"])) for each in (one, other))
-    # None means here that the user did not set it.
+    # None means here that the simulator's own setting was kept.
     optional = {"connect_rate"}
     return sorted(
         path

@@ -16,7 +16,7 @@ from wktriage.core.suggestions import did_you_mean
 from wktriage.experiment.registration import Setting, Variable
 from wktriage.request import code as codes
 from wktriage.request import knobs, scenarios
-from wktriage.request.request import NODE_ENV
+from wktriage.request.request import NODE_ENV, SIMULATOR_RATE
 from wktriage.request.workload import KEYS
 
 CONNECT_RATE = "connect_rate"
@@ -108,7 +108,7 @@ def request_of(inputs: Mapping[str, Any]) -> dict[str, Any]:
     if name == scenarios.CUSTOM:
         request |= {key: (inputs.get("workload") or {}).get(key) for key in KEYS}
     request |= {"node_env": dict(inputs.get("node_env") or {}) or None}
-    request |= {CONNECT_RATE: inputs.get(CONNECT_RATE)}
+    request |= {CONNECT_RATE: inputs.get(CONNECT_RATE) or SIMULATOR_RATE}
     return {name: value for name, value in request.items() if value is not None}
 
 

@@ -36,6 +36,9 @@ PROFILES = ("after", "onset", "none")
 MIN_DURATION = 5  # s: half of the interval at which the simulator publishes its counters
 MAX_DURATION = 86_000  # s: the simulator stops after 24 h
 MAX_PORT = 65535
+DEFAULT_CONNECT_RATE = 200  # users/s: three nodes on two cores take this without an error
+SIMULATOR_RATE = "simulator"
+"""The connect_rate that keeps the simulator's own setting, as older runs did by default."""
 TEXTS = frozenset(
     {
         codes.COMMAND,
@@ -134,7 +137,7 @@ BundleId = Annotated[
 
 
 class Request(Declared, frozen=True):
-    """A valid request. Durations are in seconds, connect_rate in users/s (None: the default)."""
+    """A valid request. Durations are in seconds, connect_rate in users/s (None: not set by us)."""
 
     scenario: str
     duration: int
@@ -288,8 +291,9 @@ class Asked:
 
     def connect_rate(self) -> int | None:
         """Return how many users connect per second, None for the simulator's default."""
-        given = "connect_rate" in self.values
-        return self.integer("connect_rate", 0, 1, 100_000) if given else None
+        if self.values.get("connect_rate") == SIMULATOR_RATE:
+            return None
+        return self.integer("connect_rate", DEFAULT_CONNECT_RATE, 1, 100_000)
 
     def workload(self) -> dict[str, Any]:
         """Return the workload values that the user set."""

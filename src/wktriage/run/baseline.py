@@ -22,10 +22,10 @@ from wktriage.core.errors import TriageError, UsageError
 from wktriage.core.json_files import read_object
 from wktriage.core.times import parse_time
 from wktriage.diagnosis.signals.traffic import MET
-from wktriage.diagnosis.verdict import verdict_of
 from wktriage.request import scenarios
 from wktriage.request.request import Request
 from wktriage.run.record import RunPaths
+from wktriage.run.verdicts import verdict_of
 from wktriage.stack import drivers
 
 BASELINE_SCENARIO = "smoke-default"
@@ -43,7 +43,7 @@ FIGURES = ("node_cpu_cores", "node_cpu_max_cores", "node_healthz_p99_ms", "send_
 """Signals of the baseline that the report's plots show as a band."""
 
 Found = tuple[Path, Mapping[str, Any]]
-"""A bundle and its verdict, which is computed anew and not read from verdict.json."""
+"""A bundle and its verdict."""
 
 
 Fits = Callable[[Mapping[str, Any], Mapping[str, Any]], bool]

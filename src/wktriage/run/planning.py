@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import math
 from pathlib import Path
 from typing import Any
 
@@ -15,9 +16,12 @@ from wktriage.request import workload as workloads
 from wktriage.request.code import CLEAN_DIFF
 from wktriage.request.request import Request, new_bundle_id
 from wktriage.run.baseline import BASELINE_SCENARIO
+from wktriage.stack import drivers
 
 BASELINE_SECONDS = 30
-DEFAULT_CONNECT_RATE = 10.0  # users/s, docker/sim/dev-sim.yaml of WuKongIM
+BASELINE_PROFILE_SECONDS = 6  # enough to find the planted defects in measurements/
+SETUP_SECONDS = 20.0  # to start and stop three nodes and to judge them, on two cores
+SHIPPED_CONNECT_RATE = 10.0  # users/s, docker/sim/dev-sim.yaml of WuKongIM
 READINESS_SECONDS = 120.0  # the simulator's own readiness_timeout
 COUNTER_SECONDS = 10.0  # interval at which it updates its counters
 RETRY_SECONDS = 5.0  # its restart_backoff
@@ -45,6 +49,7 @@ def baseline_request(request: Request) -> Request:
         request,
         scenario=BASELINE_SCENARIO,
         duration=BASELINE_SECONDS,
+        profile_seconds=min(request.profile_seconds, BASELINE_PROFILE_SECONDS),
         mode="clean",
         workload=scenarios.effective_workload(BASELINE_SCENARIO, {}),
         data_root=str(data_root / "baseline" if request.mode == "accumulated" else data_root),
@@ -61,9 +66,33 @@ def ready_timeout(request: Request) -> float:
     This is the sum of its own readiness timeout, the time to connect all users twice (as it may
     restart once), warm-up, one restart pause and one counter interval.
     """
-    connect = int(request.workload["users"]) / (request.connect_rate or DEFAULT_CONNECT_RATE)
+    return READINESS_SECONDS + _connecting(request) + RETRY_SECONDS + _before_window(request)
+
+
+def _connecting(request: Request) -> float:
+    return int(request.workload["users"]) / (request.connect_rate or SHIPPED_CONNECT_RATE)
+
+
+def _before_window(request: Request) -> float:
     warmup = parse_duration(request.workload["warmup"]) or 0.0
-    return READINESS_SECONDS + 2 * connect + warmup + RETRY_SECONDS + COUNTER_SECONDS
+    return _connecting(request) + warmup + COUNTER_SECONDS
+
+
+def expected_seconds(request: Request) -> float:
+    """Estimate how long a run takes up to its report, without a build or a baseline."""
+    measuring = request.duration + request.profile_seconds
+    if not drivers.named(request.driver).runs_baselines:
+        # The cluster runs already, or is a recording.
+        return measuring + COUNTER_SECONDS
+    return SETUP_SECONDS + _before_window(request) + measuring
+
+
+def expected_time(*requests: Request) -> str:
+    """Say how long these runs take together, rounded up: "50 s" or "3.5 min"."""
+    seconds = sum(map(expected_seconds, requests))
+    if seconds <= 90:
+        return f"{math.ceil(seconds / 10) * 10} s"
+    return f"{math.ceil(seconds / 30) / 2:g} min"
 
 
 def run_document(request: Request, *, purpose: str, boot_id: str | None) -> dict[str, Any]:

@@ -33,12 +33,12 @@ from wktriage.core import private_files
 from wktriage.core import topology as topologies
 from wktriage.core.errors import TriageError
 from wktriage.core.json_files import read_object, write_object
-from wktriage.diagnosis.verdict import verdict_of
 from wktriage.diagnosis.verdict_files import write_verdict
 from wktriage.run import record
 from wktriage.run.baseline import find_twin, in_short, reference
 from wktriage.run.collector import directory_in
 from wktriage.run.record import CONTROLLER_GONE, RunPaths, process_start
+from wktriage.run.verdicts import verdict_of
 from wktriage.stack import drivers
 
 WATCH_SECONDS = 1.0

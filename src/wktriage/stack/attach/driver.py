@@ -18,7 +18,7 @@ from wktriage.bundle.files import CONFIG_CAP
 from wktriage.core import private_files
 from wktriage.core.errors import UsageError
 from wktriage.core.topology import Node, Sim, api_node
-from wktriage.request.request import NODE_ENV, Asked, Request
+from wktriage.request.request import NODE_ENV, SIMULATOR_RATE, Asked, Request
 from wktriage.request.scenarios import CUSTOM
 from wktriage.request.workload import INTEGERS, KEYS, VARIABLES
 from wktriage.stack.compose import engine
@@ -81,6 +81,7 @@ class AttachDriver(Driver):
         # Each run has its own name, so that its lock doesn't block other runs.
         name = f"attached-{secrets.token_hex(4)}"
         values |= {"mode": "accumulated", "data_root": f"/tmp/wktriage-{name}", **workload}  # noqa: S108
+        values["connect_rate"] = SIMULATOR_RATE
         values["scenario"] = CUSTOM if workload else AT_GATEWAYS
         request = replace(asked, values=values).live(driver=self.name, project=name, checkout=None)
         nodes = {

@@ -163,7 +163,7 @@ class ComposeStack:
         elif rate is not None:
             raise UsageError(
                 f"connect_rate can't be set: {SIM_SERVICE} in the checkout's compose file doesn't "
-                f"mount {SIM_CONFIG_NAME} at {SIM_CONFIG_TARGET}"
+                f"mount {SIM_CONFIG_NAME} at {SIM_CONFIG_TARGET}. Add -e connect_rate=simulator"
             )
         common: dict[str, Any] = {"labels": {engine.OWNER_LABEL: self.request.project}}
         if self.request.code:

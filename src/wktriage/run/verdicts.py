@@ -1,0 +1,56 @@
+"""Spares judging the same run again.
+
+Anybody can write a verdict.json. So it only counts if this user's cache has a receipt, which says
+that this code got exactly this verdict from exactly these files.
+"""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Mapping
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+from wktriage.bundle import layout
+from wktriage.core import private_files
+from wktriage.core.errors import TriageError
+from wktriage.core.json_files import parse_object
+from wktriage.core.paths import PROJECT, cache_dir
+from wktriage.diagnosis import verdict, verdict_files
+
+RULES = (Path(__file__).parents[1], *(PROJECT / name for name in ("causes", "knobs", "scenarios")))
+"""The folders that a verdict depends on, besides its bundle."""
+
+_CAP = 16 << 20
+
+
+def verdict_of(bundle: Path) -> Mapping[str, Any]:
+    """Return a bundle's verdict, from verdict.json if nothing changed since it was judged.
+
+    Raises UsageError if the directory is not a bundle.
+    """
+    state = repr([_state(folder) for folder in (bundle, *RULES)]).encode()
+
+    def receipt(document: bytes) -> Path:
+        return cache_dir() / "judged" / hashlib.sha256(state + document).hexdigest()
+
+    with suppress(OSError, TriageError):
+        stored = private_files.read(bundle / verdict_files.NAME, _CAP)
+        if stored and receipt(stored).exists() and (known := parse_object(stored)):
+            return known
+    fresh = verdict.verdict_of(bundle)
+    with suppress(OSError, TriageError):
+        file = receipt(verdict_files.dump(fresh))
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.touch()
+    return fresh
+
+
+def _state(folder: Path) -> list[tuple[str, int, int]]:
+    """Describe all files. Unlike the time of modification, that of the last change can't be set."""
+    return [
+        (str(folder / name), size, (folder / name).lstat().st_ctime_ns)
+        for name, size in layout.walk(folder)
+        if "__pycache__" not in name
+    ]
