@@ -37,6 +37,11 @@ hypothesis.settings.register_profile(
 )
 hypothesis.settings.load_profile("any_machine")
 
+# For the programs that tests start; most of the suite's CPU time is theirs.
+os.environ["PYTHONPATH"] = os.pathsep.join(
+    filter(None, (str(sshhosts.STARTUP.parent), os.environ.get("PYTHONPATH")))
+)
+
 # Lets tests import plugins without Ansible's collection loader.
 for package, folder in (
     (ansible.modules, "modules"),

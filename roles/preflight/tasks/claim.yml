@@ -19,6 +19,7 @@
   any_errors_fatal: true
   # Who could not be reached is said when all have been looked at.
   ignore_unreachable: true
+  when: ansible_play_hosts_all | length > 1
 
 - name: Look for interrupted runs on other machines
   wukongim.triage.wk_run:

@@ -17,6 +17,7 @@ from wktriage.cli.commands import COMMANDS, Sections
 from wktriage.cli.output import say
 from wktriage.core.commands import runnable
 from wktriage.core.errors import InfraError, TriageError, UsageError
+from wktriage.core.garbage import collect_rarely
 from wktriage.core.paths import do_without_account
 
 DEBUG = "WKTRIAGE_DEBUG"
@@ -56,6 +57,7 @@ def unexpected(exc: Exception) -> str:
 def main(command: click.Command = group, name: str = "wktriage") -> NoReturn:
     """Run the command; an error is one line on stderr, never a traceback."""
     do_without_account()
+    collect_rarely()
     try:
         code = command.main(prog_name=name, standalone_mode=False)
     except click.exceptions.Abort:

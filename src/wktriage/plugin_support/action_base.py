@@ -7,16 +7,19 @@ import shutil
 import sys
 from abc import abstractmethod
 from collections.abc import Mapping
+from importlib import import_module
 from pathlib import Path
 from typing import Any, ClassVar
 
 from ansible import constants, context
 from ansible.errors import AnsibleActionFail
+from ansible.plugins import loader
 from ansible.plugins.action import ActionBase
 
 from wktriage.bundle.redaction import redact_text
 from wktriage.core.commands import runnable
 from wktriage.core.errors import TriageError
+from wktriage.core.garbage import collect_rarely
 from wktriage.core.json_files import write_object
 from wktriage.core.paths import do_without_account
 from wktriage.core.private_files import umask
@@ -61,6 +64,19 @@ WIDTH = shutil.get_terminal_size().columns
 
 REQUEST: dict[str, Any] = {"type": "dict", "required": True}
 """Argument of plugins that work on a run: the request that role preflight checked."""
+
+
+def _prepare_for_tasks() -> None:
+    """Load once what each task would load again: Ansible forks a process for each task and host."""
+    collect_rarely()
+    import_module("jsonschema")
+    # Asking for one loads all that are built in.
+    loader.filter_loader.get("bool")
+    loader.test_loader.get("truthy")
+
+
+if context.CLIARGS:
+    _prepare_for_tasks()
 
 
 class TriageAction(ActionBase):  # type: ignore[misc]
