@@ -11,6 +11,7 @@ import math
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import lru_cache
 from itertools import pairwise
 
 SCRAPE_CAP = 16 * 1024 * 1024
@@ -34,6 +35,10 @@ SAMPLE = re.compile(
     re.I | re.A,
 )
 """A line with a sample; its timestamp and exemplar are ignored."""
+
+_VALUE = re.compile(_NUMBER, re.I | re.A)
+_USUAL_LENGTH = 300
+"""Longer series are not cached, which bounds the memory."""
 
 POINT_BYTES, SERIES_BYTES = 120, 1000
 """Estimated memory of a point, and of the name and labels of a new series, in bytes."""
@@ -158,30 +163,42 @@ def _parse_block(
     points: dict[str, Point] = {}
     for line in lines:
         text = line.decode("utf-8", errors="replace")
-        sample = SAMPLE.fullmatch(text)
-        value = float(sample["value"]) if sample else math.inf
-        # Leaving out a value that is not finite would turn it into zero.
-        if (
-            sample is None
-            or not math.isfinite(value)
-            or sample["series"] in points
-            or "\ufffd" in text
-        ):
+        series, _, number = text.rpartition(" ")
+        before = known.get(series) or (_series(series) if len(series) <= _USUAL_LENGTH else None)
+        if before and _VALUE.fullmatch(number):
+            value = float(number)
+        elif point := _point(text):
+            before, value = known.get(point.series, point), point.value
+        else:
             return None
-        series = sample["series"]
-        if series not in known:
-            labels = {
-                name.strip('"'): _unescaped(escaped)
-                for name, escaped in LABEL.findall(sample["labels"] or "")
-            }
-            known[series] = Point(sample["name"], labels, value, series)
-        before = known[series]
-        points[series] = Point(before.name, before.labels, value, before.series)
+        # Leaving out a value that is not finite would turn it into zero.
+        if not math.isfinite(value) or before.series in points or "\ufffd" in text:
+            return None
+        known[before.series] = before
+        points[before.series] = Point(before.name, before.labels, value, before.series)
     return list(points.values())
+
+
+def _point(line: str) -> Point | None:
+    sample = SAMPLE.fullmatch(line)
+    if sample is None:
+        return None
+    pairs = LABEL.findall(sample["labels"] or "")
+    labels = {name.strip('"'): _unescaped(value) for name, value in pairs}
+    return Point(sample["name"], labels, float(sample["value"]), sample["series"])
+
+
+@lru_cache(maxsize=16_384)
+def _series(text: str) -> Point | None:
+    """Parse a line without its value. All scrapes of a cluster have nearly the same ones."""
+    point = _point(f"{text} 0")
+    return point if point and point.series == text else None
 
 
 def _unescaped(label: str) -> str:
     """Undo the escapes in a label's value."""
+    if "\\" not in label:
+        return label
     return re.sub(r"\\(.)", lambda m: "\n" if m[1] == "n" else m[1], label)
 
 
