@@ -209,7 +209,7 @@ def interrupted(trial: Trial, phase: int, delay: float, *, busy: int, teardown: 
             trial.wait(lambda: time.monotonic() > began + delay or trial.phase() > phase)
             process.send_signal(signal.SIGINT)
             what = f"Ctrl-C {time.monotonic() - began:.2f} s into the {PHASES[phase]}"
-        guard = record.facts(trial.paths).get("guard")
+        guard = record.facts(trial.paths).guard
         code = trial.command("teardown", *trial.options) if teardown else 0
     wrong = trial.problems(BY_USER) + ([f"the teardown ended with {code}"] if code else [])
     if not (trial.paths.bundle / "summary.md").exists():

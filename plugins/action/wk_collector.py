@@ -145,7 +145,7 @@ class ActionModule(TriageAction):
         try:
             self._watch(watch, lead=spec["lead"], seconds=collector.deadline_seconds(spec))
         except KeyboardInterrupt:
-            reason = record.facts(self.paths).get("interrupted") or CONTROLLER_GONE
+            reason = record.facts(self.paths).interrupted or CONTROLLER_GONE
             self._low_level_execute_command(self._collector("stop", self._out, "--reason", reason))
             raise
         finally:

@@ -47,18 +47,18 @@ class ActionModule(TriageAction):
     def act(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
         if self._task.check_mode:
             return {"changed": False, "lost": ""}
-        request = arguments["request"]
+        request = self.request
         # Stacks with the same name on one machine are the same stack, even with other data roots.
-        files = [f"/tmp/wktriage-{request['project']}.lock"]  # noqa: S108
-        if not request["incident"]:
-            files.insert(0, f"{request['data_root']}.lock")
+        files = [f"/tmp/wktriage-{request.project}.lock"]  # noqa: S108
+        if not request.incident:
+            files.insert(0, f"{request.data_root}.lock")
         # This process ends with its task, so the lock belongs to the playbook's process.
         controller, host = os.getppid(), socket.gethostname()
         start = process_start(controller)
         holder = {
             "id": f"{host}:{controller}:{start}",
             "owner": f"{getpass.getuser()}@{host}",
-            "run_id": request["bundle_id"],
+            "run_id": request.bundle_id,
             "since": utc_now(),
             "brief": arguments["brief"],
         }
@@ -66,7 +66,8 @@ class ActionModule(TriageAction):
         if arguments["state"] == "kept":
             return {"changed": False, "lost": self._lost(WHOSE.format(**names))}
         result: dict[str, Any] = self._execute_module(
-            module_args={"request": request, "holder": holder, "files": files}, task_vars=task_vars
+            module_args={"request": request.as_dict(), "holder": holder, "files": files},
+            task_vars=task_vars,
         )
         if result.get("in_use"):
             raise InfraError(f"{task_vars['inventory_hostname']}: {result['msg']}")
@@ -75,7 +76,7 @@ class ActionModule(TriageAction):
             heard = {number: signal.signal(number, signal.SIG_IGN) for number in SIGNALS}
             if os.fork() == 0:
                 try:
-                    self._renew(names, controller, start, Path(request["runs_dir"]))
+                    self._renew(names, controller, start, Path(request.runs_dir))
                 finally:
                     os._exit(0)
             for number, handler in heard.items():

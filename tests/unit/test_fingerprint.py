@@ -8,11 +8,14 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from msgspec.structs import replace
 
 from wktriage.bundle import fingerprint
 from wktriage.bundle.files import EvidenceFiles
+from wktriage.bundle.run_record import RunRecord
+from wktriage.core.topology import Topology, api_node
 
-TOPOLOGY: dict[str, Any] = {"driver": "compose", "nodes": [{"name": "wk-node1", "host": "here"}]}
+TOPOLOGY = Topology("compose", "p", None, (api_node(1, "here", "here:1"),), None)
 RUN: dict[str, Any] = {
     "scenario": "custom",
     "mode": "clean",
@@ -81,7 +84,7 @@ def foreign_cpu(root: Path) -> float | None:
 def test_three_parts_and_measured_mode(tmp_path: Path) -> None:
     root = bundle(tmp_path, node_cpu=[0.25 * n for n in range(11)])
     facts = {"here": {"kernel": "Linux 6", "cpu_model": "m", "ncpu": 2, "boot_id": "b"}}
-    made = fingerprint.build(RUN, TOPOLOGY, root, facts)
+    made = fingerprint.build(RunRecord.of(RUN), TOPOLOGY, root, facts)
     assert made["inputs"]["mode"] == "accumulated"
     assert made["inputs"]["profiled"] == "after"
     assert "uid_prefix" not in made["inputs"]["workload"]
@@ -112,13 +115,13 @@ def test_unknown_stays_unknown(tmp_path: Path) -> None:
     root = bundle(tmp_path, node_cpu=[0.0] * 11)
     (root / "resources.jsonl").unlink()
     assert foreign_cpu(root) is None
-    made = fingerprint.build({**RUN, "profile_seconds": None}, TOPOLOGY, root, {})
+    made = fingerprint.build(RunRecord.of({**RUN, "profile_seconds": None}), TOPOLOGY, root, {})
     assert made["observed"]["kernel"] is None
     assert made["inputs"]["profiled"] is None
 
 
 def test_compare_names_each_input_that_differs(tmp_path: Path) -> None:
-    one = fingerprint.build(RUN, TOPOLOGY, tmp_path, {})
+    one = fingerprint.build(RunRecord.of(RUN), TOPOLOGY, tmp_path, {})
     other = copy.deepcopy(one)
     assert fingerprint.compare(one, other) == []
     other["inputs"]["workload"]["rate"] = "2/s"
@@ -140,14 +143,18 @@ def test_it_says_when_profiles_were_asked_for(
     tmp_path: Path, asked: dict[str, Any], profiled: str | None
 ) -> None:
     root = bundle(tmp_path, node_cpu=[0.0] * 11)
-    made = fingerprint.build({**RUN, **asked}, TOPOLOGY, root, {})
+    made = fingerprint.build(RunRecord.of({**RUN, **asked}), TOPOLOGY, root, {})
     assert made["inputs"]["profiled"] == profiled
 
 
 def test_replay_shows_what_was_observed_then(tmp_path: Path) -> None:
     recorded = {"observed": {"kernel": "Linux 5", "foreign_cpu": 0.5, "boot_id": "then"}}
     made = fingerprint.build(
-        RUN, {**TOPOLOGY, "driver": "replay"}, tmp_path, {"here": {"kernel": "now"}}, recorded
+        RunRecord.of(RUN),
+        replace(TOPOLOGY, driver="replay"),
+        tmp_path,
+        {"here": {"kernel": "now"}},
+        recorded,
     )
     assert made["observed"]["kernel"] == "Linux 5"
     assert made["observed"]["foreign_cpu"] == 0.5
@@ -156,5 +163,5 @@ def test_replay_shows_what_was_observed_then(tmp_path: Path) -> None:
 
 
 def test_unknown_inputs_are_not_equal(tmp_path: Path) -> None:
-    one = fingerprint.build({**RUN, "git_diff_sha256": None}, TOPOLOGY, tmp_path, {})
+    one = fingerprint.build(RunRecord.of({**RUN, "git_diff_sha256": None}), TOPOLOGY, tmp_path, {})
     assert fingerprint.compare(one, copy.deepcopy(one)) == ["git_diff_sha256"]

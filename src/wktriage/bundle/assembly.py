@@ -16,16 +16,20 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
+import msgspec
+
 from wkcollect.evidence import Evidence
 from wktriage.bundle import clocks as host_clocks
 from wktriage.bundle import fingerprint, host_evidence, layout, manifest, redaction
 from wktriage.bundle.host_evidence import HostEvidence
+from wktriage.bundle.run_record import RunRecord
 from wktriage.core import private_files, schemas
 from wktriage.core import topology as topologies
 from wktriage.core.declarations import convert
 from wktriage.core.errors import TriageError, UsageError
 from wktriage.core.json_files import object_text, read_object, write_object
 from wktriage.core.times import utc_now
+from wktriage.core.topology import Topology
 from wktriage.request import workload as workloads
 
 HASH_KEY = ".hash-key"
@@ -59,12 +63,11 @@ def assemble(
     earlier = read_object(bundle_dir / layout.MANIFEST) or {}
     if (bundle_dir / layout.MANIFEST).exists() and not earlier.get(manifest.LEFT):
         raise UsageError(f"{bundle_dir} is a finished bundle: a bundle is written once")
-    run, topology = read_object(run_file) or {}, read_object(topology_file) or {}
-    topologies.load(topology_file)
-    recorded = {name: Path(path) for name, path in (run.get("references") or {}).items()}
+    run, topology = RunRecord.of(read_object(run_file)), topologies.load(topology_file)
+    recorded = {name: Path(path) for name, path in run.references.items()}
     references = {**recorded, **(references or {})}
     bundle_dir.parent.mkdir(parents=True, exist_ok=True)
-    redactor = redaction.Redactor(secrets, _hash_key(bundle_dir.parent))
+    redactor = redaction.Redactor(secrets, hash_key(bundle_dir.parent))
     prefix = scratch_prefix(bundle_dir)
     scratch = Path(tempfile.mkdtemp(prefix=prefix, dir=bundle_dir.parent))
     try:
@@ -88,7 +91,7 @@ def scratch_prefix(bundle_dir: Path) -> str:
     return f".assemble-{bundle_dir.name}-"
 
 
-def _hash_key(runs: Path) -> bytes:
+def hash_key(runs: Path) -> bytes:
     """Return the key for the hashes of redacted values; the first bundle of a directory creates it.
 
     It is empty if the file can't be read or written; secrets are then redacted without a hash.
@@ -104,32 +107,28 @@ def _hash_key(runs: Path) -> bytes:
 def _hosts(
     inbox: Path,
     tars: Mapping[str, Path],
-    run: Mapping[str, Any],
-    topology: Mapping[str, Any],
+    run: RunRecord,
+    topology: Topology,
     clocks: Path | None,
 ) -> list[HostEvidence]:
     """Unpack every host's evidence into ``inbox``; the host that watched the simulator is first."""
-    if run.get("refused"):
+    if run.refused:
         return []
     names = {str(host) for host in tars}
-    names |= {str(part["host"]) for part in (*topology["nodes"], topology["sim"]) if part}
+    names |= {part.host for part in (*topology.nodes, topology.sim) if part}
     hosts = []
     for number, name in enumerate(sorted(names)):
         why = host_evidence.known_problem(name, clocks)
-        root, lead = inbox / f"host-{number}", name == _lead(topology)
+        root, lead = inbox / f"host-{number}", name == topology.lead
         hosts.append(host_evidence.read(name, tars.get(name), root, why, lead=lead))
     return sorted(hosts, key=lambda h: not h.lead)
-
-
-def _lead(topology: Mapping[str, Any]) -> str:
-    return str((topology["sim"] or topology["nodes"][0])["host"])
 
 
 def _fill(
     stage: Path,
     hosts: Sequence[HostEvidence],
-    run: Mapping[str, Any],
-    topology: Mapping[str, Any],
+    run: RunRecord,
+    topology: Topology,
     references: Mapping[str, Path],
     clocks: Path | None,
     redactor: redaction.Redactor,
@@ -137,7 +136,7 @@ def _fill(
 ) -> dict[str, Any]:
     """Write everything but the manifest to ``stage``, and return the manifest."""
     host_evidence.merge(hosts, stage)
-    window = host_evidence.merged_window(stage, hosts, _why_no_window(run, hosts, _lead(topology)))
+    window = host_evidence.merged_window(stage, hosts, _why_no_window(run, hosts, topology.lead))
     if manifest.ENDED_BY["user"] in (interrupted, window["interrupted"]):
         interrupted, window = _by_user(interrupted), _by_user(window)
         for host in hosts:
@@ -160,13 +159,13 @@ def _fill(
     collectors += own.rows()
     interruption = _interruption(interrupted, window, run, redactor)
     identity = {
-        "bundle_id": run["bundle_id"],
+        "bundle_id": run.bundle_id,
         "created": utc_now(),
-        "scenario": run.get("scenario"),
-        "mode": run.get("mode_measured") or run.get("mode"),
-        "driver": topology["driver"],
-        "purpose": str(run.get("purpose") or "target"),
-        "replay_of": topology.get("replay_of"),
+        "scenario": run.scenario,
+        "mode": run.mode_measured or run.mode,
+        "driver": topology.driver,
+        "purpose": run.purpose or "target",
+        "replay_of": topology.replay_of,
         "complete": interruption is None and bool(hosts) and all(h.done for h in hosts),
         "interrupted": interruption,
     }
@@ -179,10 +178,8 @@ def _by_user(document: Any) -> Any:
     return json.loads(json.dumps(document).replace(ended_by["controller"], ended_by["user"]))
 
 
-def _why_no_window(
-    run: Mapping[str, Any], hosts: Sequence[HostEvidence], sim_host: str
-) -> str | None:
-    if run.get("refused"):
+def _why_no_window(run: RunRecord, hosts: Sequence[HostEvidence], sim_host: str) -> str | None:
+    if run.refused:
         return _refusal(run)
     if any(h.lead for h in hosts):
         return None
@@ -192,30 +189,23 @@ def _why_no_window(
     return f"{sim_host}, where the simulator ran: {why}"
 
 
-def _refusal(run: Mapping[str, Any]) -> str:
-    return f"not started: refused by {run['refused']}"
+def _refusal(run: RunRecord) -> str:
+    return f"not started: refused by {run.refused}"
 
 
 def _interruption(
     interrupted: str | None,
     window: Mapping[str, Any],
-    run: Mapping[str, Any],
+    run: RunRecord,
     redactor: redaction.Redactor,
 ) -> str | None:
     """Return all reasons why the run ended early, in one line, or None."""
-    failed = run.get("failed")
     # An interruption or a lost host comes first, because it made the task fail.
-    failure = failure_text(failed) if isinstance(failed, Mapping) else None
-    reasons = [interrupted, failure, window.get("interrupted")]
-    if run.get("refused"):
+    reasons = [interrupted, run.failed, window.get("interrupted")]
+    if run.refused:
         reasons = [_refusal(run)]
     texts = [" ".join(redactor.text(str(r)).split()) for r in reasons if r]
     return "; ".join(dict.fromkeys(texts))[:500] or None
-
-
-def failure_text(failed: Mapping[str, Any]) -> str:
-    """Describe the task that failed."""
-    return f"task {failed.get('task')!r} failed: {failed.get('message')}"
 
 
 def _move_in(stage: Path, bundle_dir: Path) -> None:
@@ -241,22 +231,20 @@ class ControllerFiles(Evidence):
     Existing files stay: a replay delivers them with its evidence.
     """
 
-    def add_run(
-        self, run: Mapping[str, Any], topology: Mapping[str, Any], references: Mapping[str, Path]
-    ) -> None:
+    def add_run(self, run: RunRecord, topology: Topology, references: Mapping[str, Path]) -> None:
         """Write the files about a run. Raises UsageError for an invalid name of a reference."""
         self.text("env", "env.txt", _env_text(run))
         self.text("git", "git.txt", _git_text(run))
         workload = _workload(run)
         convert(workload, workloads.Document, "config/workload.json")
         self.text("config", "config/workload.json", object_text(workload))
-        if layout.COMPOSE_CONFIG not in (run.get("cannot_tell") or ()):
-            self.copy("config", layout.COMPOSE_CONFIG, run.get("compose_config"))
-        configs = run.get("node_configs") or {}
-        for node in topology["nodes"]:
-            self.copy("config", f"config/node{node['id']}.toml", configs.get(node["name"]))
-        self.copy("config", "config/dev-sim.yaml", run.get("sim_config"))
-        self.document("topology", topology)
+        if layout.COMPOSE_CONFIG not in run.cannot_tell:
+            self.copy("config", layout.COMPOSE_CONFIG, run.compose_config)
+        configs = run.node_configs
+        for node in topology.nodes:
+            self.copy("config", f"config/node{node.id}.toml", configs.get(node.name))
+        self.copy("config", "config/dev-sim.yaml", run.sim_config)
+        self.document("topology", msgspec.json.decode(msgspec.json.encode(topology)))
         for name, source in sorted(references.items()):
             if not re.fullmatch(r"[a-z][a-z0-9-]*", name):
                 raise UsageError(
@@ -302,33 +290,33 @@ class ControllerFiles(Evidence):
         return [{**tally.row(layout.CONTROLLER), "duration_s": None} for tally in self.tallies()]
 
 
-def _workload(run: Mapping[str, Any]) -> dict[str, Any]:
-    workload = {
-        "scenario": run.get("scenario"),
-        **dict(run.get("workload") or {}),
-        "connect_rate": run.get("connect_rate"),
+def _workload(run: RunRecord) -> dict[str, Any]:
+    workload: dict[str, Any] = {
+        "scenario": run.scenario,
+        **run.workload,
+        "connect_rate": run.connect_rate,
     }
-    if "env" in run:
+    if run.env is not None:
         # A replay has the user ids of the recording.
-        workload["uid_prefix"] = run["env"].get("WK_SIM_UID_PREFIX")
+        workload["uid_prefix"] = run.env.get("WK_SIM_UID_PREFIX")
     return workload
 
 
-def _env_text(run: Mapping[str, Any]) -> str:
+def _env_text(run: RunRecord) -> str:
     asked = {
-        name: run.get(name)
+        name: getattr(run, name)
         for name in ("scenario", "mode", "driver", "duration", "profile_seconds")
     }
     lines = [f"{k.upper()}={'unknown' if v is None else v}" for k, v in asked.items()]
-    workload = run.get("workload") or {}
+    workload = run.workload
     simulator = {k: workload[name] for k, name in workloads.VARIABLES.items() if name in workload}
-    variables = {**(run.get("node_env") or {}), **run.get("env", simulator)}
+    variables = {**run.node_env, **(simulator if run.env is None else run.env)}
     lines += [f"{key}={' '.join(str(variables[key]).splitlines())}" for key in sorted(variables)]
     return "\n".join(lines) + "\n"
 
 
-def _git_text(run: Mapping[str, Any]) -> str:
+def _git_text(run: RunRecord) -> str:
     """Return git.txt: branch, revision, and the changed files as git lists them."""
-    git = run.get("git") or {}
-    branch, revision = git.get("branch"), git.get("revision") or run.get("git_revision")
-    return f"{branch or 'unknown'}\n{revision or 'unknown'}\n{git.get('status') or ''}"
+    git = run.git
+    branch, revision = git.branch, git.revision or run.git_revision
+    return f"{branch or 'unknown'}\n{revision or 'unknown'}\n{git.status or ''}"

@@ -7,7 +7,6 @@ script writes. What a plain bundle lacks is inferred, and each inference is list
 from __future__ import annotations
 
 import hashlib
-import itertools
 import re
 from collections.abc import Container
 from dataclasses import dataclass, field
@@ -17,6 +16,7 @@ from typing import Any
 
 from wktriage.bundle import layout, plain
 from wktriage.bundle.files import EXCERPT_CAP, EvidenceFiles
+from wktriage.bundle.readers import topology as topologies
 from wktriage.bundle.readers.jsonl import number
 from wktriage.core.budget import Budget
 from wktriage.core.errors import UsageError
@@ -26,16 +26,9 @@ from wktriage.core.times import parse_time
 _MARKS = ("status.jsonl", "manifest.json", "env.txt", "metrics", "docker-stats.jsonl", "logs")
 _DIGITS = re.compile(r"(\d{1,18})$")
 
-NAME_CAP = 253
-"""Longest node name, in characters: the limit for host names."""
-
 
 def _short(text: str) -> str:
     return text if len(text) <= EXCERPT_CAP + 60 else f"{text[:EXCERPT_CAP]}…{text[-55:]}"
-
-
-def _is_name(name: object) -> bool:
-    return isinstance(name, str) and 0 < len(name) <= NAME_CAP
 
 
 def is_bundle(directory: Path) -> bool:
@@ -195,7 +188,7 @@ class Bundle(EvidenceFiles):
     @cached_property
     def _ids(self) -> dict[str, str]:
         """WuKongIM's node ids: from topology.json, else from the node's name or position."""
-        known = {n["name"]: n["id"] for n in self.topology_nodes if isinstance(n.get("id"), int)}
+        known = {node.name: node.id for node in self.topology.nodes}
         named = {node: digits[1] for node in self.nodes if (digits := _DIGITS.search(node))}
         places = {node: place for place, node in enumerate(self.nodes, 1)}
         return {
@@ -209,17 +202,9 @@ class Bundle(EvidenceFiles):
     # -- loading ------------------------------------------------------------------------------
 
     @cached_property
-    def topology_nodes(self) -> tuple[dict[str, Any], ...]:
-        """The nodes in topology.json, () if it is missing or invalid.
-
-        Nodes with an invalid name are left out.
-        """
-        topology = self.read_json("topology.json") or {}
-        nodes = topology.get("nodes")
-        if not isinstance(nodes, list):
-            return ()
-        named = (n for n in nodes if isinstance(n, dict) and _is_name(n.get("name")))
-        return tuple(itertools.islice(named, plain.NODES_CAP))
+    def topology(self) -> topologies.RecordedTopology:
+        """What is valid in topology.json; empty if there is none."""
+        return topologies.read(self)
 
     def _load(self) -> None:
         for rel in self.too_large:
@@ -228,10 +213,10 @@ class Bundle(EvidenceFiles):
         if self.exists("manifest.json"):
             self.manifest = manifest
             self._leave_out_added()
-        topology = self.read_json("topology.json") or {}
-        self.driver = self._text(manifest, "driver") or self._text(topology, "driver") or "unknown"
-        self.replay_of = self._text(manifest, "replay_of") or self._text(topology, "replay_of")
-        self.single_file = topology.get("single_file") is True
+        topology = self.topology
+        self.driver = self._text(manifest, "driver") or topology.driver or "unknown"
+        self.replay_of = self._text(manifest, "replay_of") or topology.replay_of or None
+        self.single_file = topology.single_file
         self.nodes = self._find_nodes()
         self._load_workload(manifest)
         self._load_window()
@@ -249,7 +234,7 @@ class Bundle(EvidenceFiles):
         self.keep_only([rel for rel in self.files if rel in covered])
 
     def _find_nodes(self) -> tuple[str, ...]:
-        named = tuple(dict.fromkeys(str(n["name"]) for n in self.topology_nodes))
+        named = tuple(dict.fromkeys(node.name for node in self.topology.nodes))
         if named:
             return named
         self.inferred.append("nodes: from the names of metrics and log files")

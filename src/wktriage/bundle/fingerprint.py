@@ -17,15 +17,17 @@ from wktriage.bundle.files import EvidenceFiles
 from wktriage.bundle.readers import host_cpu, usage
 from wktriage.bundle.readers.jsonl import exact_sum, rows
 from wktriage.bundle.redaction import Redactor
+from wktriage.bundle.run_record import RunRecord
 from wktriage.core.times import parse_time
+from wktriage.core.topology import Topology
 from wktriage.request.workload import KEYS
 
 SCHEMA_VERSION = 1
 
 
 def build(
-    run: Mapping[str, Any],
-    topology: Mapping[str, Any],
+    run: RunRecord,
+    topology: Topology,
     bundle_dir: Path,
     host_facts: Mapping[str, Mapping[str, Any]],
     recorded: Mapping[str, Any] | None = None,
@@ -39,59 +41,61 @@ def build(
     files = EvidenceFiles(bundle_dir)
     facts: Mapping[str, Any] = next(iter(host_facts.values()), {})
     observed = {
-        "data_bytes_at_start": run.get("data_bytes_at_start"),
+        "data_bytes_at_start": run.data_bytes_at_start,
         "disk_free_bytes": _disk_free(files),
-        "foreign_cpu": foreign_cpu(files, [str(node["name"]) for node in topology["nodes"]]),
+        "foreign_cpu": foreign_cpu(files, [node.name for node in topology.nodes]),
         "kernel": facts.get("kernel"),
         "cpu_model": facts.get("cpu_model"),
         "ncpu": facts.get("ncpu"),
-        "boot_id": run.get("boot_id") or facts.get("boot_id"),
+        "boot_id": run.boot_id or facts.get("boot_id"),
         "hosts": {name: dict(known) for name, known in host_facts.items()},
     }
-    if run.get("data_snapshot") is not None:
-        observed["data_snapshot"] = run["data_snapshot"]
+    if run.data_snapshot is not None:
+        observed["data_snapshot"] = run.data_snapshot
     then = (recorded or {}).get("observed")
     if isinstance(then, dict):
         observed.update({k: then[k] for k in observed if k in then and k != "boot_id"})
     derived = {
-        "image_digest": run.get("image_digest"),
-        "binaries": run.get("binaries") or ((recorded or {}).get("derived") or {}).get("binaries"),
-        "changed_files": (run.get("git") or {}).get("changed"),
+        "image_digest": run.image_digest,
+        "binaries": run.binaries or ((recorded or {}).get("derived") or {}).get("binaries"),
+        "changed_files": run.git.changed,
     }
     return {
         "schema_version": SCHEMA_VERSION,
-        "inputs": inputs_of(run, topology),
+        "inputs": inputs_of(run, topology.driver, [node.host for node in topology.nodes]),
         "derived": {k: v for k, v in derived.items() if v or k == "image_digest"},
         "observed": observed,
-        "scenario": (recorded or {}).get("scenario") or run.get("definition"),
+        "scenario": (recorded or {}).get("scenario") or run.definition,
     }
 
 
-def inputs_of(run: Mapping[str, Any], topology: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the ``inputs`` of a run's fingerprint. This works before the run, too."""
-    workload = run.get("workload") or {}
-    hosts = run.get("hosts") or [n["host"] for n in topology["nodes"]]
+def inputs_of(run: RunRecord, driver: str, hosts: Iterable[str]) -> dict[str, Any]:
+    """Return the ``inputs`` of a run's fingerprint. This works before the run, too.
+
+    ``hosts`` count if the stack has not reported its own.
+    """
+    workload = run.workload
     return {
-        "scenario": run.get("scenario"),
+        "scenario": run.scenario,
         "workload": {k: workload.get(k) for k in KEYS},
-        "node_env": Redactor().settings(dict(run.get("node_env") or {})),
-        "node_config_sha256": run.get("node_config_sha256"),
+        "node_env": Redactor().settings(run.node_env),
+        "node_config_sha256": run.node_config_sha256,
         # As measured from the data directories: the requested mode may be wrong.
-        "mode": run.get("mode_measured") or run.get("mode"),
-        "image": run.get("image"),
-        "git_revision": run.get("git_revision"),
-        "git_diff_sha256": run.get("git_diff_sha256"),
-        "driver": topology["driver"],
-        "hosts": sorted({str(h) for h in hosts}),
-        "connect_rate": run.get("connect_rate"),
+        "mode": run.mode_measured or run.mode,
+        "image": run.image,
+        "git_revision": run.git_revision,
+        "git_diff_sha256": run.git_diff_sha256,
+        "driver": driver,
+        "hosts": sorted(set(run.hosts or hosts)),
+        "connect_rate": run.connect_rate,
         "profiled": _asked_profiles(run),
     }
 
 
-def _asked_profiles(run: Mapping[str, Any]) -> str | None:
-    if run.get("profile_seconds") is None:
+def _asked_profiles(run: RunRecord) -> str | None:
+    if run.profile_seconds is None:
         return None
-    return str(run.get("profile") or "after") if float(run["profile_seconds"]) > 0 else "none"
+    return (run.profile or "after") if run.profile_seconds > 0 else "none"
 
 
 def profiled(value: object) -> str | None:

@@ -8,14 +8,13 @@ from typing import Any
 
 from wktriage.bundle.files import EXCERPT_CAP, EvidenceFiles
 from wktriage.bundle.readers import status as status_reader
+from wktriage.bundle.readers.topology import NODES_CAP
 from wktriage.request import workload as workloads
 
 _NODE_FILE = re.compile(r"^metrics/node(\d+)(?:-before)?\.prom(?:\.err)?$")
 _LOG_FILE = re.compile(r"^logs/[^/]+/([A-Za-z0-9][\w.-]*)\.log(?:\.err)?$")
 _DIGITS = re.compile(r"(\d{1,18})$")
 _ENV_CAP = 64 * 1024
-NODES_CAP = 5_000
-"""Most nodes that are read of a cluster."""
 
 
 def nodes(evidence: EvidenceFiles) -> tuple[str, ...]:

@@ -11,6 +11,7 @@ parsed YAML or JSON document into it, or raises one error with file, place and a
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, TypeVar, cast
 
@@ -85,6 +86,20 @@ def convert(raw: object, kind: type[T], where: str, error: type[TriageError] = U
         return msgspec.convert(raw, kind)
     except msgspec.ValidationError as exc:
         raise error(f"{where}: {_explained(raw, kind) or str(exc).replace('`', '')}") from None
+
+
+def salvage(raw: object, kind: type[T]) -> T:
+    """Return what is valid of a damaged document; all fields of ``kind`` need a default."""
+    document = raw if isinstance(raw, dict) else {}
+    # A lone surrogate in a key is a ValueError of its own.
+    with suppress(msgspec.ValidationError, ValueError):
+        return msgspec.convert(document, kind)
+    valid = {}
+    for name in kind.__annotations__.keys() & document.keys():
+        with suppress(msgspec.ValidationError, ValueError):
+            msgspec.convert({name: document[name]}, kind)
+            valid[name] = document[name]
+    return msgspec.convert(valid, kind)
 
 
 def schema(kind: type[Any], title: str) -> dict[str, Any]:

@@ -30,9 +30,8 @@ def evidence_lines(
     lines["metrics"] = _files(bundle, scrapes)
     if series:
         lines["metrics"] += f", {counted(series, 'scrape')} between"
-    if any(node.get("host") == PROMETHEUS for node in bundle.topology_nodes):
-        selector = (bundle.read_json("topology.json") or {}).get("project")
-        lines["metrics"] += f", from Prometheus with {clean(selector)}"
+    if any(node.host == PROMETHEUS for node in bundle.topology.nodes):
+        lines["metrics"] += f", from Prometheus with {clean(bundle.topology.project)}"
     if bundle.scraped_once:
         lines["metrics"] += ", counted since each node started"
     firsts = [p.text for p in first_of(locations, LEAKS, WAITS, ["cpu"], ["allocated_bytes"])]

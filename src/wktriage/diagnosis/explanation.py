@@ -87,11 +87,11 @@ def undo(bundle: Bundle, nodes: Sequence[str]) -> dict[str, str]:
 
     Only container names are taken from evidence, never commands.
     """
-    entries = {str(e["name"]): e["handle"] for e in bundle.topology_nodes if e.get("handle")}
-    handles = [handle for n in nodes if isinstance(handle := entries.get(n), dict)]
-    if any(handle.get("kind") == "process" for handle in handles):
+    entries = {node.name: node.handle for node in bundle.topology.nodes}
+    handles = [handle for n in nodes if (handle := entries.get(n))]
+    if any(handle.kind == "process" for handle in handles):
         return {"unpause": "kill -CONT PID", "start": "the command that started it before"}
-    names = [str(handle.get("name", "")) for handle in handles]
+    names = [handle.name or "" for handle in handles]
     if not names or not all(_CONTAINER.match(name) for name in names):
         names = list(nodes)
     return {word: f"docker {word} {' '.join(names)}" for word in ("unpause", "start")}

@@ -9,9 +9,8 @@ send in twelve thousand does not hide that half of the messages were never sent:
 - ``failed_receives``: messages that were sent, but did not arrive.
 - ``displaced``: messages that were not sent because of earlier failures. The simulator limits the
   messages in flight, and a failed one counts as in flight for :data:`SENDACK_TIMEOUT_S`
-  (Little's law). Only
-  an upper bound of the limit is known. So if most attempts in an interval failed, at least the same
-  share of the messages that were not attempted counts as displaced, too.
+  (Little's law). Only an upper bound of the limit is known. So if most attempts in an interval
+  failed, at least the same share of the messages that were not attempted counts as displaced, too.
 - ``not_sent``: all other messages that were not sent.
 - ``slow``: messages that took longer than the criteria allow.
 

@@ -9,6 +9,7 @@ from typing import Any
 
 from wktriage.bundle import fingerprint
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.run_record import RunRecord
 from wktriage.core.errors import UsageError
 from wktriage.core.git import git_state
 from wktriage.core.json_files import read_object
@@ -86,8 +87,7 @@ class Bench:
         request = self.check(values)
         document = planning.run_document(request, purpose="experiment", boot_id=None)
         hosts = [host.name for host in self.hosts] or control.get("hosts") or ["localhost"]
-        topology = {"driver": request.driver, "nodes": [{"host": host} for host in hosts]}
-        predicted = fingerprint.inputs_of(document, topology)
+        predicted = fingerprint.inputs_of(RunRecord.of(document), request.driver, hosts)
         for name in ("image", "git_revision", "git_diff_sha256", "node_config_sha256"):
             predicted[name] = control.get(name)
         if request.code is not None:

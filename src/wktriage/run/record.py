@@ -17,8 +17,9 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from wktriage.bundle.assembly import failure_text, scratch_prefix
+from wktriage.bundle.assembly import scratch_prefix
 from wktriage.bundle.manifest import ENDED_BY
+from wktriage.bundle.run_record import RunRecord
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.json_files import read_object, write_object
 from wktriage.core.private_files import PRIVATE_DIRECTORY, directory, locked, write
@@ -115,8 +116,12 @@ def _files(paths: RunPaths) -> tuple[Path, Path]:
     return paths.run_file, mark
 
 
-def facts(paths: RunPaths) -> dict[str, Any]:
-    """Return all that was recorded about a run; nothing once it is finished."""
+def facts(paths: RunPaths) -> RunRecord:
+    """Return all that was recorded about a run; an empty record once it is finished."""
+    return RunRecord.of(_document(paths))
+
+
+def _document(paths: RunPaths) -> dict[str, Any]:
     run, mark = (read_object(file) or {} for file in _files(paths))
     return mark | run
 
@@ -134,7 +139,7 @@ def note(paths: RunPaths, **news: Any) -> bool:
         run, mark = _files(paths)
         if not run.exists() and not mark.exists():
             return False
-        document = facts(paths) | news
+        document = _document(paths) | news
         for file in (run, mark) if mark.exists() else (run,):
             try:
                 write_object(file, document)
@@ -153,17 +158,14 @@ def note_failure(paths: RunPaths, task: str, message: str) -> None:
 
 def failure(paths: RunPaths) -> str | None:
     """Return what failed in a run and on which hosts, or None."""
-    failed = facts(paths).get("failed")
-    return str(failed.get("message")) if isinstance(failed, Mapping) else None
+    failed = facts(paths).failed
+    return failed.message if failed else None
 
 
 def why_unfinished(paths: RunPaths) -> str | None:
     """Return the recorded reason why a run ended early, or None."""
     run = facts(paths)
-    noted, failed = run.get("interrupted"), run.get("failed")
-    if isinstance(noted, str):
-        return noted
-    return failure_text(failed) if isinstance(failed, Mapping) else None
+    return run.interrupted or (str(run.failed) if run.failed else None)
 
 
 def interrupt(paths: RunPaths | None) -> list[str]:
@@ -197,7 +199,7 @@ def end(paths: RunPaths, *, waits: bool = False) -> None:
     with locked(paths.runs_dir):
         paths.reserve_file.unlink(missing_ok=True)
         if waits:
-            write_object(paths.waiting_file, facts(paths))
+            write_object(paths.waiting_file, _document(paths))
         else:
             shutil.rmtree(paths.work, ignore_errors=True)
         paths.pending_file.unlink(missing_ok=True)
@@ -216,10 +218,10 @@ def interrupted(runs_dir: Path) -> list[RunPaths]:
     runs = []
     for paths in (RunPaths(runs_dir, name) for name in sorted(ids)):
         run = facts(paths)
-        pid = run.get("pid")
-        start = process_start(pid) if isinstance(pid, int) else None
+        pid = run.pid
+        start = process_start(pid) if pid is not None else None
         unfinished = paths.pending_file.exists() or (pid and not paths.waiting_file.exists())
-        if unfinished and (start is None or start != run.get("pid_start")):
+        if unfinished and (start is None or start != run.pid_start):
             runs.append(paths)
     return runs
 

@@ -24,11 +24,14 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, BinaryIO
 
+import msgspec
+
 from wkcollect import command as collector_command
 from wktriage import report
 from wktriage.bundle import assembly, fingerprint, layout, manifest
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.host_evidence import PROBLEM
+from wktriage.bundle.run_record import RunRecord
 from wktriage.core import private_files
 from wktriage.core import topology as topologies
 from wktriage.core.errors import TriageError
@@ -57,8 +60,9 @@ def make_bundle(
     """
     earlier = record.facts(paths)
     # Recorded, since a bundle that is made again needs the same.
-    secrets = sorted({*secrets, *earlier.get("secrets", ())})
-    interrupted = earlier.get("ended_early", interrupted)
+    secrets = sorted({*secrets, *earlier.secrets})
+    if earlier.ended_early is not msgspec.UNSET:
+        interrupted = earlier.ended_early
     stack = read_object(paths.work / "stack.json") or {}
     record.note(paths, **stack, secrets=secrets, ended_early=interrupted)
     _pack_here(paths, interrupted)
@@ -82,7 +86,7 @@ def _directories(paths: RunPaths) -> dict[str, str]:
     if not paths.topology_file.exists():
         return {}
     stack = topologies.load(paths.topology_file)
-    top = str(record.facts(paths).get("host_dir") or paths.runs_dir)
+    top = str(record.facts(paths).host_dir or paths.runs_dir)
     hosts = sorted({stack.lead, *(node.host for node in stack.nodes)})
     return {host: directory_in(top, paths.bundle_id, host) for host in hosts}
 
@@ -127,13 +131,13 @@ def _twin(paths: RunPaths) -> dict[str, Path]:
 
     A replay uses the reference from its recording.
     """
-    run, topology = read_object(paths.run_file), read_object(paths.topology_file)
-    if run is None or topology is None or topology.get("replay_of") or run.get("refused"):
+    run, topology = record.facts(paths), topologies.load(paths.topology_file)
+    if topology.replay_of or run.refused:
         return {}
-    inputs = fingerprint.inputs_of(run, topology)
+    inputs = fingerprint.inputs_of(run, topology.driver, [node.host for node in topology.nodes])
     if inputs["mode"] != "accumulated":
         return {}
-    twin = find_twin(paths.runs_dir, inputs, run.get("image_digest"))
+    twin = find_twin(paths.runs_dir, inputs, run.image_digest)
     if twin is None:
         return {}
     file = paths.work / "clean-twin.json"
@@ -220,9 +224,9 @@ def _finalise(paths: RunPaths, reason: str | None) -> Path:
     finally:
         # Remove the stack even if the bundle could not be created.
         run = record.facts(paths)
-        if run.get("driver") in drivers.names():
+        if run.driver and run.project and run.driver in drivers.names():
             with suppress(*() if evidence else (TriageError,)):
-                drivers.named(run["driver"]).remove(str(run["project"]), paths.runs_dir)
+                drivers.named(run.driver).remove(run.project, paths.runs_dir)
     if not evidence and bundle.is_dir() and any(bundle.iterdir()):
         raise TriageError(f"{bundle} is neither empty nor finished: move it away")
     if not evidence and any(paths.packed.glob("*.spec.json")):
@@ -251,13 +255,12 @@ def to_fetch(runs_dir: Path, hosts: Sequence[str]) -> list[dict[str, Any]]:
     for paths, names in places:
         if set(names) & set(hosts) and paths.topology_file.exists():
             run = record.facts(paths)
-            stack: dict[str, Any] = {
-                name: run[name] for name in ("driver", "project", "host_dir") if name in run
-            }
+            named = {"driver": run.driver, "project": run.project, "host_dir": run.host_dir}
+            stack = {name: value for name, value in named.items() if value}
             runs.append(
                 {
                     "request": {"bundle_id": paths.bundle_id, **stack},
-                    "reason": str(run.get("interrupted") or CONTROLLER_GONE),
+                    "reason": run.interrupted or CONTROLLER_GONE,
                     "interrupted": not paths.waiting_file.exists(),
                 }
             )
@@ -266,8 +269,7 @@ def to_fetch(runs_dir: Path, hosts: Sequence[str]) -> list[dict[str, Any]]:
 
 def remote_hosts(paths: RunPaths) -> list[str]:
     """Return the hosts of an unfinished run that are other machines."""
-    names = record.facts(paths).get("remote")
-    return [str(name) for name in names] if isinstance(names, list) else []
+    return record.facts(paths).remote
 
 
 def guard_run(paths: RunPaths, pid: int) -> int:
@@ -295,7 +297,7 @@ def watch(paths: RunPaths, pid: int) -> None:
             else:
                 finalise_all(paths.runs_dir)
             return
-        if hung_at is None and record.facts(paths).get("interrupted"):
+        if hung_at is None and record.facts(paths).interrupted:
             hung_at = time.monotonic() + HUNG_SECONDS
         if hung_at is not None and time.monotonic() > hung_at:
             with suppress(OSError):
@@ -309,18 +311,18 @@ def fetch_and_finish(paths: RunPaths, log: BinaryIO | None = None) -> None:
     If it fails, the next command tries again.
     """
     run = record.facts(paths)
-    if command := run.get("finish"):
+    if command := run.finish:
         # Options may have relative paths.
-        cwd = run["cwd"] if "cwd" in run and Path(run["cwd"]).is_dir() else None
+        cwd = run.cwd if run.cwd and Path(run.cwd).is_dir() else None
         subprocess.run(command, cwd=cwd, stdout=log, stderr=log, check=False)
 
 
 def await_guard(paths: RunPaths) -> bool:
     """Wait until the guard of an interrupted run has ended; return whether the run is finished."""
-    guard = record.facts(paths).get("guard")
-    while isinstance(guard, int) and process_start(guard) is not None:
+    guard = record.facts(paths).guard
+    while guard is not None and process_start(guard) is not None:
         time.sleep(WATCH_SECONDS / 2)
-    return not record.facts(paths)
+    return record.facts(paths) == RunRecord()
 
 
 if __name__ == "__main__":

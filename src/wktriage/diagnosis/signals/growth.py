@@ -167,7 +167,7 @@ def _growth(ctx: Context, node: str) -> Found:
     last = steps[-1][3]
     samples = ctx.usage[node].samples if node in ctx.usage else []
     memory = [s.memory_limit - s.memory for s in samples[-9:] if s.memory_limit and s.memory]
-    homes = {str(n["name"]): n.get("host") for n in ctx.bundle.topology_nodes}
+    homes = {n.name: n.host for n in ctx.bundle.topology.nodes}
     disks = [host.rows[-1].data.get("disks") for host in ctx.hosts if host.name == homes.get(node)]
     left = room(last, min(memory, default=None), next(iter(disks), None))
     cites = [ctx.bundle.cite(scrape.file) for scrape in (steps[0][2], last)]

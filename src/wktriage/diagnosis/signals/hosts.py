@@ -11,6 +11,7 @@ from wktriage.bundle.host_evidence import SILENT_SINCE
 from wktriage.bundle.readers import host_cpu
 from wktriage.bundle.readers.host_cpu import HostSamples
 from wktriage.bundle.readers.jsonl import Row, exact_sum, number
+from wktriage.bundle.readers.topology import RecordedNode
 from wktriage.bundle.readers.usage import SIM, UsageSample
 from wktriage.core.model import Citation
 from wktriage.core.times import parse_time
@@ -319,8 +320,8 @@ def _highest(shares: list[tuple[float | None, _Load]]) -> list[tuple[float, _Loa
 
 def _places(ctx: Context) -> dict[str, str]:
     """Return the host of each node and of the simulator."""
-    places = {str(e["name"]): str(e.get("host")) for e in ctx.bundle.topology_nodes}
-    return {SIM: str(ctx.document("topology.json", "/sim/host")[0]), **places}
+    places = {e.name: str(e.host) for e in ctx.bundle.topology.nodes}
+    return {SIM: str(ctx.bundle.topology.sim.host), **places}
 
 
 def _load(ctx: Context, host: HostSamples) -> _Load:
@@ -378,12 +379,12 @@ def _disk_free(ctx: Context) -> Found:
 )
 def _device_share(ctx: Context, node: str) -> Found:
     """Return the share of a commit's time that the disk needs for a write and a flush."""
-    entry = next((e for e in ctx.bundle.topology_nodes if e.get("name") == node), {})
-    hosts = [h for h in ctx.hosts if h.name == entry.get("host")] or ctx.hosts
+    entry = next((e for e in ctx.bundle.topology.nodes if e.name == node), RecordedNode())
+    hosts = [h for h in ctx.hosts if h.name == entry.host] or ctx.hosts
     grown = dict.fromkeys(("write_ms", "writes", "flush_ms", "flushes"), 0.0)
     ends: list[int] = []
     for host in hosts if len(hosts) == 1 else ():
-        known = [(row, d) for row in host.rows if (d := _device(row, entry.get("data_dir")))]
+        known = [(row, d) for row in host.rows if (d := _device(row, entry.data_dir))]
         for (row, earlier), (later_row, later) in pairwise(known):
             if later.get("name") == earlier.get("name"):
                 ends = [*(ends[:1] or [row.line]), later_row.line]

@@ -97,7 +97,7 @@ def _cite_probes(ctx: Context, probes: Iterable[Probe]) -> list[Citation]:
 
 @of_run("nodes_expected", why="the bundle names no node")
 def _expected(ctx: Context) -> Found:
-    if ctx.bundle.topology_nodes:
+    if ctx.bundle.topology.nodes:
         return Seen(len(ctx.nodes), [ctx.bundle.cite("topology.json")])
     return Seen(len(ctx.nodes), [c for n in ctx.nodes for c in ctx.cites("node_never_up", n)[:1]])
 

@@ -231,7 +231,7 @@ def _after(ctx: Context, node: str) -> Found:
 
 @of_nodes("connections_lost", "connections_lost_ratio", why="no scrapes at both ends")
 def _lost(ctx: Context, node: str) -> Found:
-    if any(each.get("host") == LOAD_TOOL for each in ctx.bundle.topology_nodes):
+    if any(each.host == LOAD_TOOL for each in ctx.bundle.topology.nodes):
         return "the clients of a load tool leave before its last scrape"
     start, end = ctx.window or (None, None)
     timed = [*ctx.metrics.series(node), *((end, s) for s in [ctx.metrics.after(node)] if s)]

@@ -1,0 +1,64 @@
+"""topology.json as evidence: it may be old, damaged or hostile, so every field may be unknown.
+
+:mod:`wktriage.core.topology` is the strict form for a running stack. Its commands and URLs are left
+out here, so that nothing can run or call what a bundle says.
+"""
+
+from __future__ import annotations
+
+from itertools import islice
+
+import msgspec
+
+from wktriage.bundle.files import EXCERPT_CAP, EvidenceFiles
+from wktriage.core.declarations import salvage
+
+NAME_CAP = 253
+"""Longest node name, in characters: the limit for host names."""
+
+NODES_CAP = 5_000
+"""Most nodes that are read of a cluster."""
+
+
+class RecordedHandle(msgspec.Struct, frozen=True):
+    """Whether a node was a container or a process, and the container's name."""
+
+    kind: str | None = None
+    name: str | None = None
+
+
+class RecordedNode(msgspec.Struct, frozen=True):
+    """A node, or the simulator."""
+
+    name: str = ""
+    id: int | None = None
+    host: str | None = None
+    data_dir: str | None = None
+    handle: RecordedHandle | None = None
+
+
+class RecordedTopology(msgspec.Struct, frozen=True):
+    """The cluster of a bundle. ``single_file``: it was made up for one dump, profile or log."""
+
+    driver: str = ""
+    project: str = ""
+    replay_of: str = ""
+    single_file: bool = False
+    nodes: tuple[RecordedNode, ...] = ()
+    sim: RecordedNode = RecordedNode()
+
+
+def read(files: EvidenceFiles) -> RecordedTopology:
+    """Return what is valid in a bundle's topology; nodes without a valid name are left out."""
+    document = files.read_json("topology.json") or {}
+    entries, sim = document.pop("nodes", None), document.pop("sim", None)
+    entries = islice(entries, NODES_CAP) if isinstance(entries, list) else ()
+    nodes = (salvage(entry, RecordedNode) for entry in entries)
+    topology = salvage(document, RecordedTopology)
+    return msgspec.structs.replace(
+        topology,
+        driver=topology.driver[:EXCERPT_CAP],
+        replay_of=topology.replay_of[:EXCERPT_CAP],
+        nodes=tuple(node for node in nodes if 0 < len(node.name) <= NAME_CAP),
+        sim=salvage(sim, RecordedNode),
+    )

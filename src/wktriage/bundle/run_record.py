@@ -1,0 +1,86 @@
+"""The type of run.json: what was requested, what the stack reported, and how the run ended."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import msgspec
+
+from wktriage.core.declarations import salvage
+
+
+class Checkout(msgspec.Struct, frozen=True):
+    """What git said about the code that ran; see :class:`wktriage.core.git.GitState`."""
+
+    branch: str | None = None
+    revision: str | None = None
+    status: str | None = None
+    changed: dict[str, str | None] = {}
+
+
+class FailedTask(msgspec.Struct, frozen=True):
+    """The Ansible task that ended a run."""
+
+    task: str = ""
+    message: str = ""
+
+    def __str__(self) -> str:
+        return f"task {self.task!r} failed: {self.message}"
+
+
+class RunRecord(msgspec.Struct, frozen=True):
+    """A run may end at any step, so every field may be unknown. Durations are in seconds."""
+
+    # From the request.
+    bundle_id: str = ""
+    purpose: str | None = None
+    scenario: str | None = None
+    definition: dict[str, Any] | None = None
+    mode: str | None = None
+    driver: str | None = None
+    project: str | None = None
+    host_dir: str | None = None
+    duration: int | float | None = None
+    workload: dict[str, Any] = {}
+    node_env: dict[str, str] = {}
+    connect_rate: int | float | None = None
+    profile: str | None = None
+    profile_seconds: int | float | None = None
+    git: Checkout = Checkout()
+    boot_id: str | None = None
+
+    # From the stack. ``env`` has the simulator's variables; configurations are paths of files.
+    hosts: list[str] = []
+    env: dict[str, Any] | None = None
+    mode_measured: str | None = None
+    image: str | None = None
+    image_digest: str | None = None
+    binaries: dict[str, str] | None = None
+    git_revision: str | None = None
+    git_diff_sha256: str | None = None
+    node_config_sha256: str | None = None
+    node_configs: dict[str, str | None] = {}
+    sim_config: str | None = None
+    compose_config: str | None = None
+    data_bytes_at_start: int | None = None
+    data_snapshot: dict[str, Any] | None = None
+    cannot_tell: list[str] = []
+    references: dict[str, str] = {}
+
+    # From the controller; see :func:`wktriage.run.record.note`.
+    pid: int | None = None
+    pid_start: str | None = None
+    guard: int | None = None
+    remote: list[str] = []
+    finish: list[str] = []
+    cwd: str | None = None
+    secrets: list[str] = []
+    refused: str | None = None
+    failed: FailedTask | None = None
+    interrupted: str | None = None
+    ended_early: str | msgspec.UnsetType | None = msgspec.UNSET
+
+    @classmethod
+    def of(cls, document: object) -> RunRecord:
+        """Read a parsed run.json. A damaged field is unknown: it must not cost the evidence."""
+        return salvage(document, cls)
