@@ -84,7 +84,10 @@ def runs(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Bundle]:
 @pytest.fixture(scope="module")
 def url(runs: dict[str, Bundle], tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     where = tmp_path_factory.mktemp("prometheus")
-    for text in (*(wktriage("export", bundle.root)[1] for bundle in runs.values()), clusters()):
+    for text in (
+        *(wktriage("export", "--metrics", bundle.root)[1] for bundle in runs.values()),
+        clusters(),
+    ):
         (where / "run.om").write_text(text)
         command = ["promtool", "tsdb", "create-blocks-from", "openmetrics", "run.om", "data"]
         subprocess.run(command, cwd=where, check=True, capture_output=True)

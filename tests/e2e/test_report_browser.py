@@ -43,7 +43,13 @@ addEventListener("load", () => setTimeout(async () => {
   const printed = reasons.open;
   dispatchEvent(new Event("afterprint"));
   const folded = [before, printed, reasons.open];
-  const seen = {wide, charts, asked, dark, reasons: folded, axe: wrong, flame};
+  const box = selector => document.querySelector(selector).getBoundingClientRect();
+  document.querySelector(".cite").click();
+  const cited = box(":popover-open mark").width > 0 && box(":popover-open").right <= innerWidth;
+  const legends = [...document.querySelectorAll(".u-series, .legend span")].every(
+    entry => entry.getBoundingClientRect().right <= box("#timeline figure").right);
+  const layout = [cited, legends, box(".next").top < box(".facts").top];
+  const seen = {wide, charts, asked, dark, reasons: folded, axe: wrong, flame, layout};
   document.body.dataset.probe = Object.entries(seen).map(e => e.join("=")).join(" ");
 }, 300));
 </script>"""
@@ -102,4 +108,4 @@ def test_page_asks_for_nothing_fits_and_is_accessible(
     assert found is not None
     dark = str(scheme == "dark").lower()
     expected = f"wide=false charts=9 asked=0 dark={dark} reasons=false,true,false axe=nothing"
-    assert found.group(1) == f"{expected} flame=true,true"
+    assert found.group(1) == f"{expected} flame=true,true layout=true,true,true"

@@ -196,3 +196,14 @@ def test_nothing_is_cited_that_is_not_there(tmp_path: Path) -> None:
     write(tmp_path, "status.jsonl", status(1) + "\n")
     with pytest.raises(ValueError, match="not in the bundle"):
         Bundle.open(tmp_path).cite("metrics/node1.prom")
+
+
+@pytest.mark.parametrize("damage", [None, [[]], 1.5, {"\ud800": 1}])
+def test_a_damaged_field_of_the_topology_costs_only_itself(damage: object, tmp_path: Path) -> None:
+    nodes = [damage, {"name": damage}, {"name": "a", "id": 7, "host": damage, "handle": damage}]
+    document = {"driver": "compose", "replay_of": damage, "sim": damage, "nodes": nodes, "old": 1}
+    (tmp_path / "logs").mkdir()
+    (tmp_path / "topology.json").write_text(json.dumps(document))
+    bundle = Bundle.open(tmp_path)
+    assert (bundle.driver, bundle.replay_of) == ("compose", None)
+    assert [(node.name, node.id, node.host) for node in bundle.topology.nodes] == [("a", 7, None)]

@@ -106,9 +106,7 @@ def test_a_note_neither_undoes_another_nor_the_end_of_a_run(
         lambda: record.end(paths) if ends else record.note(paths, interrupted=BY_USER),
     )
     facts = record.facts(paths)
-    assert (facts.get("guard"), facts.get("interrupted")) == (
-        (None, None) if ends else (7, BY_USER)
-    )
+    assert (facts.guard, facts.interrupted) == ((None, None) if ends else (7, BY_USER))
 
 
 # -- from a host to the bundle ---------------------------------------------------------------------

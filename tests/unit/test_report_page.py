@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import html
 import json
 import re
 import shutil
@@ -15,9 +16,12 @@ from tests.incidents import recorded
 from tests.unit.recorded import Scenario, at
 
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.citations import verify_citation
+from wktriage.bundle.readers import logs
 from wktriage.diagnosis.breakdown import STAGES
 from wktriage.diagnosis.verdict import judge
-from wktriage.report import evidence, node_timeline, page, plots, rendering
+from wktriage.report import breakdown, evidence, node_timeline, page, plots, rendering
+from wktriage.report.cited_lines import CitedLines
 from wktriage.run.baseline import reference
 
 
@@ -233,6 +237,45 @@ def test_every_stage_of_the_breakdown_has_a_colour_of_its_own() -> None:
     assert len({found.group(1) for found in colours if found}) == len(STAGES)
 
 
-def test_address_of_a_file_is_relative_whatever_its_name() -> None:
-    assert evidence.href("logs/\udcff é.log") == "logs/%FF%20%C3%A9.log"
-    assert evidence.href("javascript:alert(1)") == "javascript%3Aalert%281%29"
+def test_every_link_and_citation_leads_into_the_page(shown: str, p01: Path) -> None:
+    elements = Elements(shown).found
+    targets = {a["href"] for tag, a in elements if tag == "a"}
+    targets |= {f"#{a['popovertarget']}" for _, a in elements if "popovertarget" in a}
+    assert targets <= {f"#{a.get('id')}" for _, a in elements}
+    cited = set(re.findall(r'popovertarget="([\w-]+)">([^<:]+):(\d+)<', shown))
+    assert len(cited) > 10
+    for target, file, number in cited:
+        marked = shown.partition(f'id="{target}"')[2].partition("<mark>")[2].partition("<")[0]
+        line = (p01 / file).read_text().split("\n")[int(number) - 1]
+        assert html.unescape(marked)[:100] == " ".join(line.split())[:100]
+
+
+def test_a_cited_series_shows_its_line_and_a_profile_its_stack(p01: Path) -> None:
+    cited = CitedLines(Bundle.open(p01))
+    cited.add([{"file": "metrics/node1.prom", "series": "go_goroutines"}])
+    cited.add([{"file": "pprof/node1-cpu.pb.gz", "excerpt": "runtime.mallocgc"}])
+    marked = [passage.lines[passage.line or 0].split()[0] for passage in cited.read()]
+    assert marked == ["go_goroutines", "runtime.mallocgc"]
+
+
+def test_latency_bars_share_one_scale() -> None:
+    stage = {"stage": "gateway", "title": "", "seconds": 2.0, "nodes": {"a": 1.0, "b": 4.0}}
+    bars = breakdown.bars({"whole_s": 2.0, "stages": [stage]}, ["a", "b"])
+    assert [float(bar["parts"][0]["width"]) for bar in bars] == [50, 25, 100]
+
+
+@pytest.mark.parametrize("console", [True, False])
+@pytest.mark.parametrize("wrappers", [0, 40])
+def test_a_log_excerpt_has_message_and_error(console: bool, wrappers: int, tmp_path: Path) -> None:
+    time = "2026-11-24 06:06:28.000"
+    fields = {"detail": "long " * 60, "error": "append: " * wrappers + "disk is full"}
+    line = json.dumps({"time": time, "level": "warn", "msg": "send failed", **fields})
+    if console:
+        line = f"{time}\tWARN\t[x]\tapp/f.go:1\tsend failed\t{json.dumps(fields)}"
+    (tmp_path / "logs/warn").mkdir(parents=True)
+    (tmp_path / "logs/warn/n.log").write_text(line + "\n")
+    bundle = Bundle.open(tmp_path)
+    (found,) = logs.scan(bundle, "n", None).templates.values()
+    citation = bundle.cite(found.file, line=found.line, excerpt=found.excerpt)
+    assert re.search("send failed.*disk is full", citation.excerpt)
+    assert verify_citation(bundle, citation) is None

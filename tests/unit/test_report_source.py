@@ -161,3 +161,16 @@ def test_a_leak_has_an_impact(kind: str) -> None:
 def test_missed_deliveries_have_an_impact(signal: str, value: float) -> None:
     symptom = {"kind": "deliveries", "shares": {"slow": 0.0}, "signs": [signal]}
     assert "42" in verdict_text.impact({"symptom": symptom, "signals": {signal: {"value": value}}})
+
+
+def test_reports_keep_their_source_while_the_places_are_the_same(checkout: Path) -> None:
+    bundle = run_of(checkout)
+    verdict, page = {**judge(bundle), **accusing()}, bundle.root / "report.html"
+    report.write_all(bundle, verdict, bundle.root, source=source.read(bundle, verdict, checkout))
+    first = page.read_text()
+    report.write_all(bundle, verdict, bundle.root)
+    assert page.read_text() == first
+    assert not source.load(bundle.root, bundle, accusing(line=6)).places
+    saved = bundle.root / "source.json"
+    saved.write_text(saved.read_text().replace('"line":5', '"line":500'))
+    assert not source.load(bundle.root, bundle, verdict).places

@@ -42,7 +42,8 @@ def test_an_unknown_run_is_refused(name: str, tmp_path: Path) -> None:
 
 @pytest.mark.usefixtures("runs")
 @pytest.mark.parametrize(
-    "command", ["classify", "explain", "export", "open", "runs verify", "runs compare refused"]
+    "command",
+    ["classify", "explain", "export --metrics", "open", "runs verify", "runs compare refused"],
 )
 def test_commands_take_incidents_and_archives_and_default_to_latest(command: str) -> None:
     words = command.split()
@@ -59,7 +60,6 @@ def test_open_writes_only_into_ones_own_runs(runs: Path) -> None:
     foreign = copied(INCIDENT, runs.parent / "foreign")
     page = Path(wktriage("open", foreign)[1].strip())
     assert page.is_file()
-    assert page.with_name("status.jsonl").samefile(foreign / "status.jsonl")
     assert not (foreign / "report.html").exists()
 
 

@@ -7,6 +7,7 @@ from typing import Any
 
 from wktriage.bundle import redaction
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.files import OMISSION
 from wktriage.bundle.readers.jsonl import number
 from wktriage.core import json_files
 from wktriage.core.model import Citation
@@ -39,7 +40,8 @@ def verify_citation(bundle: Bundle, citation: Citation) -> str | None:
         value = bundle.shown(value) if isinstance(value, str) else value
         if not _same(value, citation.value):
             return f"{where}: {citation.pointer} is {value!r}, not {citation.value!r}"
-    if text is not None and citation.excerpt not in bundle.shown(text):
+    parts = citation.excerpt.split(OMISSION)
+    if text is not None and any(part not in bundle.shown(text) for part in parts):
         return f"{where}: the excerpt is not in that line"
     return None
 

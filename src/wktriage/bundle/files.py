@@ -31,7 +31,8 @@ SIZE_CAP = 2 * 1024 * 1024 * 1024
 OBJECT_FACTOR = 12
 """Estimated bytes of memory per byte of JSON after parsing."""
 
-EXCERPT_CAP = 200
+EXCERPT_CAP, OMISSION = 200, " … "
+"""Characters of a cited excerpt, and what stands for the parts of its line that it leaves out."""
 
 LINE_CAP = 64 * 1024
 """Bytes kept of one line; the rest of a longer line is dropped."""

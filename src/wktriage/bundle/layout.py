@@ -14,10 +14,11 @@ from wkreplay.archive import DEPTH_CAP
 from wktriage.core import private_files, schemas
 
 MANIFEST = "manifest.json"
+SOURCE = "source.json"
 COMPOSE_CONFIG = "compose-config.yml"
 
 DERIVED = frozenset(
-    {"verdict.json", "summary.md", "report.html", "explain.txt", "reproduction.json"}
+    {"verdict.json", "summary.md", "report.html", "explain.txt", "reproduction.json", SOURCE}
 )
 """Files that are generated from the evidence, and are not evidence themselves."""
 

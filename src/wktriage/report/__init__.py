@@ -13,7 +13,7 @@ from typing import Any
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.manifest import LEFT
 from wktriage.core import private_files
-from wktriage.report.source import NO_SOURCE, Source
+from wktriage.report.source import NO_SOURCE, Source, load, save
 
 
 @dataclass(frozen=True)
@@ -39,12 +39,16 @@ def write_all(
     """Write summary.md and report.html into ``out``.
 
     ``cases`` are the cases to link to; ``summary_text`` is a summary that is rendered already.
-    Profiles are compared with ``healthy``. Raises UsageError or InfraError when a file cannot be
-    written.
+    Profiles are compared with ``healthy``. Without a ``source``, that of the earlier reports in
+    ``out`` is kept. Raises UsageError or InfraError when a file cannot be written.
     """
     # Imported late: commands that only print do not need templates and plots.
     from wktriage.report import page, summary
 
+    if source.places:
+        save(out, bundle, verdict, source)
+    elif (saved := load(out, bundle, verdict)).places:
+        source = saved
     left = (bundle.manifest or {}).get(LEFT)
     if summary_text is None:
         summary_text = summary.render(verdict, cases, left, source=source)

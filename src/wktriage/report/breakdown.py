@@ -66,30 +66,33 @@ def failures(breakdown: Mapping[str, Any]) -> list[str]:
 
 
 def bars(breakdown: Mapping[str, Any], nodes: Sequence[str]) -> list[dict[str, Any]]:
-    """Return a bar of the stages' shares for the run, its baseline and each node."""
+    """Return a bar of the stages' times for the run and each node, all on one scale.
+
+    The baseline has no bar, as a bundle has only its shares.
+    """
     stages, whole = breakdown["stages"], breakdown["whole_s"]
     if whole is None:
         return []
-    rows = [("on average", show(whole, "s"), [row["share"] for row in stages])]
-    before = [row["baseline_share"] for row in stages]
-    if any(before):
-        rows.append(("baseline", "", before))
+    rows = [("on average", whole, [row["seconds"] or 0.0 for row in stages])]
     for node in nodes:
-        seconds = [row["nodes"].get(node) or 0.0 for row in stages]
-        total = exact_sum(seconds)
-        text = show(total, "s") if total else "unknown"
-        rows.append((node, text, [s / total if total else 0.0 for s in seconds]))
-    return [{"name": name, "total": total, "parts": _parts(stages, s)} for name, total, s in rows]
+        times = [row["nodes"].get(node) or 0.0 for row in stages]
+        rows.append((node, exact_sum(times) or None, times))
+    longest = max(max(total or 0.0, exact_sum(times)) for _, total, times in rows)
+    return [
+        {"name": name, "total": show(total, "s"), "parts": _parts(stages, times, longest)}
+        for name, total, times in rows
+    ]
 
 
 def _parts(
-    stages: Sequence[Mapping[str, Any]], shares: Sequence[float | None]
+    stages: Sequence[Mapping[str, Any]], times: Sequence[float], longest: float
 ) -> list[dict[str, str]]:
     parts, left = [], 0.0
-    for row, share in zip(stages, shares, strict=True):
-        if share:
-            place = {"left": f"{100 * left:.2f}", "width": f"{100 * share:.2f}"}
-            text = f"{row['title']}: {percent(share)}"
+    for row, seconds in zip(stages, times, strict=True):
+        if seconds > 0 and longest > 0:
+            width = 100 * seconds / longest
+            text = f"{row['title']}: {show(seconds, 's')}"
+            place = {"left": f"{left:.2f}", "width": f"{width:.2f}"}
             parts.append({"stage": row["stage"], "text": text, **place})
-            left += share
+            left += width
     return parts

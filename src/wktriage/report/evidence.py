@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from typing import Any
-from urllib.parse import quote
 
+from wktriage.bundle import pseudonyms
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.manifest import LEFT
 from wktriage.bundle.readers import usage
@@ -18,7 +18,7 @@ from wktriage.diagnosis.text import clean, show
 from wktriage.report.rendering import clock
 from wktriage.report.verdict_text import counted
 
-TEMPLATES_SHOWN, VALUES_SHOWN, FILES_SHOWN, CITATIONS_SHOWN = 40, 6, 5000, 3
+TEMPLATES_SHOWN, VALUES_SHOWN, FILES_SHOWN = 40, 6, 5000
 
 
 def read(bundle: Bundle, verdict: Mapping[str, Any]) -> dict[str, Any]:
@@ -35,6 +35,7 @@ def read(bundle: Bundle, verdict: Mapping[str, Any]) -> dict[str, Any]:
         "fingerprint": flat(bundle.shown_json("fingerprint.json") or {}),
         "collectors": collectors(bundle),
         "files": files(bundle),
+        "pseudonyms": pseudonyms.NOTE if bundle.exists(pseudonyms.NOTE_FILE) else "",
         "left": (bundle.manifest or {}).get(LEFT),
     }
 
@@ -66,24 +67,6 @@ def _values(cause: Mapping[str, Any]) -> dict[str, Any]:
     ]
     citations = [citation for one in compared for citation in one["citations"][:1]]
     return {"values": shown, "more": len(compared) - len(shown), "citations": citations}
-
-
-def href(rel: object) -> str:
-    """Return the relative URL of a bundle file, whose name may be invalid UTF-8."""
-    return quote(str(rel), errors="surrogateescape")
-
-
-def links(citations: Sequence[Mapping[str, Any]]) -> list[dict[str, str]]:
-    """Return links to the first few citations, with the cited text or value as their title."""
-    by_place: dict[str, dict[str, str]] = {}
-    for cited in citations:
-        text = str(cited["file"]) + ("" if cited.get("line") is None else f":{cited['line']}")
-        what = cited.get("series") or cited.get("pointer") or cited.get("excerpt") or ""
-        value = cited.get("value")
-        title = clean(what, 160) + ("" if value is None else f" = {clean(value, 60)}")
-        link = {"href": href(cited["file"]), "text": clean(text, 80), "title": title}
-        by_place.setdefault(link["text"], link)
-    return list(by_place.values())[:CITATIONS_SHOWN]
 
 
 def files(bundle: Bundle) -> list[dict[str, Any]]:

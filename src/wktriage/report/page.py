@@ -18,6 +18,7 @@ from wktriage.report import (
     rendering,
     verdict_text,
 )
+from wktriage.report.cited_lines import CitedLines
 from wktriage.report.source import NO_SOURCE, Source
 
 SCRIPTS = ("uPlot.iife.min.js", "d3-flame-graph.min.js", "report.js", "flames.js")
@@ -38,9 +39,9 @@ def render(
     script, script_hash = rendering.assets(*SCRIPTS)
     style, style_hash = rendering.assets(*STYLES)
     environment = rendering.templates("html")
-    environment.filters.update(href=evidence.href, links=evidence.links)
     return environment.get_template("report.html.j2").render(
         v=verdict,
+        cited=CitedLines(bundle),
         text=verdict_text,
         meaning=categories.MEANINGS.get(verdict["category"], ""),
         cases=cases,

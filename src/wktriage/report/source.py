@@ -9,6 +9,7 @@ from __future__ import annotations
 import hashlib
 import re
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
 from functools import cached_property
@@ -16,7 +17,10 @@ from pathlib import Path
 from textwrap import dedent
 from typing import Any
 
+import msgspec
+
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.layout import SOURCE
 from wktriage.bundle.readers.logs import innermost_error
 from wktriage.core import git, private_files
 from wktriage.core.errors import TriageError, UsageError
@@ -26,7 +30,7 @@ from wktriage.diagnosis.text import clean
 PLACES, ORIGINS, CONTEXT = 3, 3, 4
 """Places that are looked up, lines listed that create one error, and lines shown on each side."""
 
-_FILE_CAP, _LINE_CAP = 4_000_000, 160
+_FILE_CAP, _LINE_CAP, _SAVED_CAP = 4_000_000, 160, 100_000
 _CREATES = r"(errors\.New|Errorf)\("
 _ERROR_TEXT = re.compile(_CREATES + r'["`](?P<text>(?:[^"`\\]|\\.)+)')
 _VERB = re.compile(r"%[-+#\d.]*[a-zA-Z]")
@@ -44,6 +48,10 @@ class Excerpt:
     line: int
     lines: Mapping[int, str]
     changed: str
+
+    def __post_init__(self) -> None:
+        if self.line not in self.lines:
+            raise ValueError("an excerpt lacks its own line")
 
     def __str__(self) -> str:
         return f"{self.file}:{self.line}: {self.lines[self.line].strip()}"
@@ -97,6 +105,25 @@ def read(
         return _read(bundle, places, checkout, revision)
     except (TriageError, OSError) as error:
         return Source(f"The checkout could not be read: {clean(error)}")
+
+
+def save(directory: Path, bundle: Bundle, verdict: Mapping[str, Any], source: Source) -> None:
+    """Keep the lines for reports that are written again without a checkout. Raises TriageError."""
+    data = msgspec.json.encode({_identity(bundle, verdict): source})
+    private_files.write(directory / SOURCE, data, synced=False)
+
+
+def load(directory: Path, bundle: Bundle, verdict: Mapping[str, Any]) -> Source:
+    """Return the saved lines, unless they are damaged or belong to another run or other places."""
+    with suppress(OSError, ValueError, KeyError, RecursionError, msgspec.MsgspecError):
+        data = private_files.read(directory / SOURCE, _SAVED_CAP) or b""
+        return msgspec.json.decode(data, type=dict[str, Source])[_identity(bundle, verdict)]
+    return NO_SOURCE
+
+
+def _identity(bundle: Bundle, verdict: Mapping[str, Any]) -> str:
+    places = [(p["file"], p["line"], p["error"]) for p in verdict["code_locations"][:PLACES]]
+    return hashlib.sha256(ascii((bundle.bundle_id, places)).encode()).hexdigest()
 
 
 def _read(

@@ -9,7 +9,7 @@ from functools import lru_cache
 from itertools import islice
 from typing import Any, NamedTuple
 
-from wktriage.bundle.files import EXCERPT_CAP, EvidenceFiles
+from wktriage.bundle.files import EXCERPT_CAP, OMISSION, EvidenceFiles
 from wktriage.core.json_files import parse_object
 from wktriage.core.times import parse_time
 from wktriage.profiles import dumps
@@ -33,6 +33,8 @@ _NUMBER = re.compile(rb"\d+")
 _TEMPLATE_CAP = 500
 _ERROR = re.compile(rb'"(?:error|err|panic)": ?"((?:[^"\\]+|\\.)++)')
 _SITE = re.compile(rb"[\w./@-]{1,200}\.go:\d{1,9}")
+_MESSAGE = re.compile(rb'\b\w{1,30}\.go:\d{1,6}\t[^\t]{1,60}(?:\t\{)?|"msg": ?"[^"]{1,60}"?')
+_COMPONENT = re.compile(rb'"component": ?"[^"]{1,30}"')
 _ASIDE = re.compile(rb" ?\([^()]*\)")
 _ZEROS = bytes.maketrans(b"123456789", b"0" * 9)
 _LINE_PREFIX = re.compile(_PREFIX)
@@ -204,14 +206,33 @@ def _scan_file(
             if name not in table and len(table) >= _TEMPLATE_CAP:
                 name = "other"
             if name not in table:
-                excerpt = bundle.shown(_text(line))[:EXCERPT_CAP]
+                excerpt = _excerpt(bundle.shown(_text(line)))
                 table[name] = Template(name, record.level, rel, number, time, excerpt)
             entry = table[name]
             entry.count += 1
             entry.in_window += inside
             if time is not None and inside and time < (entry.first_in_window or math.inf):
-                entry.first_in_window, entry.window_line, entry.file = time, number, rel
-                entry.window_excerpt = bundle.shown(_text(line))[:EXCERPT_CAP]
+                entry.first_in_window, entry.window_line = time, number
+                entry.window_excerpt = _excerpt(bundle.shown(_text(line)))
+                if rel != entry.file:
+                    entry.file, entry.line, entry.excerpt = rel, number, entry.window_excerpt
+
+
+def _excerpt(line: str) -> str:
+    """Shorten a line to its message and its error, which loggers put after many other fields."""
+    if len(line) <= EXCERPT_CAP:
+        return line
+    data = _LINE_PREFIX.sub(b"", line.encode(errors="replace"))
+    message, found = _MESSAGE.search(data), _ERROR.search(data)
+    if found is None:
+        return _text(data[message.start() if message else 0 :])[:EXCERPT_CAP]
+    head = "".join(_text(m[0]) + OMISSION for m in (message, _COMPONENT.search(data)) if m)
+    error, room = _text(data[found.start() : found.end() + 1]), EXCERPT_CAP - len(head)
+    if len(error) > room:
+        # Go wraps errors from the left, so the cause is at the end. Cut between words.
+        start = error[: room // 3].rsplit(" ", 1)[0] + OMISSION
+        error = start + error[len(start) - room :].split(" ", 1)[-1]
+    return head + error
 
 
 class _Record(NamedTuple):

@@ -1,9 +1,8 @@
-"""``wktriage open|export|scenarios``: show a report, export metrics, list scenarios."""
+"""``wktriage open|export|scenarios``: show a report, export a run, list scenarios."""
 
 from __future__ import annotations
 
 import hashlib
-from contextlib import suppress
 from pathlib import Path
 
 import click
@@ -13,7 +12,9 @@ from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
 from wktriage.cli.arguments import BUNDLE
 from wktriage.cli.output import say
-from wktriage.core.paths import cache_dir, runs_dirs
+from wktriage.core import private_files
+from wktriage.core.errors import UsageError
+from wktriage.core.paths import cache_dir, runs_dir, runs_dirs
 from wktriage.core.tables import aligned
 from wktriage.incidents.run_names import lasting_directory
 from wktriage.request import scenarios
@@ -47,24 +48,53 @@ def _write_reports(run: Path) -> Path:
     verdict = judge(bundle)
     verdict_files.write(out, verdict)
     report.write_all(bundle, verdict, out)
-    # Citations are relative links, so the evidence must appear beside the page.
-    for name in {file.partition("/")[0] for file in bundle.files}:
-        with suppress(FileExistsError):
-            (out / name).symlink_to(bundle.root / name)
     return out
 
 
 @click.command("export")
 @BUNDLE
-def export_command(bundle: Path) -> None:
-    """Print the metrics of a run for Prometheus and Grafana.
+@click.option(
+    "--out",
+    type=click.Path(dir_okay=False, path_type=Path),
+    help="The archive to write. Default: <run>-export.tar.gz.",
+)
+@click.option("--keep-ids", is_flag=True, help="Don't replace ids and client addresses.")
+@click.option("--metrics", is_flag=True, help="Print the metrics instead, as OpenMetrics.")
+def export_command(bundle: Path, out: Path | None, keep_ids: bool, metrics: bool) -> None:
+    """Pack a run into one archive to send.
 
-    The format is OpenMetrics with timestamps, for promtool tsdb create-blocks-from openmetrics.
+    It has the evidence, and a report.html that opens without this tool. Ids of users, channels and
+    devices, and client addresses, are replaced by pseudonyms; the verdict stays the same.
+
+    --metrics is for Prometheus and Grafana: promtool tsdb create-blocks-from openmetrics reads it.
     BUNDLE is a directory, a tar archive, a run's id, an incident's name or "latest" (the default).
     """
+    if metrics and (out or keep_ids):
+        raise UsageError("--metrics prints them as they are: leave out --out and --keep-ids")
+    if out and out.resolve().is_relative_to(bundle.resolve()):
+        raise UsageError(f"{out} would change the run itself: choose another --out")
     with opened(bundle) as directory:
-        for text in openmetrics.texts(Bundle.open(directory)):
-            say(text, nl=False)
+        if metrics:
+            for text in openmetrics.texts(Bundle.open(directory)):
+                say(text, nl=False)
+        else:
+            _export(Bundle.open(directory), out, keep_ids=keep_ids)
+
+
+def _export(bundle: Bundle, out: Path | None, *, keep_ids: bool) -> None:
+    # Imported late: the other commands don't judge.
+    from wktriage.bundle import assembly, pseudonyms
+    from wktriage.report import export
+
+    key = None if keep_ids else assembly.hash_key(private_files.directory(runs_dir().resolve()))
+    if key == b"":
+        raise UsageError(f"pseudonyms need a key: make {runs_dir() / assembly.HASH_KEY} writable")
+    name = export.name_of(bundle)
+    out = out or Path(f"{name}.tar.gz")
+    for file in export.write(bundle, out, key):
+        say(f"Left out, because it can't be searched: {file}")
+    say(f"Wrote {out}. To read it, unpack it and open {name}/report.html.")
+    say("It has the real ids and client addresses." if keep_ids else pseudonyms.NOTE)
 
 
 @click.command("scenarios")

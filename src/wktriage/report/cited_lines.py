@@ -1,0 +1,138 @@
+"""Copies the cited lines of evidence into the report, so that it needs no file beside it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from itertools import islice
+from typing import Any
+
+from wktriage.bundle import profiles, redaction
+from wktriage.bundle.bundle import Bundle
+from wktriage.diagnosis.text import clean
+from wktriage.profiles import pprof
+from wktriage.profiles.stacks import Stack
+
+PER_CLAIM, PER_PAGE, LINE_CAP = 3, 400, 1600
+"""Citations shown per claim and per page (real pages have about 100), and characters per line."""
+
+CONTEXT, STACK_LINES = 1, 16
+"""Lines shown on each side of a log line, and of a stack trace."""
+
+
+@dataclass
+class Passage:
+    """A cited place. ``fact`` is the value read there, ``lines`` are safe to show, by number."""
+
+    id: str
+    file: str
+    line: int | None
+    series: str
+    excerpt: str
+    fact: str
+    lines: dict[int, str] = field(default_factory=dict)
+
+    @property
+    def place(self) -> str:
+        """File and line, for a link."""
+        return clean(self.file, 80) + (f":{self.line}" if self.line else "")
+
+
+class CitedLines:
+    """Collects citations while a page is rendered, then reads each cited file once."""
+
+    def __init__(self, bundle: Bundle) -> None:
+        self._bundle = bundle
+        self._passages: dict[tuple[object, ...], Passage] = {}
+
+    def add(self, citations: Sequence[Mapping[str, Any]]) -> list[Passage]:
+        """Return the passages to link to for a claim: the first few, in different places."""
+        by_place: dict[tuple[str, int | None], Mapping[str, Any]] = {}
+        for cited in citations:
+            by_place.setdefault((cited["file"], cited.get("line")), cited)
+        linked = []
+        for place, cited in islice(by_place.items(), PER_CLAIM):
+            series, value = cited.get("series") or "", cited.get("value")
+            name = clean(series or cited.get("pointer") or "", 300)
+            fact = f"{name} = {clean(value, 300)}" if name and value is not None else name
+            key = (*place, series, cited.get("excerpt") or "", fact)
+            if key in self._passages or len(self._passages) < PER_PAGE:
+                passage = Passage(f"cited-{len(self._passages)}", *key)
+                linked.append(self._passages.setdefault(key, passage))
+        return linked
+
+    def read(self) -> list[Passage]:
+        """Return all passages. One has no lines if it is a whole file, or could not be read."""
+        by_file: dict[str, list[Passage]] = {}
+        for passage in self._passages.values():
+            if passage.line:
+                by_file.setdefault(passage.file, []).append(passage)
+            elif passage.series:
+                self._read_series(passage)
+            elif passage.file.startswith("pprof/"):
+                self._read_stack(passage)
+        for file, passages in by_file.items():
+            self._read_lines(file, passages)
+        return list(self._passages.values())
+
+    def _read_lines(self, file: str, passages: Sequence[Passage]) -> None:
+        spans = [(passage, _span(passage)) for passage in passages]
+        wanted = {number for _, span in spans for number in span}
+        lines = islice(self._bundle.lines(file), max(wanted))
+        found = {number: self._shown(line) for number, line in lines if number in wanted}
+        for passage, span in spans:
+            passage.lines = {number: found[number] for number in span if number in found}
+
+    def _read_series(self, passage: Passage) -> None:
+        data = b"\n" + (self._bundle.read_bytes(passage.file) or b"") + b"\n"
+        if start := data.find(f"\n{passage.series} ".encode(errors="replace")) + 1:
+            passage.line = data.count(b"\n", 0, start)
+            passage.lines = {passage.line: self._shown(data[start : data.find(b"\n", start)])}
+            passage.fact = ""
+
+    def _read_stack(self, passage: Passage) -> None:
+        """Show the largest stack with the cited function: a profile has no lines."""
+        function = passage.excerpt
+        stacks = (
+            stack
+            for stack in self._stacks(passage.file)
+            if not function or any(frame.function == function for frame in stack.frames)
+        )
+        if largest := max(stacks, key=lambda stack: stack.value, default=None):
+            frames = list(enumerate(largest.frames, 1))
+            passage.line = next((n for n, frame in frames if frame.function == function), None)
+            first = max(0, (passage.line or 0) - STACK_LINES // 2)
+            passage.fact = "The largest stack" + " with this function" * bool(function)
+            passage.lines = {
+                number: clean(f"{frame.function.rpartition('/')[2]} {frame.file}:{frame.line}", 300)
+                for number, frame in frames[first : first + STACK_LINES]
+            }
+
+    def _stacks(self, file: str) -> Iterator[Stack]:
+        for name, node in profiles.read(self._bundle).items():
+            if self._bundle.metrics_key(name) in file:
+                allocated = node.allocated(pprof.ALLOCATED)
+                for source in (
+                    node.cpu,
+                    node.idle,
+                    node.dump,
+                    allocated,
+                    *node.samples,
+                    *node.heaps,
+                ):
+                    if source and file in source.files:
+                        yield from source.profile.stacks
+
+    def _shown(self, line: bytes) -> str:
+        text = self._bundle.shown(line[: 4 * LINE_CAP].decode("utf-8", "replace"))
+        return clean(text, LINE_CAP) + " …" * (len(text) > LINE_CAP)
+
+
+def _span(passage: Passage) -> range:
+    """Return the numbers of the lines to show. Samples and settings have no useful context."""
+    line = passage.line or 0
+    if passage.file.endswith(".jsonl") or redaction.is_configuration(passage.file):
+        return range(line, line + 1)
+    crashed = any(mark in passage.excerpt for mark in ("panic: ", "fatal error: "))
+    trace = crashed or passage.file.startswith("pprof/") or not passage.excerpt
+    return range(line - CONTEXT, line + (STACK_LINES if trace else CONTEXT) + 1)
