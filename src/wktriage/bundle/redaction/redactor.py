@@ -193,7 +193,7 @@ class Redactor:
             named = zip(value, self._item_names(value, *path[-1:]), strict=True)
             # NAME=value has a name of its own.
             return [
-                self._setting(item, path if _ASSIGNED.match(str(item)) else (*path, key))
+                self._setting(item, path if _is_assignment(item) else (*path, key))
                 for item, key in named
             ]
         text, name = str(value), path[-1] if path else ""
@@ -228,6 +228,10 @@ class Redactor:
         spans = detection.find(text, {}) if self.suspects(text.encode("utf-8", "replace")) else ()
         secrets = [text[start:end] for start, end, _ in spans if end > start]
         return ["secret" if any(part in str(item) for part in secrets) else name for item in items]
+
+
+def _is_assignment(item: object) -> bool:
+    return isinstance(item, str) and _ASSIGNED.match(item) is not None
 
 
 def _documented(path: tuple[str, ...]) -> bool:
