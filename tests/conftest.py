@@ -27,6 +27,8 @@ import pytest
 from tests import sshhosts
 from tests.hostprograms import oldest_python
 
+from wktriage.core.garbage import collect_rarely
+
 # How long an example takes says how busy the machine is. Every run tries the same examples;
 # `pytest --hypothesis-profile=default` looks for new ones.
 hypothesis.settings.register_profile(
@@ -124,6 +126,7 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 def pytest_collection_finish() -> None:
     """Spare the garbage collector all that is imported: it would stop every thread to look."""
     gc.freeze()
+    collect_rarely()
 
 
 @pytest.hookimpl(wrapper=True)

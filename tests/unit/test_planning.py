@@ -73,4 +73,4 @@ def test_the_estimate_counts_what_the_run_waits_for(asked: Request) -> None:
     assert planning.expected_seconds(longer) - planning.expected_seconds(asked) == 100 + 50 - 10
     usual = replace(asked, connect_rate=200)
     assert planning.expected_time(planning.baseline_request(usual), usual) == "3.5 min"
-    assert planning.expected_time(replace(asked, driver="attach", workload={})) == "80 s"
+    assert planning.expected_time(replace(asked, driver="attach", workload={})) == "90 s"

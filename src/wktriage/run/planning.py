@@ -80,11 +80,10 @@ def _before_window(request: Request) -> float:
 
 def expected_seconds(request: Request) -> float:
     """Estimate how long a run takes up to its report, without a build or a baseline."""
-    measuring = request.duration + request.profile_seconds
-    if not drivers.named(request.driver).runs_baselines:
-        # The cluster runs already, or is a recording.
-        return measuring + COUNTER_SECONDS
-    return SETUP_SECONDS + _before_window(request) + measuring
+    # Otherwise the cluster runs already, or is a recording.
+    starts_load = drivers.named(request.driver).runs_baselines
+    waiting = _before_window(request) if starts_load else 0.0
+    return SETUP_SECONDS + waiting + request.duration + request.profile_seconds
 
 
 def expected_time(*requests: Request) -> str:
