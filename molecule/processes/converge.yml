@@ -57,6 +57,7 @@
     wk_users: 20
     wk_person_channels: 5
     wk_node_env: {WK_LOG_LEVEL: debug}
+    stack_node_template: own.toml.j2
     stack_request: "{{ wk_request }}"
     stack_work_dir: "{{ runs_dir }}/.work/trial"
   tasks:

@@ -6,6 +6,7 @@
     topology: "{{ lookup('ansible.builtin.file', runs_dir ~ '/.work/trial/topology.json') | from_json }}"
     stack: "{{ lookup('ansible.builtin.file', runs_dir ~ '/.work/trial/stack.json') | from_json }}"
     node: "{{ topology.nodes[0] }}"
+    written: "{{ lookup('ansible.builtin.file', node.handle.pid_file | dirname ~ '/wukongim.toml') }}"
   tasks:
     - name: Look at the exported topology
       ansible.builtin.assert:
@@ -16,14 +17,19 @@
           - topology.nodes | map(attribute='handle.kind') | unique == ['process']
           - topology.sim.status_url == 'http://127.0.0.1:25100/status'
           - stack.mode_measured == 'clean'
+          - written is search('workers = 1$')
+          - written == lookup('ansible.builtin.file', stack.node_configs[node.name])
           - "'compose-config.yml' in stack.cannot_tell"
         fail_msg: "{{ topology }}; {{ stack }}"
         quiet: true
 
     - name: Wait for every node
-      wukongim.triage.wk_ready:
-        nodes: "{{ topology.nodes }}"
+      ansible.builtin.wait_for:
+        port: "{{ item.api_url | urlsplit('port') }}"
         timeout: 30
+      loop: "{{ topology.nodes }}"
+      loop_control:
+        label: "{{ item.name }}"
 
     # The recording has these at any time, but its health only for 15 s after a scrape.
     - name: Ask every node for its goroutines

@@ -7,6 +7,7 @@ from __future__ import annotations
 from typing import Any
 
 from wktriage.plugin_support.action_base import REQUEST, TriageAction
+from wktriage.request.request import plain
 from wktriage.run import preflight
 from wktriage.stack import drivers
 
@@ -15,7 +16,7 @@ class ActionModule(TriageAction):
     ARGUMENTS = {"request": REQUEST, "answers": {"type": "dict", "required": True}}
 
     def act(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
-        answers = arguments["answers"]
+        answers = plain(arguments["answers"])
         findings = preflight.run(self.request, answers, drivers.named(self.request.driver))
         probes = {host: answer["probe"] for host, answer in answers.items() if "probe" in answer}
         for warning in findings.warnings:

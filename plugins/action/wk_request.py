@@ -57,6 +57,7 @@ class ActionModule(TriageAction):
             "attached": driver.attached,
             "stack_options": stack_options(typed),
             "ports": driver.ports(request),
+            "docker": driver.docker(request),
             "peers": driver.peers(request),
         }
 

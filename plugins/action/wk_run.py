@@ -145,6 +145,8 @@ def what_failed(hosts: Mapping[str, Mapping[str, Any]]) -> tuple[str, str]:
         failed, answer = variables.get("ansible_failed_result"), variables.get("run_answer")
         if failed:
             task = variables["ansible_failed_task"]["name"]
+            # The result of a loop only says that some item failed.
+            failed = next((one for one in failed.get("results", ()) if one.get("failed")), failed)
             words = (" ".join(str(failed.get(key) or "").split()) for key in ("msg", "stderr"))
             error = InfraError(": ".join(filter(None, words)) or "no message")
             if variables["ansible_failed_task"].get("run_once"):

@@ -1,19 +1,23 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Creates, starts and removes a stack through its driver."""
+"""Plans a stack for the tasks of role stack, and records what they made."""
 
 from __future__ import annotations
 
 from pathlib import Path
 from typing import Any
 
+from wktriage.core import private_files
+from wktriage.core.declarations import convert
 from wktriage.core.json_files import write_object
 from wktriage.plugin_support.action_base import REQUEST, TriageAction
+from wktriage.request.request import plain
 from wktriage.run.planning import sim_env
 from wktriage.stack import drivers
 from wktriage.stack.driver import Site
+from wktriage.stack.reports import HostReport
 
-STATES = ("absent", "identified", "placed", "created", "started", "loaded")
+STATES = ("placed", "recorded", "identified", "created")
 
 
 class ActionModule(TriageAction):
@@ -25,6 +29,9 @@ class ActionModule(TriageAction):
         "address": {"type": "str", "default": "127.0.0.1"},
         "held_ports": {"type": "dict", "default": {}},
         "reports": {"type": "dict", "default": {}},
+        "templates": {"type": "list", "elements": "str", "default": []},
+        "process": {"type": "str"},
+        "config": {"type": "str"},
     }
 
     def act(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
@@ -36,19 +43,22 @@ class ActionModule(TriageAction):
             sim_env=sim_env(request),
             address=arguments["address"],
             held_ports=arguments["held_ports"],
-            reports=arguments["reports"],
+            reports=convert(plain(arguments["reports"]), dict[str, HostReport], "reports"),
+            templates=tuple(
+                Path(self._find_needle("templates", name)).read_text("utf-8")
+                for name in arguments["templates"]
+            ),
         )
         if state == "placed":
             return {"changed": False, "placement": driver.place(request, site)}
         if self.dry:
-            return {"changed": state not in {"absent", "identified"}}
-        if state == "absent":
-            return {"changed": driver.remove(request.project, Path(request.runs_dir))}
+            return {"changed": state == "created"}
         site.work_dir.mkdir(parents=True, exist_ok=True)
-        if state == "started":
-            return {"changed": driver.start(request, site)}
-        if state == "loaded":
-            return {"changed": driver.load(request, site)}
+        if state == "recorded":
+            copy = site.config(arguments["process"])
+            copy.parent.mkdir(exist_ok=True)
+            private_files.write(copy, arguments["config"].encode())
+            return {"changed": False}
         create = state == "created"
         stack = driver.create(request, site) if create else driver.identify(request, site)
         stack["cannot_tell"] = list(driver.cannot_tell)

@@ -21,7 +21,7 @@ import sys
 import time
 from typing import Any
 
-from . import wk_supervisor
+from . import wk_docker, wk_supervisor
 
 LEASE_SECONDS = 40.0
 #: Seconds to wait for a controller that has just ended. Releasing locks over SSH takes 2 to 8 s.
@@ -199,12 +199,16 @@ def end(host_dir: str, project: str) -> None:
     while time.monotonic() < quiet:
         collecting = [out for out in collectors(host_dir, project) if still_collects(out)]
         running = [process for process in wk_supervisor.processes(top) if process.alive()]
-        if collecting or running:
+        containers = running_containers(host_dir, project)
+        if collecting or running or (containers and time.monotonic() < patience):
             quiet = time.monotonic() + SETTLE_SECONDS
         if not collecting or time.monotonic() > patience:
             # Replay servers end when their pidfile is gone.
             with contextlib.suppress(OSError):
                 os.remove(os.path.join(host_dir, ".replay", project, "replay.pid"))
+            if containers:
+                with contextlib.suppress(wk_docker.DockerError):
+                    wk_docker.run(["stop", *containers])
             for process in running:
                 process.begin_stop()
             for process in running:
@@ -216,6 +220,14 @@ def end(host_dir: str, project: str) -> None:
     # If this host is the controller, wait until its guard has finished the run.
     with contextlib.suppress(OSError), open(host_dir + "/.pending/.finishing") as guard:
         fcntl.flock(guard, fcntl.LOCK_SH)
+
+
+def running_containers(host_dir: str, project: str) -> list[str]:
+    """Return the ids of the stack's running containers; none if Docker doesn't answer."""
+    if os.path.isdir(os.path.join(host_dir, ".compose", project)):
+        with contextlib.suppress(wk_docker.DockerError):
+            return [c["Id"] for c in wk_docker.own_containers(project) if c["State"]["Running"]]
+    return []
 
 
 def collectors(host_dir: str, project: str) -> list[str]:

@@ -16,7 +16,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils import wk_data_root
+from ..module_utils import wk_data_root, wk_docker
 
 PEER_SECONDS = 4.0
 
@@ -138,6 +138,20 @@ def holder(port: int) -> str | None:
     return None
 
 
+def docker(project: str, image: str | None, ports_taken: bool) -> dict[str, Any]:
+    """Return whether Docker can run the project, what it has of it, and who may hold its ports."""
+    found: dict[str, Any] = {}
+    try:
+        wk_docker.check_engine()
+        found["image_missing"] = image is not None and wk_docker.image(image) is None
+        if ports_taken:
+            found["running"] = list(map(wk_docker.summary, wk_docker.containers(running_only=True)))
+        found["stale"] = bool(wk_docker.own_containers(project))
+    except wk_docker.DockerError as exc:
+        found["problem"] = str(exc)
+    return found
+
+
 def main() -> None:
     """Run the module."""
     spec = {
@@ -145,6 +159,7 @@ def main() -> None:
         "wipe": {"type": "bool", "default": False},
         "peers": {"type": "list", "elements": "str", "default": []},
         "ports": {"type": "list", "elements": "int", "default": []},
+        "docker": {"type": "dict", "default": {}},
         "own_directory": {"type": "path", "default": ""},
     }
     module = AnsibleModule(argument_spec=spec, supports_check_mode=True)
@@ -160,6 +175,8 @@ def main() -> None:
         "taken": {port: who for port, who in holders.items() if who is not None},
         "unreached": unreached(asked["peers"]),
     }
+    if asked["docker"]:
+        probe["docker"] = docker(**asked["docker"], ports_taken=bool(probe["taken"]))
     module.exit_json(changed=False, probe=probe)
 
 

@@ -21,6 +21,10 @@ DOCUMENTATION:
       type: list
       elements: str
       default: []
+    docker:
+      description: The C(project) and C(image) of a stack that needs Docker on the host.
+      type: dict
+      default: {}
     ports:
       description: TCP ports that the stack will listen on.
       type: list

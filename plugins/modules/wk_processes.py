@@ -13,7 +13,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils import wk_data_root, wk_supervisor
+from ..module_utils import wk_supervisor
 
 Process = wk_supervisor.Process
 BINARIES = ".binaries"
@@ -24,50 +24,36 @@ def binaries_of(top: str) -> str:
     return os.path.join(os.path.dirname(os.path.abspath(top)), BINARIES)
 
 
-def create(top: str, plan: dict[str, Any]) -> dict[str, Any]:
-    """Create this host's part of the stack without starting it; return the host's report."""
-    data_root, clean = plan["data_root"], plan["mode"] == "clean"
-    nodes = [entry["data"] for entry in plan["processes"] if entry["data"]]
-    if nodes:
-        wk_data_root.check(data_root, wipe=clean)
+def create(top: str, processes: list[dict[str, Any]]) -> None:
+    """Replace an earlier stack with a supervisor for these processes, without starting them."""
     copied = binaries_of(top)
     if os.path.lexists(copied):
         wk_supervisor.check_ours(copied)
     wk_supervisor.remove(top)
-    measured: int | None = 0
-    if nodes:
-        if clean:
-            wk_data_root.wipe(data_root)
-        measured = wk_data_root.data_bytes(data_root, nodes)
-        wk_data_root.prepare(data_root, nodes, plan["project"])
-    for entry in plan["processes"]:
+    for entry in processes:
         if entry["argv"][0].startswith(copied + "/"):
             if not os.path.lexists(copied):
                 wk_supervisor.make_directory(copied)
             os.makedirs(os.path.dirname(entry["argv"][0]), exist_ok=True)
     wk_supervisor.make_directory(top)
-    for entry in plan["processes"]:
+    for entry in processes:
         process = Process(os.path.join(top, entry["name"]))
         os.mkdir(process.directory)
-        # Files and environment may contain secrets.
-        files = dict(entry["files"], **{"process.json": json.dumps(entry)})
-        for name, text in files.items():
-            wk_supervisor.write(process.path(os.path.basename(name)), text, 0o600)
+        # The environment may contain secrets.
+        wk_supervisor.write(process.path("process.json"), json.dumps(entry), 0o600)
     loader: Any = wk_supervisor.__loader__
     program = loader.get_source(wk_supervisor.__name__)
     wk_supervisor.write(os.path.join(top, wk_supervisor.PROGRAM), program)
-    return {"data_bytes_at_start": measured, "python": sys.executable}
 
 
 def start(module: AnsibleModule, top: str, names: list[str]) -> bool:
     """Start processes; return whether any was started. Raises ProcessError."""
     idle = [p for p in (Process(os.path.join(top, name)) for name in names) if not p.alive()]
     if not module.check_mode:
-        for process in idle:
-            spec = process.spec()
-            if spec["sha256"] not in (None, module.sha256(spec["argv"][0])):
+        for program, sha256 in {(s["argv"][0], s["sha256"]) for s in map(Process.spec, idle)}:
+            if sha256 is not None and sha256 != module.sha256(program):
                 raise wk_supervisor.ProcessError(
-                    "%s has changed since it was checked: start the run again" % spec["argv"][0]
+                    "%s has changed since it was checked: start the run again" % program
                 )
         for process in idle:
             process.start()
@@ -88,16 +74,10 @@ def absent(top: str, forget_binaries: bool, check_mode: bool) -> bool:
 def main() -> None:
     """Run the module."""
     text, path = {"type": "str", "required": True}, {"type": "path", "required": True}
-    plan = {
-        "project": text,
-        "data_root": path,
-        "mode": dict(text, choices=["clean", "accumulated"]),
-        "processes": {"type": "list", "elements": "dict", "required": True},
-    }
     spec = {
         "state": dict(text, choices=["identified", "created", "started", "absent"]),
         "directory": path,
-        "plan": {"type": "dict", "options": plan},
+        "processes": {"type": "list", "elements": "dict", "default": []},
         "programs": {"type": "list", "elements": "path", "default": []},
         "forget_binaries": {"type": "bool", "default": False},
         "names": {"type": "list", "elements": "str", "default": []},
@@ -107,18 +87,18 @@ def main() -> None:
     state, top = asked["state"], asked["directory"]
     changed = state == "created"
     try:
-        report = {"programs": {path: module.sha256(path) for path in asked["programs"]}}
+        programs = {path: module.sha256(path) for path in asked["programs"]}
         if state == "started":
             changed = start(module, top, asked["names"])
         elif state == "absent":
             changed = absent(top, asked["forget_binaries"], module.check_mode)
         elif changed and not module.check_mode:
-            report.update(create(top, asked["plan"]))
-    except (wk_data_root.DataRootError, wk_supervisor.ProcessError) as exc:
+            create(top, asked["processes"])
+    except wk_supervisor.ProcessError as exc:
         module.fail_json(msg=str(exc))
     except (OSError, shutil.Error) as exc:
         module.fail_json(msg="%s: %s" % (top, exc))
-    module.exit_json(changed=changed, report=report)
+    module.exit_json(changed=changed, report={"programs": programs, "python": sys.executable})
 
 
 if __name__ == "__main__":

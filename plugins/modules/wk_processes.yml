@@ -6,12 +6,11 @@ DOCUMENTATION:
   description:
     - Runs the nodes and the simulator of a host. Each has its own directory, and a supervisor that
       restarts it if it ends.
-    - Data is only deleted in a data root with the harness's marker file.
   options:
     state:
       description:
         - C(identified) reports the sha256 of C(programs) and changes nothing.
-        - C(created) creates directories, configuration and data without starting anything. It first
+        - C(created) installs the supervisor without starting anything. It first
           stops and removes an earlier stack.
         - C(started) starts the named processes. C(absent) stops and removes them, but keeps data.
       type: str
@@ -21,30 +20,12 @@ DOCUMENTATION:
       description: The stack's directory on the host.
       type: path
       required: true
-    plan:
-      description: The processes of the host, as returned by C(wk_stack). Needed for C(created).
-      type: dict
-      suboptions:
-        project:
-          description: Name of the stack.
-          type: str
-          required: true
-        data_root:
-          description: Directory of the nodes' data.
-          type: path
-          required: true
-        mode:
-          description: C(clean) empties the data root, C(accumulated) keeps its data.
-          type: str
-          choices: [clean, accumulated]
-          required: true
-        processes:
-          description:
-            - The processes, each with C(name), C(argv), C(sha256) of its program, C(env), C(files),
-              C(stop_seconds), and C(data) if it has any.
-          type: list
-          elements: dict
-          required: true
+    processes:
+      description:
+        - The processes to create, each with C(name), C(argv), C(sha256) of its program, C(env) and C(stop_seconds).
+      type: list
+      elements: dict
+      default: []
     programs:
       description: Binaries that are already on the host.
       type: list
@@ -71,6 +52,5 @@ RETURN:
     type: dict
     returned: state is identified or created
     sample:
-      data_bytes_at_start: 0
       programs: {/opt/wukongim: 0e5b...}
       python: /usr/bin/python3

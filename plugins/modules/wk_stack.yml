@@ -1,7 +1,7 @@
 ---
 DOCUMENTATION:
   module: wk_stack
-  short_description: Create, start or remove a stack
+  short_description: Plan a stack, and record what was made
   author: WuKongIM triage harness authors (@WuKongIM)
   description:
     - >-
@@ -14,15 +14,12 @@ DOCUMENTATION:
       required: true
     state:
       description:
-        - >-
-          V(absent) stops and removes the stack, but keeps its data. V(identified) finds or builds its image or
-          binaries. V(placed) returns the variables for the hosts' tasks.
-        - >-
-          V(created) prepares the data and creates the stack without starting it. V(started) starts all nodes,
-          V(loaded) the simulator.
+        - V(placed) returns the variables for the hosts' tasks and templates.
+        - V(recorded) keeps a copy of the configuration of a process, for fingerprint and bundle.
+        - V(identified) writes C(stack.json). V(created) writes C(topology.json), too, and restores a snapshot of data.
       type: str
       required: true
-      choices: [absent, identified, placed, created, started, loaded]
+      choices: [placed, recorded, identified, created]
     work_dir:
       description: The run's work directory; empty for that of the request.
       type: path
@@ -41,11 +38,22 @@ DOCUMENTATION:
       type: dict
       default: {}
     reports:
-      description: For each host, the result of the driver's module.
+      description: For each host, the reports of the driver's modules.
       type: dict
       default: {}
+    templates:
+      description: The user's own templates, which become part of the fingerprint.
+      type: list
+      elements: str
+      default: []
+    process:
+      description: Name of the node or simulator. Needed for V(recorded).
+      type: str
+    config:
+      description: Text of its configuration file. Needed for V(recorded).
+      type: str
 EXAMPLES: |
-  - name: Bring up the stack
+  - name: Plan the stack
     wukongim.triage.wk_stack:
-      state: started
+      state: placed
       request: "{{ stack_request }}"

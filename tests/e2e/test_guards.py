@@ -54,3 +54,25 @@ def test_teardown_needs_no_checkout(tmp_path: Path) -> None:
     given = extra(stack_project=f"{PROJECT}-down", runs_dir=tmp_path)
     done = run("ansible-playbook", "playbooks/teardown.yml", *given)
     assert done.returncode == 0, done.stdout
+
+
+@pytest.mark.docker
+def test_check_mode_shows_the_files_but_no_secret(tmp_path: Path) -> None:
+    checkout, own = make_checkout(tmp_path / "checkout"), tmp_path / "own.yml.j2"
+    (checkout / "docker/sim/dev-sim.yaml").write_text("target: {token: tangerine42}")
+    own.write_text('{% include "compose/override.yml.j2" %}\n    cpus: 2\n')
+    given = extra(
+        wukongim_checkout=checkout,
+        runs_dir=tmp_path / "runs",
+        data_root=tmp_path / "data",
+        stack_project=f"{PROJECT}-diff",
+        port_offset=7000,
+        stack_override_template=own,
+    )
+    secret = ("-e", '{"node_env": {"WK_TOKEN": "tangerine42"}}')
+    done = run("ansible-playbook", "triage.yml", "--check", "--diff", *given, *secret)
+    assert done.returncode == 0, done.stdout + done.stderr
+    for shown in ("WK_TOKEN", "WK_SIM_USERS", f"{tmp_path}/data/node3", "cpus: 2"):
+        assert shown in done.stdout
+    assert "tangerine42" not in done.stdout + done.stderr
+    assert {path.name for path in tmp_path.iterdir()} == {checkout.name, own.name}

@@ -2,18 +2,24 @@
 
 from __future__ import annotations
 
+import hashlib
 import json
 from collections.abc import Sequence
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
+import jinja2
+import pytest
 import yaml
+from ansible.module_utils import wk_docker
+from ansible.module_utils.wk_docker import OWNER_LABEL, PROJECT_LABEL, SERVICE_LABEL
+from ansible.plugins.filter.core import FilterModule
 from msgspec.structs import replace
 
-from wktriage.core.errors import InfraError
+from wktriage.core.paths import COLLECTION
 from wktriage.request.request import Request
-from wktriage.stack import drivers
-from wktriage.stack.compose.engine import OWNER_LABEL, PROJECT_LABEL, SERVICE_LABEL, Docker
+from wktriage.stack import drivers, host_code
 
 NODE_TOML = """
 [node]
@@ -67,12 +73,39 @@ def asks(checkout: Path, **given: Any) -> Request:
     return replace(request, data_root=str(checkout.parent / "data"))
 
 
-class FakeDocker(Docker):
+def render(role: str, template: str, **variables: Any) -> str:
+    """Render a role's template with Ansible's settings and filters."""
+    environment = jinja2.Environment(trim_blocks=True, undefined=jinja2.StrictUndefined)
+    environment.filters |= FilterModule().filters()
+    text = (COLLECTION / "roles" / role / "templates" / template).read_text()
+    return environment.from_string(text).render(variables)
+
+
+def ansible_module(check_mode: bool = False, **params: Any) -> SimpleNamespace:
+    """What a module gets of Ansible on its host."""
+
+    def sha256(path: str) -> str:
+        return hashlib.sha256(Path(path).read_bytes()).hexdigest()
+
+    return SimpleNamespace(check_mode=check_mode, sha256=sha256, params=params, tmpdir=None)
+
+
+@pytest.fixture
+def docker(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> FakeDocker:
+    """The engine that modules and controller call, with a checkout."""
+    engine = FakeDocker(make_checkout(tmp_path / "checkout"))
+    for module in (wk_docker, host_code.docker):
+        monkeypatch.setattr(module, "run", engine.run)
+    return engine
+
+
+class FakeDocker:
     """Remembers commands; answers ps, inspect, compose config and up like an engine would."""
 
-    def __init__(self, checkout: Path, *, image: str | None = "sha256:abc") -> None:
+    def __init__(self, checkout: Path) -> None:
         self.checkout = checkout
-        self.image = image
+        self.image: str | None = "sha256:abc"
+        self.mounts: list[dict[str, str]] = []
         self.image_labels: dict[str, str] = {}
         self.containers: dict[str, dict[str, Any]] = {}
         self.commands: list[list[str]] = []
@@ -90,6 +123,8 @@ class FakeDocker(Docker):
             "Id": ident,
             "Name": f"/{project}-{service}-1",
             "Path": "/usr/local/bin/" + ("wkbench" if service == "wk-sim" else self.program),
+            "Image": self.image,
+            "Mounts": self.mounts,
             "Config": {"Labels": labels},
             "State": {"Running": False, "Paused": False, **state},
             "HostConfig": {"PortBindings": {}},
@@ -105,12 +140,7 @@ class FakeDocker(Docker):
                 return True
         return False
 
-    def run(
-        self,
-        args: Sequence[str],
-        *,
-        timeout: float = 30.0,
-    ) -> str:
+    def run(self, args: Sequence[str], **options: Any) -> str:
         command = list(args)
         self.commands.append(command)
         if command[0] == "ps":
@@ -123,7 +153,9 @@ class FakeDocker(Docker):
             return "\n".join(found)
         if command[:2] == ["image", "inspect"]:
             if self.image is None:
-                raise InfraError("`docker image inspect` failed: Error: No such image: x")
+                raise wk_docker.DockerError(
+                    "`docker image inspect` failed: Error: No such image: x"
+                )
             return json.dumps([{"Id": self.image, "Config": {"Labels": self.image_labels}}])
         if command[0] == "inspect":
             return json.dumps([self.containers[i] for i in command[3:]])

@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 from tests.standin import serving
 from tests.unit.stackfakes import FakeDocker
+from tests.unit.stackfakes import docker as docker
 
 from wktriage.core import topology
 from wktriage.core.errors import UsageError
@@ -20,8 +21,7 @@ from wktriage.stack.driver import Site
 LOOKS = {"ps", "inspect"}
 
 
-def cluster(tmp_path: Path, *services: str, **state: Any) -> FakeDocker:
-    docker = FakeDocker(tmp_path)
+def cluster(docker: FakeDocker, *services: str, **state: Any) -> None:
     for number, service in enumerate(services):
         container = docker.containers[docker.add(service, "mine", ours=False, Running=True)]
         bindings = {"5001/tcp": [{"HostIp": "", "HostPort": str(15001 + number)}]}
@@ -29,21 +29,20 @@ def cluster(tmp_path: Path, *services: str, **state: Any) -> FakeDocker:
         container["Config"]["Env"] = ["WK_SIM_USERS=40", "WK_SIM_PERSON_CHANNELS=20", "PATH=/bin"]
         container["Mounts"] = [{"Destination": "/var/lib/wukongim", "Source": f"/srv/{service}"}]
         container["State"].update(state)
-    return docker
 
 
-def attach(docker: FakeDocker, tmp_path: Path, *hosts: StackHost, **values: Any) -> Request:
-    return AttachDriver(docker).check_request(Asked(values, tmp_path, False, hosts=hosts))
+def attach(tmp_path: Path, *hosts: StackHost, **values: Any) -> Request:
+    return AttachDriver().check_request(Asked(values, tmp_path, False, hosts=hosts))
 
 
 @pytest.mark.parametrize("simulator", [["wk-sim"], []])
-def test_a_compose_project_is_only_looked_at(tmp_path: Path, simulator: list[str]) -> None:
-    docker = cluster(tmp_path, "wk-node1", "wk-node2", *simulator)
-    request = attach(docker, tmp_path, stack_project="mine", duration=20)
-    driver, site = AttachDriver(docker), Site(tmp_path)
+def test_a_compose_project_is_only_looked_at(
+    docker: FakeDocker, tmp_path: Path, simulator: list[str]
+) -> None:
+    cluster(docker, "wk-node1", "wk-node2", *simulator)
+    request = attach(tmp_path, stack_project="mine", duration=20)
+    driver, site = AttachDriver(), Site(tmp_path)
     facts = driver.create(request, site)
-    driver.start(request, site)
-    driver.load(request, site)
     assert driver.remove(request.project, tmp_path) is False
     assert {command[0] for command in docker.commands} <= LOOKS
     found = topology.load(tmp_path / "topology.json")
@@ -56,15 +55,15 @@ def test_a_compose_project_is_only_looked_at(tmp_path: Path, simulator: list[str
     assert facts["workload"]["users"] == (40 if simulator else None)
 
 
-def test_hosts_name_their_nodes(tmp_path: Path) -> None:
+def test_hosts_name_their_nodes(docker: FakeDocker, tmp_path: Path) -> None:
     hosts = [
         StackHost(
             f"im{n}", f"10.0.0.{n}", False, settings={"wk_api_urls": {n: "http://[::1]:5001/"}}
         )
         for n in (1, 2)
     ]
-    request = attach(FakeDocker(tmp_path), tmp_path, *hosts)
-    AttachDriver(FakeDocker(tmp_path)).create(request, Site(tmp_path))
+    request = attach(tmp_path, *hosts)
+    AttachDriver().create(request, Site(tmp_path))
     found = topology.load(tmp_path / "topology.json")
     assert [(n.id, n.host, n.api_url) for n in found.nodes] == [
         (1, "im1", "http://[::1]:5001"),
@@ -73,23 +72,29 @@ def test_hosts_name_their_nodes(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("values", [{}, {"stack_project": "other"}, {"mode": "clean"}])
-def test_what_cannot_be_attached_to_is_refused(tmp_path: Path, values: dict[str, Any]) -> None:
+def test_what_cannot_be_attached_to_is_refused(
+    docker: FakeDocker, tmp_path: Path, values: dict[str, Any]
+) -> None:
+    cluster(docker, "wk-node1")
     with pytest.raises(UsageError):
-        attach(cluster(tmp_path, "wk-node1"), tmp_path, **values)
+        attach(tmp_path, **values)
 
 
-def test_a_node_whose_container_was_removed_is_still_expected(tmp_path: Path) -> None:
-    docker, config = cluster(tmp_path, "wk-node1"), tmp_path / "node1.toml"
+def test_a_node_whose_container_was_removed_is_still_expected(
+    docker: FakeDocker, tmp_path: Path
+) -> None:
+    cluster(docker, "wk-node1")
+    config = tmp_path / "node1.toml"
     config.write_text('addr = "wk-node1:7000"\naddr = "wk-node2:7000"\n')
     for container in docker.containers.values():
         container["Mounts"].append({"Destination": NODE_CONFIG_TARGET, "Source": str(config)})
-    AttachDriver(docker).create(attach(docker, tmp_path, stack_project="mine"), Site(tmp_path))
+    AttachDriver().create(attach(tmp_path, stack_project="mine"), Site(tmp_path))
     assert [node.id for node in topology.load(tmp_path / "topology.json").nodes] == [1, 2]
 
 
-def test_runs_are_in_nobodys_way(tmp_path: Path) -> None:
-    docker = cluster(tmp_path, "wk-node1")
-    one, other = (attach(docker, tmp_path, stack_project="mine") for _ in range(2))
+def test_runs_are_in_nobodys_way(docker: FakeDocker, tmp_path: Path) -> None:
+    cluster(docker, "wk-node1")
+    one, other = (attach(tmp_path, stack_project="mine") for _ in range(2))
     assert one.project != other.project
     assert one.data_root != other.data_root
 
@@ -106,15 +111,15 @@ def test_a_refused_login_is_not_a_missing_node(message: str, down: bool) -> None
     assert is_down({"unreachable": True, "msg": message}) is down
 
 
-def test_a_v2_cluster_is_recognised_and_not_called_down(tmp_path: Path) -> None:
+def test_a_v2_cluster_is_recognised_and_not_called_down(docker: FakeDocker, tmp_path: Path) -> None:
     # The routes are those of internal/api in v2.2.5.
     with serving({"/health": {"status": "ok"}, "/varz": {"server_id": "1001"}}) as node:
-        docker = cluster(tmp_path, "wukongim1")
+        cluster(docker, "wukongim1")
         (container,) = docker.containers.values()
         container["HostConfig"]["PortBindings"]["5001/tcp"][0]["HostPort"] = node.url.split(":")[2]
         host = StackHost("localhost", "127.0.0.1", True, settings={"wk_api_urls": {1: node.url}})
         for hosts in ([], [host]):
             with pytest.raises(UsageError, match="v2"):
-                attach(docker, tmp_path, *hosts, stack_project="mine")
+                attach(tmp_path, *hosts, stack_project="mine")
         node.answers["/healthz"] = (503, b"")
-        assert attach(docker, tmp_path, host).own["nodes"]
+        assert attach(tmp_path, host).own["nodes"]

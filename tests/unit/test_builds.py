@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import os
 import signal
 import subprocess
@@ -15,14 +14,15 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 from tests.repositories import commit, git
-from tests.unit.stackfakes import FakeDocker, asks, make_checkout
+from tests.unit.stackfakes import FakeDocker, asks
+from tests.unit.stackfakes import docker as docker
+from tests.unit.test_compose_stack import Stack
 
 from wktriage.core.errors import UsageError
 from wktriage.request import code as codes
 from wktriage.request.code import Code
 from wktriage.stack import builds, drivers
 from wktriage.stack.builds import BuildError
-from wktriage.stack.driver import Site
 from wktriage.stack.replay.driver import PLAYED
 
 REPLAY = drivers.named("replay")
@@ -182,13 +182,20 @@ class TestAsked:
         turned = codes.turned(inputs, code_of(repository, "new").commit)
         assert turned == code_of(repository, "new").inputs()
 
-    def test_an_image_takes_the_place_of_the_compose_files(self, repository: Path) -> None:
-        checkout = make_checkout(repository.parent / "checkout")
-        request = replace(asks(checkout), code=code_of(repository, "old"))
-        site = Site(repository.parent / "work")
-        known = drivers.named("compose").__class__(FakeDocker(checkout)).identify(request, site)
-        override = json.loads((site.work_dir / "override.yml").read_text())
-        assert {s["image"] for s in override["services"].values()} == {known["image"]}
+    def test_a_v2_ref_is_refused_before_it_is_built(self, repository: Path) -> None:
+        (repository / "pkg" / "wkdb").mkdir(parents=True)
+        (repository / "pkg" / "wkdb" / "db.go").touch()
+        git(repository, "add", "pkg")
+        git(repository, "commit", "-m", "v2")
+        with pytest.raises(BuildError, match="wktriage classify"):
+            builds.build(code_of(repository, "HEAD"), REPLAY)
+
+    def test_an_image_takes_the_place_of_the_compose_files(
+        self, repository: Path, docker: FakeDocker
+    ) -> None:
+        stack = Stack(replace(asks(docker.checkout), code=code_of(repository, "old")))
+        known = stack.create()
+        assert {service["image"] for service in stack.override().values()} == {known["image"]}
         assert known["image"].startswith("wktriage-build:")
 
     def test_binaries_of_a_build_are_run(self, repository: Path) -> None:

@@ -5,11 +5,16 @@ from __future__ import annotations
 import os
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
-from tests.unit.stackfakes import FakeDocker, asks, make_checkout
+from ansible.module_utils import wk_docker
+from ansible.modules import wk_host_probe
+from tests.unit.stackfakes import FakeDocker, asks
+from tests.unit.stackfakes import docker as docker
 
 from wktriage.core.errors import InfraError, UsageError
+from wktriage.request.request import Request
 from wktriage.run import preflight
 from wktriage.stack import drivers
 from wktriage.stack.compose.checkout import host_ports
@@ -26,52 +31,39 @@ DISK = {
 }
 
 
-@pytest.fixture
-def checkout(tmp_path: Path) -> Path:
-    return make_checkout(tmp_path / "checkout")
-
-
-def compose(docker: FakeDocker, build: str = "auto", **taken: str) -> Findings:
-    found = Findings()
-    request = asks(docker.checkout, stack_build=build)
-    probes = {"localhost": {"taken": {port.removeprefix("p"): who for port, who in taken.items()}}}
-    ComposeDriver(docker).preflight(request, probes, found)
+def judged(request: Request, taken: dict[str, str]) -> Findings:
+    found, driver = Findings(), ComposeDriver()
+    engine = wk_host_probe.docker(**driver.docker(request), ports_taken=bool(taken))
+    driver.preflight(request, {"localhost": {"taken": taken, "docker": engine}}, found)
     return found
 
 
-class Broken(FakeDocker):
-    """An engine that fails in one way."""
-
-    def __init__(self, checkout: Path, word: str, says: str) -> None:
-        super().__init__(checkout)
-        self.word, self.says = word, says
-
-    def run(self, args: Any, **kw: Any) -> str:
-        if args[0] == self.word:
-            raise InfraError(self.says)
-        return super().run(args, **kw)
+def compose(docker: FakeDocker, build: str = "auto", **taken: str) -> Findings:
+    request = asks(docker.checkout, stack_build=build)
+    return judged(request, {port.removeprefix("p"): who for port, who in taken.items()})
 
 
-def test_a_check_names_all_that_is_missing_with_what_to_do(tmp_path: Path) -> None:
+def test_a_check_names_all_that_is_missing_with_what_to_do(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    no_daemon = wk_docker.DockerError("Cannot connect to the Docker daemon")
+    monkeypatch.setattr(wk_docker, "run", Mock(side_effect=no_daemon))
     asked = {"driver": "compose", "benchmark_host": True, "root": tmp_path}
-    request, found = drivers.check_request({}, only_check=True, **asked), Findings()
-    docker = Broken(tmp_path, "version", "Cannot connect to the Docker daemon")
-    ComposeDriver(docker).preflight(request, {}, found)
+    found = judged(drivers.check_request({}, only_check=True, **asked), {})
     with pytest.raises(UsageError) as said:
         found.settle()
     for remedy in ("add -e wukongim_checkout=", "start Docker Desktop or the docker service"):
         assert remedy in str(said.value)
 
 
-def test_a_missing_image_is_built_or_refused(checkout: Path) -> None:
-    docker = FakeDocker(checkout, image=None)
+def test_a_missing_image_is_built_or_refused(docker: FakeDocker) -> None:
+    docker.image = None
     assert "will be built" in compose(docker).notes[0]
     with pytest.raises(UsageError, match="stack_build=never"):
         compose(docker, "never").settle()
 
 
-def test_our_own_stale_stack_is_taken_over_and_foreign_ones_are_not(checkout: Path) -> None:
-    docker = FakeDocker(checkout)
+def test_our_own_stale_stack_is_taken_over_and_foreign_ones_are_not(docker: FakeDocker) -> None:
     docker.add("wk-node1")
     assert "will be replaced" in compose(docker).notes[0]
     docker.add("wk-node2", ours=False)
@@ -85,8 +77,7 @@ def bind(docker: FakeDocker, ident: str, port: int) -> None:
     }
 
 
-def test_a_taken_port_names_container_or_process(checkout: Path) -> None:
-    docker = FakeDocker(checkout)
+def test_a_taken_port_names_container_or_process(docker: FakeDocker) -> None:
     bind(docker, docker.add("wk-node1", "dev", ours=False, Running=True), 15001)
     bind(docker, docker.add("wk-node2", "wktriage", Running=True), 15002)
     # docker run -p 8000-8010:80 takes one of them.
@@ -101,7 +92,7 @@ def test_a_taken_port_names_container_or_process(checkout: Path) -> None:
     assert len(said) == 2
 
 
-def test_ports_are_those_of_the_services_we_start(checkout: Path) -> None:
+def test_ports_are_those_of_the_services_we_start() -> None:
     services: dict[str, Any] = {
         "wk-node1": {
             "ports": ["15001:5001", "127.0.0.1:15100:5100/tcp", {"published": "17000"}, "5200"]

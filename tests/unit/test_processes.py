@@ -2,18 +2,17 @@
 
 from __future__ import annotations
 
-import hashlib
 import json
 import shutil
 import tomllib
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
-from types import SimpleNamespace
 from typing import Any
 
 import pytest
 import yaml
+from tests.unit.stackfakes import ansible_module, render
 from tests.unit.test_host_modules import module as host_module
 
 from wktriage.core import schemas
@@ -22,6 +21,7 @@ from wktriage.request.request import Request, StackHost, from_dict
 from wktriage.stack import drivers
 from wktriage.stack.driver import Findings, Site
 from wktriage.stack.processes.placement import FIRST_PORT, Place, layout
+from wktriage.stack.reports import HostReport
 
 DRIVER = drivers.named("processes")
 BENCHMARK = {"wk_benchmark_host": True}
@@ -66,6 +66,19 @@ def ask(tmp_path: Path, hosts: list[StackHost], needs_stack: bool = True, **raw:
     return from_dict(json.loads(json.dumps(request.as_dict())))
 
 
+def recorded(request: Request, work: Path, **given: Any) -> Site:
+    """A site with the configuration files that the roles render and record."""
+    site = Site(work, **given)
+    plan = DRIVER.place(request, site)
+    site.config("wk-sim").parent.mkdir(parents=True, exist_ok=True)
+    for node in plan["nodes"]:
+        text = render("stack", "processes/node.toml.j2", stack_plan=plan, stack_node=node)
+        site.config(node["name"]).write_text(text)
+    variables = {"workload_plan": plan, "workload_request": request}
+    site.config("wk-sim").write_text(render("workload", "processes/dev-sim.yaml.j2", **variables))
+    return site
+
+
 # --- placement and configuration ------------------------------------------------------------
 
 
@@ -78,7 +91,7 @@ def test_any_number_of_nodes_is_a_whole_cluster_on_one_machine(
     assert len(ports) == 4 * count + 1
     assert max(ports) < 32768, "outgoing connections take ports from there"
     assert DRIVER.peers(request) == []
-    known = DRIVER.identify(request, Site(tmp_path / "work"))
+    known = DRIVER.identify(request, recorded(request, tmp_path / "work"))
     listeners = set()
     for number, file in enumerate(known["node_configs"].values(), 1):
         document = tomllib.loads(Path(file).read_text())
@@ -100,7 +113,9 @@ def test_a_port_offset_moves_every_port_and_is_no_setting(
 ) -> None:
     plain, moved = (ask(tmp_path, here(), port_offset=n, **binaries) for n in (0, 500))
     assert DRIVER.ports(moved) == [port + 500 for port in DRIVER.ports(plain)]
-    one, other = (DRIVER.identify(r, Site(tmp_path))["node_config_sha256"] for r in (plain, moved))
+    one, other = (
+        DRIVER.identify(r, recorded(r, tmp_path))["node_config_sha256"] for r in (plain, moved)
+    )
     assert one == other
     with pytest.raises(UsageError, match="port_offset"):
         ask(tmp_path, here(), port_offset=60000, **binaries)
@@ -242,16 +257,16 @@ def test_a_home_directory_is_that_of_the_hosts(tmp_path: Path, binaries: dict[st
 def test_each_host_gets_its_own_part(tmp_path: Path, binaries: dict[str, str]) -> None:
     request = ask(tmp_path, remote(2), node_env={"WK_LOG_LEVEL": "debug"}, **binaries)
     plan = DRIVER.place(request, Site(tmp_path / "work", sim_env={"WK_SIM_USERS": "40"}))
-    assert sorted(plan["hosts"]) == ["n1", "n2", "sim"]
-    (node,) = plan["hosts"]["n2"]["processes"]
+    assert sorted(plan["processes"]) == ["n1", "n2", "sim"]
+    (node,) = plan["processes"]["n2"]
     (copy,) = plan["copies"]["n2"]
     assert node["argv"] == [copy["dest"], "-config", "wukongim.toml"]
     assert copy["src"] == binaries["wukongim_binary"]
     # Other code lies elsewhere, so that what is there need not be copied again.
     assert copy["dest"].endswith(f"/.binaries/{node['sha256']}/wukongim")
     assert node["env"] == {"WK_LOG_LEVEL": "debug"}
-    (sim,) = plan["hosts"]["sim"]["processes"]
-    assert (sim["env"], sim["data"]) == ({"WK_SIM_USERS": "40"}, None)
+    (sim,) = plan["processes"]["sim"]
+    assert sim["env"] == {"WK_SIM_USERS": "40"}
 
 
 def test_the_identity_follows_binaries_and_cluster_and_not_the_place_of_data(
@@ -259,7 +274,7 @@ def test_the_identity_follows_binaries_and_cluster_and_not_the_place_of_data(
 ) -> None:
     def identity(count: int = 3, **raw: Any) -> tuple[str, str]:
         request = ask(tmp_path, here(wk_node_count=count), **binaries, **raw)
-        known = DRIVER.identify(request, Site(tmp_path / "work"))
+        known = DRIVER.identify(request, recorded(request, tmp_path / "work"))
         return known["image_digest"], known["node_config_sha256"]
 
     before = identity()
@@ -277,8 +292,8 @@ def test_binaries_on_the_hosts_are_told_by_them(tmp_path: Path) -> None:
     assert (plan["copies"], plan["on_hosts"]) == ({}, ["/opt/wukongim", "/opt/wkbench"])
 
     def identify(**by_host: dict[str, str | None]) -> dict[str, Any]:
-        reports = {host: {"programs": programs} for host, programs in by_host.items()}
-        return DRIVER.identify(request, Site(tmp_path / "work", reports=reports))
+        reports = {host: HostReport(programs=programs) for host, programs in by_host.items()}
+        return DRIVER.identify(request, recorded(request, tmp_path / "work", reports=reports))
 
     same = {"/opt/wukongim": "a" * 64, "/opt/wkbench": "b" * 64}
     assert identify(n1=same, n2=same)["binaries"] == {"wukongim": "a" * 64, "wkbench": "b" * 64}
@@ -288,8 +303,8 @@ def test_binaries_on_the_hosts_are_told_by_them(tmp_path: Path) -> None:
         identify(n1=same, n2=same | {"/opt/wukongim": "c" * 64})
 
 
-def report(data_bytes: int | None = 0) -> dict[str, Any]:
-    return {"programs": {}, "data_bytes_at_start": data_bytes, "python": "py3"}
+def report(data_bytes: int | None = 0) -> HostReport:
+    return HostReport(data_bytes_at_start=data_bytes, python="py3")
 
 
 def test_the_topology_names_every_process_and_its_verbs(
@@ -297,9 +312,9 @@ def test_the_topology_names_every_process_and_its_verbs(
 ) -> None:
     request = ask(tmp_path, remote(5), **binaries)
     work = tmp_path / "work"
-    reports = {host: report(7) for host in ("n1", "n2", "n3", "n4", "n5", "sim")}
-    known = DRIVER.create(request, Site(work, reports=reports))
-    assert (known["data_bytes_at_start"], known["mode_measured"]) == (42, "accumulated")
+    reports = {host: report(7) for host in ("n1", "n2", "n3", "n4", "n5")} | {"sim": report(None)}
+    known = DRIVER.create(request, recorded(request, work, reports=reports))
+    assert (known["data_bytes_at_start"], known["mode_measured"]) == (35, "accumulated")
     document = yaml.safe_load((work / "topology.json").read_text())
     schemas.validate("topology", document)
     assert [node["host"] for node in document["nodes"]] == [f"n{n}" for n in range(1, 6)]
@@ -308,10 +323,10 @@ def test_the_topology_names_every_process_and_its_verbs(
     assert node["handle"]["pid_file"] == f"{top}/wk-node5/pid"
     assert node["verbs"]["pause"] == ["py3", f"{top}/wk_supervisor.py", "pause", f"{top}/wk-node5"]
     assert document["sim"]["status_url"] == "http://10.0.0.100:21000/status"
-    known = DRIVER.create(request, Site(work, reports=reports | {"n1": report(None)}))
+    known = DRIVER.create(request, recorded(request, work, reports=reports | {"n1": report(None)}))
     assert known["mode_measured"] is None
     with pytest.raises(InfraError, match="n2: no processes were created"):
-        DRIVER.create(request, Site(work, reports=reports | {"n2": {}}))
+        DRIVER.create(request, recorded(request, work, reports=reports | {"n2": HostReport()}))
 
 
 # --- on a host, by module wk_processes ------------------------------------------------------
@@ -325,32 +340,21 @@ def request_here(tmp_path: Path, binaries: dict[str, str]) -> Iterator[Request]:
     DRIVER.remove("wktriage", tmp_path / "runs")
 
 
-def host(check_mode: bool = False) -> SimpleNamespace:
-    """What a module gets of Ansible on its host."""
-
-    def sha256(path: str) -> str:
-        return hashlib.sha256(Path(path).read_bytes()).hexdigest()
-
-    return SimpleNamespace(check_mode=check_mode, sha256=sha256)
-
-
 def test_processes_are_made_started_and_removed(tmp_path: Path, request_here: Request) -> None:
     module = host_module("wk_processes")
     plan = DRIVER.place(request_here, Site(tmp_path))
-    top, ours = plan["directory"], plan["hosts"]["localhost"]
+    top, ours = plan["directory"], plan["processes"]["localhost"]
     assert plan["copies"] == {}
-    assert module.create(top, ours)["data_bytes_at_start"] == 0
-    for name in ("process.json", "wukongim.toml"):
-        assert (Path(top) / "wk-node1" / name).stat().st_mode & 0o077 == 0
-    assert module.start(host(check_mode=True), top, ["wk-node1"])
-    assert module.start(host(), top, ["wk-node1"])
-    assert not module.start(host(), top, ["wk-node1"])
-    # Created anew: what was left is stopped first, and its data measured and kept.
-    (tmp_path / ".data" / "node1" / "log").write_text("1234")
-    assert module.create(top, ours | {"mode": "accumulated"})["data_bytes_at_start"] == 4
-    Path(ours["processes"][0]["argv"][0]).write_text("#!/bin/sh\n# another\n")
+    module.create(top, ours)
+    assert (Path(top) / "wk-node1" / "process.json").stat().st_mode & 0o077 == 0
+    assert module.start(ansible_module(check_mode=True), top, ["wk-node1"])
+    assert module.start(ansible_module(), top, ["wk-node1"])
+    assert not module.start(ansible_module(), top, ["wk-node1"])
+    # Created anew: what was left is stopped first.
+    module.create(top, ours)
+    Path(ours[0]["argv"][0]).write_text("#!/bin/sh\n# another\n")
     with pytest.raises(module.wk_supervisor.ProcessError, match="has changed since"):
-        module.start(host(), top, ["wk-node1"])
+        module.start(ansible_module(), top, ["wk-node1"])
     assert DRIVER.remove("wktriage", tmp_path / "runs")
     assert not DRIVER.remove("wktriage", tmp_path / "runs")
     assert not (tmp_path / "runs").exists()
@@ -361,13 +365,13 @@ def test_what_is_copied_stays_for_the_next_run_and_goes_when_it_is_torn_down(
 ) -> None:
     module = host_module("wk_processes")
     plan = DRIVER.place(request_here, Site(tmp_path))
-    top, ours = plan["directory"], plan["hosts"]["localhost"]
+    top, ours = plan["directory"], plan["processes"]["localhost"]
     copied = Path(top).parent / ".binaries"
     copied.mkdir(parents=True)
     with pytest.raises(module.wk_supervisor.ProcessError, match="only what wktriage made"):
         module.create(top, ours)
     shutil.rmtree(tmp_path / "runs")
-    ours["processes"][0]["argv"][0] = str(copied / "0e5b" / "wukongim")
+    ours[0]["argv"][0] = str(copied / "0e5b" / "wukongim")
     module.create(top, ours)
     (copied / "0e5b" / "wukongim").touch()
     assert module.absent(top, forget_binaries=False, check_mode=False)

@@ -52,11 +52,11 @@ def removed(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     """Remember the stacks that were taken down, instead of asking an engine."""
     projects: list[str] = []
 
-    def remove(_docker: object, project: str) -> bool:
+    def remove(_driver: object, project: str, _runs_dir: Path) -> bool:
         projects.append(project)
         return True
 
-    monkeypatch.setattr("wktriage.stack.compose.driver.remove", remove)
+    monkeypatch.setattr("wktriage.stack.compose.driver.ComposeDriver.remove", remove)
     return projects
 
 

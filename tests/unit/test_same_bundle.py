@@ -9,7 +9,7 @@ import msgspec
 import pytest
 import yaml
 from tests.unit.bundlefakes import Run, packed
-from tests.unit.test_processes import ask, binaries, here, remote, report
+from tests.unit.test_processes import ask, binaries, here, recorded, remote, report
 
 from wktriage.bundle import fingerprint, layout
 from wktriage.bundle.bundle import Bundle
@@ -18,7 +18,6 @@ from wktriage.request import scenarios
 from wktriage.request.request import StackHost
 from wktriage.run import planning
 from wktriage.stack import drivers
-from wktriage.stack.driver import Site
 from wktriage.stack.processes.driver import Layout
 
 __all__ = ["binaries"]  # the fixture
@@ -45,8 +44,7 @@ def made(tmp_path: Path, hosts: list[StackHost] | None, **asked: Any) -> Bundle:
     run = Run(tmp_path, *(names if hosts else ["localhost"]))
     if hosts:
         driver = drivers.named(request.driver)
-        site = Site(tmp_path / "work", reports={name: report() for name in names})
-        site.work_dir.mkdir()
+        site = recorded(request, tmp_path / "work", reports={name: report() for name in names})
         stack = driver.create(request, site) | {"cannot_tell": list(driver.cannot_tell)}
         run.topology = yaml.safe_load((site.work_dir / "topology.json").read_text())
     else:

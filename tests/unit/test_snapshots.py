@@ -10,13 +10,13 @@ from typing import Any
 import pytest
 from tests.unit.experimentlab import Lab, bundle
 from tests.unit.experimentlab import lab as lab
-from tests.unit.stackfakes import FakeDocker, asks, make_checkout
+from tests.unit.stackfakes import FakeDocker
+from tests.unit.stackfakes import docker as docker
+from tests.unit.test_compose_stack import stack
 
 from wktriage.core.errors import UsageError
 from wktriage.experiment.registration import TamperedError
 from wktriage.stack import data_root, drivers, snapshots
-from wktriage.stack.compose.driver import ComposeDriver
-from wktriage.stack.driver import Site
 
 NODES = ("node1", "node2")
 
@@ -88,12 +88,10 @@ def test_no_data_no_such_name_and_a_bad_name(data: Path) -> None:
         snapshots.take(data, NODES, "../elsewhere")
 
 
-def test_a_stack_begins_with_the_snapshot_that_is_asked_for(data: Path, tmp_path: Path) -> None:
-    checkout = make_checkout(tmp_path / "checkout")
+def test_a_stack_begins_with_the_snapshot_that_is_asked_for(data: Path, docker: FakeDocker) -> None:
     kept = snapshots.take(data, NODES, "before")
     (data / "node2" / "more").write_text("more")
-    request = asks(checkout, mode="accumulated", data_snapshot="before")
-    facts = ComposeDriver(FakeDocker(checkout)).create(request, Site(tmp_path / "work"))
+    facts = stack(docker, mode="accumulated", data_snapshot="before").create()
     assert facts["data_snapshot"] == kept
     assert facts["data_bytes_at_start"] == 6
 

@@ -1,6 +1,10 @@
 ---
 # Brings the stack into the state that `wanted` names (in check mode with `wanted.check`) and
 # expects it to say whether that changes something, as `wanted.changed` says.
+- name: Forget the last result, since a state without tasks has none
+  ansible.builtin.set_fact:
+    stack_result: {changed: false}
+
 - name: "State {{ wanted.state }}"
   ansible.builtin.include_role:
     name: "wukongim.triage.{{ wanted.role | default('stack') }}"

@@ -4,6 +4,7 @@
     directories: "{{ {'data_root': wk_request.data_root, 'host_dir': wk_request.host_dir} }}"
     wipe: "{{ wk_request.mode == 'clean' }}"
     ports: "{{ preflight_checked.ports }}"
+    docker: "{{ preflight_checked.docker }}"
     peers: "{{ preflight_checked.peers }}"
     # What is left of our own stack is taken down by a run, which holds its lock. A check holds none.
     own_directory: >-

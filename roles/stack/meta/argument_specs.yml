@@ -29,6 +29,16 @@ argument_specs:
         description: >-
           Whether what a driver keeps on the hosts for the next run goes, too (C(absent)): binaries
           that were copied there.
+      stack_override_template:
+        type: str
+        default: ""
+        description: Driver compose, your own template in place of C(templates/compose/override.yml.j2).
+      stack_node_template:
+        type: str
+        default: ""
+        description: >-
+          Driver processes, your own template in place of C(templates/processes/node.toml.j2). Containers use the
+          checkout's configuration.
       stack_replay_dir:
         type: path
         default: "{{ stack_request.host_dir }}/.replay/{{ stack_request.project }}"

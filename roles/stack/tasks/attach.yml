@@ -7,3 +7,5 @@
     hosts: "{{ [inventory_hostname] }}"
   register: stack_result
   run_once: true
+  # It is never started or stopped.
+  when: stack_state in ['identified', 'created']

@@ -6,15 +6,41 @@ argument_specs:
       - Role C(stack) must have started the nodes with the same request, whose scenario is the simulator's preset.
         The load runs until the stack is removed.
     options:
-      workload_request:
+      workload_request: &request
         type: dict
         required: true
         description: The checked request.
-      workload_ready_seconds:
+      workload_ready_seconds: &ready_seconds
         type: int
         default: 60
         description: Seconds to wait for the nodes. Then the simulator starts anyway, since its errors are evidence.
-      workload_work_dir:
+      workload_work_dir: &work_dir
         type: path
         default: "{{ workload_request.runs_dir }}/.work/{{ workload_request.bundle_id }}"
         description: Where role C(stack) wrote C(topology.json).
+  ready:
+    short_description: Only wait for the nodes
+    options:
+      workload_request: *request
+      workload_ready_seconds: *ready_seconds
+      workload_work_dir: *work_dir
+  start:
+    short_description: Only start the simulator
+    options:
+      workload_request: *request
+      workload_work_dir: *work_dir
+  preset:
+    short_description: Write the simulator's configuration
+    description:
+      - Role C(stack) calls this when it creates a stack, so that nothing is left to do when the load must start.
+    options:
+      workload_request: *request
+      workload_work_dir: *work_dir
+      workload_plan:
+        type: dict
+        required: true
+        description: Where nodes and simulator are, as role C(stack) planned it.
+      workload_preset_template:
+        type: str
+        default: ""
+        description: Your own template in place of C(templates/DRIVER/dev-sim.yaml.j2). Set it for the whole play.

@@ -180,15 +180,15 @@ class Request(Declared, frozen=True):
 
 def from_dict(raw: Mapping[str, Any]) -> Request:
     """Restore a Request from ``as_dict``. Raises UsageError with the name of an invalid key."""
-    return convert(_plain(raw), Request, "wk_request")
+    return convert(plain(raw), Request, "wk_request")
 
 
-def _plain(value: Any) -> Any:
+def plain(value: Any) -> Any:
     """Convert Ansible's containers, which evaluate templates on access, into plain ones."""
     if isinstance(value, Mapping):
-        return {str(key): _plain(value[key]) for key in value}
+        return {str(key): plain(value[key]) for key in value}
     if isinstance(value, list | tuple):
-        return [_plain(value[position]) for position in range(len(value))]
+        return [plain(value[position]) for position in range(len(value))]
     return value
 
 

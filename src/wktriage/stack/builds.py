@@ -23,6 +23,7 @@ from wktriage.core import cleanup, git, private_files
 from wktriage.core.errors import UsageError
 from wktriage.core.terminal import visible
 from wktriage.request.code import COMMAND, Code
+from wktriage.stack import versions
 from wktriage.stack.driver import Driver
 
 SECONDS = 1800
@@ -86,6 +87,8 @@ def build(
             private_files.umask(0o022),
             git.worktree(Path(code.repository), code.commit) as worktree,
         ):
+            if versions.is_v2(worktree):
+                raise BuildError(f"{code.name} {versions.V2}", code.commit, b"")
             problem, output = _run(code, worktree, fresh, seconds)
         missing = None if problem else driver.unbuilt(replace(code, directory=str(fresh)))
         if missing is not None:

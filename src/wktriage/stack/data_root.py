@@ -3,17 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from importlib.machinery import SourceFileLoader
-from types import ModuleType
 
-from wktriage.core.errors import UsageError
-from wktriage.core.paths import COLLECTION
-
-_guard = ModuleType("wk_data_root")
-_source = COLLECTION / "plugins" / "module_utils" / "wk_data_root.py"
-SourceFileLoader(_guard.__name__, str(_source)).exec_module(_guard)
-# Its functions raise DataRootError, which becomes a UsageError here.
-vars(_guard)["DataRootError"] = UsageError
+from wktriage.stack.host_code import data_root as _guard
 
 MARKER: str = _guard.MARKER
 check = _guard.check

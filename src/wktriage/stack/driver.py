@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import hashlib
+import json
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
@@ -9,13 +11,20 @@ from pathlib import Path
 from typing import Any
 
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.redaction import Redactor, redact_text
 from wktriage.core.errors import TriageError, UsageError
 from wktriage.core.topology import Node, Sim, Topology
 from wktriage.request.code import Code
 from wktriage.request.request import MAX_PORT, Asked, Request
+from wktriage.stack.reports import HostReport
 
 PROGRAMS = ("wukongim", "wkbench")
 """The binaries of every stack: server and simulator."""
+
+UNDECLARED = (
+    "not declared as a benchmark host in the inventory, so no load is run and no data is deleted "
+    "there: set wk_benchmark_host: true if it is one"
+)
 
 
 @dataclass(frozen=True)
@@ -25,7 +34,8 @@ class Site:
     ``work_dir`` is the run's work directory on the controller, ``hosts`` are inventory names,
     ``sim_env`` has the simulator's variables, and ``address`` is where processes listen.
     ``held_ports`` has the ports that processes on each host already listen on, by process name.
-    ``reports`` has what the driver's module returned on each host.
+    ``reports`` has what modules returned on each host, and ``templates`` the texts of the user's
+    own templates for the Compose override and the preset.
     """
 
     work_dir: Path
@@ -33,7 +43,25 @@ class Site:
     sim_env: Mapping[str, str] = field(default_factory=dict)
     address: str = "127.0.0.1"
     held_ports: Mapping[str, Mapping[str, int]] = field(default_factory=dict)
-    reports: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
+    reports: Mapping[str, HostReport] = field(default_factory=dict)
+    templates: tuple[str, ...] = ()
+
+    def config(self, process: str) -> Path:
+        """Return the controller's copy of the configuration that a role wrote for a process."""
+        return self.work_dir / "config" / process
+
+    def config_sha256(self, settings: Mapping[str, Mapping[str, Any]]) -> str:
+        """Return a hash of the settings of all nodes, by name, and of the user's templates.
+
+        Secrets are left out, since a password could be guessed from the hash.
+        """
+        total = hashlib.sha256()
+        for name in sorted(settings):
+            text = json.dumps(Redactor().settings(settings[name]), sort_keys=True, default=str)
+            total.update(f"{name}\0{text}\n".encode())
+        for template in self.templates:
+            total.update(redact_text(template).encode())
+        return total.hexdigest()
 
 
 @dataclass
@@ -94,7 +122,7 @@ def write_topology(
 class Driver(ABC):
     """A way to run a cluster. Methods that aren't abstract have defaults that suit most drivers.
 
-    A driver runs on the controller. Work on other hosts is done by its task file in
+    A driver runs on the controller. Whatever happens to a host is done by its tasks in
     ``roles/stack/tasks``, with the variables from :meth:`place`.
     """
 
@@ -126,7 +154,7 @@ class Driver(ABC):
 
     @abstractmethod
     def create(self, request: Request, site: Site) -> dict[str, Any]:
-        """Create the stack without starting it, and write topology.json; return its facts."""
+        """Write topology.json for the stack that the tasks have created; return its facts."""
 
     @abstractmethod
     def remove(self, project: str, runs_dir: Path) -> bool:
@@ -143,6 +171,10 @@ class Driver(ABC):
         """Return the ``address:port`` at which hosts must reach each other."""
         return []
 
+    def docker(self, request: Request) -> dict[str, str | None]:
+        """Return ``project`` and ``image`` if the hosts need Docker."""
+        return {}
+
     def preflight(  # noqa: B027 (optional)
         self, request: Request, probes: Mapping[str, Mapping[str, Any]], findings: Findings
     ) -> None:
@@ -155,14 +187,6 @@ class Driver(ABC):
     def place(self, request: Request, site: Site) -> dict[str, Any]:
         """Return the variables for the driver's task file; empty if hosts have nothing to do."""
         return {}
-
-    def start(self, request: Request, site: Site) -> bool:
-        """Start all nodes at once, unless the task file does; return whether any was stopped."""
-        return False
-
-    def load(self, request: Request, site: Site) -> bool:
-        """Start the simulator, unless the task file does; return whether it was stopped."""
-        return False
 
     def own_baseline(self, request: Request) -> Path | None:
         """Return the bundle of the baseline that comes with the stack, if any."""

@@ -1,27 +1,28 @@
 ---
-- name: Assign processes to hosts
-  wukongim.triage.wk_stack:
-    state: placed
-    request: "{{ stack_request }}"
-  register: stack_processes_plan
-  run_once: true
+- name: Plan the stack
+  ansible.builtin.import_tasks: ../plan.yml
+
+- name: Record the configuration
+  ansible.builtin.import_tasks: record.yml
 
 - name: Check the binaries that are on the hosts already
   wukongim.triage.wk_processes:
     state: identified
-    directory: "{{ stack_processes_plan.placement.directory }}"
-    programs: "{{ stack_processes_plan.placement.on_hosts }}"
-  register: stack_processes_found
+    directory: "{{ stack_directory }}"
+    programs: "{{ stack_plan.on_hosts }}"
+  register: stack_processes
   any_errors_fatal: true
-  when: stack_processes_plan.placement.on_hosts | length > 0
+  when: stack_plan.on_hosts | length > 0
 
 - name: Identify the stack
   wukongim.triage.wk_stack:
     state: identified
     request: "{{ stack_request }}"
     work_dir: "{{ stack_work_dir }}"
+    hosts: "{{ ansible_play_hosts_all }}"
+    templates: "{{ stack_own_templates }}"
     reports: >-
-      {{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, ['stack_processes_found'])
-              | map(attribute='report', default={}))) }}
+      {{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars)
+              | map(attribute='stack_processes.report', default={}))) }}
   register: stack_result
   run_once: true

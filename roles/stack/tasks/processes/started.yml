@@ -2,7 +2,7 @@
 - name: Start the nodes
   wukongim.triage.wk_processes:
     state: started
-    directory: "{{ stack_request.host_dir }}/.processes/{{ stack_request.project }}"
+    directory: "{{ stack_directory }}"
     names: "{{ stack_names }}"
   vars:
     stack_names: >-

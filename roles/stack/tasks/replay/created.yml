@@ -25,13 +25,11 @@
         mode: "0600"
 
     - name: Unpack the recording
-      ansible.builtin.command:
-        argv:
-          - "{{ stack_replay_python }}"
-          - "{{ stack_replay_dir }}/wkreplay.pyz"
-          - unpack
-          - "{{ stack_replay_dir }}/incident.tar.xz"
-          - "{{ stack_replay_dir }}/bundle"
+      ansible.builtin.script:
+        cmd: >-
+          {{ stack_replay_plan.placement.program | quote }} unpack
+          {{ (stack_replay_dir ~ '/incident.tar.xz') | quote }} {{ (stack_replay_dir ~ '/bundle') | quote }}
+        executable: "{{ stack_replay_python }}"
         creates: "{{ stack_replay_dir }}/bundle"
 
     - name: Reserve the ports

@@ -16,15 +16,21 @@ import msgspec
 from wkcollect import http
 from wktriage.bundle.files import CONFIG_CAP
 from wktriage.core import private_files
+from wktriage.core.declarations import Declared, convert
 from wktriage.core.errors import UsageError
-from wktriage.core.topology import Node, Sim, api_node
+from wktriage.core.topology import Node, api_node
 from wktriage.request.request import NODE_ENV, SIMULATOR_RATE, Asked, Request
 from wktriage.request.scenarios import CUSTOM
 from wktriage.request.workload import INTEGERS, KEYS, VARIABLES
-from wktriage.stack.compose import engine
-from wktriage.stack.compose.checkout import NODE_CONFIG_TARGET, SIM_SERVICE, numbers
-from wktriage.stack.compose.engine import DOCKER, Docker
+from wktriage.stack.compose.checkout import (
+    NODE_CONFIG_TARGET,
+    SIM_CONFIG_TARGET,
+    SIM_SERVICE,
+    numbers,
+)
 from wktriage.stack.driver import Driver, Site, write_topology
+from wktriage.stack.host_code import docker
+from wktriage.stack.reports import Container
 
 AT_GATEWAYS = "attached"
 """The scenario for clusters without a simulator."""
@@ -32,7 +38,7 @@ AT_GATEWAYS = "attached"
 FIXED = {"scenario", "mode", "code", "node_env", "connect_rate", "data_snapshot", *KEYS}
 """Extra vars that only apply to clusters that the harness starts."""
 
-DATA_TARGET, SIM_CONFIG_TARGET = "/var/lib/wukongim", "/etc/wkbench"
+DATA_TARGET = "/var/lib/wukongim"
 API_PORT, STATUS_PORT = 5001, 19091
 
 PROBE_SECONDS = 2.0
@@ -40,7 +46,19 @@ PROBE_SECONDS = 2.0
 
 _PEER = re.compile(rb'^addr *= *"wk-node(\d{1,9}):', re.MULTILINE)
 
-Container = Mapping[str, Any]
+Inspected = Mapping[str, Any]
+
+
+class Cluster(Declared, frozen=True):
+    """The driver's own part of a request: a Compose project, or host and URL by node id."""
+
+    project: str
+    nodes: dict[str, tuple[str, str]]
+
+    @classmethod
+    def of(cls, request: Request) -> Cluster:
+        """Return what was stored when the request was checked."""
+        return convert(request.own, cls, "wk_request")
 
 
 class AttachDriver(Driver):
@@ -55,10 +73,6 @@ class AttachDriver(Driver):
     cannot_tell = ("compose-config.yml",)
     runs_baselines = False
     attached = True
-
-    def __init__(self, docker: Docker = DOCKER) -> None:
-        """Use this Docker engine."""
-        self.docker = docker
 
     def check_request(self, asked: Asked) -> Request:
         """Return the checked request. The workload is that of the cluster's simulator, if any."""
@@ -95,9 +109,9 @@ class AttachDriver(Driver):
     def identify(self, request: Request, site: Site) -> dict[str, Any]:
         """Return what is known about the cluster without access to its hosts."""
         facts = {"driver": self.name, "project": request.project, "mode": "attached"}
-        if request.own["nodes"]:
+        if Cluster.of(request).nodes:
             return {**facts, "workload": {}}
-        found = self._containers(request.own["project"], request.scenario)
+        found = self._containers(Cluster.of(request).project, request.scenario)
         nodes = numbers(found)
         first, sim = found[next(iter(nodes))], found.get(SIM_SERVICE)
         env = _environment(first)
@@ -115,24 +129,18 @@ class AttachDriver(Driver):
     def create(self, request: Request, site: Site) -> dict[str, Any]:
         """Write the topology of the running cluster."""
         sim = None
-        if urls := request.own["nodes"]:
+        if urls := Cluster.of(request).nodes:
             nodes = [api_node(int(number), host, url) for number, (host, url) in urls.items()]
         else:
-            found = self._containers(request.own["project"], request.scenario)
-            nodes = [
-                Node(
-                    id=number,
-                    api_url=_url(found[name], API_PORT),
-                    data_dir=(data := _mounted(found[name], DATA_TARGET)),
-                    log_dir=data and f"{data}/logs",
-                    **engine.process(found[name], site.hosts[0]),
-                )
-                for name, number in numbers(found).items()
-            ]
+            found = self._containers(Cluster.of(request).project, request.scenario)
+            nodes = []
+            for name, number in numbers(found).items():
+                url, data = _url(found[name], API_PORT), _mounted(found[name], DATA_TARGET)
+                logs = data and f"{data}/logs"
+                nodes.append(_summary(found[name]).as_node(number, site.hosts[0], url, data, logs))
             nodes += _without_container(found, site.hosts[0])
             if load := found.get(SIM_SERVICE):
-                status = _url(load, STATUS_PORT) + "/status"
-                sim = Sim(status_url=status, **engine.process(load, site.hosts[0]))
+                sim = _summary(load).as_sim(site.hosts[0], _url(load, STATUS_PORT))
         write_topology(request, site, nodes, sim, None)
         return self.identify(request, site)
 
@@ -145,7 +153,7 @@ class AttachDriver(Driver):
 
         Raises UsageError when it has no nodes.
         """
-        found = self.docker.services(project) if project else {}
+        found = docker.services(project) if project else {}
         if not numbers(found):
             # The Compose files of v2 call their nodes wukongim, or wukongim1 and so on.
             _refuse_v2(_url(found[name], API_PORT) for name in found if "wukongim" in name)
@@ -176,7 +184,7 @@ def _refuse_v2(urls: Iterable[str]) -> None:
                 )
 
 
-def _without_container(found: Mapping[str, Container], host: str) -> list[Node]:
+def _without_container(found: Mapping[str, Inspected], host: str) -> list[Node]:
     """Return the services that the nodes' configuration has as peers, but the project lacks."""
     present = numbers(found)
     peers: set[int] = set()
@@ -188,12 +196,16 @@ def _without_container(found: Mapping[str, Container], host: str) -> list[Node]:
     return [api_node(number, host, f"wk-node{number}:{API_PORT}") for number in sorted(absent)]
 
 
-def _environment(container: Container) -> dict[str, str]:
+def _summary(container: Inspected) -> Container:
+    return convert(docker.summary(container), Container, "docker inspect")
+
+
+def _environment(container: Inspected) -> dict[str, str]:
     entries = (container.get("Config") or {}).get("Env") or []
     return {name: value for name, _, value in (str(entry).partition("=") for entry in entries)}
 
 
-def _mounted(container: Container, target: str) -> str | None:
+def _mounted(container: Inspected, target: str) -> str | None:
     """Return the host path that is mounted at a path of the container, or None."""
     for mount in container.get("Mounts") or []:
         if Path(target).is_relative_to(mount["Destination"]):
@@ -201,12 +213,12 @@ def _mounted(container: Container, target: str) -> str | None:
     return None
 
 
-def _url(container: Container, port: int) -> str:
+def _url(container: Inspected, port: int) -> str:
     """Return the URL of a container's port: the published one, else that of the container."""
     networks = (container.get("NetworkSettings") or {}).get("Networks") or {}
     addresses = (each.get("IPAddress") for each in networks.values())
     direct = next(filter(None, addresses), "127.0.0.1")
-    return engine.url(container, port) or f"http://{direct}:{port}"
+    return _summary(container).url(port) or f"http://{direct}:{port}"
 
 
 DRIVER = AttachDriver()

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import hashlib
-import json
 import re
 import tomllib
 from collections.abc import Mapping
@@ -12,13 +10,13 @@ from typing import Any
 
 import yaml
 
-from wktriage.bundle.redaction import Redactor
 from wktriage.core.errors import UsageError
 from wktriage.stack.driver import shifted
 
 COMPOSE_FILE = "docker-compose.yml"
 NODE_SERVICE = re.compile(r"wk-node(\d+)\Z")
 SIM_SERVICE = "wk-sim"
+SIM_CONFIG_TARGET = "/etc/wkbench"
 NODE_CONFIG_TARGET = "/etc/wukongim/wukongim.toml"
 
 
@@ -133,18 +131,19 @@ class NodeConfig:
         return str(mounted / logs.relative_to(self.data_dir))
 
 
-def config_sha256(configs: Mapping[str, NodeConfig]) -> str | None:
-    """Return a hash of the settings of all nodes; None if a node has no file.
-
-    Secrets are left out, since a password could be guessed from the hash.
-    """
-    total = hashlib.sha256()
-    for name, config in sorted(configs.items()):
-        if config.path is None:
-            return None
-        settings = Redactor().settings(config.settings)
-        total.update(f"{name}\0{json.dumps(settings, sort_keys=True, default=str)}\n".encode())
-    return total.hexdigest()
+def sim_settings(services: Mapping[str, Any], checkout: Path) -> dict[str, Any]:
+    """Return the simulator's dev-sim.yaml. Raises UsageError if it is missing or damaged."""
+    folder = mounted_from(services[SIM_SERVICE], SIM_CONFIG_TARGET, checkout)
+    if folder is None:
+        raise UsageError(
+            f"{SIM_SERVICE} in {checkout / COMPOSE_FILE} must mount the directory of its "
+            f"dev-sim.yaml at {SIM_CONFIG_TARGET}"
+        )
+    file = folder / "dev-sim.yaml"
+    try:
+        return dict(yaml.safe_load(file.read_text(encoding="utf-8")))
+    except (OSError, TypeError, ValueError, yaml.YAMLError) as exc:
+        raise UsageError(f"{file} cannot be read: {str(exc).splitlines()[0]}") from exc
 
 
 def port_of(address: Any, default: int) -> int:

@@ -1,181 +1,340 @@
-"""The compose driver: runs the checkout's compose file under the harness's project name."""
+"""The compose driver: runs the checkout's compose file under the harness's project name.
+
+The checkout is on the controller and is never written to. Role stack puts an override over its
+compose file, so the user's own stack is not affected.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from functools import partial
 from pathlib import Path
 from typing import Any
 
+import yaml
 from msgspec.structs import replace
 
+from wktriage.bundle.redaction import Redactor
+from wktriage.core.declarations import Declared, convert
 from wktriage.core.errors import InfraError, UsageError
+from wktriage.core.git import git_state
+from wktriage.core.json_files import read_object, write_object
 from wktriage.request.code import Code
 from wktriage.request.request import Asked, Request
-from wktriage.stack import data_root, snapshots
-from wktriage.stack.compose import engine
+from wktriage.stack import data_root, snapshots, versions
 from wktriage.stack.compose.checkout import (
     COMPOSE_FILE,
     SIM_SERVICE,
+    NodeConfig,
     host_ports,
     image_of,
     numbers,
+    port_mappings,
+    port_of,
     read_services,
+    sim_settings,
 )
-from wktriage.stack.compose.engine import DOCKER, Docker
-from wktriage.stack.compose.stack import ComposeStack, data_name, remove
-from wktriage.stack.driver import Driver, Findings, Site, held_ports
+from wktriage.stack.driver import (
+    PROGRAMS,
+    UNDECLARED,
+    Driver,
+    Findings,
+    Site,
+    held_ports,
+    write_topology,
+)
+from wktriage.stack.host_code import docker, supervisor
+from wktriage.stack.reports import Container, DockerProbe
 
 PROJECT = "wktriage"
 NO_CHECKOUT = (
     "no WuKongIM checkout: add -e wukongim_checkout=/path/to/WuKongIM "
     "(or show a recorded incident with -i inventory/replay)"
 )
+NO_SNAPSHOTS = "snapshots of data only work with Docker on this machine: use mode=clean"
+KNOWN_PROGRAMS = ".image-binaries.json"
+"""File in the directory of runs with the hashes of the binaries in images."""
+
+
+class Project(Declared, frozen=True):
+    """The driver's own part of a request: its node services, and if the host is another machine."""
+
+    nodes: tuple[str, ...] = ()
+    remote: bool = False
+
+    @classmethod
+    def of(cls, request: Request) -> Project:
+        """Return what was stored when the request was checked."""
+        return convert(request.own, cls, "wk_request")
 
 
 class ComposeDriver(Driver):
-    """Runs the stack in containers on the controller."""
+    """Runs the stack in containers on the inventory's host."""
 
     name = "compose"
     keeps_snapshots = True
-
-    def __init__(self, docker: Docker = DOCKER) -> None:
-        """Use this Docker engine."""
-        self.docker = docker
 
     def check_request(self, asked: Asked) -> Request:
         """Return the checked request, which needs a checkout and a data root with our marker."""
         request = asked.live(driver=self.name, project=PROJECT, checkout=None)
         if not asked.needs_stack:
             return request
-        data_root.check(request.data_root, wipe=request.mode == "clean")
+        hosts = [host for host in asked.hosts if host.in_play]
+        if len(hosts) > 1:
+            names = ", ".join(host.name for host in hosts)
+            raise UsageError(
+                f"a Compose stack runs on one host: choose one of {names} with --limit"
+            )
+        remote = any(not host.local for host in hosts)
+        if remote:
+            _check_remote(request, asked)
+        else:
+            data_root.check(request.data_root, wipe=request.mode == "clean")
         if "wukongim_checkout" not in asked.values:
             if asked.only_check:
                 return request
             raise UsageError(NO_CHECKOUT)
         checkout = asked.path("wukongim_checkout", Path()).resolve()
+        if versions.is_v2(checkout):
+            raise UsageError(f"{checkout} {versions.V2}")
         if not (checkout / COMPOSE_FILE).is_file():
             raise UsageError(f"wukongim_checkout {checkout} has no {COMPOSE_FILE}")
-        read_services(checkout)
-        return replace(request, checkout=str(checkout))
+        services = read_services(checkout)
+        sim_settings(services, checkout)
+        own = Project(tuple(numbers(services)), remote)
+        return replace(request, checkout=str(checkout), own=own.as_dict())
 
     def ports(self, request: Request) -> list[int]:
         """Return the host ports that the compose file publishes."""
-        if request.checkout is None:
-            return []
-        return host_ports(read_services(Path(request.checkout)), request.port_offset)
+        return host_ports(_services(request), request.port_offset) if request.checkout else []
+
+    def docker(self, request: Request) -> dict[str, str | None]:
+        """Return the project, and the image unless it is that of a git ref, checked when built."""
+        image = _image(request) if request.checkout and not request.code else None
+        return {"project": request.project, "image": image}
 
     def preflight(
         self, request: Request, probes: Mapping[str, Mapping[str, Any]], findings: Findings
     ) -> None:
-        """Check checkout, engine, image, stale stack and ports."""
+        """Check checkout, data root, engine, image, stale stack and ports."""
         if request.checkout is None:
             findings.errors.append(UsageError(NO_CHECKOUT))
-        try:
-            self._check_engine()
-        except InfraError as exc:
-            findings.errors.append(exc)
-            return
-        if request.checkout is not None:
-            self._check_image(request, findings)
-        found = self.docker.inspect(project=request.project)
-        if problem := engine.foreign(found, request.project):
-            findings.errors.append(problem)
-        elif found:
-            findings.notes.append(
-                f"a stack of an earlier run still exists ({request.project}): it will be replaced"
+        for host, probe in probes.items():
+            engine = convert(probe["docker"], DockerProbe, "wk_host_probe")
+            if probe.get("data_root_problem"):
+                findings.add(host, UsageError(probe["data_root_problem"]))
+            if engine.problem:
+                findings.add(host, InfraError(engine.problem))
+            if engine.image_missing:
+                _missing_image(request, host, findings)
+            if engine.stale:
+                stale = f"a stack of an earlier run still exists ({request.project})"
+                findings.notes.append(f"{stale}: it will be replaced")
+            _check_ports(probe["taken"], engine, request.project, findings)
+
+    def place(self, request: Request, site: Site) -> dict[str, Any]:
+        """Return the variables for tasks and templates, which docs/playbooks.md lists."""
+        checkout, services = Path(str(request.checkout)), _services(request)
+        top, remote = _directory(request.host_dir, request.project), Project.of(request).remote
+        copies = [{"src": str(checkout / COMPOSE_FILE), "dest": str(top / COMPOSE_FILE)}]
+        nodes = []
+        for name, config in _configs(request).items():
+            copy = str(top / f"{name}.toml") if remote and config.path else None
+            if copy:
+                copies.append({"src": str(config.path), "dest": copy})
+            nodes.append(
+                {
+                    "name": name,
+                    "host": site.hosts[0],
+                    "data_dir": str(_data_dir(request, name)),
+                    "data_target": config.data_dir,
+                    "config_copy": copy,
+                    "ports": port_mappings(services[name], request.port_offset),
+                }
             )
-        for probe in probes.values():
-            self._check_ports(probe["taken"], request.project, findings)
+        settings = sim_settings(services, checkout)
+        build = "never" if remote or request.code else request.stack_build
+        return {
+            "directory": str(top),
+            "compose_file": str((top if remote else checkout) / COMPOSE_FILE),
+            "copies": copies if remote else [],
+            "image": _image(request),
+            "build": build,
+            "source": "" if build == "never" else git_state(checkout).mark or "",
+            "known_programs": read_object(Path(request.runs_dir) / KNOWN_PROGRAMS) or {},
+            # With a prefix, since Compose is a Go program and would obey GOMEMLIMIT itself.
+            "env": {f"NODE_{name}": value for name, value in request.node_env.items()},
+            "nodes": nodes,
+            "sim": {
+                "name": SIM_SERVICE,
+                "host": site.hosts[0],
+                "directory": str(top / SIM_SERVICE),
+                "env": dict(site.sim_env),
+                "ports": port_mappings(services[SIM_SERVICE], request.port_offset),
+                "settings": settings,
+                "has_secrets": Redactor().settings(settings) != settings,
+            },
+        }
 
     def identify(self, request: Request, site: Site) -> dict[str, Any]:
-        """Build the image if needed, and return the facts of the stack."""
-        return ComposeStack(request, site, self.docker).identify()
+        """Return the facts of the stack, given the host's report of the image."""
+        source, configs = git_state(Path(str(request.checkout))), _configs(request)
+        settings = {name: config.settings for name, config in configs.items()}
+        complete = all(config.path for config in configs.values())
+        report = site.reports[site.hosts[0]]
+        return {
+            "driver": self.name,
+            "project": request.project,
+            "hosts": [site.hosts[0]],
+            "image": _image(request),
+            "image_digest": report.image_id,
+            "image_built": report.image_built,
+            "git_revision": source.revision,
+            "git_diff_sha256": source.diff_sha256,
+            **(request.code.inputs() if request.code else {}),
+            "node_env": dict(request.node_env),
+            "node_config_sha256": site.config_sha256(settings) if complete else None,
+            "node_configs": {n: str(c.path) if c.path else None for n, c in configs.items()},
+            "sim_config": str(site.config(SIM_SERVICE)),
+        }
 
     def create(self, request: Request, site: Site) -> dict[str, Any]:
-        """Create all containers, with clean or accumulated data."""
-        return ComposeStack(request, site, self.docker).create()
-
-    def start(self, request: Request, site: Site) -> bool:
-        """Start all node containers at once."""
-        stack = ComposeStack(request, site, self.docker)
-        return stack.start(stack.nodes)
-
-    def load(self, request: Request, site: Site) -> bool:
-        """Start the simulator's container."""
-        return ComposeStack(request, site, self.docker).start([SIM_SERVICE])
+        """Restore the request's snapshot, if any, and write the topology of the containers."""
+        facts, report = self.identify(request, site), site.reports[site.hosts[0]]
+        measured = report.data_bytes_at_start
+        if request.data_snapshot is not None:
+            root, names = Path(request.data_root), _data_names(request)
+            as_root = partial(docker.remove_as_root, facts["image"])
+            restored = snapshots.restore(root, names, request.data_snapshot, as_root=as_root)
+            data_root.prepare(root, names, project=request.project)
+            facts["data_snapshot"], measured = restored, data_root.data_bytes(root, names)
+        _write_topology(request, site, {each.service: each for each in report.containers})
+        # Secrets are removed when it is added to the bundle.
+        config = site.work_dir / "compose-config.yml"
+        config.write_text(report.compose_config)
+        if report.known_programs:
+            Path(request.runs_dir).mkdir(parents=True, exist_ok=True)
+            write_object(Path(request.runs_dir) / KNOWN_PROGRAMS, report.known_programs)
+        hashes = {Path(path).name: value for path, value in report.programs.items() if value}
+        return {
+            **facts,
+            "binaries": hashes if set(hashes) == set(PROGRAMS) else {},
+            "compose_config": str(config),
+            "data_bytes_at_start": measured,
+            "mode_measured": data_root.measured_mode(measured),
+        }
 
     def remove(self, project: str, runs_dir: Path) -> bool:
-        """Take the project down; data is kept."""
-        return remove(self.docker, project)
+        """Take the project down if it is on this machine. The tasks do that on another host."""
+        directory = _directory(runs_dir, project)
+        if directory.is_dir():
+            docker.down(project)
+        return bool(supervisor.remove(str(directory)))
 
     def snapshot(self, request: Request, name: str) -> dict[str, Any]:
         """Take a snapshot of the data of all nodes, which must be stopped."""
-        if self.docker.inspect(project=request.project, running_only=True):
+        if Project.of(request).remote:
+            raise UsageError(NO_SNAPSHOTS)
+        if docker.containers(request.project, running_only=True):
             raise UsageError(
                 f"the stack {request.project} is running and changes its data: take it down first "
                 "(wktriage teardown)"
             )
-        nodes = [data_name(node) for node in numbers(read_services(Path(str(request.checkout))))]
-        return snapshots.take(Path(request.data_root), nodes, name)
+        return snapshots.take(Path(request.data_root), _data_names(request), name)
 
     def unbuilt(self, code: Code) -> str | None:
-        """Check that the image is there."""
-        if self.docker.inspect_image(code.image) is not None:
+        """Check that the image is on this machine."""
+        if docker.image(code.image) is not None:
             return None
         return f"image {code.image} ($WK_BUILD_IMAGE) does not exist"
 
-    def _check_engine(self) -> None:
-        """Raise InfraError unless the daemon answers and compose is installed."""
-        try:
-            self.docker.run(["version", "--format", "{{.Server.Version}}"], timeout=15)
-        except InfraError as exc:
-            if isinstance(exc.__cause__, FileNotFoundError):
-                raise  # Docker isn't installed; the message has the remedy
-            raise InfraError(
-                f"Docker does not answer ({exc}): start Docker Desktop or the docker service, "
-                "check DOCKER_HOST and your membership in group docker; or use -i inventory/replay"
-            ) from exc
-        try:
-            self.docker.run(["compose", "version"], timeout=15)
-        except InfraError as exc:
-            raise InfraError(
-                f"docker has no compose command ({exc}): install the compose v2 plugin"
-            ) from exc
 
-    def _check_image(self, request: Request, findings: Findings) -> None:
-        services = read_services(Path(str(request.checkout)))
-        # The image of a git ref is checked when it is built.
-        if request.code or self.docker.inspect_image(name := image_of(services)) is not None:
-            return
-        missing = f"image {name} is not present"
-        if request.stack_build == "never":
-            remedy = f"docker compose build in {request.checkout}, or -e stack_build=auto"
-            findings.errors.append(UsageError(f"{missing} and stack_build=never: {remedy}"))
-        elif not services[next(iter(numbers(services)))].get("build"):
-            findings.errors.append(UsageError(f"{missing} and the compose file can't build it"))
-        else:
-            findings.notes.append(f"{missing}: it will be built")
+def _services(request: Request) -> dict[str, Any]:
+    return read_services(Path(str(request.checkout)))
 
-    def _check_ports(self, taken: Mapping[str, str], project: str, findings: Findings) -> None:
-        """Add an error for each port that something other than our stack uses."""
-        by_port = {
-            binding.get("HostPort"): container
-            for container in (self.docker.inspect(running_only=True) if taken else ())
-            for bindings in engine.published(container).values()
-            for binding in bindings
-        }
-        holders = {}
-        for port, process in taken.items():
-            container = by_port.get(port, {})
-            owner = engine.label(container, engine.PROJECT_LABEL)
-            if not container:
-                remedy = "end it, or move the stack's ports with -e port_offset=1000"
-                holders[port] = f"{process}: {remedy}"
-            elif owner != project or not engine.label(container, engine.OWNER_LABEL):
-                name = engine.name_of(container)
-                stop = f"docker compose -p {owner} stop" if owner else f"docker stop {name}"
-                holders[port] = f"container {name}: stop it with `{stop}`"
-        findings.errors += [InfraError(line) for line in held_ports(holders)]
+
+def _configs(request: Request) -> dict[str, NodeConfig]:
+    services, checkout = _services(request), Path(str(request.checkout))
+    return {name: NodeConfig(services[name], checkout) for name in numbers(services)}
+
+
+def _image(request: Request) -> str:
+    return request.code.image if request.code else image_of(_services(request))
+
+
+def _directory(host_dir: str | Path, project: str) -> Path:
+    return Path(host_dir) / ".compose" / project
+
+
+def _data_dir(request: Request, service: str) -> Path:
+    return Path(request.data_root) / service.removeprefix("wk-")
+
+
+def _data_names(request: Request) -> list[str]:
+    return [_data_dir(request, service).name for service in Project.of(request).nodes]
+
+
+def _check_remote(request: Request, asked: Asked) -> None:
+    """Raise UsageError for what can't be done on another machine."""
+    if not asked.benchmark_host:
+        raise UsageError(f"the host is {UNDECLARED}")
+    if request.data_snapshot is not None:
+        raise UsageError(NO_SNAPSHOTS)
+    if request.stack_build == "always":
+        raise UsageError("stack_build=always: no image is built on another machine; load it there")
+
+
+def _missing_image(request: Request, host: str, findings: Findings) -> None:
+    image, own = _image(request), Project.of(request)
+    missing = f"image {image} is not present"
+    if own.remote:
+        remedy = f"build it, and copy it there with `docker save {image} | ssh {host} docker load`"
+        findings.add(host, UsageError(f"{missing}: {remedy}"))
+    elif request.stack_build == "never":
+        remedy = f"docker compose build in {request.checkout}, or -e stack_build=auto"
+        findings.errors.append(UsageError(f"{missing} and stack_build=never: {remedy}"))
+    elif not _services(request)[own.nodes[0]].get("build"):
+        findings.errors.append(UsageError(f"{missing} and the compose file can't build it"))
+    else:
+        findings.notes.append(f"{missing}: it will be built")
+
+
+def _check_ports(
+    taken: Mapping[str, str], engine: DockerProbe, project: str, findings: Findings
+) -> None:
+    """Add an error for each port that something other than our stack uses."""
+    by_port = {published.port: each for each in engine.running for published in each.ports}
+    holders, move = {}, "or move the stack's ports with -e port_offset=1000"
+    for port, process in taken.items():
+        container = by_port.get(port)
+        if container is None:
+            holders[port] = f"{process}: end it, {move}"
+        elif container.project != project or not container.ours:
+            owner, name = container.project, container.name
+            stop = f"docker compose -p {owner} stop" if owner else f"docker stop {name}"
+            holders[port] = f"container {name}: stop it with `{stop}`, {move}"
+    findings.errors += [InfraError(line) for line in held_ports(holders)]
+
+
+def _write_topology(request: Request, site: Site, containers: Mapping[str, Container]) -> None:
+    host, nodes, configs = site.hosts[0], [], _configs(request)
+    for name, number in numbers(configs).items():
+        config, data = configs[name], _data_dir(request, name)
+        url = _url(containers[name], config.api_port)
+        nodes.append(containers[name].as_node(number, host, url, str(data), config.log_dir(data)))
+    try:
+        status = dict(yaml.safe_load(site.config(SIM_SERVICE).read_text("utf-8"))).get("status")
+    except (TypeError, ValueError, yaml.YAMLError) as exc:
+        raise UsageError("workload_preset_template must make a mapping in YAML") from exc
+    url = _url(containers[SIM_SERVICE], port_of((status or {}).get("listen"), 19091))
+    sim = containers[SIM_SERVICE].as_sim(host, url)
+    write_topology(request, site, nodes, sim, request.data_root)
+
+
+def _url(container: Container, port: int) -> str:
+    if url := container.url(port):
+        return url
+    raise UsageError(f"the compose file publishes no host port for container port {port}")
 
 
 DRIVER = ComposeDriver()

@@ -5,14 +5,14 @@ from __future__ import annotations
 import hashlib
 import json
 import os
+import re
 import subprocess
 import sys
+import tomllib
 from collections.abc import Mapping
-from functools import cache
 from pathlib import Path
 from typing import Any
 
-from jinja2 import Environment, FileSystemLoader, StrictUndefined
 from msgspec.structs import replace
 
 from wktriage.core.declarations import Declared, convert
@@ -21,8 +21,17 @@ from wktriage.core.topology import Handle, Node, Sim
 from wktriage.request.code import Code
 from wktriage.request.request import Asked, Request
 from wktriage.stack import data_root
-from wktriage.stack.driver import PROGRAMS, Driver, Findings, Site, held_ports, write_topology
+from wktriage.stack.driver import (
+    PROGRAMS,
+    UNDECLARED,
+    Driver,
+    Findings,
+    Site,
+    held_ports,
+    write_topology,
+)
 from wktriage.stack.processes.placement import Place, layout, peers
+from wktriage.stack.reports import HostReport
 
 PROJECT = "wktriage"
 """The same name as for the compose driver, so that the lock keeps both from running at once."""
@@ -33,12 +42,7 @@ ON_HOSTS = "host:"
 SUPERVISOR = "wk_supervisor.py"
 VERBS = ("pause", "unpause", "kill", "stop", "start", "restart", "logs")
 STOP_SECONDS = 10  # same as for containers
-SHIPPED_CONNECT_RATE = 10  # users/s
 NOT_APPLICABLE = "not_applicable"
-UNDECLARED = (
-    "not declared as a benchmark host in the inventory, so no load is run and no data is deleted "
-    "there: set wk_benchmark_host: true if it is one"
-)
 
 
 class Program(Declared, frozen=True):
@@ -142,18 +146,11 @@ class ProcessesDriver(Driver):
         _check_ways(peers(own.places), probes, findings)
 
     def identify(self, request: Request, site: Site) -> dict[str, Any]:
-        """Write the configuration files, and return the facts of the stack."""
+        """Return the facts of the stack, given the configuration that the role has recorded."""
         own = Layout.of(request)
-        folder = site.work_dir / "config"
-        folder.mkdir(parents=True, exist_ok=True)
-        for place in own.places:
-            (folder / place.name).write_text(_config(request, own, place, request.data_root))
-        settings = hashlib.sha256()
-        # Data directory and port offset differ between comparable runs, and are no settings.
-        plain = replace(own, places=tuple(p.moved(-request.port_offset) for p in own.places))
-        for node in plain.nodes:
-            text = _config(request, plain, node, data_root="")
-            settings.update(f"{node.name}\0{hashlib.sha256(text.encode()).hexdigest()}\n".encode())
+        settings = {
+            node.name: _settings(request, own, site.config(node.name)) for node in own.nodes
+        }
         hashes = {name: _hash(name, p, site.reports) for name, p in own.programs.items()}
         both = "".join(f"{name}\0{value}\n" for name, value in sorted(hashes.items()))
         return {
@@ -168,30 +165,27 @@ class ProcessesDriver(Driver):
             "git_diff_sha256": NOT_APPLICABLE,
             **({} if request.code is None else request.code.inputs()),
             "node_env": dict(request.node_env),
-            "node_config_sha256": settings.hexdigest(),
-            "node_configs": {node.name: str(folder / node.name) for node in own.nodes},
-            "sim_config": str(folder / own.places[-1].name),
+            "node_config_sha256": site.config_sha256(settings),
+            "node_configs": {node.name: str(site.config(node.name)) for node in own.nodes},
+            "sim_config": str(site.config(own.places[-1].name)),
         }
 
     def place(self, request: Request, site: Site) -> dict[str, Any]:
-        """Return the variables for the driver's task file.
+        """Return the variables for tasks and templates, which docs/playbooks.md lists.
 
-        ``directory`` is the stack's directory on each host. ``hosts`` has the plan of each host for
-        module wk_processes, and ``copies`` the binaries to copy there (``src``, ``dest``). ``sim``
-        is the simulator's host; ``on_hosts`` has the binaries that are already on the hosts.
+        By host, ``processes`` has the arguments of wk_processes, and ``copies`` the binaries to
+        copy there (``src``, ``dest``). ``on_hosts`` has the binaries that are there already.
         """
         own = Layout.of(request)
         top = _directory(request.host_dir, request.project)
-        stack = {"project": request.project, "data_root": request.data_root, "mode": request.mode}
-        plans: dict[str, Any] = {host: {**stack, "processes": []} for host in own.hosts}
+        processes: dict[str, list[dict[str, Any]]] = {host: [] for host in own.hosts}
         copies: dict[str, list[dict[str, str]]] = {}
         for place in own.places:
             if place.id is None:
-                name, config, arguments = "wkbench", "dev-sim.yaml", ["dev-sim", "--config"]
-                data, env = None, site.sim_env
+                name, env = "wkbench", site.sim_env
+                arguments = ["dev-sim", "--config", "dev-sim.yaml"]
             else:
-                name, config, arguments = "wukongim", "wukongim.toml", ["-config"]
-                data, env = f"node{place.id}", request.node_env
+                name, env, arguments = "wukongim", request.node_env, ["-config", "wukongim.toml"]
             program = own.programs[name]
             file = program.file
             if program.sha256 is not None and place.host not in own.local:
@@ -200,34 +194,45 @@ class ProcessesDriver(Driver):
                 copy = {"src": program.file, "dest": file}
                 if copy not in copies.setdefault(place.host, []):
                     copies[place.host].append(copy)
-            plans[place.host]["processes"].append(
+            processes[place.host].append(
                 {
                     "name": place.name,
-                    "argv": [file, *arguments, config],
+                    "argv": [file, *arguments],
                     "sha256": program.sha256,
                     "env": dict(env),
-                    "files": {config: _config(request, own, place, request.data_root)},
-                    "data": data,
                     "stop_seconds": STOP_SECONDS,
                 }
             )
+        *nodes, sim = (
+            {
+                "name": place.name,
+                "id": place.id,
+                "host": place.host,
+                "directory": str(top / place.name),
+                "data_dir": place.id and f"{request.data_root}/node{place.id}",
+                "listen": {listener: place.bound(listener) for listener in place.ports},
+                "address": {listener: place.at(listener) for listener in place.ports},
+            }
+            for place in own.places
+        )
         return {
             "directory": str(top),
-            "hosts": plans,
+            "nodes": nodes,
+            "sim": sim,
+            "processes": processes,
             "copies": copies,
-            "sim": own.places[-1].host,
             "on_hosts": [p.file for p in own.programs.values() if p.sha256 is None],
         }
 
     def create(self, request: Request, site: Site) -> dict[str, Any]:
         """Write the topology. Raises InfraError for hosts without processes."""
         own = Layout.of(request)
-        silent = [host for host in own.hosts if "python" not in site.reports.get(host, {})]
+        silent = [host for host in own.hosts if not site.reports.get(host, HostReport()).python]
         if silent:
             raise InfraError(f"{', '.join(silent)}: no processes were created")
         _write_topology(request, site, own)
-        counts = [report["data_bytes_at_start"] for report in site.reports.values()]
-        measured = None if None in counts else sum(counts)
+        counts = [site.reports[host].data_bytes_at_start for host in {n.host for n in own.nodes}]
+        measured = None if None in counts else sum(filter(None, counts))
         return {
             **self.identify(request, site),
             "data_bytes_at_start": measured,
@@ -285,12 +290,12 @@ def _directory(host_dir: str | Path, project: str) -> Path:
     return Path(host_dir) / ".processes" / project
 
 
-def _hash(name: str, program: Program, reports: Mapping[str, Mapping[str, Any]]) -> str:
+def _hash(name: str, program: Program, reports: Mapping[str, HostReport]) -> str:
     if program.sha256 is not None:
         return program.sha256
     file = program.file
-    by_host = {h: r["programs"][file] for h, r in reports.items() if file in r.get("programs", {})}
-    missing = sorted(host for host, value in by_host.items() if value is None)
+    by_host = {h: r.programs[file] or "" for h, r in reports.items() if file in r.programs}
+    missing = sorted(host for host, value in by_host.items() if not value)
     if missing or not by_host:
         raise InfraError(f"{', '.join(missing) or 'the hosts'}: no {name} at {file}")
     if len(set(by_host.values())) > 1:
@@ -302,7 +307,7 @@ def _hash(name: str, program: Program, reports: Mapping[str, Mapping[str, Any]])
 def _write_topology(request: Request, site: Site, own: Layout) -> None:
     top, nodes, sim = _directory(request.host_dir, request.project), [], None
     for place in own.places:
-        directory, python = str(top / place.name), site.reports[place.host]["python"]
+        directory, python = str(top / place.name), site.reports[place.host].python
         handle = Handle(
             kind="process",
             name=place.name,
@@ -342,35 +347,18 @@ def _check_ways(
         findings.errors.append(InfraError(problem))
 
 
-def _config(request: Request, own: Layout, place: Place, data_root: str) -> str:
-    """Return the configuration file of a process: TOML for a node, YAML for the simulator."""
-    name = "dev-sim.yaml.j2" if place.id is None else "node.toml.j2"
-    return (
-        _templates()
-        .get_template(name)
-        .render(
-            {
-                "nodes": own.nodes,
-                "process": place,
-                "data_dir": f"{data_root}/node{place.id}",
-                "connect_rate": request.connect_rate or SHIPPED_CONNECT_RATE,
-            }
-        )
-    )
+def _settings(request: Request, own: Layout, file: Path) -> dict[str, Any]:
+    """Return a node's settings without data root and port offset, in which comparable runs differ.
 
-
-@cache
-def _templates() -> Environment:
-    environment = Environment(
-        loader=FileSystemLoader(Path(__file__).parent),
-        undefined=StrictUndefined,
-        trim_blocks=True,
-        keep_trailing_newline=True,
-        autoescape=False,  # noqa: S701 (not HTML: values are quoted for TOML and YAML)
-    )
-    # JSON strings, and lists of them, are valid in TOML and YAML.
-    environment.filters["quoted"] = json.dumps
-    return environment
+    Raises UsageError if its configuration is no TOML.
+    """
+    ports = {port for place in own.places for port in place.ports.values()}
+    unshifted = {f":{port}": f":{port - request.port_offset}" for port in ports}
+    text = re.sub(r":\d+", lambda port: unshifted.get(port[0], port[0]), file.read_text("utf-8"))
+    try:
+        return tomllib.loads(text.replace(json.dumps(request.data_root)[1:-1] + "/", "/"))
+    except tomllib.TOMLDecodeError as exc:
+        raise UsageError(f"stack_node_template makes no valid TOML for {file.name}: {exc}") from exc
 
 
 DRIVER = ProcessesDriver()

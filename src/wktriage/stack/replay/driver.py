@@ -10,6 +10,7 @@ from typing import Any
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.core import zipapps
+from wktriage.core.declarations import Declared, convert
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import PROJECT
 from wktriage.core.topology import Handle, Node, Sim
@@ -25,6 +26,19 @@ STOP_SECONDS = 30
 PREFERRED_NODE_PORT, PREFERRED_SIM_PORT, PREFERRED_CONTROL_PORT = 26001, 29091, 26100
 PLAYED = "incident"
 """The file of a build that has the id of the incident to replay."""
+
+
+class RecordingFiles(Declared, frozen=True):
+    """The driver's own part of a request: where the recording is on the controller."""
+
+    archive: str
+    bundle_dir: str
+    baseline_dir: str | None
+
+    @classmethod
+    def of(cls, request: Request) -> RecordingFiles:
+        """Return what was stored when the request was checked."""
+        return convert(request.own, cls, "wk_request")
 
 
 class ReplayDriver(Driver):
@@ -89,7 +103,7 @@ class ReplayDriver(Driver):
         for index, arguments in enumerate(listen.values()):
             arguments.append(f"--control={site.address}:{PREFERRED_CONTROL_PORT + index}")
         program = str(zipapps.build("wkreplay"))
-        return {"program": program, "archive": request.own["archive"], "hosts": listen}
+        return {"program": program, "archive": RecordingFiles.of(request).archive, "hosts": listen}
 
     def create(self, request: Request, site: Site) -> dict[str, Any]:
         """Write the topology of the replay servers, which are listening by now."""
@@ -127,7 +141,7 @@ class ReplayDriver(Driver):
 
     def own_baseline(self, request: Request) -> Path | None:
         """Return the recorded baseline, whatever its age."""
-        baseline = request.own["baseline_dir"]
+        baseline = RecordingFiles.of(request).baseline_dir
         return None if baseline is None else Path(baseline)
 
     def unbuilt(self, code: Code) -> str | None:
@@ -147,7 +161,7 @@ class ReplayDriver(Driver):
 
 
 def _recording(request: Request) -> library.Recorded:
-    return library.recorded(Path(request.own["bundle_dir"]))
+    return library.recorded(Path(RecordingFiles.of(request).bundle_dir))
 
 
 def _played(code: Code) -> str | None:

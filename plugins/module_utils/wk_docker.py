@@ -1,0 +1,171 @@
+# Copyright (c) the WuKongIM triage harness authors
+# SPDX-License-Identifier: Apache-2.0
+"""Runs docker commands and reads their output.
+
+Used by modules on hosts, and by ``wktriage.stack.host_code`` on the controller. Standard
+library only, Python 3.8.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+OWNER_LABEL = "org.wktriage.owner"
+PROJECT_LABEL = "com.docker.compose.project"
+SERVICE_LABEL = "com.docker.compose.service"
+SIM_SERVICE = "wk-sim"
+STOP_SECONDS = 10  # Docker's default
+
+
+class DockerError(Exception):
+    """A docker command failed or must not be run; the message says why."""
+
+
+def run(
+    args: Sequence[str],
+    timeout: float = 120.0,
+    env: Mapping[str, str] | None = None,
+    stdin: str = "",
+) -> str:
+    """Run ``docker ARGS`` (timeout in seconds); return stdout. Raises DockerError.
+
+    The command on PATH is used instead of the API, for contexts and Docker Desktop.
+    """
+    try:
+        done = subprocess.run(
+            ["docker", *args],
+            capture_output=True,
+            encoding="utf-8",
+            errors="replace",
+            timeout=timeout,
+            check=False,
+            input=stdin,
+            env={**os.environ, **(env or {})},
+        )
+    except FileNotFoundError as exc:
+        raise DockerError(
+            "no docker command on PATH: install Docker Engine with compose v2, or use the "
+            "replay inventory (-i inventory/replay), which needs no Docker"
+        ) from exc
+    except subprocess.TimeoutExpired as exc:
+        raise DockerError(
+            "`docker %s` did not answer within %.0f s: is the Docker daemon hanging?"
+            % (" ".join(args[:4]), timeout)
+        ) from exc
+    if done.returncode != 0:
+        lines = ((done.stderr or done.stdout).strip() or "no output").splitlines()
+        raise DockerError("`docker %s` failed: %s" % (" ".join(args[:6]), lines[-1][:400]))
+    return done.stdout
+
+
+def check_engine() -> None:
+    """Raise DockerError with a remedy unless the daemon answers and Compose is installed."""
+    try:
+        run(["version", "--format", "{{.Server.Version}}"], timeout=15)
+    except DockerError as exc:
+        if isinstance(exc.__cause__, FileNotFoundError):
+            raise
+        raise DockerError(
+            "Docker does not answer (%s): start Docker Desktop or the docker service, check "
+            "DOCKER_HOST and your membership in group docker; or use -i inventory/replay" % exc
+        ) from exc
+    try:
+        run(["compose", "version"], timeout=15)
+    except DockerError as exc:
+        raise DockerError(
+            "docker has no compose command (%s): install the compose v2 plugin" % exc
+        ) from exc
+
+
+def containers(project: str | None = None, running_only: bool = False) -> list[dict[str, Any]]:
+    """Return docker inspect of all containers, or of those of a project. Raises DockerError."""
+    args = ["ps", "--quiet", "--no-trunc", *([] if running_only else ["--all"])]
+    if project is not None:
+        args += ["--filter", "label=%s=%s" % (PROJECT_LABEL, project)]
+    ids = run(args, timeout=30).split()
+    return json.loads(run(["inspect", "--type", "container", *ids], timeout=30)) if ids else []
+
+
+def services(project: str) -> dict[str, dict[str, Any]]:
+    """Return the containers of a Compose project by service."""
+    return {label(each, SERVICE_LABEL): each for each in containers(project)}
+
+
+def image(name: str) -> dict[str, Any] | None:
+    """Return docker inspect of an image; None if it doesn't exist."""
+    try:
+        return dict(json.loads(run(["image", "inspect", name], timeout=30))[0])
+    except DockerError as exc:
+        if "no such image" in str(exc).lower():
+            return None
+        raise
+
+
+def label(inspected: Mapping[str, Any], name: str) -> str:
+    """Return a label of an inspected container or image, or an empty string."""
+    return str(((inspected.get("Config") or {}).get("Labels") or {}).get(name, ""))
+
+
+def summary(container: Mapping[str, Any]) -> dict[str, Any]:
+    """Return what the controller needs of a container: not its variables, which may be secret."""
+    asked = (container.get("HostConfig") or {}).get("PortBindings") or {}
+    # For a range ("8000-8010"), NetworkSettings has the port that Docker chose.
+    taken = (container.get("NetworkSettings") or {}).get("Ports") or {}
+    return {
+        "id": container["Id"],
+        "name": container["Name"].lstrip("/"),
+        "project": label(container, PROJECT_LABEL),
+        "service": label(container, SERVICE_LABEL),
+        "ours": bool(label(container, OWNER_LABEL)),
+        "ports": [
+            {"target": port, "address": binding.get("HostIp") or "", "port": binding["HostPort"]}
+            for port in {**asked, **taken}
+            for binding in taken.get(port) or asked.get(port) or []
+            if binding.get("HostPort")
+        ],
+    }
+
+
+def own_containers(project: str) -> list[dict[str, Any]]:
+    """Return a project's containers. Raises DockerError if the harness did not create them all."""
+    found = containers(project)
+    foreign = [each["Name"].lstrip("/") for each in found if not label(each, OWNER_LABEL)]
+    if foreign:
+        raise DockerError(
+            "compose project %s has containers that the harness did not create (%s): choose "
+            "another name with -e stack_project=NAME" % (project, ", ".join(foreign))
+        )
+    return found
+
+
+def down(project: str) -> bool:
+    """Stop and remove a project of the harness, but keep its data; return whether it existed.
+
+    Needs no compose file. Raises DockerError.
+    """
+    found = own_containers(project)
+    if not found:
+        return False
+    # Paused containers don't react to a stop signal.
+    paused = [each["Id"] for each in found if each["State"].get("Paused")]
+    if paused:
+        run(["unpause", *paused])
+    # The simulator has nothing to save, and Compose would wait for it before it stops a node.
+    simulators = [each["Id"] for each in found if label(each, SERVICE_LABEL) == SIM_SERVICE]
+    if simulators:
+        run(["rm", "--force", "--volumes", *simulators])
+    options = ["--remove-orphans", "--timeout", str(STOP_SECONDS)]
+    run(["compose", "--project-name", project, "down", *options])
+    return True
+
+
+def remove_as_root(image_name: str, folder: object, entries: Sequence[str]) -> None:
+    """Remove entries of a directory that containers wrote as root, with a container's ``rm``."""
+    mount = "type=bind,source=%s,target=/wktriage-data" % folder
+    options = ["--rm", "--network", "none", "--user", "0", "--mount", mount]
+    paths = ["/wktriage-data/" + entry for entry in entries]
+    run(["run", *options, "--entrypoint", "/bin/rm", image_name, "-rf", "--", *paths], timeout=300)

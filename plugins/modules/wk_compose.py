@@ -1,0 +1,164 @@
+#!/usr/bin/python
+# Copyright (c) the WuKongIM triage harness authors
+# SPDX-License-Identifier: Apache-2.0
+"""Build, create, start and remove the stack's containers on their host."""
+
+from __future__ import annotations
+
+import json
+import os
+import tempfile
+from typing import Any
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ..module_utils import wk_docker, wk_supervisor
+
+SOURCE_LABEL = "org.wktriage.source"
+BUILD_SECONDS = 1800
+
+
+def compose(params: dict[str, Any], *args: str) -> list[str]:
+    """Return the arguments of docker for ``docker compose ARGS`` on this stack."""
+    files = [word for file in params["files"] for word in ("--file", file)]
+    return ["compose", "--project-name", params["project"], *files, "--profile", "dev-sim", *args]
+
+
+def built(module: AnsibleModule) -> dict[str, Any]:
+    """Build the image if the policy requires it, and report its id."""
+    params = module.params
+    image, source = wk_docker.image(params["image"]), params["source"]
+    # An image that we built is outdated when the checkout has changed since. Other images belong to
+    # the user, and we don't know what they contain.
+    outdated = image is None or wk_docker.label(image, SOURCE_LABEL) not in ("", source)
+    changed = params["build"] == "always" or (params["build"] == "auto" and outdated)
+    if module.check_mode:
+        return {"changed": changed}
+    if changed:
+        service = params["services"][0]
+        labelled = json.dumps(
+            {"services": {service: {"build": {"labels": {SOURCE_LABEL: source}}}}}
+        )
+        command = compose(params, "--file", "-", "build", service)
+        wk_docker.run(command, timeout=BUILD_SECONDS, stdin=labelled)
+        image = wk_docker.image(params["image"])
+    if image is None:
+        raise wk_docker.DockerError("image %s is not present: build or load it" % params["image"])
+    return {"changed": changed, "report": {"image_id": image["Id"], "image_built": changed}}
+
+
+def absent(module: AnsibleModule) -> dict[str, Any]:
+    """Remove the containers and the stack's directory."""
+    project, directory = module.params["project"], module.params["directory"]
+    if module.check_mode:
+        return {"changed": bool(wk_docker.own_containers(project)) or os.path.lexists(directory)}
+    return {"changed": any([wk_docker.down(project), wk_supervisor.remove(directory)])}
+
+
+def empty(module: AnsibleModule) -> dict[str, Any]:
+    """Replace an earlier stack with a directory that has only our marker."""
+    absent(module)
+    if not module.check_mode:
+        wk_supervisor.make_directory(module.params["directory"])
+    return {"changed": True}
+
+
+def created(module: AnsibleModule) -> dict[str, Any]:
+    """Create the containers without starting them, and report them."""
+    params = module.params
+    if module.check_mode:
+        return {"changed": True}
+    up = compose(params, "up", "--no-start", "--no-build", "--pull", "never", *params["services"])
+    wk_docker.run(up, env=params["env"])
+    containers, known = containers_of(params), dict(params["known_programs"])
+    config = wk_docker.run(compose(params, "config", *params["services"]), env=params["env"])
+    report = {
+        "containers": [wk_docker.summary(each) for each in containers],
+        "programs": {each["Path"]: program_hash(module, each, known) for each in containers},
+        "known_programs": known,
+        "compose_config": config,
+    }
+    return {"changed": True, "report": report}
+
+
+def started(module: AnsibleModule) -> dict[str, Any]:
+    """Start containers with one command, as a single node gives up after 30 s."""
+    if module.check_mode and not wk_docker.containers(module.params["project"]):
+        return {"changed": True}
+    idle = [each["Id"] for each in containers_of(module.params) if not each["State"]["Running"]]
+    if idle and not module.check_mode:
+        wk_docker.run(["start", *idle])
+    return {"changed": bool(idle)}
+
+
+def containers_of(params: dict[str, Any]) -> list[dict[str, Any]]:
+    """Return the container of each service. Raises DockerError when one is missing."""
+    found = wk_docker.services(params["project"])
+    missing = [name for name in params["services"] if name not in found]
+    if missing:
+        raise wk_docker.DockerError(
+            "project %s has no container for %s: was it removed by something else?"
+            % (params["project"], ", ".join(missing))
+        )
+    return [found[name] for name in params["services"]]
+
+
+def program_hash(
+    module: AnsibleModule, container: dict[str, Any], known: dict[str, str]
+) -> str | None:
+    """Return the sha256 of WuKongIM's binary that a container runs, or None; add it to ``known``.
+
+    The binary is copied out of the container, since images may have no tool to hash it.
+    """
+    path = container["Path"]
+    if os.path.basename(path) not in ("wukongim", "wkbench"):
+        return None
+    # A mounted binary can change while the image stays the same.
+    if any((path + "/").startswith(mount["Destination"] + "/") for mount in container["Mounts"]):
+        known = {}
+    key = container["Image"] + path
+    if key not in known:
+        with tempfile.TemporaryDirectory(dir=module.tmpdir) as folder:
+            copy = os.path.join(folder, "program")
+            try:
+                wk_docker.run(["cp", "--follow-link", "%s:%s" % (container["Id"], path), copy])
+            except wk_docker.DockerError:
+                return None
+            known[key] = module.sha256(copy)
+    return known[key]
+
+
+def main() -> None:
+    """Run the module."""
+    states = {state.__name__: state for state in (built, empty, created, started, absent)}
+    module = AnsibleModule(
+        argument_spec={
+            "state": {"type": "str", "required": True, "choices": list(states)},
+            "project": {"type": "str", "required": True},
+            "directory": {"type": "path"},
+            "files": {"type": "list", "elements": "str"},
+            "services": {"type": "list", "elements": "str"},
+            "image": {"type": "str"},
+            "build": {"type": "str", "choices": ["auto", "always", "never"], "default": "never"},
+            "source": {"type": "str", "default": ""},
+            "env": {"type": "dict", "default": {}},
+            "known_programs": {"type": "dict", "default": {}},
+        },
+        required_if=[
+            ("state", "built", ["image", "files", "services"]),
+            ("state", "empty", ["directory"]),
+            ("state", "created", ["files", "services"]),
+            ("state", "started", ["services"]),
+            ("state", "absent", ["directory"]),
+        ],
+        supports_check_mode=True,
+    )
+    try:
+        result = states[module.params["state"]](module)
+    except (wk_docker.DockerError, wk_supervisor.ProcessError, OSError) as exc:
+        module.fail_json(msg=str(exc))
+    module.exit_json(**{"report": {}, **result})
+
+
+if __name__ == "__main__":
+    main()

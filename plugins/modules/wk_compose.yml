@@ -1,0 +1,64 @@
+---
+DOCUMENTATION:
+  module: wk_compose
+  short_description: Run the stack's containers on a host
+  author: WuKongIM triage harness authors (@WuKongIM)
+  description:
+    - Calls C(docker) and C(docker compose) on the host.
+    - Refuses to remove a project with containers that the harness did not create.
+  options:
+    state:
+      description:
+        - V(built) finds or builds the image. V(empty) replaces an earlier stack with an empty O(directory).
+        - V(created) creates the containers of O(services), and V(started) starts them, all at once.
+        - V(absent) removes containers and O(directory), but keeps data.
+      type: str
+      required: true
+      choices: [built, empty, created, started, absent]
+    project:
+      description: Name of the Compose project.
+      type: str
+      required: true
+    directory:
+      description: The stack's directory on the host.
+      type: path
+    files:
+      description: Compose files on the host; later ones override earlier ones.
+      type: list
+      elements: str
+    services:
+      description: The services to create or start. The image is built for the first.
+      type: list
+      elements: str
+    image:
+      description: Name of the image.
+      type: str
+    build:
+      description: When to build. V(auto) builds a missing image, and one that was built from another O(source).
+      type: str
+      choices: [auto, always, never]
+      default: never
+    source:
+      description: Identifies the state of the checkout. It becomes a label of the image.
+      type: str
+      default: ""
+    env:
+      description: Values of the variables in the compose files.
+      type: dict
+      default: {}
+    known_programs:
+      description: Hashes of binaries from an earlier report, which need not be copied out of their image again.
+      type: dict
+      default: {}
+EXAMPLES: |
+  - name: Start the simulator
+    wukongim.triage.wk_compose:
+      state: started
+      project: wktriage
+      services: [wk-sim]
+RETURN:
+  report:
+    description: Facts about the image or the containers, for C(wk_stack).
+    type: dict
+    returned: success
+    sample: {image_id: "sha256:0e5b...", image_built: false}

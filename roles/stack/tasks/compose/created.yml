@@ -1,0 +1,68 @@
+---
+- name: Plan the stack
+  ansible.builtin.import_tasks: ../plan.yml
+
+- name: Replace an earlier stack with an empty directory
+  wukongim.triage.wk_compose:
+    state: empty
+    project: "{{ stack_request.project }}"
+    directory: "{{ stack_directory }}"
+
+- name: Provide the image
+  ansible.builtin.import_tasks: image.yml
+
+- name: Prepare the data
+  ansible.builtin.import_tasks: ../data.yml
+
+- name: Copy the checkout's compose file and node configuration to a remote host
+  ansible.builtin.copy:
+    src: "{{ stack_copy.src }}"
+    dest: "{{ stack_copy.dest }}"
+    mode: "0644" # for the container's user; the directory is private
+  loop: "{{ stack_plan.copies }}"
+  loop_control:
+    loop_var: stack_copy
+    label: "{{ stack_copy.dest }}"
+  diff: false # they contain passwords
+
+- name: Write the Compose override
+  ansible.builtin.template:
+    src: "{{ stack_override_template or 'compose/override.yml.j2' }}"
+    dest: "{{ stack_directory }}/override.yml"
+    mode: "0600"
+
+- name: Create the simulator's directory
+  ansible.builtin.file:
+    path: "{{ stack_plan.sim.directory }}"
+    state: directory
+    mode: "0755"
+
+- name: Configure the simulator
+  ansible.builtin.import_role:
+    name: wukongim.triage.workload
+    tasks_from: preset
+  vars:
+    workload_request: "{{ stack_request }}"
+    workload_plan: "{{ stack_plan }}"
+    workload_work_dir: "{{ stack_work_dir }}"
+
+- name: Create the containers
+  wukongim.triage.wk_compose:
+    state: created
+    project: "{{ stack_request.project }}"
+    files: ["{{ stack_plan.compose_file }}", "{{ stack_directory }}/override.yml"]
+    services: "{{ stack_request.own.nodes + ['wk-sim'] }}"
+    env: "{{ stack_plan.env }}"
+    known_programs: "{{ stack_plan.known_programs }}"
+  register: stack_containers
+
+- name: Export the topology
+  wukongim.triage.wk_stack:
+    state: created
+    request: "{{ stack_request }}"
+    work_dir: "{{ stack_work_dir }}"
+    hosts: "{{ ansible_play_hosts_all }}"
+    templates: "{{ stack_own_templates }}"
+    reports: "{{ {inventory_hostname: stack_image.report | combine(stack_data.report, stack_containers.report)} }}"
+  register: stack_result
+  run_once: true

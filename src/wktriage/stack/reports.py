@@ -1,0 +1,73 @@
+"""What modules report from the stack's hosts."""
+
+from __future__ import annotations
+
+import msgspec
+
+from wktriage.core.declarations import Declared
+from wktriage.core.topology import Handle, Node, Sim, container_verbs
+
+
+class PublishedPort(Declared, frozen=True):
+    """The ``address`` and ``port`` on the host for a container's ``target``, such as 5001/tcp."""
+
+    target: str
+    address: str
+    port: str
+
+
+class Container(Declared, frozen=True):
+    """A container with its Compose project and service; ``ours`` if the harness created it."""
+
+    id: str
+    name: str
+    project: str
+    service: str
+    ours: bool
+    ports: tuple[PublishedPort, ...]
+
+    def url(self, port: int) -> str | None:
+        """Return the URL at which one of its ports is published on its host, or None."""
+        for published in self.ports:
+            if published.target == f"{port}/tcp":
+                everywhere = published.address in {"", "0.0.0.0", "::"}  # noqa: S104 (never bound)
+                return f"http://{'127.0.0.1' if everywhere else published.address}:{published.port}"
+        return None
+
+    def as_node(self, number: int, host: str, url: str, data: str | None, logs: str | None) -> Node:
+        """Return its entry in the topology, given the directories of data and logs on the host."""
+        verbs = container_verbs(self.id)
+        return Node(self.service, number, host, url, self._handle(), data, logs, verbs)
+
+    def as_sim(self, host: str, url: str) -> Sim:
+        """Return its entry in the topology, given the URL of the simulator's API."""
+        verbs = container_verbs(self.id)
+        return Sim(self.service, host, f"{url}/status", self._handle(), verbs=verbs)
+
+    def _handle(self) -> Handle:
+        return Handle(kind="container", id=self.id, name=self.name)
+
+
+class DockerProbe(Declared, frozen=True):
+    """What wk_host_probe found out about Docker. ``stale`` means that our project exists."""
+
+    problem: str | None = None
+    image_missing: bool = False
+    stale: bool = False
+    running: tuple[Container, ...] = ()
+
+
+class HostReport(Declared, frozen=True):
+    """The combined reports of wk_data, and of wk_compose or wk_processes, on one host.
+
+    ``programs`` has the sha256 of binaries by path, ``known_programs`` by image id and path.
+    """
+
+    data_bytes_at_start: int | None = None
+    programs: dict[str, str | None] = msgspec.field(default_factory=dict)
+    python: str = ""
+    image_id: str | None = None
+    image_built: bool = False
+    containers: tuple[Container, ...] = ()
+    known_programs: dict[str, str] = msgspec.field(default_factory=dict)
+    compose_config: str = ""
