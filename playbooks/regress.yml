@@ -1,6 +1,6 @@
 ---
 # Is head worse than base? -e base=<ref> -e head=<ref> -e stack_build_command='…'
-# -e wukongim_checkout=<repository>. Compares what a message costs, in short runs in turn.
+# -e wukongim_checkout=<repository>. Compares what a message costs, in short runs side by side.
 # If it is interrupted, the same command continues.
 - name: Regress
   hosts: wk_stack

@@ -28,7 +28,7 @@ from wktriage.core.model import SignalSet
 from wktriage.core.times import iso
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.text import show
-from wktriage.experiment import regress, statistics
+from wktriage.experiment import changes, statistics
 from wktriage.experiment.compare import fingerprint_of
 from wktriage.experiment.evaluation import compare
 from wktriage.experiment.registration import ALPHA, MinEffect
@@ -71,9 +71,7 @@ def main() -> int:
         return 2
     if asked.costs:
         print(*scatter(series), sep="\n")
-        called_worse = wrongly_worse(series, asked.comparisons, draw)
-        print(f"\nwktriage regress calls {called_worse:.1%} of equal builds worse")
-        return int(called_worse > FALSE_ALLOWED)
+        return 0
     honest = [print_rates(name, values, asked) for name, values in series.items()]
     return 0 if honest and all(honest) else 1
 
@@ -114,7 +112,7 @@ def variances(bundles: Sequence[Path], parts: int) -> Iterator[str]:
     runs = [list(split(Bundle.open(path), parts)) for path in bundles]
     yield f"| {len(runs)} runs, each in {parts} parts | within a run | between runs |"
     yield "| --- | --- | --- |"
-    for name in (*regress.DECIDING, *regress.TIMES):
+    for name in changes.DECIDING:
         values = [[number(part.value(name)) or 0.0 for part in run] for run in runs]
         middle = mean(mean(run) for run in values)
         within = mean(variance(run) for run in values)
@@ -142,31 +140,6 @@ def split(bundle: Bundle, parts: int) -> Iterator[SignalSet]:
                         _, nearest = min((abs(time - edge), file) for time, file in scrapes)
                         whole.write_bytes(gzip.decompress(nearest.read_bytes()))
             yield signals.compute(Bundle.open(copy))
-
-
-def wrongly_worse(
-    series: Mapping[str, Sequence[float]], comparisons: int, draw: random.Random
-) -> float:
-    """Return the share of comparisons of equal runs that ``regress`` would call worse."""
-    costs = {name: series[name] for name in regress.DECIDING}
-    runs, worse = min(map(len, costs.values())), 0
-    most = min(regress.MOST_REPEATS, runs // 2)
-    for _ in range(comparisons):
-        chosen = draw.sample(range(runs), 2 * most)
-        outcome = "unclear"
-        for repeats in range(regress.REPEATS, most + 1):
-            if outcome == "unclear":
-                base, head = chosen[:repeats], chosen[most : most + repeats]
-                outcome = regress.outcome_of(
-                    [
-                        regress.changed(name, [values[i] for i in base], [values[i] for i in head])[
-                            1
-                        ]
-                        for name, values in costs.items()
-                    ]
-                )
-        worse += outcome == "worse"
-    return worse / comparisons
 
 
 def print_rates(name: str, values: Sequence[float], asked: argparse.Namespace) -> bool:

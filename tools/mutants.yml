@@ -5,10 +5,10 @@
 # No mutant of these may survive.
 hard_stops:
   diagnosis.hard_stops: ["*"]
-  run.baseline: [gate, find_baseline, earlier_runs, missed_closely, _identity, _is_recent]
-  experiment.validation: [refusals, differing, _other_inputs, _isolated_first, _has_run]
+  run.baseline: [gate, needed, find_baseline, earlier_runs, missed_closely, _identity, _is_recent]
+  experiment.validation: [refusals, without_baseline, differing, _other_inputs, _isolated_first, _has_run]
   experiment.compare: [other_class, measured_mode]
-  experiment.runner: [_check_inputs]
+  experiment.runner: [check_inputs]
   experiment.verification: [semantics_problem, _unnamed]
 
 others:

@@ -15,13 +15,15 @@
     name: wukongim.triage.triage
   vars:
     triage_extra_vars: "{{ experiment_step.run }}"
+    triage_beside: "{{ experiment_step.beside | default({}) }}"
     triage_purpose: "{{ experiment_step.purpose | default('target') }}"
     triage_fail_on: never
 
 - name: Stop an experiment without a healthy baseline
   ansible.builtin.fail:
-    msg: "{{ baseline_found.msg }}. The same command continues once it is healthy."
+    msg: "{{ experiment_refusals[0] }}. The same command continues once it is healthy."
+  vars:
+    experiment_refusals: "{{ triage_runs | map(attribute='refused') | select }}"
   when:
     - experiment_step.purpose | default('') == 'experiment'
-    - wk_request.scenario != 'smoke-default'
-    - baseline_found.refused
+    - experiment_refusals | length > 0

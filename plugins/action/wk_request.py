@@ -15,6 +15,7 @@ from wktriage.plugin_support.extra_vars import typed_variables
 from wktriage.plugin_support.result_file import update_result
 from wktriage.request import code as codes
 from wktriage.request.request import check_names
+from wktriage.run import baseline
 from wktriage.run.record import RunPaths
 from wktriage.stack import builds, drivers
 from wktriage.stack.driver import Driver
@@ -23,6 +24,7 @@ from wktriage.stack.driver import Driver
 class ActionModule(TriageAction):
     ARGUMENTS = {
         "extra_vars": {"type": "dict", "default": {}},
+        "purpose": {"type": "str", "default": "target"},
         "needs_stack": {"type": "bool", "default": True},
         "only_check": {"type": "bool", "default": False},
         "attached": {"type": "bool", "default": False},
@@ -54,6 +56,7 @@ class ActionModule(TriageAction):
         return {
             "changed": built,
             "request": request.as_dict(),
+            "needs_baseline": baseline.needed(request, arguments["purpose"]),
             "attached": driver.attached,
             "stack_options": stack_options(typed),
             "ports": driver.ports(request),

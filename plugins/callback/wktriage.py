@@ -102,7 +102,7 @@ class CallbackModule(DefaultCallback):
         self._broken = False
         self._noting = False
         self._attached = False
-        self._run: RunPaths | None = None
+        self._runs: list[RunPaths] = []
         self._checkout: str | None = None
         self._stack: dict[str, str] | None = None
         self._pid = os.getpid()
@@ -180,7 +180,7 @@ class CallbackModule(DefaultCallback):
     def _heading(self, task: Any) -> str | None:
         if task.action.endswith(GLUE_ACTIONS):
             return None
-        topology = read_object(self._run.topology_file) if self._run else None
+        topology = read_object(self._runs[-1].topology_file) if self._runs else None
         nodes = len(topology["nodes"]) if topology else None
         return headings.heading(*place_of(task), nodes=nodes, attached=self._attached)
 
@@ -212,6 +212,7 @@ class CallbackModule(DefaultCallback):
         self._default("v2_runner_on_skipped", result)
 
     def v2_runner_item_on_ok(self, result: CallbackTaskResult) -> None:
+        self._remember(result.result)
         if not self._default("v2_runner_item_on_ok", result):
             self._warn(result)
 
@@ -283,7 +284,8 @@ class CallbackModule(DefaultCallback):
                 return
             self._noting = True
             try:
-                lines = interrupt(self._run)
+                runs: list[RunPaths | None] = [*self._runs] or [None]
+                lines = [line for run in runs for line in interrupt(run)]
             finally:
                 self._noting = False
             # Printing fails if the signal interrupts another print.
@@ -318,7 +320,8 @@ class CallbackModule(DefaultCallback):
     def _remember(self, result: Any) -> None:
         if isinstance(opened := result.get("paths"), dict) and opened.get("bundle"):
             bundle = Path(str(opened["bundle"]))
-            self._run = RunPaths(bundle.parent, bundle.name)
+            unfinished = [run for run in self._runs if run.pending_file.exists()]
+            self._runs = [*unfinished, RunPaths(bundle.parent, bundle.name)]
             self._checkout = result.get("checkout")
         self._stack = result.get("stack_options", self._stack)
         self._attached = result.get("attached", self._attached)

@@ -6,7 +6,7 @@ DOCUMENTATION:
   description:
     - >-
       Records the finished run, and returns the next one as RV(ignore:run), or the outcome if none is left. The extra
-      vars define the experiment.
+      vars define the experiment. RV(ignore:beside) is a second run for the same time, or empty.
     - >-
       Each step is saved in the case, so that the same command continues after an interruption.
       C(playbooks/tasks/next_run.yml) calls it.

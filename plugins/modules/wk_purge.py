@@ -35,16 +35,18 @@ def main() -> None:
     data_root, host_dir = module.params["data_root"], module.params["host_dir"]
     binaries = os.path.join(host_dir, ".processes", ".binaries")
     collected = evidence(host_dir)
+    # The second stack of a comparison has a data root of its own.
+    roots = [root for root in (data_root, data_root + "-beside") if wk_data_root.has_marker(root)]
     found = {
-        data_root: size(data_root) if wk_data_root.has_marker(data_root) else 0,
+        **{root: size(root) for root in roots},
         binaries: size(binaries),
         os.path.join(host_dir, ".work"): sum(map(size, collected)),
     }
     left = ["%.0f MB in %s" % (count / 1e6, place) for place, count in found.items() if count > 1e5]
     try:
         if not module.check_mode:
-            if wk_data_root.has_marker(data_root):
-                wk_data_root.wipe(data_root)
+            for root in roots:
+                wk_data_root.wipe(root)
             if os.path.lexists(binaries):
                 wk_supervisor.remove_directory(binaries)
             for folder in collected:

@@ -14,6 +14,10 @@ DOCUMENTATION:
       description: Extra vars of the run, instead of those of the command line.
       type: dict
       default: {}
+    purpose:
+      description: What the run is for. With its load, this decides whether it needs a baseline.
+      type: str
+      default: target
     needs_stack:
       description: Whether a stack will be started. Removing one needs no checkout.
       type: bool

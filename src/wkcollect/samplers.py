@@ -41,6 +41,8 @@ def start(run: Run) -> None:
             run.sample("health", interval, offset, sample_health, run, node, probe, path, timeout)
         run.sample("cluster", slow, turn + 2.4, sample_cluster, run, node)
         run.sample("metrics-series", series, turn + 3.45, sample_metrics, run, node)
+        if run.spec.get("idle_seconds"):
+            run.spawn("metrics-series", sample_idle_metrics, run, node)
     kinds = {target["handle"].get("kind") for target in run.targets}
     for index, target in enumerate(run.targets):
         offset = 0.35 + 0.5 * index / len(run.targets)
@@ -117,11 +119,30 @@ def sample_cluster(run: Run, node: Target, _slot: Slot) -> None:
     run.take("cluster", {"node": node["name"]}, fill)
 
 
-def sample_metrics(run: Run, node: Target, _slot: Slot) -> None:
+def sample_idle_metrics(run: Run, node: Target) -> None:
+    """Scrape a node twice between its start and the simulator's, ``idle_seconds`` apart."""
+    while not _ready(node):
+        if run.sampling_over.wait(0.3):
+            return
+    # The first second after the start is not idle yet.
+    for pause in (1.0, run.spec["idle_seconds"]):
+        if run.sampling_over.wait(pause) or run.window.latest:
+            return
+        sample_metrics(run, node, None, "idle")
+
+
+def _ready(node: Target) -> bool:
+    try:
+        return get(node["api_url"], "/readyz", limits.SLOW_PROBE_TIMEOUT)[0] == 200
+    except Unanswered:
+        return False
+
+
+def sample_metrics(run: Run, node: Target, _slot: Slot | None, folder: str = "series") -> None:
     """Store a node's /metrics compressed; failures before the window are ignored."""
     began = time.monotonic()
     label = f"node{node['id']}"
-    name = f"metrics/series/{label}/{int(run.clock.wall(began) * 1000)}.prom"
+    name = f"metrics/{folder}/{label}/{int(run.clock.wall(began) * 1000)}.prom"
     try:
         body = scrape(run, node)
     except Unanswered as failure:

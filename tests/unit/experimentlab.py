@@ -77,6 +77,8 @@ VERDICT: dict[str, Any] = {
         "falsified_if": "not (achieved_rate_ratio >= 0.95)",
     },
     "hard_stops": [],
+    "headline": "It is slow.",
+    "code_locations": [],
     "scenario": {"name": "custom", "mode": "clean"},
 }
 
@@ -234,9 +236,10 @@ class Lab:
         """Put the lab in place of reading and judging bundles."""
         for module in (runner, case_view, investigate):
             self.monkeypatch.setattr(module, "judge", self.judge)
-        self.monkeypatch.setattr(
-            baselines, "verdict_of", lambda path: self.judge(Bundle.open(path))
-        )
+        for module in (runner, baselines):
+            self.monkeypatch.setattr(
+                module, "verdict_of", lambda path: self.judge(Bundle.open(path))
+            )
         self.monkeypatch.setattr(
             catalogue_of, "compute", lambda bundle: signals(**self._signals(bundle.bundle_id))
         )
@@ -251,6 +254,11 @@ class Lab:
         healthy = shown.get("achieved_rate_ratio", 0.5) >= 0.95 and not shown.get("recv_errors")
         category = "healthy" if healthy else self.verdict["category"]
         verdict = {**self.verdict, "category": shown.get("category", category)}
+        verdict["signals"] = {name: {"value": value} for name, value in shown.items()}
+        if healthy:
+            verdict["code_locations"] = [
+                {**p, "is_cause": False} for p in verdict["code_locations"]
+            ]
         return verdict | {"bundle": bundle.bundle_id, "hard_stops": shown.get("hard_stops", [])}
 
     def _signals(self, bundle_id: str) -> dict[str, Any]:
@@ -274,7 +282,8 @@ class Lab:
             last = self.step(program, last, **asked)
             if not last["run"]:
                 break
-            self.run(last["run"])
+            for values in filter(None, (last["run"], last.get("beside"))):
+                self.run(values)
         return last
 
     def run(self, values: Mapping[str, Any]) -> None:

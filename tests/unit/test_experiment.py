@@ -14,7 +14,7 @@ from tests.unit.experimentlab import lab as lab
 
 from wktriage.core.errors import TriageError, UsageError
 from wktriage.experiment import case_view, validation
-from wktriage.experiment.case import Case
+from wktriage.experiment.case import Case, Subject
 from wktriage.experiment.registration import TamperedError
 from wktriage.request import code
 from wktriage.stack.builds import BuildError
@@ -282,7 +282,7 @@ def test_the_verdict_s_own_proposal_can_be_taken(lab: Lab) -> None:
 
 def test_a_case_is_private_and_stays_in_its_directory(tmp_path: Path) -> None:
     cases, outside = tmp_path / "cases", tmp_path / "outside"
-    case, second = (Case.create(cases, "Why ../is it slow?", {}) for _ in range(2))
+    case, second = (Case.create(cases, "Why ../is it slow?", Subject()) for _ in range(2))
     assert sorted(cases.iterdir()) == [case.directory, second.directory]
     case.keep("a.txt", b"a")
     assert not any(path.stat().st_mode & 0o077 for path in cases.rglob("*"))
@@ -291,7 +291,7 @@ def test_a_case_is_private_and_stays_in_its_directory(tmp_path: Path) -> None:
     with pytest.raises(TriageError):
         second.keep("a.txt", b"a")
     with pytest.raises(UsageError):
-        Case.create(cases, "Why?", {}, "../outside")
+        Case.create(cases, "Why?", Subject(), "../outside")
     assert list(outside.iterdir()) == []
     case.directory.rename(cases / "renamed")
     with pytest.raises(TamperedError):

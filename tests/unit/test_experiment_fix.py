@@ -124,6 +124,45 @@ def test_a_real_test_fails_before_and_passes_after(
     assert git(checkout, "status", "--short") == ""
 
 
+BENCHMARK = """package calc
+
+import "testing"
+
+var kept []byte
+
+func BenchmarkDouble(b *testing.B) {
+	for i := 0; i < b.N; i++ {
+		kept = make([]byte, 1024/Double(1))
+	}
+}
+"""
+
+
+@pytest.mark.go
+def test_a_real_benchmark_fails_above_its_limit(
+    checkout: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(gotest, "ATTEMPTS", 1)
+    (checkout / "bench_test.go").write_text(BENCHMARK)
+    command = "go test . -run ^$ -bench Double -benchtime 1000x"
+    results = {"400 B/op": "FAILED", "1 allocs/op": "PASSED", "1 MB/s": "NO_SUCH_TEST"}
+    for limit, result in results.items():
+        ran = gotest.run(checkout, "fix", command, None, limit)
+        assert ran.result is Result[result]
+        assert (verification.no_failure(ran, "") is None) is (result == "FAILED")
+    for words, wrong in ((command, None), (command, "small"), (COMMAND, "1 B/op")):
+        with pytest.raises(UsageError, match="limit"):
+            gotest.run(checkout, "fix", words, None, wrong)
+
+
+def test_what_a_test_prints_is_redacted(checkout: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    printed = "want 4\npassword=tangerine42\n"
+    monkeypatch.setattr(gotest.shutil, "which", lambda name: name)
+    monkeypatch.setattr(gotest, "_attempt", lambda *_: (Result.FAILED, ("p.A",), printed))
+    output = gotest.run(checkout, "base", COMMAND).output
+    assert ("want 4" in output, "tangerine" in output) == (True, False)
+
+
 @pytest.fixture
 def case(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> Case:
     """A case whose workload and configuration experiments are refuted."""
@@ -134,7 +173,7 @@ def case(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> Case:
         asked = {"variable": variable, "value": "512", "expect": "achieved_rate_ratio >= 0.95"}
         assert lab.play("experiment", control="control", **asked)["outcome"] == "refuted"
 
-    def run(checkout: Path, ref: str, command: str, tests_from: str | None) -> gotest.TestRun:
+    def run(checkout: Path, ref: str, command: str, *_: Any) -> gotest.TestRun:
         result = Result.FAILED if ref == "base" else Result.PASSED
         return gotest.TestRun(command, ref, "a" * 40, result, ("x.T",), "got 3, want 4\n")
 

@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 import json
-from collections import Counter
 from collections.abc import Callable, Mapping
 from pathlib import Path
-from statistics import mean
 from typing import Any
 
 import pytest
@@ -16,8 +14,16 @@ from tests.unit.experimentlab import lab as lab
 
 from wktriage.core import git
 from wktriage.core.errors import UsageError
+from wktriage.core.model import Citation
 from wktriage.diagnosis.proposals import Part, Proposal
-from wktriage.experiment import gotest, investigate, regress, run_index, verification
+from wktriage.experiment import (
+    finding,
+    gotest,
+    investigate,
+    light_load,
+    run_index,
+    verification,
+)
 from wktriage.experiment.gotest import Result, TestRun
 from wktriage.stack.builds import BuildError
 
@@ -298,23 +304,19 @@ def test_revisions_are_compared_by_what_a_message_costs(
     lab: Lab, repository: Repository, signal: str, change: float, outcome: str, code: int
 ) -> None:
     def shows(run: Mapping[str, Any]) -> dict[str, Any]:
-        # Equal runs differ by 1 % in all; latency by far more.
+        # Equal runs differ by 1 % in all.
         noise = 1 + 0.005 * (len(lab.ran) % 3 - 1)
         costs = dict.fromkeys(COSTS, 100.0 * noise)
         if run["code"] == repository.commits[-1] and signal:
             costs[signal] *= change
-        # The second run meets a full host: it does not count.
-        busy = 1.0 if len(lab.ran) == 2 else 0.7
-        return {"host_cpu_busy": busy, "send_server_latency_mean": 0.1 * len(lab.ran), **costs}
+        return {"host_cpu_busy": 0.7, **costs}
 
     lab.shows = shows
     ended = lab.play("regress", **repository.asked(base=repository.commits[0], head="main"))
     assert (ended["outcome"], ended["tell"]["exit_code"]) == (outcome, code)
-    assert len(lab.ran) == 7
-    sides = [run["code"] == repository.commits[0] for run in lab.ran]
-    assert sides == [True, False, False, False, True, True, False]
-    kept = json.loads(lab.case().evidence("regress.json").read_text())
-    assert {row["signal"] for row in kept["rows"] if row["change"] == outcome} >= {signal} - {""}
+    kept = json.loads(lab.case().evidence("comparison.json").read_text())
+    moved = {row["comparison"]["signal"] for row in kept["rows"] if row["change"] == outcome}
+    assert moved == ({signal} if signal else {*COSTS})
 
 
 @pytest.mark.parametrize(("good", "bad"), [(0, 8), (8, 0)])
@@ -327,7 +329,7 @@ def test_the_commit_that_changed_a_cost_is_named_without_an_expectation(
     ended = lab.play("bisect", **asked)
     assert (ended["outcome"], ended["tell"]["exit_code"]) == ("named", 0)
     assert f"{repository.commits[6][:12]} commit6" in ended["tell"]["message"]
-    assert len(lab.ran) <= 6 + 4
+    assert len(lab.ran) <= 5 * 4
     lab.shows = costs_of(lab, repository, since=9)
     ended = lab.play("bisect", case="nothing-changed", **asked)
     assert (ended["outcome"], ended["tell"]["exit_code"]) == ("like_good", 3)
@@ -353,15 +355,15 @@ def test_a_history_has_a_row_for_each_revision_and_names_where_a_cost_changed(
     lab.monkeypatch.setattr(StandIn, "unbuildable", (commits[2],))
     lab.shows = costs_of(lab, repository, since=since)
     some = repository.asked(refs=f"{commits[0]}..main", every="3")
-    assert lab.play("history", **some)["outcome"] == "unclear"
+    assert lab.play("history", **some)["outcome"] == "changed"
     assert {run["code"] for run in lab.ran} == {commits[n] for n in (1, 4, 7, 8)}
     everything = repository.asked(refs=f"{commits[0]},{commits[0]}..main")
     assert lab.play("history", most=2, **everything)["run"]  # interrupted: it goes on
     ended = lab.play("history", **everything)
     assert (ended["outcome"], ended["tell"]["exit_code"]) == ("changed", 0)
-    # Of each revision there is one run, and one more of that which was interrupted.
     assert {run["code"] for run in lab.ran} == {*commits} - {commits[2]}
-    assert len(lab.ran) == len(commits)
+    assert lab.step("history", {}, **everything)["run"] == {}
+    assert f"{commits[since - 1][:12]}..{commits[since][:12]}" in str(ended["outcome_lines"])
     kept = json.loads(lab.case().evidence("history.json").read_text())
     assert [row["commit"] for row in kept["rows"]] == commits
     assert [row["commit"] for row in kept["rows"] if row["problem"]] == [commits[2]]
@@ -374,8 +376,8 @@ def test_a_history_has_a_row_for_each_revision_and_names_where_a_cost_changed(
 
 @pytest.mark.parametrize(
     ("broken", "outcome", "code"),
-    [(range(9), "unclear", 4), ((2, 3), "unclear", 4), ((8,), "unclear", 4), ((2,), "same", 0)],
-    ids=["all", "too many", "the newest", "one in between"],
+    [(range(9), "unclear", 4), ((0,), "unclear", 4), ((8,), "unclear", 4), ((2,), "same", 0)],
+    ids=["all", "the oldest", "the newest", "one in between"],
 )
 def test_a_history_does_not_call_the_same_what_it_could_not_build(
     lab: Lab, repository: Repository, broken: Any, outcome: str, code: int
@@ -387,14 +389,15 @@ def test_a_history_does_not_call_the_same_what_it_could_not_build(
     assert (ended["outcome"], ended["tell"]["exit_code"]) == (outcome, code)
     assert "it does not build" in str(ended["outcome_lines"])
     lab.monkeypatch.setattr(StandIn, "unbuildable", ())
-    assert repository.commits.index(lab.step("history", {}, **asked)["run"]["code"]) in broken
+    again = lab.step("history", {}, **asked)
+    assert any(repository.commits.index(again[run]["code"]) in broken for run in ("run", "beside"))
 
 
 @pytest.mark.parametrize(
     ("program", "asked"),
     [
-        ("history", {"refs": "main"}),
-        ("regress", {"base": "commit0", "head": "main"}),
+        ("history", {"refs": "commit7,main"}),
+        ("regress", {"base": "commit0", "node_env": {"WK_CLUSTER_JOIN_TOKEN": "tangerine"}}),
         ("bisect", {"good": "commit0", "bad": "main"}),
         ("investigate", load(code="main", node_env={"WK_CLUSTER_JOIN_TOKEN": "tangerine"})),
     ],
@@ -412,11 +415,20 @@ def test_a_case_stores_no_secret(
         lab.play(program, case=lab.case().id, **{**asked, "stack_build_command": None})
 
 
-def test_a_run_whose_host_was_not_measured_is_replaced(lab: Lab, repository: Repository) -> None:
-    usual = costs_of(lab, repository, since=9)
-    lab.shows = lambda run: usual(run) | {"host_cpu_busy": None if len(lab.ran) == 2 else 0.7}
-    assert lab.play("regress", **repository.asked(base="commit0", head="main"))["outcome"] == "same"
-    assert len(lab.ran) == 7
+def test_the_commit_that_fails_at_a_light_load_is_named(lab: Lab, repository: Repository) -> None:
+    lab.shows = lambda run: {
+        **costs_of(lab, repository, since=9)(run),
+        "run_failed": repository.commits.index(run["code"]) >= 3,
+    }
+    ended = lab.play("bisect", **repository.asked(good="commit0", bad="main"))
+    assert ended["outcome"] == "named"
+    assert repository.commits[3][:12] in ended["tell"]["message"]
+
+
+def test_a_history_reports_no_change_of_the_machine(lab: Lab, repository: Repository) -> None:
+    lab.shows = lambda run: dict.fromkeys(COSTS, 1.0 if len(lab.ran) <= 8 else 6.0)
+    assert lab.play("history", **repository.asked(refs="commit0..main"))["outcome"] == "same"
+    assert len(lab.ran) == 2 * 7
 
 
 def test_a_commit_whose_runs_were_disturbed_is_tried_again(
@@ -433,19 +445,6 @@ def test_a_commit_whose_runs_were_disturbed_is_tried_again(
     assert [bool(each.stopped) for each in lab.case().experiments] == [True, False]
 
 
-def test_a_function_that_takes_more_cpu_time_shows_although_the_machine_was_faster() -> None:
-    def run(samples: int, new: int) -> Counter[str]:
-        return Counter({f"{regress.MODULE}pkg.old{n}": samples + n for n in range(20)}) + Counter(
-            {f"{regress.MODULE}pkg.new": new}
-        )
-
-    base = [run(samples, 0) for samples in (70, 64, 72)]
-    costs = regress.at_equal_speed(base, [run(60, 70), run(66, 75), run(62, 73)])
-    assert costs is not None
-    assert [round(mean(side), 2) for side in costs] == [1.0, 1.05]
-    assert regress.at_equal_speed(base, [run(60, 0), run(66, 0), run(62, 0)]) is None
-
-
 def test_documentation_is_compared_without_a_run(lab: Lab, repository: Repository) -> None:
     commit(repository.directory, "docs", README_md="read me")
     ended = lab.play("regress", **repository.asked(base=repository.commits[-1], head="main"))
@@ -460,7 +459,7 @@ def fixed(lab: Lab, repository: Repository, monkeypatch: pytest.MonkeyPatch) -> 
     lab.control()
     lab.play("experiment", control="control", proposal="1")
 
-    def run(checkout: Path, ref: str, command: str, tests_from: str | None = None) -> TestRun:
+    def run(checkout: Path, ref: str, command: str, *_: Any) -> TestRun:
         result = Result.PASSED if ref == repository.commits[-1] else Result.FAILED
         return TestRun(command, ref, ref, result, ("x.T",), "queue holds 9, wanted 8\n")
 
@@ -527,3 +526,125 @@ def test_a_fix_that_fails_its_test_or_its_build_is_not_run(
     other = TestRun("", "", "", Result.PASSED, ("x.Another",), "")
     lab.monkeypatch.setattr(gotest, "run", lambda *_: other)
     assert lab.step("verify", {}, **{**fixed, "fix_ref": "commit4"})["outcome"] == "not_verified"
+
+
+# -- from a line of code to its fix ---------------------------------------------------------------
+
+PLACE = {
+    "kind": "lock",
+    "function": "example.org/message.(*App).send",
+    "file": "message/send.go",
+    "line": 488,
+    "share": 0.9,
+    "per_message": 2.1,
+    "nodes": [],
+    "callers": [],
+    "error": None,
+    "is_cause": True,
+    "text": "Sends wait for a lock.",
+    "citations": [Citation("pprof/node1-goroutine.txt", "0" * 64).as_dict()],
+}
+
+
+@pytest.fixture
+def eligible(lab: Lab, repository: Repository, proposals: list[Proposal]) -> Callable[..., bool]:
+    """Investigates a run whose verdict names a line; returns whether code may be changed then."""
+    proposals.clear()
+    lab.verdict |= {
+        "category": "server_hot_path",
+        "component": "gateway",
+        "code_locations": [PLACE],
+    }
+    lab.monkeypatch.setattr(light_load, "proposals", lambda control: proposals)
+
+    def run(checkout: Path, ref: str, command: str, *_: Any) -> TestRun:
+        result = Result.FAILED if ref == repository.commits[0] else Result.PASSED
+        return TestRun(command, ref, ref, result, ("x.T",), "took 2 s\n")
+
+    def investigated(
+        shares: Any = (0.4, 0.5), busy: float = 0.5, control: Any = (), **asked: Any
+    ) -> bool:
+        seen = iter(shares)
+        lab.monkeypatch.setattr(light_load, "share_of", lambda *_: next(seen))
+        lab.shows = lambda run: {"achieved_rate_ratio": 0.5, "host_cpu_busy": busy}
+        lab.control(**dict(control))
+        lab.play("investigate", bundle="control", **asked)
+        test = {"regression_test": "go test . -run T", "wukongim_checkout": "."}
+        test |= {"base": repository.commits[0], "semantics": "Only a lock is taken out."}
+        return all(condition.met for condition in verification.eligible(lab.case(), test))
+
+    lab.monkeypatch.setattr(gotest, "run", run)
+    return investigated
+
+
+@pytest.mark.parametrize(
+    ("shares", "busy", "outcome"),
+    [
+        ((0.4, 0.5), 0.5, "supported"),
+        ((0.1, 0.0), 0.5, "refuted"),
+        ((0.4, 0.1), 0.5, "inconclusive"),
+        ((0.4, None), 0.5, "inconclusive"),
+        ((0.4, 0.5), 1.0, "inconclusive"),
+    ],
+)
+def test_a_line_that_stays_at_a_light_load_may_be_changed(
+    lab: Lab, eligible: Callable[..., bool], shares: Any, busy: float, outcome: str
+) -> None:
+    assert eligible(shares, busy) is (outcome == "supported")
+    assert lab.case().document.place.outcome == outcome
+    assert [run["rate"] for run in lab.ran[:2]] == ["0.1/s"] * 2
+    assert (len(lab.ran) == 2) is (outcome == "supported")
+
+
+@pytest.mark.parametrize(
+    ("setting", "may_change", "allowed", "experiments"),
+    [
+        ("WK_GATEWAY_RUNTIME_ASYNC_SEND_WORKERS", "workload", False, 0),
+        ("WK_GATEWAY_RUNTIME_ASYNC_SEND_WORKERS", "workload,configuration", True, 1),
+        ("WK_CLUSTER_CHANNEL_RPC_WORKERS", "workload,configuration", True, 0),
+    ],
+)
+def test_only_a_setting_that_governs_the_line_is_ruled_out_first(
+    lab: Lab,
+    eligible: Callable[..., bool],
+    proposals: list[Proposal],
+    setting: str,
+    may_change: str,
+    allowed: bool,
+    experiments: int,
+) -> None:
+    proposals += [USERS, proposal(setting, 0.1, "config", to=512)]
+    assert (eligible(may_change=may_change), len(lab.case().experiments)) == (allowed, experiments)
+
+
+@pytest.mark.parametrize("stop", ["client_is_the_limit", "isolate_before_mixed"])
+def test_a_line_does_not_get_past_a_hard_stop(stop: str) -> None:
+    verdict = {"code_locations": [PLACE], "hard_stops": [], "category": "server_hot_path"}
+    assert light_load.suspect(verdict, None) == PLACE
+    assert (
+        light_load.suspect({**verdict, "hard_stops": [{"id": stop, "text": "No."}]}, "send") is None
+    )
+    with pytest.raises(UsageError, match="function"):
+        light_load.suspect({**verdict, "code_locations": [{**PLACE, "is_cause": False}]}, "send")
+
+
+@pytest.mark.parametrize(
+    ("factor", "unhealthy", "outcome"),
+    [(0.8, None, "verified"), (1.0, None, "not_verified"), (0.8, "custom", "not_verified")],
+)
+def test_a_function_of_a_healthy_run_is_made_cheaper_and_recorded(
+    lab: Lab,
+    repository: Repository,
+    eligible: Callable[..., bool],
+    factor: float,
+    unhealthy: str | None,
+    outcome: str,
+) -> None:
+    assert eligible(control={"achieved_rate_ratio": 1.0}, function="send")
+    (repository.directory / "code.go").write_text("package x // fixed\n")
+    lab.shows = lambda run: {
+        "cost_allocated": 1.0 if run["code"] in repository.commits else factor,
+        "achieved_rate_ratio": 0.5 if (run["scenario"], run["users"]) == (unhealthy, 1000) else 1.0,
+    }
+    assert lab.play("verify", **repository.asked(case=lab.case().id))["outcome"] == outcome
+    assert "send.go:488" in finding.section_of(lab.case())

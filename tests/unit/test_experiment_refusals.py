@@ -15,7 +15,7 @@ from wktriage.core.paths import PROJECT
 from wktriage.diagnosis import eligibility
 from wktriage.diagnosis.text import POSSIBLE, confidence_word
 from wktriage.experiment import validation, verification
-from wktriage.experiment.case import Case
+from wktriage.experiment.case import Case, Subject
 from wktriage.request.code import CLEAN_DIFF
 
 SYNC, REPLICAS = "WK_CLUSTER_COMMIT_COORDINATOR_SYNC", "WK_CLUSTER_GROUP_REPLICA_N"
@@ -141,7 +141,7 @@ def test_one_bundle_never_allows_a_code_change(
     assert (confidence_word(confidence) in first["text"]) == (server and not named)
     assert result["required_regression_test"].startswith("none") != server
     # A case comes to the same result.
-    case = Case.create(lab.root, "Why?", {})
+    case = Case.create(lab.root, "Why?", Subject())
     verdict = {**VERDICT, "category": category, "component": component, "confidence": confidence}
     case.keep("verdict.json", json.dumps(verdict).encode())
     condition = verification.eligible(case, {})[0]

@@ -308,32 +308,6 @@ def test_the_noise_floor_is_what_equal_sides_rarely_exceed() -> None:
     assert statistics.noise_floor(values, 1) == floor
 
 
-@pytest.mark.parametrize(
-    ("levels", "found"),
-    [
-        ([0] * 12, []),
-        ([0] * 4 + [9] * 3, []),
-        ([0] * 4 + [9] * 4, [4]),
-        # Neighbours differ by 1, so 4.5 standard errors are a step of 2.72.
-        ([0] * 6 + [2.65] * 6, []),
-        ([0] * 6 + [2.8] * 6, [6]),
-        ([9] + [0] * 11, [1]),
-        ([0] * 11 + [9], [11]),
-        ([0] * 6 + [20] * 2 + [90] * 6, [6, 8]),
-        ([90] * 6 + [20] * 2 + [0] * 6, [6, 8]),
-        # A single value inside the series is no level.
-        ([0] * 6 + [7] + [90] * 7, [7]),
-        ([90] * 6 + [7] + [0] * 7, [6]),
-    ],
-)
-def test_steps_in_a_series(levels: list[float], found: list[int]) -> None:
-    assert statistics.steps([100 + level + n % 2 for n, level in enumerate(levels)]) == found
-
-
-def test_a_constant_series_has_no_step() -> None:
-    assert statistics.steps([5.0] * 10) == []
-
-
 def test_seeds_draw_both_kinds_of_blocks() -> None:
     orders = {"".join(side[0] for side in registered(seed=n).order(2)) for n in range(20)}
     assert orders == {"cttc", "tcct"}

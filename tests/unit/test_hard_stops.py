@@ -65,17 +65,17 @@ def registered(lab: Lab, **control: Any) -> tuple[Case, Bench]:
 def experiment_ends(lab: Lab, control: Sequence[str] = (), run: Sequence[str] = ()) -> bool:
     case, bench = registered(lab, hard_stops=[{"id": name, "text": name} for name in control])
     lab.control("first", hard_stops=[{"id": name, "text": name} for name in run])
-    runner.take(case, "", 1, "first", bench)
+    runner.take(case, 1, [runner.finished("first", "", bench)], bench)
     return runner.next_run(case, 1, bench) is None
 
 
 def run_rejected(lab: Lab, *, treatment: bool = False, inputs: Any = INPUTS, **facts: Any) -> bool:
     case, bench = registered(lab)
     if treatment:
-        runner.take(case, "", 1, lab.control("first").bundle_id, bench)
+        runner.take(case, 1, [runner.finished(lab.control("first").bundle_id, "", bench)], bench)
     bundle(bench.runs_dir, "run", inputs, **facts)
     try:
-        runner.take(case, "", 1, "run", bench)
+        runner.take(case, 1, [runner.finished("run", "", bench)], bench)
     except TamperedError:
         return True
     return False

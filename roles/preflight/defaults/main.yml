@@ -5,3 +5,4 @@ preflight_needs_stack: true
 preflight_only_check: false
 # What to run instead of what was typed.
 preflight_extra_vars: {}
+preflight_purpose: target

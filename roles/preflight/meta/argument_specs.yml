@@ -13,6 +13,10 @@ argument_specs:
         type: bool
         default: true
         description: Whether a stack will be brought up.
+      preflight_purpose:
+        type: str
+        default: target
+        description: What the run is for (target, experiment, comparison, lab).
       preflight_extra_vars:
         type: dict
         default: {}

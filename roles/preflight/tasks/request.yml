@@ -10,6 +10,7 @@
   wukongim.triage.wk_request:
     needs_stack: "{{ preflight_needs_stack }}"
     only_check: "{{ preflight_only_check }}"
+    purpose: "{{ preflight_purpose }}"
     extra_vars: "{{ preflight_extra_vars }}"
   register: preflight_checked
   run_once: true

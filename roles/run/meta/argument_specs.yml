@@ -10,6 +10,10 @@ argument_specs:
         type: dict
         required: true
         description: The checked request, with the id of the bundle.
+      run_beside:
+        type: dict
+        default: {}
+        description: The request of a second run at the same time, with its own project, data root and ports.
       run_purpose:
         type: str
         default: target

@@ -40,7 +40,7 @@ _EVIDENCE = re.compile(
     + r"|window\.json|fingerprint\.json|env\.txt|git\.txt|compose-config\.yml"
     r"|config/(?:workload\.json|node\d+\.toml|dev-sim\.yaml)"
     r"|metrics/node\d+(?:-before)?\.prom"
-    r"|metrics/series/node\d+/\d+\.prom(?:\.gz)?"
+    r"|metrics/(?:series|idle)/node\d+/\d+\.prom(?:\.gz)?"
     r"|pprof/node\d+-(?:cpu\.pb\.gz|heap(?:-before|-after)?\.pb\.gz"
     r"|(?:onset-)?goroutine\.txt|goroutine-summary\.json)"
     r"|pprof/series/node\d+/(?:\d+|idle)\.pb\.gz"

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import os
+import shutil
 import subprocess
 import tempfile
 from collections.abc import Iterable, Iterator, Mapping
@@ -18,6 +19,8 @@ from wktriage.core.errors import InfraError, UsageError
 GIT_SECONDS = 120
 CODE = ("--", ".", ":(exclude)*.md")
 """Path arguments that exclude documentation."""
+WORKING_TREE = "working-tree"
+"""The ref that stands for a checkout with its uncommitted changes."""
 CHANGED_CAP = 50
 """Changed files that are listed with their hashes; ``status`` always lists all."""
 
@@ -81,10 +84,43 @@ def resolve(checkout: Path, ref: str) -> str:
     """Return the full hash of a ref's commit. Raises UsageError when there is none."""
     if not ref or ref.startswith("-"):
         raise UsageError(f"{ref!r} is not a git ref")
+    if ref == WORKING_TREE:
+        return _snapshot(checkout)
     done = run(checkout, "rev-parse", "--verify", "--quiet", f"{ref}^{{commit}}")
     if done.returncode != 0:
         raise UsageError(f"{checkout} has no commit {ref!r}")
     return done.stdout.decode().strip()
+
+
+def _snapshot(checkout: Path) -> str:
+    """Return a commit with the changed files and the new Go files of a checkout.
+
+    As with ``git stash create``, no file, branch or index changes. The same changes give the same
+    commit, so they are built only once.
+    """
+    head = resolve(checkout, "HEAD")
+    environment: dict[str, str] = {}
+
+    def git(*arguments: str) -> str:
+        done = run(checkout, *arguments, environment=environment)
+        if done.returncode != 0:
+            why = done.stderr.decode("utf-8", "replace").strip()[-300:]
+            raise UsageError(f"{checkout}: its changes can't be read ({why}): commit them")
+        return os.fsdecode(done.stdout).strip()
+
+    identity = {"NAME": "wktriage", "EMAIL": "", "DATE": git("log", "-1", "--format=%cI")}
+    with tempfile.TemporaryDirectory() as directory:
+        index = shutil.copy2(checkout / git("rev-parse", "--git-path", "index"), directory)
+        environment["GIT_INDEX_FILE"] = str(index)
+        for role in ("AUTHOR", "COMMITTER"):
+            environment |= {f"GIT_{role}_{name}": value for name, value in identity.items()}
+        git("add", "--update")
+        if git("ls-files", "--others", "--exclude-standard", "*.go"):
+            git("add", "*.go")
+        tree = git("write-tree")
+        if tree == git("rev-parse", "HEAD^{tree}"):
+            return head
+        return git("commit-tree", "--no-gpg-sign", "-p", head, "-m", "Uncommitted changes", tree)
 
 
 @dataclass(frozen=True)
@@ -158,7 +194,9 @@ def worktree(checkout: Path, commit: str) -> Iterator[Path]:
         yield path
 
 
-def run(checkout: Path, *arguments: str) -> subprocess.CompletedProcess[bytes]:
+def run(
+    checkout: Path, *arguments: str, environment: Mapping[str, str] | None = None
+) -> subprocess.CompletedProcess[bytes]:
     """Run git in a checkout; the caller checks the exit code.
 
     Raises InfraError when git is missing or takes longer than GIT_SECONDS.
@@ -169,7 +207,7 @@ def run(checkout: Path, *arguments: str) -> subprocess.CompletedProcess[bytes]:
             capture_output=True,
             timeout=GIT_SECONDS,
             check=False,
-            env={**os.environ, "LC_ALL": "C", "GIT_TERMINAL_PROMPT": "0"},
+            env={**os.environ, **(environment or {}), "LC_ALL": "C", "GIT_TERMINAL_PROMPT": "0"},
         )
     except (OSError, subprocess.TimeoutExpired) as exc:
         raise InfraError(f"git did not answer in {checkout}: {exc}") from exc

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any
+from typing import Any, Literal
 
 from wktriage.bundle import fingerprint
 from wktriage.bundle.bundle import Bundle
@@ -21,11 +21,24 @@ from wktriage.request.request import Request, StackHost, new_bundle_id
 from wktriage.run import planning
 from wktriage.stack import builds, drivers
 
-BETWEEN_SECONDS = 20
+BETWEEN_SECONDS = 8
 """Time between two runs, for preflight, verdict and report."""
 
-OVERHEAD = 75
+OVERHEAD = 50
 """Estimated seconds that a run takes beyond its window, used until a run has finished."""
+
+
+@dataclass(frozen=True)
+class Due:
+    """What to run next: the extra vars of one run, or of two that run at the same time.
+
+    They belong to the case itself, or to its experiment or comparison ``number`` (from 1).
+    """
+
+    what: str
+    runs: Sequence[Mapping[str, Any]]
+    part: Literal["case", "experiment", "comparison", "place"] = "case"
+    number: int = 0
 
 
 @dataclass(frozen=True)

@@ -1,37 +1,31 @@
 """Finds the commit that introduced a change, by binary search between a good and a bad one.
 
 With an expectation, each step is an experiment against the good commit. Without one, commits are
-compared by cost per message, which takes one or two runs each. Commits that don't build or stay
+compared with it by cost per message and latency, side by side. Commits that don't build or stay
 unclear are skipped. The good commit may be newer than the bad one.
 """
 
 from __future__ import annotations
 
-import json
 import math
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
-from statistics import mean, stdev
-from typing import Any
 
 from msgspec.structs import replace
 
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.readers.jsonl import number
 from wktriage.core import git
 from wktriage.core.errors import UsageError
 from wktriage.core.model import Tri
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.text import show
-from wktriage.experiment import regress, runner
-from wktriage.experiment.bench import Bench
-from wktriage.experiment.case import Answer, Case, find_or_create
-from wktriage.experiment.evaluation import Outcome, known
-from wktriage.experiment.hypothesis import MIN_EFFECT
+from wktriage.experiment import changes, comparison, runner
+from wktriage.experiment.bench import Bench, Due
+from wktriage.experiment.case import Answer, Case, CommitComparison, Run, find_or_create
+from wktriage.experiment.evaluation import Outcome
 from wktriage.experiment.options import Options
 from wktriage.experiment.registration import parse
-from wktriage.experiment.runner import Due
 from wktriage.request import code as codes
 from wktriage.stack.builds import BuildError
 
@@ -39,9 +33,6 @@ MOST_TRIES = 3
 """Attempts at a commit before it counts as undecided."""
 MOST_REPEATS = 12
 """Runs per side before a commit counts as undecided."""
-SURE, LEAST_SCATTER = 2.5, 0.008
-"""A commit is good or bad once its cost is this many standard errors from the midpoint of the good
-and the bad one. The standard deviation is taken to be at least this share of the midpoint."""
 SKIPPED = "skipped-"
 """Prefix of files with the output of failed builds."""
 
@@ -64,17 +55,7 @@ def begin(options: Options, bench: Bench, *, dry: bool = False) -> Case | None:
             f"no commit between {good.ref} and {bad.ref} changes code, or neither is an ancestor "
             "of the other"
         )
-    request: dict[str, Any] = {
-        "program": "bisect",
-        "good": good.commit,
-        "bad": bad.commit,
-        "expect": options.expect,
-        "min_effect": options.min_effect or MIN_EFFECT,
-        "build": codes.digest(good.command),
-    }
-    if options.expect is None:
-        run = {**regress.WINDOW, **options.load}
-        request |= {"base": good.commit, "head": bad.commit, "run": run}
+    request = options.subject("bisect", good.commit, bad.commit)
     what = f"made {options.expect} differ" if options.expect else "changed the cost per message"
     question = f"Which commit between {options.good} and {options.bad} {what}?"
     return find_or_create(Path(options.cases_dir), options.case, request, question, dry=dry)
@@ -86,14 +67,14 @@ def step(case: Case, options: Options, bench: Bench, _left: float) -> Due | Answ
     Raises BuildError when the good or the bad commit doesn't build, and UsageError when the good
     one doesn't meet the expectation.
     """
-    good, bad = (str(case.document.request[name]) for name in ("good", "bad"))
+    good, bad = case.document.request.commits
     commits = _between(Path(bench.code(good).repository), good, bad)
     if options.expect is None:
         return _by_cost(case, commits, options, bench)
     if not case.document.runs:
         case.keep(*bench.build(good))
         values = {**options.run, codes.CODE: good}
-        return Due(f"run the good commit {good[:12]}", bench.named(values))
+        return Due(f"run the good commit {good[:12]}", [bench.named(values)])
     control = case.document.runs[0].bundle.open(bench.runs_dir)
     latest = len(case.experiments)
     if latest:
@@ -135,49 +116,50 @@ def step(case: Case, options: Options, bench: Bench, _left: float) -> Due | Answ
 def _by_cost(
     case: Case, commits: Mapping[str, str], options: Options, bench: Bench
 ) -> Due | Answer:
-    """Return the next run, or the commit that changed the cost per message.
+    """Return the next runs, or the commit that changed a cost or the latency.
 
-    Good and bad are compared first. The cost that differs most between them then decides whether
-    a commit is good or bad.
+    The good commit is compared with the bad one first, then with one in between at each step.
     """
-    compared = case.evidence(regress.ANSWER)
-    if not compared.is_file():
-        due = regress.step(case, options, bench, 0)
-        if isinstance(due, Due):
-            return due
-        if due.outcome not in regress.MOVED:
-            return replace(due, outcome="like_good" if due.outcome == "same" else "undecided")
-    rows = json.loads(compared.read_text())["rows"]
-    cost = max(
-        (row for row in rows if row["signal"] in regress.DECIDING), key=lambda row: row["least"]
-    )
-    costs = {
-        what: known([number(seen.value(cost["signal"])) for _, seen in runs])
-        for what, runs in regress.counted(case, bench).items()
-    }
-    good, bad = costs["base"], costs["head"]
-    middle = (mean(good) + mean(bad)) / 2
-    scatter = max(stdev(good), stdev(bad), LEAST_SCATTER * middle)
-    runs = Counter(run.what.split()[0] for run in case.document.runs)
+    good, bad = case.document.request.commits
+    whole = comparison.step(case, (good, bad), options.run, options, bench)
+    if isinstance(whole, Due):
+        return whole
+    if (outcome := whole.result.outcome) not in changes.MOVED:
+        return replace(whole.result, outcome="like_good" if outcome == "same" else "undecided")
     is_bad: dict[str, bool | None] = {}
-    for commit in commits:
-        values = costs.get(commit[:12], [])
-        distance = abs(mean(values) - middle) * math.sqrt(len(values)) if values else 0.0
-        if distance >= SURE * scatter:
-            is_bad[commit] = (mean(values) > middle) == (mean(bad) > middle)
-        elif runs[commit[:12]] >= MOST_TRIES:
-            is_bad[commit] = None
-    found = _narrowed(case, commits, is_bad)
-    if isinstance(found, Answer):
-        seen = f"{cost['title']}: {cost['base']} at the good commit, {cost['head']} at the bad one."
-        return replace(found, why=f"{found.why} {seen}")
-    try:
-        case.keep(*bench.build(found))
-    except BuildError as exc:
-        case.keep(f"{SKIPPED}{exc.commit}.txt", exc.output)
-        return _by_cost(case, commits, options, bench)
-    asked = {**regress.WINDOW, **options.run, codes.CODE: found}
-    return Due(f"{found[:12]} run {runs[found[:12]] + 1}", bench.named(asked))
+    while not isinstance(found := _narrowed(case, commits, is_bad), Answer):
+        try:
+            compared = comparison.step(case, (good, found), options.run, options, bench)
+        except BuildError as exc:
+            if exc.commit != found:
+                raise
+            case.keep(f"{SKIPPED}{found}.txt", exc.output)
+            continue
+        if isinstance(compared, Due):
+            return compared
+        is_bad[found] = _like_bad(compared, whole)
+    answer = replace(found, details=(whole.result.why, *comparison.findings(whole)))
+    changes.publish(case, answer, comparison.method(whole), whole.sides, whole.rows, bench.runs_dir)
+    return answer
+
+
+def _like_bad(compared: CommitComparison, whole: CommitComparison) -> bool | None:
+    """Return whether a commit has most of the bad one's clearest change; None if that's unclear."""
+
+    def fails(runs: Sequence[Run]) -> set[bool]:
+        return {run.failure is not None for run in runs}
+
+    good, bad, this = map(fails, (*whole.sides, compared.sides[1]))
+    if good != bad:
+        return True if this == bad else False if this == good else None
+    moved = (r.comparison for r in changes.deciding(whole.rows) if r.change == whole.result.outcome)
+    clearest = max(moved, key=lambda each: abs(each.shift or 0.0) / each.min_effect)
+    own = next((r.comparison for r in compared.rows if r.signal == clearest.signal), None)
+    if True in this or own is None or own.low is None or own.high is None or not clearest.shift:
+        return None
+    if all(own.low <= shift <= own.high for shift in (0.0, clearest.shift)):
+        return None
+    return (own.shift or 0.0) / clearest.shift > 0.5
 
 
 def _next(case: Case, commits: Mapping[str, str]) -> str | Answer:

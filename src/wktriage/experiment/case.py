@@ -11,17 +11,22 @@ Bundles are referred to by id and manifest hash; they and their verdicts never c
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
 from pathlib import Path
-from typing import Any, TypeVar
+from statistics import fmean
+from typing import Any, Literal, TypeVar
 
 import msgspec
 
 from wktriage.core import private_files
 from wktriage.core.errors import TriageError, UsageError
 from wktriage.core.times import utc_now
-from wktriage.experiment.evaluation import Evaluation, Outcome
-from wktriage.experiment.registration import BundleRef, Registration, Side, TamperedError
+from wktriage.diagnosis import signals
+from wktriage.diagnosis.code.location import named
+from wktriage.diagnosis.document import CodeLocation
+from wktriage.diagnosis.text import show
+from wktriage.experiment.evaluation import Comparison, Evaluation, Outcome, known
+from wktriage.experiment.registration import BundleRef, Registration, Side, TamperedError, Variable
+from wktriage.profiles.stacks import Frame
 
 T = TypeVar("T")
 NAME = "case.json"
@@ -33,20 +38,156 @@ _ID = re.compile(r"[a-z0-9][a-z0-9-]{0,62}\Z")
 
 
 class Run(msgspec.Struct, frozen=True):
-    """A finished run with its purpose. ``excluded`` says why it doesn't count; None if it does."""
+    """A finished run with its purpose. ``excluded`` says why it doesn't count; None if it does.
+
+    ``failure`` is the verdict's headline if it didn't carry its load. ``values`` are signals,
+    ``idle`` the costs per second without load, ``stops`` the texts of hard stops by their ids.
+    """
 
     bundle: BundleRef
     what: str
     category: str
     excluded: str | None = None
+    failure: str | None = None
+    values: dict[str, float] = {}
+    idle: dict[str, float] = {}
+    stops: dict[str, str] = {}
 
 
 class Answer(msgspec.Struct, frozen=True):
-    """The result of a search: a code, the reason, and possible next steps."""
+    """The result of a search: a code, the reason, possible next steps, and what else it found."""
 
     outcome: str
     why: str
     next: tuple[str, ...] = ()
+    details: tuple[str, ...] = ()
+
+
+Change = Literal["worse", "better", "same", "unclear"]
+
+
+class Row(msgspec.Struct, frozen=True):
+    """One signal of base and head, with its ``idle`` part and the functions behind a change."""
+
+    comparison: Comparison
+    change: Change
+    idle: tuple[float | None, float | None] = (None, None)
+    functions: tuple[str, ...] = ()
+
+    @property
+    def signal(self) -> str:
+        """The signal's name."""
+        return self.comparison.signal
+
+    @property
+    def title(self) -> str:
+        """The signal's name in a sentence."""
+        return signals.title(self.signal)
+
+    @property
+    def means(self) -> list[str]:
+        """The values of base and head, with their unit."""
+        sides = map(known, (self.comparison.control, self.comparison.treatment))
+        return [self._shown(fmean(side) if side else None) for side in sides]
+
+    @property
+    def difference(self) -> str:
+        """The change in percent."""
+        return self.comparison.amount(self.comparison.shift)
+
+    @property
+    def interval(self) -> str:
+        """The confidence interval of the change."""
+        ends = self.comparison.low, self.comparison.high
+        return "unknown" if None in ends else " to ".join(map(self.comparison.amount, ends))
+
+    @property
+    def idle_parts(self) -> str:
+        """The idle parts with their unit; empty if they were not measured."""
+        return ", ".join(map(self._shown, self.idle)) if any(self.idle) else ""
+
+    def _shown(self, value: float | None) -> str:
+        return show(value, signals.catalogue()[self.signal]["unit"])
+
+
+class CommitComparison(msgspec.Struct, frozen=True):
+    """Two commits, run ``together`` or in turn at a ``share`` of their scenario's load.
+
+    ``runs`` are in the order base, head, head, base. ``probes`` had a load that did not fit.
+    """
+
+    base: str
+    head: str
+    together: bool
+    share: float
+    runs: tuple[Run, ...] = ()
+    probes: tuple[Run, ...] = ()
+    rows: tuple[Row, ...] = ()
+    answer: Answer | None = None
+
+    @property
+    def pairs(self) -> int:
+        """How many pairs of runs have finished."""
+        return len(self.runs) // 2
+
+    @property
+    def sides(self) -> tuple[list[Run], list[Run]]:
+        """The runs of base and those of head."""
+        base = [run for place, run in enumerate(self.runs) if place % 4 in (0, 3)]
+        return base, [run for run in self.runs if run not in base]
+
+    @property
+    def result(self) -> Answer:
+        """Its answer, also before it has one."""
+        return self.answer or Answer("unclear", "The comparison has not finished.")
+
+
+class PlaceTest(msgspec.Struct, frozen=True):
+    """The test of a place in the code, registered before its first run.
+
+    With ``variable`` changed, each run must show the place with ``least_share`` or more.
+    ``settings`` may govern the place, so they have to be ruled out, too.
+    """
+
+    control: BundleRef
+    location: CodeLocation
+    variable: Variable
+    least_share: float
+    settings: tuple[str, ...]
+    registered_at: str
+    runs: tuple[Run, ...] = ()
+    shares: tuple[float | None, ...] = ()
+    outcome: Outcome | None = None
+    why: str = ""
+
+    @property
+    def name(self) -> str:
+        """Function and line, for a sentence."""
+        place = self.location
+        return named(Frame(place["function"], place["file"], place["line"], own=True)).strip()
+
+    @property
+    def expectation(self) -> str:
+        """What is changed and expected, as a sentence."""
+        share = show(self.least_share, "share")
+        return f"With {self.variable}, {self.name} must keep a share of {share}."
+
+
+class Subject(msgspec.Struct, frozen=True, omit_defaults=True):
+    """What a case is about. A command with the same subject continues the case.
+
+    ``build`` stands for the build command, ``run`` has the extra vars that define a run, and
+    ``asked`` all options of an investigation.
+    """
+
+    program: str = "experiment"
+    commits: tuple[str, str] = ("", "")
+    build: str = ""
+    schedule: str = ""
+    expect: str | None = None
+    min_effect: str | None = None
+    run: dict[str, Any] = {}
+    asked: dict[str, Any] = {}
 
 
 class Experiment(msgspec.Struct, frozen=True):
@@ -85,6 +226,13 @@ class Experiment(msgspec.Struct, frozen=True):
         """Its outcome; None while it is under way, or if it stopped early."""
         return self.judged.outcome if self.judged else None
 
+    @property
+    def answer(self) -> Answer:
+        """Its outcome with the reason, once no run is left."""
+        if self.judged is None:
+            return Answer("stopped", str(self.stopped))
+        return Answer(str(self.judged.outcome), self.judged.why)
+
     def runs_of(self, side: Side) -> list[Run]:
         """Return the runs of a side that count."""
         runs = zip(self.runs, self.sides(), strict=False)
@@ -94,8 +242,10 @@ class Experiment(msgspec.Struct, frozen=True):
         """Return the side of each run so far and of the next one. Disturbed runs are repeated."""
         order, sides = [*self.registration.order(self.repeats), Side.CONTROL], []
         place = 0
-        for run in self.runs:
-            sides.append(order[place])
+        for position, run in enumerate(self.runs):
+            # Side by side, both runs of a pair are excluded.
+            second = self.registration.together and run.excluded and position % 2
+            sides.append(order[place + bool(second)])
             place += run.excluded is None
         return [*sides, order[place]]
 
@@ -110,14 +260,16 @@ class Condition(msgspec.Struct, frozen=True):
 
 
 class CaseFile(msgspec.Struct, frozen=True):
-    """The contents of case.json. A command with the same ``request`` continues the case."""
+    """The contents of case.json."""
 
     id: str
     question: str
     created_at: str
-    request: dict[str, Any] = {}
+    request: Subject = Subject()
     runs: tuple[Run, ...] = ()
     experiments: tuple[Experiment, ...] = ()
+    place: PlaceTest | None = None
+    comparisons: tuple[CommitComparison, ...] = ()
     answer: Answer | None = None
     eligibility: tuple[Condition, ...] = ()
     verification: Answer | None = None
@@ -134,7 +286,7 @@ class Case:
 
     @classmethod
     def create(
-        cls, cases: Path, question: str, request: Mapping[str, Any], case_id: str | None = None
+        cls, cases: Path, question: str, request: Subject, case_id: str | None = None
     ) -> Case:
         """Create a case. The default id is the date and the question. Raises UsageError."""
         now = utc_now()
@@ -145,7 +297,7 @@ class Case:
             for n in (name, *(f"{name}-{i}" for i in range(2, 1000)))
             if n not in {path.name for path in cases.glob("*")}
         )
-        case = cls(cases / (case_id or next(free)), CaseFile("", question, now, dict(request)))
+        case = cls(cases / (case_id or next(free)), CaseFile("", question, now, request))
         if not _ID.match(case_id or "new"):
             raise UsageError(f"case={case_id}: must be lower-case letters, digits and hyphens")
         private_files.directory(case.directory)
@@ -226,11 +378,35 @@ class Case:
         self.save(experiments=tuple(experiments))
         return changed
 
+    def compared(self, base: str, head: str) -> CommitComparison | None:
+        """Return the comparison of two commits, if it has begun."""
+        same = (c for c in self.document.comparisons if (c.base, c.head) == (base, head))
+        return next(same, None)
+
+    def compare(self, comparison: CommitComparison) -> CommitComparison:
+        """Add a comparison, or replace the one of the same commits; write and return it."""
+        by_commits = {(c.base, c.head): c for c in (*self.document.comparisons, comparison)}
+        self.save(comparisons=tuple(by_commits.values()))
+        return comparison
+
+    @property
+    def control(self) -> BundleRef:
+        """The run that its first test started from. Raises UsageError if there was none yet."""
+        if self.document.place is not None:
+            return self.document.place.control
+        if not self.experiments:
+            raise UsageError(f"case {self.id} has no experiment yet")
+        return self.experiments[0].registration.control
+
     def bundles(self) -> list[BundleRef]:
         """Return the bundles that the case refers to, in order and without duplicates."""
         references = [run.bundle for run in self.document.runs]
         for each in self.experiments:
             references += [each.registration.control, *(run.bundle for run in each.runs)]
+        if place := self.document.place:
+            references += [place.control, *(run.bundle for run in place.runs)]
+        for compared in self.document.comparisons:
+            references += [run.bundle for run in (*compared.probes, *compared.runs)]
         return list({reference.bundle_id: reference for reference in references}.values())
 
 
@@ -252,7 +428,7 @@ def readable(directory: Path) -> list[Case]:
     return [case for _, case in cases(directory) if isinstance(case, Case)]
 
 
-def find(directory: Path, case_id: str | None, request: Mapping[str, Any]) -> Case | None:
+def find(directory: Path, case_id: str | None, request: Subject) -> Case | None:
     """Return the case with this id or, without an id, the newest one for the same request."""
     if case_id is not None:
         return Case.load(directory, case_id) if (directory / case_id / NAME).exists() else None
@@ -260,7 +436,7 @@ def find(directory: Path, case_id: str | None, request: Mapping[str, Any]) -> Ca
 
 
 def find_or_create(
-    directory: Path, case_id: str | None, request: Mapping[str, Any], question: str, *, dry: bool
+    directory: Path, case_id: str | None, request: Subject, question: str, *, dry: bool
 ) -> Case | None:
     """Return the case with this id or for the same request, or create one.
 

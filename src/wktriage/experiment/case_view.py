@@ -21,8 +21,8 @@ from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.signals import catalogue, title
 from wktriage.diagnosis.text import clean, show
 from wktriage.diagnosis.verdict import judge
-from wktriage.experiment import history, regress
-from wktriage.experiment.case import Case, Experiment, readable
+from wktriage.experiment import changes, comparison, history
+from wktriage.experiment.case import Answer, Case, Experiment, readable
 from wktriage.experiment.evaluation import Comparison, known
 from wktriage.experiment.registration import BundleRef, Registration, Side
 from wktriage.report import CaseLink, rendering, write_all
@@ -46,7 +46,7 @@ def status(case: Case) -> str:
         if answer is not None:
             return answer.outcome.replace("_", " ")
     if not document.experiments:
-        return "under way" if document.runs else "no experiment yet"
+        return "under way" if case.bundles() else "no experiment yet"
     last = document.experiments[-1]
     return f"experiment {len(document.experiments)}: {_outcome(last)}"
 
@@ -69,6 +69,7 @@ def experiment_lines(case: Case, number: int) -> list[tuple[str, str]]:
         ("hypothesis", registration.statement),
         ("changed", str(registration.variable)),
         ("expected", registration.expected),
+        ("runs", registration.schedule),
     ]
     if judged is not None:
         lines += [("seen", f"{judged.held}."), ("because", judged.why)]
@@ -84,17 +85,22 @@ def experiment_lines(case: Case, number: int) -> list[tuple[str, str]]:
     return [(label, clean(text, 600)) for label, text in lines]
 
 
-def answer_lines(case: Case) -> list[tuple[str, str]]:
+def answer_lines(case: Case, answer: Answer | None = None) -> list[tuple[str, str]]:
     """Return the answer of an investigation or a search, and the steps that led to it."""
-    document, answer = case.document, case.document.answer
+    document, answer = case.document, answer or case.document.answer
     lines = [("question", document.question)]
     if answer is not None:
-        lines.append(("outcome", answer.why))
+        lines += [("outcome", answer.why), *(("found", text) for text in answer.details)]
+    if place := document.place:
+        lines.append(("tried", f"{place.variable}: {place.outcome or 'under way'}"))
+    lines += [("compared", comparison.method(each)) for each in document.comparisons[-1:]]
     for run in document.runs:
         category = run.category.replace("_", " ")
         lines.append(("run", f"{run.what}: {category} ({run.bundle.bundle_id})"))
     for each in case.experiments:
         lines.append(("tried", f"{each.registration.variable}: {_outcome(each)}"))
+    if case.evidence(changes.COMMENT).is_file():
+        lines.append(("comment", str(case.evidence(changes.COMMENT))))
     lines += [("next", text) for text in (answer.next if answer is not None else ())]
     return [(label, clean(text, 600)) for label, text in lines]
 
@@ -110,6 +116,10 @@ def write(case: Case) -> Path:
         "show": show,
         "experiments": [_drawn(case, number + 1) for number in range(len(case.experiments))],
         "runs": [(run, _href(case, run.bundle)) for run in case.document.runs],
+        "method": comparison.method,
+        "href": lambda run: _href(case, run.bundle),
+        "weak": changes.WEAK,
+        "difference": changes.PAGE if case.evidence(changes.PAGE).is_file() else None,
         "style": style,
         "style_hash": style_hash,
         **_revisions(case),
@@ -191,7 +201,7 @@ def _plot(registration: Registration, comparison: Comparison) -> dict[str, Any]:
 def _revisions(case: Case) -> dict[str, Any]:
     """Return the template variables of a history: its rows, and a plot for each signal."""
     kept = history.read(case)
-    bundles = {run.bundle.bundle_id: run.bundle for run in case.document.runs}
+    bundles = {bundle.bundle_id: bundle for bundle in case.bundles()}
     places = {row.commit: place for place, row in enumerate(kept.rows)}
     courses = []
     for name in history.SIGNALS:
@@ -207,7 +217,7 @@ def _revisions(case: Case) -> dict[str, Any]:
             {
                 "signal": name,
                 "title": title(name),
-                "weak": name in regress.WEAK,
+                "weak": name in changes.WEAK,
                 "values": values,
                 "levels": levels,
                 "unit": catalogue()[name]["unit"],

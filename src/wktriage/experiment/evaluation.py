@@ -25,6 +25,19 @@ NO_MORE = "More runs won't help, since every treatment run has to meet the expec
 REQUIRED_COUNTERS = ("send_errors", "recv_errors")
 """Every run has these. Other error counters depend on the stack and the version of the servers."""
 
+SCATTER = {
+    "cost_cpu": 0.018,
+    "cost_allocations": 0.006,
+    "cost_allocated": 0.015,
+    "cost_calls": 0.015,
+    "cost_sent": 0.015,
+    "send_server_latency_mean": 0.07,
+    "delivery_delay": 0.1,
+}
+USUAL_SCATTER = 0.15
+"""Standard deviation of the ratio between equal builds that run side by side, by signal and for all
+others. ``python -m tools.comparisons`` measures it."""
+
 
 class Outcome(StrEnum):
     """The outcome of an experiment."""
@@ -51,6 +64,7 @@ class Comparison(msgspec.Struct, frozen=True):
     shift: float | None = None
     low: float | None = None
     high: float | None = None
+    paired: bool = False
 
     def change(self) -> Literal["more", "less", "same", "unclear"]:
         """Return the direction of the change, if it exceeds the minimum effect and the noise."""
@@ -75,7 +89,7 @@ class Comparison(msgspec.Struct, frozen=True):
             runs = min(len(known(self.control)), len(known(self.treatment)))
             chance = f"with {counted(runs, 'run')} per side, this may be chance"
             return f"{self.signal} changed by {self.amount(self.shift)}; {chance}"
-        noise = "noise not measured"
+        noise = "measured side by side" if self.paired else "noise not measured"
         if self.noise_floor is not None:
             noise = f"this host's own noise is {self.amount(self.noise_floor, '')}"
         return (
@@ -148,6 +162,8 @@ def evaluate(
     """
     alpha = statistics.next_level(registration.alpha, spent)
     level = statistics.attained(len(control), len(treatment), alpha)
+    if registration.together and len(treatment) > 1:
+        level = alpha
     later = statistics.next_level(registration.alpha, [*spent, level])
     expected = parse(registration.expected, "expect")
     falsified = parse(registration.falsified_if, "falsified_if")
@@ -167,7 +183,8 @@ def evaluate(
         one, other, noise = (
             [number(run.value(signal)) for run in side] for side in (control, treatment, equal_runs)
         )
-        comparison = compare(signal, one, other, registration.min_effect, alpha, noise)
+        scatter = SCATTER.get(signal, USUAL_SCATTER) if registration.together else None
+        comparison = compare(signal, one, other, registration.min_effect, alpha, noise, scatter)
         comparisons.append(comparison)
         parts.append(_measured(comparison, later, rises=rises))
     if level and all(falsified.evaluate(run).tri is Tri.YES for run in treatment):
@@ -188,15 +205,27 @@ def compare(
     min_effect: MinEffect,
     alpha: float,
     equal_runs: Sequence[float | None] = (),
+    scatter: float | None = None,
 ) -> Comparison:
     """Compare the values of both sides, one per run, at significance level ``alpha``.
 
-    The noise floor comes from ``equal_runs``, other runs with the control's inputs.
+    The noise floor comes from ``equal_runs``, other runs with the control's inputs. Runs that were
+    done side by side have a ``scatter`` instead: see SCATTER.
     """
     comparison = Comparison(
         signal, tuple(control), tuple(treatment), min_effect.relative, min_effect.size
     )
     left, right = known(control), known(treatment)
+    if scatter is not None:
+        both = zip(control, treatment, strict=True)
+        pairs = [(before, after) for before, after in both if before and after is not None]
+        if not pairs:
+            return comparison
+        unit = 1.0 if min_effect.relative else median(left)
+        middle, *ends = (unit * size for size in statistics.paired_interval(pairs, alpha, scatter))
+        comparison = replace(comparison, shift=middle, paired=True)
+        # One pair can't tell the sides from their places.
+        return replace(comparison, low=ends[0], high=ends[1]) if len(pairs) > 1 else comparison
     unit = abs(median(left)) if left and min_effect.relative else 1.0
     if min(len(left), len(right)) < 2 or not unit:
         return comparison
@@ -213,6 +242,8 @@ def _measured(comparison: Comparison, later: float, *, rises: bool) -> Part:
     outcome = _moved(comparison, rises=rises)
     if outcome is not Outcome.INCONCLUSIVE or comparison.shift is None:
         return outcome, f"{comparison}.", None
+    if comparison.paired:
+        return outcome, f"{comparison}.", 1
     left, right = known(comparison.control), known(comparison.treatment)
     size = MinEffect(comparison.min_effect, comparison.relative)
     floor = comparison.noise_floor

@@ -47,7 +47,10 @@ def record(case: Case, checkout: Path, *, dry: bool = False) -> tuple[str, str]:
 
 def section_of(case: Case) -> str:
     """Return the section about a case. Raises UsageError when it has no outcome."""
-    if not any(experiment.judged for experiment in case.experiments):
+    place = case.document.place
+    if not (place and place.outcome) and not any(
+        experiment.judged for experiment in case.experiments
+    ):
         raise UsageError(f"case {case.id}: no experiment has an outcome yet")
     template = rendering.templates("md").get_template("finding.md.j2")
-    return template.render(c=case.document, v=verdict_of(case))
+    return template.render(c=case.document, control=case.control, v=verdict_of(case))

@@ -19,7 +19,7 @@ from pathlib import Path
 
 import msgspec
 
-from wktriage.bundle.redaction import HIDDEN, redact_text
+from wktriage.bundle.redaction import HIDDEN, redact_output, redact_text
 from wktriage.core import cleanup, git
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.json_files import parse_object
@@ -28,6 +28,7 @@ ATTEMPTS = 5
 OUTPUT_CAP = 4 << 20
 _ENV = re.compile(r"(GO[A-Z0-9]*|CGO_ENABLED)=\S*\Z")
 _OWN = re.compile(r"--?(json|count|exec|toolexec|o|c)(=|\Z)")
+_LIMIT = re.compile(r"(\d+(?:\.\d+)?) ?([A-Za-z]\S*)\Z")
 _TESTS = (":(glob)**/*_test.go", ":(glob)**/testdata/**")
 
 
@@ -36,7 +37,7 @@ class Result(StrEnum):
 
     PASSED = "passed"
     FAILED = "failed"
-    NO_SUCH_TEST = "no test ran, because -run matches none"
+    NO_SUCH_TEST = "no test ran, because -run matches none, or no benchmark has the limit's unit"
     DOES_NOT_COMPILE = "it does not compile, which does not count as a failed test"
     CRASHED = "it crashed before a test could fail"
     TIMED_OUT = "it timed out, which does not count as a failed test"
@@ -47,7 +48,7 @@ class TestRun(msgspec.Struct, frozen=True):
     """The result of a regression test at one ref.
 
     ``tests`` are the failed tests, or else those that passed, as ``package.Test``. ``output`` is
-    what they printed, at most 4 MB.
+    what they printed, at most 4 MB. A benchmark fails above its ``limit``.
     """
 
     __test__ = False  # pytest: this is no test
@@ -58,13 +59,16 @@ class TestRun(msgspec.Struct, frozen=True):
     result: Result
     tests: tuple[str, ...]
     output: str
+    limit: str | None = None
 
 
 Attempt = tuple[Result, tuple[str, ...], str]
 """Result, deciding tests and their output."""
 
 
-def run(checkout: Path, ref: str, command: str, tests_from: str | None = None) -> TestRun:
+def run(
+    checkout: Path, ref: str, command: str, tests_from: str | None = None, limit: str | None = None
+) -> TestRun:
     """Run a ``go test`` command at ``ref`` of a checkout, ATTEMPTS times.
 
     A new test doesn't exist on the base yet, so test files (``_test.go``, ``testdata/``) are copied
@@ -72,16 +76,36 @@ def run(checkout: Path, ref: str, command: str, tests_from: str | None = None) -
     UsageError for an invalid ref or command, and InfraError if git or go is missing.
     """
     environment, words = command_words(command)
+    if (limit is not None) != any(
+        word.startswith(("-bench=", "--bench=")) or word in ("-bench", "--bench") for word in words
+    ):
+        raise UsageError(
+            "a benchmark (-bench) and its limit go together: add both, such as -e limit='500 B/op'"
+        )
+    if limit is not None and not _LIMIT.match(limit):
+        raise UsageError(
+            f"limit={limit}: must be a number with a unit of the benchmark, such as 2 allocs/op"
+        )
     if shutil.which("go") is None:
         raise InfraError("go is not on PATH: install Go to run the regression test")
     commit = git.resolve(checkout, ref)
     with git.worktree(checkout, commit) as directory:
         _add_tests(checkout, tests_from, directory)
-        seen = [_attempt(directory, words, environment) for _ in range(ATTEMPTS)]
+        seen = [_attempt(directory, words, environment, limit) for _ in range(ATTEMPTS)]
     result, tests, output = next((a for a in seen if a[0] is not Result.PASSED), seen[0])
     if len({(attempt[0], attempt[1]) for attempt in seen}) > 1:
         result = Result.FLAKY
-    return TestRun(command, ref, commit, result, tests, output[:OUTPUT_CAP])
+    return TestRun(
+        command,
+        ref,
+        commit,
+        result,
+        tests,
+        redact_output(output[:OUTPUT_CAP].encode("utf-8", "replace"), "", os.environ).decode(
+            "utf-8", "replace"
+        ),
+        limit,
+    )
 
 
 def command_words(command: str) -> tuple[dict[str, str], list[str]]:
@@ -109,10 +133,10 @@ def command_words(command: str) -> tuple[dict[str, str], list[str]]:
         )
     if taken := [word for word in words if _OWN.match(word)]:
         raise UsageError(f"regression_test {command!r}: leave out {taken[0]}")
-    return environment, [*words[:2], "-json", "-count=1", *words[2:]]
+    return environment, [*words[:2], "-json", "-count=1", "-benchmem", *words[2:]]
 
 
-def read_events(text: str) -> Attempt:
+def read_events(text: str, limit: str | None = None) -> Attempt:
     """Read the result of one attempt. Lines that aren't events count as output."""
     ended: dict[str, set[str]] = defaultdict(set)
     printed: dict[str, list[str]] = defaultdict(list)
@@ -135,6 +159,8 @@ def read_events(text: str) -> Attempt:
         return Result.DOES_NOT_COMPILE, (), rest
     if "panic: test timed out" in everything:
         return Result.TIMED_OUT, tuple(sorted(failed)), rest
+    if limit is not None and not failed and not ended["fail package"]:
+        return _benchmarks(everything, limit)
     for result, tests in ((Result.FAILED, failed), (Result.PASSED, ended["pass"])):
         if result is Result.PASSED and ended["fail package"]:
             return Result.CRASHED, tuple(sorted(ended["fail package"])), rest
@@ -142,6 +168,17 @@ def read_events(text: str) -> Attempt:
             shown = "".join(line for test in sorted(tests) for line in printed[test])
             return result, tuple(sorted(tests)), shown
     return Result.NO_SUCH_TEST, (), rest
+
+
+def _benchmarks(output: str, limit: str) -> Attempt:
+    """Compare each benchmark's result with a limit such as ``500 B/op``."""
+    most, unit = _LIMIT.findall(limit)[0]
+    line = rf"^(Benchmark\S*?)(?:-\d+)?\s+\d+\t.*?(\d+(?:\.\d+)?) {re.escape(unit)}(?!\S)"
+    results = dict(re.findall(line, output, re.MULTILINE))
+    above = {name: value for name, value in results.items() if float(value) > float(most)}
+    result = Result.FAILED if above else Result.PASSED if results else Result.NO_SUCH_TEST
+    lines = (f"{name}: {value} {unit}, the limit is {most}\n" for name, value in results.items())
+    return result, tuple(sorted(above or results)), "".join(lines)
 
 
 def _add_tests(checkout: Path, tests_from: str | None, directory: Path) -> None:
@@ -159,7 +196,9 @@ def _add_tests(checkout: Path, tests_from: str | None, directory: Path) -> None:
                 (directory / name).write_bytes((checkout / name).read_bytes())
 
 
-def _attempt(directory: Path, words: Sequence[str], environment: Mapping[str, str]) -> Attempt:
+def _attempt(
+    directory: Path, words: Sequence[str], environment: Mapping[str, str], limit: str | None
+) -> Attempt:
     # Output goes to a file, as it may not fit into memory. Go ends tests that hang (-timeout).
     with tempfile.TemporaryFile() as output, cleanup.process_group() as group:
         subprocess.run(
@@ -173,4 +212,4 @@ def _attempt(directory: Path, words: Sequence[str], environment: Mapping[str, st
             check=False,
         )
         output.seek(0)
-        return read_events(output.read(8 * OUTPUT_CAP).decode("utf-8", "replace"))
+        return read_events(output.read(8 * OUTPUT_CAP).decode("utf-8", "replace"), limit)

@@ -1,11 +1,12 @@
 """Measures the cost per message of many commits, and finds those that changed it.
 
-Each commit is run once, briefly, and its row is kept in the case. Later calls only run commits that
-have no row yet.
+Each revision is compared with the one before, side by side. One pair of runs is enough if it shows
+no change. Later calls only compare what is new.
 """
 
 from __future__ import annotations
 
+import dataclasses
 import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -14,26 +15,22 @@ from statistics import median
 import msgspec
 from msgspec.structs import replace
 
-from wktriage.bundle.readers.jsonl import number
 from wktriage.core import git
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis import signals
-from wktriage.experiment import regress
-from wktriage.experiment.bench import Bench
-from wktriage.experiment.case import Answer, Case, Run, find_or_create
+from wktriage.experiment import changes, comparison
+from wktriage.experiment.bench import Bench, Due
+from wktriage.experiment.case import Answer, Case, CommitComparison, find_or_create
+from wktriage.experiment.evaluation import known
 from wktriage.experiment.options import Options
-from wktriage.experiment.runner import Due
-from wktriage.experiment.statistics import FEWEST_OF_SERIES, steps
 from wktriage.report.verdict_text import counted
-from wktriage.request import code as codes
 from wktriage.stack.builds import BuildError
 
 ROWS = "history.json"
-WINDOW = {**regress.WINDOW, "duration": 20, "profile_seconds": 0}
 CLAIM = re.compile(r"^perf\b|optimi[sz]|faster", re.IGNORECASE)
-CLAIMS = 5
+CLAIMS = 3
 """Most claims to show for a change."""
-SIGNALS = (*regress.DECIDING, *regress.TIMES, *regress.WEAK)
+SIGNALS = (*changes.DECIDING, *changes.WEAK)
 
 
 class Row(msgspec.Struct, frozen=True):
@@ -52,18 +49,12 @@ class Row(msgspec.Struct, frozen=True):
 
 
 class Change(msgspec.Struct, frozen=True):
-    """A signal that changed by ``share`` between two measured commits.
-
-    ``commits`` is how many there are after ``after`` up to ``commit``. ``claims`` are those whose
-    subject promises better performance.
-    """
+    """A signal that changed by ``share`` between two commits that were compared directly."""
 
     signal: str
     after: str
     commit: str
     share: float
-    commits: int = 1
-    claims: tuple[str, ...] = ()
 
 
 class History(msgspec.Struct, frozen=True):
@@ -76,9 +67,8 @@ class History(msgspec.Struct, frozen=True):
 
 def begin(options: Options, bench: Bench, *, dry: bool = False) -> Case | None:
     """Find or create the case for the rows; ``dry`` creates none. Raises UsageError."""
-    command = bench.code(_revisions(options, bench)[-1].hash).command
-    run = {**WINDOW, **options.load}
-    request = {"program": "history", "build": codes.digest(command), "run": run}
+    _revisions(options, bench)
+    request = options.subject("history")
     question = "How did the cost per message develop?"
     case = find_or_create(Path(options.cases_dir), options.case, request, question, dry=dry)
     if case is not None and not dry:
@@ -89,74 +79,93 @@ def begin(options: Options, bench: Bench, *, dry: bool = False) -> Case | None:
 
 
 def step(case: Case, options: Options, bench: Bench, _left: float) -> Due | Answer:
-    """Return the next run or, once all revisions have a row, the changes."""
-    rows = {row.commit: row for row in read(case).rows}
-    missing = [each for each in _revisions(options, bench) if each.hash not in rows]
+    """Return the next runs or, once all neighbours are compared, the changes."""
+    revisions = _revisions(options, bench)
+    repository = Path(bench.code(revisions[-1].hash).repository)
+    unbuilt = {row.commit: row.problem for row in read(case).rows if not row.bundle}
+    compared: list[CommitComparison] = []
     due = None
-    # Ordered by hash, which is as good as random, so that a drift of the machine isn't a change.
-    for done, revision in enumerate(sorted(missing, key=lambda each: each.hash)):
-        row = Row(revision.hash, revision.day, revision.subject)
-        ran = [run for run in case.document.runs if run.what.startswith(revision.hash[:12])]
-        if ran:
-            row = _measured(row, ran[-1], bench)
+    while due is None:
+        left = [each.hash for each in revisions if each.hash not in unbuilt][len(compared) :]
+        if len(left) < 2:
+            break
+        try:
+            commits = left[0], left[1]
+            found = comparison.step(case, commits, options.run, options, bench, screening=True)
+        except BuildError as exc:
+            unbuilt[exc.commit] = str(exc)
+            continue
+        if isinstance(found, Due):
+            what = f"{found.what}; then {counted(len(left) - 2, 'more revision')}"
+            due = dataclasses.replace(found, what=what)
         else:
-            try:
-                case.keep(*bench.build(revision.hash))
-            except BuildError as exc:
-                row = replace(row, problem=str(exc))
-            else:
-                values = {**WINDOW, **options.run, codes.CODE: revision.hash}
-                what = f"{revision}, {counted(len(missing) - done, 'revision')} left"
-                due = Due(what, bench.named(values))
-                break
-        rows[row.commit] = row
-    repository = Path(bench.code(_revisions(options, bench)[-1].hash).repository)
-    ordered = [rows[commit.hash] for commit in git.in_order(repository, rows)]
-    history = History(rows=tuple(ordered), changes=tuple(_changes(ordered, repository)))
-    _write(case, history)
-    return due or _answer(history)
+            compared.append(found)
+    rows = [_row(revision, compared, unbuilt.get(revision.hash)) for revision in revisions]
+    measured = tuple(row for row in rows if row.bundle or row.problem)
+    _write(case, History(rows=measured, changes=tuple(_changes(compared))))
+    if due is not None:
+        return due
+    answer = _answer(rows, compared, repository)
+    method = " ".join(answer.details) or "Each revision was compared with the one before."
+    changes.publish(case, answer, method, ((), ()), (), bench.runs_dir)
+    return answer
 
 
 def _write(case: Case, history: History) -> None:
     case.keep(ROWS, msgspec.json.format(msgspec.json.encode(history), indent=2))
 
 
-def _measured(row: Row, run: Run, bench: Bench) -> Row:
-    """Return the row of a revision with the results of its run."""
-    seen = signals.compute(run.bundle.open(bench.runs_dir))
-    row = replace(row, bundle=run.bundle.bundle_id, full=regress.full(seen))
-    if seen.value("cost_cpu") is None:
-        return replace(row, problem=f"no costs, verdict {run.category.replace('_', ' ')}")
-    values = {name: number(seen.value(name)) for name in SIGNALS}
-    return replace(row, values={name: v for name, v in values.items() if v is not None})
+def _row(revision: git.Commit, compared: Sequence[CommitComparison], unbuilt: str | None) -> Row:
+    """Return the row of a revision, with the medians of its runs that carried their load."""
+    row = Row(revision.hash, revision.day, revision.subject, problem=unbuilt)
+    runs = [
+        run
+        for each in compared
+        for commit, side in zip((each.base, each.head), each.sides, strict=True)
+        for run in side
+        if commit == revision.hash
+    ]
+    if not runs:
+        return row
+    usable = [run.values for run in runs if run.values and not run.failure]
+    values = {name: known([run.get(name) for run in usable]) for name in SIGNALS}
+    return replace(
+        row,
+        bundle=runs[-1].bundle.bundle_id,
+        problem=None if usable else runs[-1].failure or "Nothing was measured.",
+        full=any(run.get("host_cpu_busy", 0.0) > changes.FULL for run in usable),
+        values={name: median(each) for name, each in values.items() if each},
+    )
 
 
-def _answer(history: History) -> Answer:
-    rows = {row.commit: row for row in history.rows}
-    lines = []
-    changed = {change.commit for change in history.changes}
-    for commit in (commit for commit in rows if commit in changed):
-        changes = [each for each in history.changes if each.commit == commit]
-        moved = [f"{signals.title(each.signal)} {100 * each.share:+.1f} %" for each in changes]
-        # Without hashes, which are redacted next to words such as "pass"; the table has them.
-        first, place = changes[0], f'"{rows[commit].subject}"'
-        if first.commits > 1:
-            place = f"the {first.commits} commits up to {place}"
-        claims = f". Claimed: {', '.join(first.claims)}" if first.claims else ""
-        lines.append(f"{rows[commit].day}: {', '.join(moved)}, in {place}{claims}")
-    failed = [row for row in history.rows if row.problem]
-    measured = len(rows) - len(failed)
-    extent = f"{measured} of {counted(len(rows), 'revision')} measured"
-    if lines:
-        return Answer("changed", f"{extent}, {counted(len(lines), 'change')}.", tuple(lines))
-    problems = tuple(f'"{row.subject}": {row.problem}' for row in failed[-1:])
-    if measured < FEWEST_OF_SERIES:
-        why = f"{extent}, but it takes {FEWEST_OF_SERIES} to tell a change from noise."
-        more = "Add revisions, or compare two of them with wktriage regress."
-        return Answer("unclear", why, problems or (more,))
-    if history.rows[-1].problem:
-        return Answer("unclear", f"{extent}, without a change, but not the newest.", problems)
-    return Answer("same", f"{extent}, no change.", problems)
+def _changes(compared: Sequence[CommitComparison]) -> Iterator[Change]:
+    for each in compared:
+        for row in changes.deciding(each.rows):
+            if row.change in changes.MOVED and not any(run.failure for run in each.runs):
+                yield Change(row.signal, each.base, each.head, row.comparison.shift or 0.0)
+
+
+def _answer(rows: Sequence[Row], compared: Sequence[CommitComparison], repository: Path) -> Answer:
+    days = {row.commit: row.day for row in rows}
+    details, commands = [], []
+    for each in (each for each in compared if each.result.outcome != "same"):
+        between = git.commits(repository, each.base, each.head)
+        place = f"{each.base[:12]}..{each.head[:12]} ({counted(len(between), 'commit')})"
+        moved = [f"{signals.title(c.signal)} {100 * c.share:+.1f} %" for c in _changes([each])]
+        what = f"{', '.join(moved)}." if moved else each.result.why
+        claims = [f'"{commit.subject}"' for commit in between if CLAIM.search(commit.subject)]
+        claimed = f" Claimed: {', '.join(claims[:CLAIMS])}" if claims else ""
+        details.append(f"{days[each.head]}, {place}: {what}{claimed}")
+        if len(between) > 1 and each.result.outcome in changes.MOVED:
+            commands.append(f"Bisect it with -e good={each.base[:12]} -e bad={each.head[:12]}")
+    problems = [f'"{row.subject}": {row.problem}' for row in rows if row.problem][-1:]
+    extent = f"{sum(bool(row.values) for row in rows)} of {counted(len(rows), 'revision')} measured"
+    outcome, why = "same", "no change between neighbours"
+    if changed := sum(each.result.outcome in changes.MOVED for each in compared):
+        outcome, why = "changed", counted(changed, "change")
+    elif details or not (rows[0].values and rows[-1].values):
+        outcome, why = "unclear", "not enough to rule out a change"
+    return Answer(outcome, f"{extent}, {why}.", tuple(commands), (*details, *problems))
 
 
 def read(case: Case) -> History:
@@ -182,23 +191,6 @@ def _revisions(options: Options, bench: Bench) -> list[git.Commit]:
             hashes += between[:: options.every] + between[-1:]
         else:
             hashes.append(code.commit)
-    if not hashes:
-        raise UsageError(f"refs={options.refs} has no commit that changes code")
+    if len(set(hashes)) < 2:
+        raise UsageError(f"refs={options.refs} has fewer than two commits that change code")
     return git.in_order(repository, hashes)
-
-
-def _changes(rows: Sequence[Row], repository: Path) -> Iterator[Change]:
-    """Yield the changes that are large enough to matter and exceed the noise between neighbours."""
-    for name in (*regress.DECIDING, *regress.TIMES):
-        known = [row for row in rows if name in row.values]
-        values = [row.values[name] for row in known]
-        places = steps(values)
-        for begin, place, end in zip(
-            [0, *places], places, [*places[1:], len(values)], strict=False
-        ):
-            share = median(values[place:end]) / median(values[begin:place]) - 1
-            if abs(share) >= regress.least_effect(name):
-                after, commit = known[place - 1].commit, known[place].commit
-                between = git.commits(repository, after, commit)
-                claims = [f'"{each.subject}"' for each in between if CLAIM.search(each.subject)]
-                yield Change(name, after, commit, share, len(between), tuple(claims[:CLAIMS]))

@@ -9,10 +9,11 @@ from typing import Any
 from wktriage.core.errors import UsageError
 from wktriage.core.times import utc_now
 from wktriage.diagnosis.next_experiment import SHIPPED
-from wktriage.experiment import variables
+from wktriage.experiment import duet, variables
 from wktriage.experiment.bench import Bench, window_of
 from wktriage.experiment.options import Options
 from wktriage.experiment.registration import (
+    DISTURBED,
     REPEATS,
     BundleRef,
     MinEffect,
@@ -59,6 +60,10 @@ def registration_of(options: Options, bench: Bench, control: Control) -> Registr
     statement = blamed.get("statement") if cause == blamed.get("id") else None
     scenario = (verdict.get("scenario") or {}).get("name")
     category = str(verdict.get("category")).replace("_", " ")
+    together = duet.possible(options.schedule, bench, str(inputs.get("mode"))) and (
+        options.schedule == "together"
+        or duet.has_room(control.signals, str(verdict["component"]), variable)
+    )
     return Registration(
         question=options.question or f"Why did {scenario} come out as {category}?",
         statement=options.statement or statement or f"{variable.knob} causes it.",
@@ -73,7 +78,12 @@ def registration_of(options: Options, bench: Bench, control: Control) -> Registr
         seed=secrets.randbits(62) if options.seed is None else options.seed,
         duration=options.duration or window_of(control.bundle),
         repeats=options.repeats or REPEATS,
-        disturbed_if=exclusion_rule(control.signals, options.foreign_load),
+        # Side by side, other programs disturb both alike.
+        disturbed_if=DISTURBED
+        if together
+        else exclusion_rule(control.signals, options.foreign_load),
+        together=together,
+        stops=tuple(stop["id"] for stop in verdict["hard_stops"]),
         attribution_only=options.attribution_only,
     )
 

@@ -1,11 +1,12 @@
 """Finds the cause of a failure with a run, a repeat, and then one experiment after another.
 
-The next step depends only on the runs and experiments in the case.
+If the verdict names a place in the code, that is tested first. The next step depends only on the
+runs and experiments in the case.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -18,13 +19,12 @@ from wktriage.diagnosis.proposals import Part, Proposal, parts, proposals
 from wktriage.diagnosis.text import counted
 from wktriage.diagnosis.verdict import judge
 from wktriage.experiment import case as cases
-from wktriage.experiment import runner
-from wktriage.experiment.bench import Bench, window_of
-from wktriage.experiment.case import Answer, Case, Run
+from wktriage.experiment import changes, light_load, runner, verification
+from wktriage.experiment.bench import Bench, Due, window_of
+from wktriage.experiment.case import Answer, Case, Subject
 from wktriage.experiment.compare import fingerprint_of
 from wktriage.experiment.options import CONFIGURATION, MAY_CHANGE, SETTINGS, WORKLOAD, Options
-from wktriage.experiment.registration import REPEATS, BundleRef
-from wktriage.experiment.runner import Due
+from wktriage.experiment.registration import REPEATS
 from wktriage.report import verdict_text
 from wktriage.request import knobs
 
@@ -48,20 +48,25 @@ def begin(options: Options, bench: Bench, *, dry: bool = False) -> Case | None:
             "nothing to investigate: add -e scenario=<name>, -e bundle=<failed run>, or "
             "-e case=<id> to continue"
         )
-    request = {"program": "investigate", "asked": options.as_dict()}
+    request = Subject("investigate", asked=options.as_dict())
     found = cases.find(directory, None, request)
     if found is not None and (found.document.answer or Answer(GOES_ON, "")).outcome == GOES_ON:
         return found
+    question = options.function and f"Is {options.function} worth a fix?"
     if options.bundle is None:
         bench.check(options.run)
         named = options.run.get("scenario") or options.run["incident"]
-        return None if dry else Case.create(directory, f"Why does {named} fail?", request)
+        return (
+            None if dry else Case.create(directory, question or f"Why does {named} fail?", request)
+        )
     bundle = runner.open_bundle(options.bundle, bench.runs_dir)
+    verdict = judge(bundle)
+    light_load.suspect(verdict, options.function)
     if dry:
         return None
-    case = Case.create(directory, f"Why did {bundle.bundle_id} fail?", request)
-    run = Run(BundleRef.of(bundle), "the run that failed", str(judge(bundle)["category"]))
-    case.save(runs=(run,))
+    what = "the first run" if verdict["category"] == HEALTHY else "the run that failed"
+    case = Case.create(directory, question or f"Why did {bundle.bundle_id} fail?", request)
+    case.save(runs=(changes.measured(bundle, verdict, what),))
     return case
 
 
@@ -70,11 +75,14 @@ def step(case: Case, options: Options, bench: Bench, left: float) -> Due | Answe
     runs = case.document.runs
     if not runs:
         named = options.run.get("scenario") or options.run["incident"]
-        return Due(f"run {named}", bench.named(options.run))
+        return Due(f"run {named}", [bench.named(options.run)])
     first, again = runs[0], next((run for run in runs if run.what.startswith(AGAIN)), None)
-    if first.category == HEALTHY:
-        return Answer("healthy", "The run is healthy: there is nothing to investigate.")
     control = _control(case, bench)
+    if control and not again and (in_code := _in_code(case, control, options, bench, left)):
+        return in_code
+    if first.category == HEALTHY:
+        hint = "To make one of its largest functions cheaper, add -e function=<name>."
+        return Answer("healthy", "The run is healthy: there is nothing to investigate.", (hint,))
     if control is None:
         then = verdict_text.next_step(judge(first.bundle.open(bench.runs_dir))).change
         return Answer("unclassified", "The run has no measured window.", (then,))
@@ -82,7 +90,9 @@ def step(case: Case, options: Options, bench: Bench, left: float) -> Due | Answe
     seconds = bench.run_seconds([run.bundle_id for run in case.bundles()], window)
     if again is None:
         window = _longer(control, window)
-        due: Due | Answer = Due(f"{AGAIN}, for {window} s", bench.request(control, inputs, window))
+        due: Due | Answer = Due(
+            f"{AGAIN}, for {window} s", [bench.request(control, inputs, window)]
+        )
     elif again.category == HEALTHY:
         if first.category == ABSTAIN:
             return Answer("healthy", "The repeat could be classified, and it is healthy.")
@@ -99,10 +109,44 @@ def step(case: Case, options: Options, bench: Bench, left: float) -> Due | Answe
     return _late(left, seconds) if isinstance(due, Due) and seconds > left else due
 
 
+def _in_code(
+    case: Case, control: Bundle, options: Options, bench: Bench, left: float
+) -> Due | Answer | None:
+    """Test the place in the code that the verdict names; None if other causes must be tried."""
+    if case.document.place is None:
+        verdict = judge(control)
+        if place := light_load.suspect(verdict, options.function):
+            light_load.register(case, control, verdict, place)
+    test = case.document.place
+    if test is None:
+        return None
+    seconds = bench.run_seconds([control.bundle_id], window_of(control))
+    if due := light_load.next_run(test, bench):
+        return _late(left, seconds) if seconds > left else due
+    if test.outcome != "supported":
+        failed = case.document.runs[0].category != HEALTHY
+        return None if failed else Answer(str(test.outcome), test.why)
+    if verification.open_settings(case):
+        following = _experiment(case, control, options, bench, left, seconds, only=test.settings)
+        if isinstance(following, Due) or verification.open_settings(case):
+            return following
+    then = (
+        f"Write a Go test or benchmark that fails because of {test.name}.",
+        f"wktriage case eligible {case.id} says what a code change still needs.",
+    )
+    return Answer("isolated", test.why, then)
+
+
 def _experiment(
-    case: Case, control: Bundle, options: Options, bench: Bench, left: float, seconds: float
+    case: Case,
+    control: Bundle,
+    options: Options,
+    bench: Bench,
+    left: float,
+    seconds: float,
+    only: Collection[str] = (),
 ) -> Due | Answer:
-    """Continue the last experiment, or start one for the next cause."""
+    """Continue the last experiment, or start one for the next cause: any, or ``only`` these."""
     number = len(case.experiments)
     if number:
         due = runner.next_run(case, number, bench)
@@ -116,7 +160,7 @@ def _experiment(
         # Don't extend it if the user asked for too few runs to decide anything.
         if (options.repeats or REPEATS) >= REPEATS and pairs and 2 * pairs * seconds <= left:
             case.change(number, repeats=last.repeats + pairs)
-            return _experiment(case, control, options, bench, left, seconds)
+            return _experiment(case, control, options, bench, left, seconds, only)
     undecided = [
         f"{counted(experiment.judged.more_pairs, 'more pair')} of runs would decide experiment "
         f"{number}: wktriage experiment -e extend={case.id}"
@@ -130,7 +174,8 @@ def _experiment(
     for kind, _, found in _candidates(control):
         name = f"{found.name} alone" if isinstance(found, Part) else found.cause
         change = name if isinstance(found, Part) else _change(found)
-        if name in done:
+        variable = None if isinstance(found, Part) else found.experiment["variable"]
+        if name in done or (only and variable not in only):
             continue
         if kind not in options.changes:
             allowed = ",".join(n for n in MAY_CHANGE if n in options.changes or n == kind)
@@ -141,7 +186,7 @@ def _experiment(
                 inputs = dict(fingerprint_of(control)["inputs"])
                 inputs |= {"workload": found.workload, "scenario": found.scenario}
                 return Due(
-                    change, bench.request(control, inputs, options.duration or window_of(control))
+                    change, [bench.request(control, inputs, options.duration or window_of(control))]
                 )
             asked = _asked(found, options, case, control, repeats)
             if 2 * repeats * seconds > left:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Annotated, Any
+from typing import Annotated, Any, Literal
 
 import msgspec
 from msgspec import Meta
@@ -14,6 +14,7 @@ from wktriage.bundle.redaction import HIDDEN, Redactor
 from wktriage.core.durations import parse_duration
 from wktriage.core.errors import UsageError
 from wktriage.core.suggestions import did_you_mean
+from wktriage.experiment.case import Subject
 from wktriage.experiment.registration import FOREIGN_LOAD
 from wktriage.request import code as codes
 from wktriage.request.request import FOREIGN_PREFIXES, KNOWN
@@ -33,7 +34,7 @@ LOAD = (
 """Extra vars that define the run itself. With a control, its values are used."""
 
 _COMMON = ("case", "cases_dir")
-_RULE = (*_COMMON, "min_effect", "repeats", "foreign_load")
+_RULE = (*_COMMON, "min_effect", "repeats", "foreign_load", "schedule")
 NAMES = {
     "experiment": (
         *_RULE,
@@ -55,6 +56,8 @@ NAMES = {
     "investigate": (
         *_COMMON,
         "bundle",
+        "function",
+        "schedule",
         "budget",
         "may_change",
         "repeats",
@@ -62,8 +65,8 @@ NAMES = {
         "seed",
     ),
     "bisect": (*_RULE, "good", "bad", "expect"),
-    "regress": (*_COMMON, "base", "head", "repeats"),
-    "history": (*_COMMON, "refs", "every"),
+    "regress": (*_COMMON, "base", "head", "repeats", "schedule"),
+    "history": (*_COMMON, "refs", "every", "repeats", "schedule"),
     "verify": (*_RULE, "fix_ref", "base", "expect", "because"),
     "reproduce": ("bundle", "cases_dir"),
 }
@@ -75,6 +78,8 @@ _REPEATING = {"experiment": ("duration",), "verify": (), "reproduce": ("node_env
 SETTINGS, WORKLOAD, CONFIGURATION = "settings", "workload", "configuration"
 MAY_CHANGE = (SETTINGS, WORKLOAD, CONFIGURATION)
 """What an investigation may change, in this order. ``settings`` resets settings to defaults."""
+
+Schedule = Literal["auto", "together", "in-turn"]
 
 DEFAULT_BUDGET = "45m"
 
@@ -126,12 +131,16 @@ class Options(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
     )
     good: Annotated[str | None, _help("A revision without the problem.")] = None
     bad: Annotated[str | None, _help("A revision with the problem.")] = None
-    fix_ref: Annotated[str | None, _help("The revision with the fix.")] = None
+    fix_ref: Annotated[
+        str | None, _help("The revision with the fix. Default: the working tree.")
+    ] = None
     base: Annotated[str | None, _help("The revision to compare with.")] = None
-    head: Annotated[str | None, _help("The revision to check.")] = None
+    head: Annotated[str | None, _help("The revision to check. Default: the working tree.")] = None
     refs: Annotated[str | None, _help("A range A..B, or revisions with commas.")] = None
     every: Annotated[int, Meta(ge=1), _help("Take every Nth commit.")] = 1
     because: Annotated[str | None, _help("A text that the test's failure must contain.")] = None
+    function: Annotated[str | None, _help("A function of a healthy run to make cheaper.")] = None
+    schedule: Annotated[Schedule, _help("Whether both sides run at the same time.")] = "auto"
 
     def as_dict(self) -> dict[str, Any]:
         """Return the options to store in a case, without its id, the budget and secrets."""
@@ -145,6 +154,14 @@ class Options(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
         )
         document: dict[str, Any] = msgspec.to_builtins(kept)
         return document
+
+    def subject(self, program: str, base: str = "", head: str = "") -> Subject:
+        """Return what identifies a comparison of these commits, without secrets."""
+        run = {name: value for name, value in self.as_dict()["run"].items() if name in LOAD}
+        build = codes.digest(str(self.run[codes.COMMAND]))
+        return Subject(
+            program, (base, head), build, self.schedule, self.expect, self.min_effect, run
+        )
 
     def after(self, earlier: Mapping[str, Any]) -> Options:
         """Return the ``earlier`` options, from :meth:`as_dict`, updated with these.
@@ -164,11 +181,6 @@ class Options(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
     def stack(self) -> dict[str, Any]:
         """The extra vars for the stack, which all runs share."""
         return {name: value for name, value in self.run.items() if name not in LOAD}
-
-    @property
-    def load(self) -> dict[str, Any]:
-        """The extra vars that define the run itself."""
-        return {name: value for name, value in self.run.items() if name in LOAD}
 
     @property
     def seconds(self) -> float:

@@ -139,7 +139,8 @@ class Registration(msgspec.Struct, frozen=True, omit_defaults=True):
 
     ``expected``, ``falsified_if``, ``stop_if`` and ``disturbed_if`` are predicates over signals.
     ``cause`` is the hypothesis that is tested, ``duration`` the window of each run in seconds,
-    ``snapshot`` the data that every run on accumulated data starts with.
+    ``snapshot`` the data that every run on accumulated data starts with. ``together``, both sides
+    run at the same time. ``stops`` are the control's hard stops; any other ends the experiment.
     """
 
     question: str
@@ -159,6 +160,13 @@ class Registration(msgspec.Struct, frozen=True, omit_defaults=True):
     disturbed_if: tuple[str, ...] = DISTURBED
     attribution_only: bool = False
     snapshot: Snapshot | None = None
+    together: bool = False
+    stops: tuple[str, ...] = ()
+
+    @property
+    def schedule(self) -> str:
+        """How the sides run, for a sentence."""
+        return "side by side" if self.together else "in turn"
 
     def sha256(self) -> str:
         """Return the hash of the registration."""

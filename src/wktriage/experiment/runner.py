@@ -5,11 +5,9 @@ Each step is written to the case, so an interrupted experiment continues where i
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from dataclasses import dataclass
+from collections.abc import Iterator, Sequence
 from itertools import islice
 from pathlib import Path
-from typing import Any
 
 import msgspec
 from msgspec.structs import replace
@@ -22,36 +20,29 @@ from wktriage.core.model import SignalSet, Tri
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.verdict import judge
 from wktriage.experiment import case as cases
-from wktriage.experiment import variables
-from wktriage.experiment.bench import Bench, window_of
-from wktriage.experiment.case import ATTEMPTS, VERDICT, Case, Run
+from wktriage.experiment import changes, duet, variables
+from wktriage.experiment.bench import Bench, Due, window_of
+from wktriage.experiment.case import ATTEMPTS, VERDICT, Case, Run, Subject
 from wktriage.experiment.compare import fingerprint_of, measured_mode, other_class
-from wktriage.experiment.evaluation import evaluate
+from wktriage.experiment.evaluation import Evaluation, Outcome, evaluate
 from wktriage.experiment.hypothesis import registration_of
 from wktriage.experiment.options import Options
 from wktriage.experiment.registration import (
-    BundleRef,
     Registration,
     Side,
     Snapshot,
     TamperedError,
+    Variable,
+    effects,
     parse,
 )
 from wktriage.experiment.validation import Control, differing, refusals
 from wktriage.incidents.run_names import lasting_directory, run_path
+from wktriage.run.verdicts import verdict_of
 from wktriage.stack import drivers
 
 MOST_EQUAL_RUNS = 24
 """Maximum number of earlier runs read to measure the host's noise; each takes a second."""
-
-
-@dataclass(frozen=True)
-class Due:
-    """The next run: its purpose, its extra vars, and its experiment (0: none)."""
-
-    what: str
-    values: dict[str, Any]
-    number: int = 0
 
 
 def open_bundle(name: str, runs_dir: Path) -> Bundle:
@@ -108,7 +99,7 @@ def register(options: Options, bench: Bench) -> tuple[Case, int]:
         built = [bench.build(str(registration.variable.before)), bench.build(options.value)]
     registration = replace(registration, snapshot=_snapshot(control, bench))
     if case is None:
-        case = Case.create(Path(options.cases_dir), registration.question, {}, options.case)
+        case = Case.create(Path(options.cases_dir), registration.question, Subject(), options.case)
     if not case.evidence(VERDICT).is_file():
         case.keep(VERDICT, msgspec.json.encode(judge(control), order="sorted") + b"\n")
     for name, output in built:
@@ -126,82 +117,115 @@ def next_run(case: Case, number: int, bench: Bench) -> Due | None:
     if not experiment.due:
         return None
     control = registration.control.unchanged(bench.runs_dir)
-    side = experiment.sides()[-1]
-    inputs = fingerprint_of(control)["inputs"]
-    if side is Side.TREATMENT:
-        inputs = variables.applied(inputs, registration.variable)
-    values = bench.request(control, inputs, registration.duration)
-    if registration.snapshot is not None:
-        values["data_snapshot"] = registration.snapshot.name
-    total = 2 * experiment.repeats
+    runs = []
+    for side in _next_sides(experiment):
+        inputs = fingerprint_of(control)["inputs"]
+        if side is Side.TREATMENT:
+            inputs = variables.applied(inputs, registration.variable)
+        runs.append(bench.request(control, inputs, registration.duration))
+        if registration.snapshot is not None:
+            runs[-1]["data_snapshot"] = registration.snapshot.name
+    done, total = experiment.counted // len(runs), 2 * experiment.repeats // len(runs)
     ids = [run.bundle.bundle_id for run in experiment.runs]
     seconds = bench.run_seconds([registration.control.bundle_id, *ids], registration.duration)
-    minutes = max(1, round((total - experiment.counted) * seconds / 60))
-    what = f"run {experiment.counted + 1} of {total}, about {minutes} min left"
-    return Due(what, values, number)
+    minutes = max(1, round((total - done) * seconds / 60))
+    if registration.together:
+        what = f"pair {done + 1} of at most {total}, up to {minutes} min left"
+        return Due(what, duet.placed(bench, *runs), "experiment", number)
+    return Due(f"run {done + 1} of {total}, about {minutes} min left", runs, "experiment", number)
 
 
-def take(case: Case, what: str, number: int, bundle_id: str, bench: Bench) -> Run:
-    """Add a finished run to experiment ``number`` of a case, or to the case itself (0).
+def _next_sides(experiment: cases.Experiment) -> list[Side]:
+    left = experiment.registration.order(experiment.repeats)[experiment.counted :]
+    return left[: 2 if experiment.registration.together else 1]
 
-    Raises TamperedError when the run's inputs are not as registered.
-    """
+
+def finished(bundle_id: str, what: str, bench: Bench) -> Run:
+    """Return a run that has just ended, from the verdict that its playbook wrote."""
     bundle = Bundle.open(bench.runs_dir / bundle_id)
-    verdict = judge(bundle)
-    run = Run(BundleRef.of(bundle), what, str(verdict["category"]))
-    if not number:
-        case.save(runs=(*case.document.runs, run))
-        return run
+    return changes.measured(bundle, verdict_of(bundle.root), what)
+
+
+def take(case: Case, number: int, new: Sequence[Run], bench: Bench) -> Sequence[Run]:
+    """Add the runs that were due to an experiment; return them, with why they are excluded.
+
+    Raises TamperedError when their inputs are not as registered.
+    """
     experiment = case.experiments[number - 1]
     registration = experiment.registration
     control = registration.control.open(bench.runs_dir)
-    _check_inputs(control, bundle, registration, experiment.sides()[-1])
-    seen = signals.compute(bundle)
-    run = replace(run, excluded=_disturbed(registration, seen))
-    runs, stopped = (*experiment.runs, run), None
-    known = {stop["id"] for stop in judge(control)["hard_stops"]}
-    new = [stop["text"] for stop in verdict["hard_stops"] if stop["id"] not in known]
-    if run.excluded is not None:
-        if len(runs) >= ATTEMPTS and all(each.excluded for each in runs[-ATTEMPTS:]):
+    seen = []
+    for run, side in zip(new, _next_sides(experiment), strict=True):
+        bundle = run.bundle.open(bench.runs_dir)
+        changed = registration.variable if side is Side.TREATMENT else None
+        check_inputs(control, bundle, changed, registration.snapshot)
+        seen.append(signals.compute(bundle))
+    excluded = next(filter(None, (_disturbed(registration, each) for each in seen)), None)
+    new = [replace(run, excluded=excluded) for run in new]
+    runs, stopped = (*experiment.runs, *new), None
+    stops = [
+        text for run in new for name, text in run.stops.items() if name not in registration.stops
+    ]
+    stop_if = registration.stop_if
+    if excluded is not None:
+        attempts = runs[-ATTEMPTS * len(new) :]
+        if sum(bool(run.excluded) for run in attempts) == ATTEMPTS * len(new):
             stopped = f"A run was disturbed {ATTEMPTS} times: find out what else uses the machine. "
-            stopped += str(run.excluded)
+            stopped += excluded
     # A bisection has to run bad commits.
-    elif new and case.document.request.get("program") != "bisect":
-        stopped = f"Hard stop: {new[0]}"
-    elif registration.stop_if and parse(registration.stop_if, "").evaluate(seen).tri is Tri.YES:
-        stopped = f"The stop condition holds: {registration.stop_if}"
-    case.change(number, runs=runs, stopped=stopped)
-    return run
+    elif stops and case.document.request.program != "bisect":
+        stopped = f"Hard stop: {stops[0]}"
+    elif stop_if and any(parse(stop_if, "").evaluate(each).tri is Tri.YES for each in seen):
+        stopped = f"The stop condition holds: {stop_if}"
+    experiment = case.change(number, runs=runs, stopped=stopped)
+    # Ranks and counts can't decide before the fourth pair, but ratios within pairs can.
+    ratios = registration.together and all(effects(parse(registration.expected, "")))
+    if ratios and experiment.due and experiment.counted > len(new) and excluded is None:
+        early = _evaluation(experiment, bench)
+        clear = early.outcome is not Outcome.INCONCLUSIVE
+        repeats = experiment.counted // 2 if clear else experiment.repeats
+        case.change(number, outcomes=(*experiment.outcomes, early), repeats=repeats)
+    return new
 
 
 def conclude(case: Case, number: int, bench: Bench) -> cases.Experiment:
-    """Evaluate an experiment if all its runs are done; return the experiment.
+    """Evaluate an experiment if all its runs are done, and leave its comment; return it.
 
     Raises TamperedError for a bundle that was replaced or edited.
     """
     experiment = case.experiments[number - 1]
-    registration = experiment.registration
-    if experiment.due or experiment.stopped or experiment.judged is not None:
+    if experiment.due:
         return experiment
+    if not experiment.stopped and experiment.judged is None:
+        outcomes = (*experiment.outcomes, _evaluation(experiment, bench))
+        experiment = case.change(number, outcomes=outcomes)
+    sides = experiment.runs_of(Side.CONTROL), experiment.runs_of(Side.TREATMENT)
+    rows = changes.rows(sides, together=experiment.registration.together)
+    method = f"{experiment.registration.variable}, run {experiment.registration.schedule}."
+    changes.publish(case, experiment.answer, method, sides, rows, bench.runs_dir)
+    return experiment
+
+
+def _evaluation(experiment: cases.Experiment, bench: Bench) -> Evaluation:
     control, treatment = (
         [signals.compute(run.bundle.unchanged(bench.runs_dir)) for run in experiment.runs_of(side)]
         for side in (Side.CONTROL, Side.TREATMENT)
     )
-    outcome = evaluate(
-        registration,
+    most = 0 if experiment.registration.together else MOST_EQUAL_RUNS
+    return evaluate(
+        experiment.registration,
         control,
         treatment,
         spent=[look.level for look in experiment.outcomes],
-        equal_runs=list(islice(_equal_runs(experiment, bench), MOST_EQUAL_RUNS)),
+        equal_runs=list(islice(_equal_runs(experiment, bench), most)),
     )
-    return case.change(number, outcomes=(*experiment.outcomes, outcome))
 
 
 def _case_of(options: Options, registration: Registration) -> Case | None:
     """Return the case that the options name, or else the newest one with the same control."""
     directory = Path(options.cases_dir)
     if options.case is not None:
-        return cases.find(directory, options.case, {})
+        return cases.find(directory, options.case, Subject())
     for case in cases.readable(directory):
         controls = [each.registration.control.manifest_sha256 for each in case.experiments]
         if registration.control.manifest_sha256 in controls:
@@ -211,7 +235,7 @@ def _case_of(options: Options, registration: Registration) -> Case | None:
 
 def _registered(case: Case, asked: Registration, options: Options) -> int:
     """Return the number of the newest experiment with the same registration, or 0."""
-    names = ("variable", "expected", "min_effect", "duration", "attribution_only")
+    names = ("variable", "expected", "min_effect", "duration", "attribution_only", "together")
     for number, experiment in reversed(list(enumerate(case.experiments, 1))):
         earlier = experiment.registration
         same = (
@@ -260,21 +284,22 @@ def _snapshot(control: Bundle, bench: Bench) -> Snapshot | None:
     return Snapshot(str(kept["name"]), str(kept["sha256"]), int(kept["bytes"]))
 
 
-def _check_inputs(control: Bundle, run: Bundle, registration: Registration, side: Side) -> None:
-    """Raise TamperedError if the fingerprint of a run doesn't have the inputs of its side."""
+def check_inputs(
+    control: Bundle, run: Bundle, variable: Variable | None, snapshot: Snapshot | None = None
+) -> None:
+    """Raise TamperedError unless a run differs from the control in this variable alone."""
     then, now = fingerprint_of(control), fingerprint_of(run)
     paths = fingerprint.compare(then, now)
     if fingerprint.same_binaries(then, now) is False:
         paths.append("binaries")
     wrong = {*differing(paths, then["inputs"], now["inputs"]), *other_class(then, now)}
-    variable = registration.variable
-    if side is Side.TREATMENT:
+    if variable is not None:
         wrong ^= {variable.fingerprint_input}
         if variable.kind == "code" and now["inputs"].get("git_revision") != variable.after:
             wrong.add("the commit")
     begun = (now.get("observed") or {}).get("data_snapshot") or {}
-    if registration.snapshot is not None and begun.get("sha256") != registration.snapshot.sha256:
-        wrong.add(f"the data at its start (snapshot {registration.snapshot.name})")
+    if snapshot is not None and begun.get("sha256") != snapshot.sha256:
+        wrong.add(f"the data at its start (snapshot {snapshot.name})")
     if wrong:
         raise TamperedError(
             f"{run.bundle_id} does not belong to this experiment: {', '.join(sorted(wrong))} is "

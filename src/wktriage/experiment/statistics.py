@@ -1,7 +1,8 @@
-"""Exact statistics to compare two sides with a few runs each. Each run counts as one value.
+"""Statistics to compare two sides with a few runs each. Each run counts as one value.
 
-The confidence interval inverts the exact Mann-Whitney test: its ends are order statistics of all
-pairwise differences (Hollander, Wolfe & Chicken, *Nonparametric Statistical Methods*).
+For runs in turn, the confidence interval inverts the exact Mann-Whitney test: its ends are order
+statistics of all pairwise differences (Hollander, Wolfe & Chicken, *Nonparametric Statistical
+Methods*). Runs side by side are compared within their pairs.
 """
 
 from __future__ import annotations
@@ -10,9 +11,9 @@ import math
 from bisect import bisect_right
 from collections.abc import Callable, Sequence
 from functools import cache
-from itertools import accumulate, pairwise
+from itertools import accumulate
 from random import Random
-from statistics import fmean, median, quantiles, variance
+from statistics import NormalDist, fmean, median, quantiles, stdev, variance
 
 PLANNED_SHARE = 2 / 3
 POWER = 0.8
@@ -20,14 +21,8 @@ DRAWS = 400
 MORE_PAIRS: tuple[int, ...] = (*range(1, 13), 14, 16, 20, 24, 28, 32, 36)
 NOISE_DRAWS = 2000
 
-STEP = 4.5
-"""Smallest step between two levels, in standard errors. In 45 values without a step, one is found
-in less than 2 % of cases; a step of three standard deviations is found in 97 %."""
-FEWEST_OF_LEVEL = 2
-FEWEST_OF_SERIES = 8
-"""With fewer values, the scatter between neighbours is unknown, and so is any step."""
-NEIGHBOURS_DIFFER = 0.954
-"""Median difference of two neighbours in standard deviations, for a normal distribution."""
+LARGEST_RATIO = 100.0
+"""Ratios within a pair are cut off here, so that a value of 0 has a logarithm."""
 
 
 def interval(
@@ -43,6 +38,21 @@ def interval(
     if left_out < 0:
         return median(differences), None, None
     return median(differences), differences[left_out], differences[-1 - left_out]
+
+
+def paired_interval(
+    pairs: Sequence[tuple[float, float]], alpha: float, least_scatter: float
+) -> tuple[float, float, float]:
+    """Return the mean change within pairs of control and treatment, with its confidence interval.
+
+    All three are shares of the control, which must be positive. Two or three pairs can agree by
+    chance, so their standard deviation counts as at least ``least_scatter``, that of equal builds.
+    """
+    ratios = [min(max(after / before, 1 / LARGEST_RATIO), LARGEST_RATIO) for before, after in pairs]
+    logs = [math.log(ratio) for ratio in ratios]
+    scatter = max(least_scatter, stdev(logs)) if len(logs) > 1 else least_scatter
+    middle, margin = fmean(logs), -NormalDist().inv_cdf(alpha / 2) * scatter / math.sqrt(len(logs))
+    return math.expm1(middle), math.expm1(middle - margin), math.expm1(middle + margin)
 
 
 def mann_whitney(controls: int, treatments: int) -> list[float]:
@@ -124,33 +134,6 @@ def more_pairs(
         if decided >= POWER * DRAWS:
             return pairs
     return None
-
-
-def steps(values: Sequence[float]) -> list[int]:
-    """Return the indexes at which the level of a series changes.
-
-    Binary segmentation (Scott & Knott 1974): the series is split where the means of both parts
-    differ most, then each part is split again. A split must exceed the scatter between neighbours,
-    and each part needs two values, or one at an end of the series, such as the newest.
-    """
-    if len(values) < FEWEST_OF_SERIES:
-        return []
-    scatter = median(abs(b - a) for a, b in pairwise(values)) / NEIGHBOURS_DIFFER
-
-    def parted(begin: int, end: int) -> list[int]:
-        def apart(split: int) -> float:
-            left, right = values[begin:split], values[split:end]
-            return abs(fmean(left) - fmean(right)) / math.sqrt(1 / len(left) + 1 / len(right))
-
-        first = begin + (FEWEST_OF_LEVEL if begin else 1)
-        last = end - (FEWEST_OF_LEVEL if end < len(values) else 1)
-        splits = range(first, last + 1)
-        place = max(splits, key=apart, default=None)
-        if place is None or apart(place) <= STEP * scatter:
-            return []
-        return [*parted(begin, place), place, *parted(place, end)]
-
-    return parted(0, len(values))
 
 
 def noise_floor(equal_runs: Sequence[float], repeats: int) -> float | None:

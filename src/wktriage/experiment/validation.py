@@ -85,12 +85,7 @@ def refusals(
             "The control could not be classified: its evidence is insufficient. "
             "Repeat the run until it can be."
         )
-    baseline = control.bundle.read_json("references/baseline.json") or {}
-    if scenario not in BASELINES and baseline.get("healthy") is not True:
-        found["baseline"] = (
-            "The control ran without a healthy baseline of its stack. "
-            "Run smoke-default on this stack until it is healthy, then the control again."
-        )
+    found["baseline"] = without_baseline(control.bundle)
     checkout = bench.stack.get("wukongim_checkout")
     found["inputs"] = _other_inputs(then, variable, treatment, checkout)
     if (why := weakens_durability(variable)) and not registration.attribution_only:
@@ -121,6 +116,17 @@ def refusals(
             "Change the variable that the hypothesis blames."
         )
     return {name: why for name, why in found.items() if why}
+
+
+def without_baseline(control: Bundle) -> str | None:
+    """Return what to do if a control ran without the healthy baseline that it needs, or None."""
+    baseline = control.read_json("references/baseline.json") or {}
+    if control.scenario in BASELINES or baseline.get("healthy") is True:
+        return None
+    return (
+        "The control ran without a healthy baseline of its stack. "
+        "Run smoke-default on this stack until it is healthy, then the control again."
+    )
 
 
 def _other_inputs(

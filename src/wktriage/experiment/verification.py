@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -18,24 +18,32 @@ from wktriage.core import categories, git
 from wktriage.core.errors import UsageError
 from wktriage.core.json_files import read_object
 from wktriage.core.suggestions import did_you_mean
-from wktriage.diagnosis.text import POSSIBLE, confidence_word
-from wktriage.experiment import gotest, runner
-from wktriage.experiment.bench import Bench
-from wktriage.experiment.case import VERDICT, Answer, Case, Condition
+from wktriage.diagnosis.text import POSSIBLE, confidence_word, join
+from wktriage.experiment import comparison, gotest, runner, variables
+from wktriage.experiment.bench import Bench, Due, window_of
+from wktriage.experiment.case import VERDICT, Answer, Case, Condition, PlaceTest, Run
 from wktriage.experiment.compare import fingerprint_of
 from wktriage.experiment.evaluation import Outcome
 from wktriage.experiment.gotest import Result, TestRun
 from wktriage.experiment.options import Options
 from wktriage.experiment.registration import Side
-from wktriage.experiment.runner import Due
 from wktriage.request import code as codes
 
 BASE_TEST, FIX_TEST = "regression-base.json", "regression-fix.json"
+VERIFIED = "verified"
 SEMANTICS = "semantics.txt"
 PLAN = "verification-plan.json"
 ALWAYS = ("smoke-default", "sampled-correctness")
 """Scenarios to verify every fix with, besides the target."""
-ASKED = ("regression_test", "wukongim_checkout", "base", "tests_from", "because", "semantics")
+ASKED = (
+    "regression_test",
+    "limit",
+    "wukongim_checkout",
+    "base",
+    "tests_from",
+    "because",
+    "semantics",
+)
 
 _LOCAL_ONLY = re.compile(
     r"(single[-_ ]?node|standalone|local[-_ ]?only|is_?local\b"
@@ -79,6 +87,7 @@ def eligible(case: Case, asked: Mapping[str, Any]) -> tuple[Condition, ...]:
             str(asked.get("base") or _revision(case)),
             str(asked["regression_test"]),
             asked.get("tests_from"),
+            asked.get("limit"),
         )
         case.keep(BASE_TEST, msgspec.json.encode(ran))
         # The fix will be verified with the same test and these scenarios.
@@ -87,18 +96,20 @@ def eligible(case: Case, asked: Mapping[str, Any]) -> tuple[Condition, ...]:
         case.keep(SEMANTICS, str(asked["semantics"]).encode())
     verdict, test = verdict_of(case), case.kept(BASE_TEST, TestRun)
     no_plan = None if case.evidence(PLAN).is_file() else "No runs are planned to verify the fix."
+    place, component = _proven(case), str(verdict["component"]).replace("_", " ")
     checks = (
         (
             "named_failure_mode",
-            _unnamed(verdict),
+            # In a healthy run, the evidence is the profile.
+            None if place and verdict["category"] == categories.HEALTHY else _unnamed(verdict),
             f"evidence/{VERDICT}",
-            f"The evidence points to {verdict['component']} ({verdict['category']}).",
+            f"The evidence points to {place.name if place else component}.",
         ),
         (
             "experiments",
             _simpler_cause(case),
             "case.json",
-            "Workload and configuration experiments do not explain it.",
+            place.why if place else "Workload and configuration experiments do not explain it.",
         ),
         (
             "regression_test",
@@ -151,9 +162,27 @@ def _simpler_cause(case: Case) -> str | None:
                 cause = f"{variable.knob} (experiment {number})"
                 return f"A {word} experiment explains it: {cause}. Change that instead."
             refuted |= variable.kind == kind and experiment.outcome is Outcome.REFUTED
-        if not refuted:
+        if not refuted and not _proven(case):
             return f"No {word} experiment has been refuted: {word} may still explain it."
+    if settings := open_settings(case):
+        return f"{join(settings)} may govern this place: rule that out with an experiment."
     return None
+
+
+def _proven(case: Case) -> PlaceTest | None:
+    place = case.document.place
+    return place if place and place.outcome is Outcome.SUPPORTED else None
+
+
+def open_settings(case: Case) -> list[str]:
+    """Return the settings that may govern the proven place, and that no experiment has refuted."""
+    refuted = [
+        each.registration.variable.fingerprint_input
+        for each in case.experiments
+        if each.outcome is Outcome.REFUTED
+    ]
+    place = _proven(case)
+    return [name for name in place.settings if f"node_env.{name}" not in refuted] if place else []
 
 
 def _unexplained_fix(case: Case) -> str | None:
@@ -204,8 +233,8 @@ def semantics_problem(diff: str) -> str | None:
 
 
 def _revision(case: Case) -> str:
-    """Return the commit that the case's newest control ran on, or HEAD if unknown."""
-    control = case.experiments[-1].registration.control.open(Path("runs"))
+    """Return the commit that the case's control ran on, or HEAD if unknown."""
+    control = case.control.open(Path("runs"))
     revision = str(fingerprint_of(control)["inputs"].get("git_revision"))
     return revision if re.fullmatch("[0-9a-f]{40}", revision) else "HEAD"
 
@@ -215,11 +244,19 @@ def _revision(case: Case) -> str:
 
 def begin(options: Options, bench: Bench, *, dry: bool = False) -> Case | None:
     """Return the case whose fix will be verified. Raises UsageError if that isn't possible."""
-    if options.case is None or options.fix_ref is None:
-        raise UsageError("give a case and its fix: -e case=<id> -e fix_ref=<ref>")
+    if options.case is None:
+        raise UsageError(
+            "give a case: -e case=<id>. The fix is -e fix_ref=<ref>, or the working tree"
+        )
     case = Case.load(Path(options.cases_dir), options.case)
-    _refs(case, options, bench)
-    return None if dry else case
+    _, _, fix = _refs(case, options, bench)
+    if dry:
+        return None
+    # A full host or missing evidence is no result of the fix, so such a run is done again.
+    unusable = ("local_capacity", categories.ABSTAIN)
+    runs = case.document.runs
+    case.save(runs=tuple(r for r in runs if fix[:12] not in r.what or r.category not in unusable))
+    return case
 
 
 def _refs(case: Case, options: Options, bench: Bench) -> tuple[TestRun, str, str]:
@@ -230,7 +267,7 @@ def _refs(case: Case, options: Options, bench: Bench) -> tuple[TestRun, str, str
             f"case {case.id}: no regression test has been run on the base: wktriage case "
             f"eligible {case.id} -e regression_test='go test …' -e {codes.REPOSITORY}=…"
         )
-    fix = bench.code(str(options.fix_ref)).commit
+    fix = bench.code(options.fix_ref or git.WORKING_TREE).commit
     return before, bench.code(options.base or before.commit).commit, fix
 
 
@@ -243,8 +280,12 @@ def step(case: Case, options: Options, bench: Bench, _left: float) -> Due | Answ
     before, base, fix = _refs(case, options, bench)
     repository = Path(bench.code(fix).repository)
     after = case.kept(FIX_TEST, TestRun)
-    if after is None or (after.commit, after.command) != (fix, before.command):
-        after = gotest.run(repository, fix, before.command)
+    if after is None or (after.commit, after.command, after.limit) != (
+        fix,
+        before.command,
+        before.limit,
+    ):
+        after = gotest.run(repository, fix, before.command, None, before.limit)
         case.keep(FIX_TEST, msgspec.json.encode(after))
     diff = git.run(repository, "diff", base, fix).stdout.decode("utf-8", "replace")
     problem = _not_fixed(before, after, options.because or "") or semantics_problem(diff)
@@ -252,6 +293,48 @@ def step(case: Case, options: Options, bench: Bench, _left: float) -> Due | Answ
         return _no(problem)
     for ref in (base, fix):
         case.keep(*bench.build(ref))
+    target, control = target_of(case), case.control.open(bench.runs_dir)
+    inputs = {**fingerprint_of(control)["inputs"], **bench.code(fix).inputs()}
+    original = bench.request(control, inputs, window_of(control))
+    shared = {**bench.stack, codes.CODE: fix, "connect_rate": inputs.get("connect_rate")}
+    # smoke-default comes first, since it is the baseline of the others.
+    planned = {name: bench.named({**shared, "scenario": name}) for name in ALWAYS}
+    if _proven(case):
+        improved = _by_cost(case, (base, fix), inputs, options, bench)
+        planned[target] = original
+    else:
+        improved = _by_expectation(case, base, fix, options, bench)
+    if isinstance(improved, Due) or improved.outcome != VERIFIED:
+        return improved
+    ran = {run.what: run for run in case.document.runs}
+    for place, (scenario, values) in enumerate(planned.items()):
+        what = f"run {scenario} on {fix[:12]} ({place + 1} of {len(planned)} scenarios)"
+        if what not in ran:
+            return Due(what, [values])
+        if unhealthy := _unhealthy([ran[what]]):
+            return unhealthy
+    return replace(improved, why=f"{improved.why} {join(planned)} are healthy with the fix.")
+
+
+def _by_cost(
+    case: Case, commits: tuple[str, str], inputs: Mapping[str, Any], options: Options, bench: Bench
+) -> Due | Answer:
+    """Compare base and fix at a light load, where the place was shown to cost every message."""
+    run = {**bench.stack, **variables.request_of(inputs)}
+    compared = comparison.step(case, commits, run, options, bench)
+    if isinstance(compared, Due):
+        return compared
+    if compared.result.outcome != "better":
+        return _no(f"The fix is no improvement. {compared.result.why}")
+    return Answer(VERIFIED, compared.result.why, details=comparison.findings(compared))
+
+
+def _by_expectation(
+    case: Case, base: str, fix: str, options: Options, bench: Bench
+) -> Due | Answer:
+    """Repeat the case's first experiment at its own load, with the code as the variable."""
+    if not case.experiments:
+        return _no("No experiment supports the place in the code, or says what to expect of a fix.")
     target = target_of(case)
     ran = {run.what: run for run in case.document.runs}
     first = case.experiments[0].registration
@@ -259,7 +342,7 @@ def step(case: Case, options: Options, bench: Bench, _left: float) -> Due | Answ
     if on_base not in ran:
         failed = first.control.open(bench.runs_dir)
         inputs = {**fingerprint_of(failed)["inputs"], **bench.code(base).inputs()}
-        return Due(on_base, bench.request(failed, inputs, first.duration))
+        return Due(on_base, [bench.request(failed, inputs, first.duration)])
     control = ran[on_base].bundle.open(bench.runs_dir)
     asked = replace(
         options,
@@ -270,8 +353,8 @@ def step(case: Case, options: Options, bench: Bench, _left: float) -> Due | Answ
         seed=0,
         expect=options.expect or first.expected,
         min_effect=options.min_effect or str(first.min_effect),
-        question=f"Does {options.fix_ref} fix it?",
-        statement=f"{options.fix_ref} solves the problem.",
+        question=f"Does {fix[:12]} fix it?",
+        statement=f"{fix[:12]} solves the problem.",
     )
     case, number = runner.register(asked, bench)
     due = runner.next_run(case, number, bench)
@@ -287,20 +370,16 @@ def step(case: Case, options: Options, bench: Bench, _left: float) -> Due | Answ
             return _no(f"{target} has new errors with the fix: {error}.")
         if None in error.treatment:
             return _no(f"{target} may have new errors with the fix: {error}.")
-    fixed = compared.runs_of(Side.TREATMENT)
-    for scenario in ALWAYS:
-        what = f"run {scenario} on {fix[:12]}"
-        if what not in ran:
-            values = {**bench.stack, "scenario": scenario, codes.CODE: fix}
-            if rate := fingerprint_of(control)["inputs"].get("connect_rate"):
-                values["connect_rate"] = rate
-            return Due(what, bench.named(values))
-        fixed.append(ran[what])
-    sick = next((run for run in fixed if run.category != categories.HEALTHY), None)
-    if sick is not None:
-        return _no(f"{sick.bundle.bundle_id} is not healthy with the fix: {sick.category}.")
-    why = f"{target} improved, and every scenario is healthy with the fix."
-    return Answer("verified", why, (outcome.why,))
+    improved = Answer(VERIFIED, f"{target} improved.", details=(outcome.why,))
+    return _unhealthy(compared.runs_of(Side.TREATMENT)) or improved
+
+
+def _unhealthy(runs: Sequence[Run]) -> Answer | None:
+    for run in runs:
+        if run.category != categories.HEALTHY:
+            why = run.failure or f"{run.category.replace('_', ' ')}."
+            return _no(f"{run.bundle.bundle_id} is not healthy with the fix: {why}")
+    return None
 
 
 def _not_fixed(before: TestRun, after: TestRun, because: str) -> str | None:

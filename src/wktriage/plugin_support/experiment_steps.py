@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -18,20 +18,22 @@ from wktriage.experiment import (
     bisect,
     case_view,
     compare,
+    comparison,
     history,
     investigate,
+    light_load,
     options,
     regress,
     reproduce,
     runner,
     verification,
 )
-from wktriage.experiment.bench import Bench
-from wktriage.experiment.case import Answer, Case
+from wktriage.experiment.bench import Bench, Due
+from wktriage.experiment.case import Answer, Case, Run
 from wktriage.experiment.options import Options
-from wktriage.experiment.runner import Due
 from wktriage.incidents.run_names import LATEST, run_path
 from wktriage.plugin_support import exit_codes
+from wktriage.run import baseline
 
 LOOPS = {
     "investigate": investigate,
@@ -43,6 +45,7 @@ LOOPS = {
 """Each module has ``begin``, which returns the case, and ``step``: the next run or the answer."""
 
 PROGRAMS = ("experiment", *LOOPS, "reproduce")
+PURPOSES = {"case": "target", "experiment": "experiment"}
 
 
 def take(
@@ -56,7 +59,7 @@ def take(
     asked = options.read(program, extra_vars, bench.root)
     if program == "investigate" and asked.case is not None:
         earlier = Case.load(Path(asked.cases_dir), asked.case).document.request
-        asked = asked.after(earlier.get("asked", {}))
+        asked = asked.after(earlier.asked)
     bench = replace(bench, stack=asked.stack)
     if program == "reproduce":
         return _reproduce(asked, bench, last, dry=dry)
@@ -70,10 +73,7 @@ def take(
     case: Case | None
     if last:
         case = Case.load(Path(asked.cases_dir), last["case"])
-        run = runner.take(case, last["what"], last["number"], last["run"]["bundle_id"], bench)
-        why = run.excluded
-        counts = f"does not count and is repeated: {why}" if why else "is recorded"
-        say.append(f"{run.bundle.bundle_id} {counts}")
+        say += _record(case, last, bench)
         number = last["number"]
     elif program == "experiment":
         case, number = runner.register(asked, bench)
@@ -82,7 +82,7 @@ def take(
         assert case is not None  # noqa: S101 (only None if dry)
     began = last.get("began") or time.time()
     if program == "experiment":
-        due = runner.next_run(case, number, bench) or _judged(case, number, bench)
+        due = runner.next_run(case, number, bench) or runner.conclude(case, number, bench).answer
     else:
         due = LOOPS[program].step(case, asked, bench, began + asked.seconds - time.time())
         case = Case.load(case.directory.parent, case.id)
@@ -92,7 +92,7 @@ def take(
             case.save(answer=due if isinstance(due, Answer) else None)
     page = case_view.write(case)
     if isinstance(due, Due):
-        if due.number and due.number != last.get("number"):
+        if due.part == "experiment" and due.number != last.get("number"):
             lines = case_view.experiment_lines(case, due.number)[1:]
             say += [f"case {case.id}, experiment {due.number}", *(t for _, t in lines)]
         return {
@@ -101,8 +101,10 @@ def take(
             "began": began,
             "what": due.what,
             "number": due.number,
-            "purpose": "experiment" if due.number else "target",
-            "run": due.values,
+            "part": due.part,
+            "purpose": PURPOSES.get(due.part, baseline.COMPARISON),
+            "run": dict(due.runs[0]),
+            "beside": dict(due.runs[1]) if due.runs[1:] else {},
             "hides_verdicts": True,
             "say": [*say, due.what],
         }
@@ -111,7 +113,7 @@ def take(
         control = case.experiments[number - 1].registration.control.open(bench.runs_dir).root
         case_view.link(case, control, bench.runs_dir)
     elif program == "verify":
-        lines = [("fix", f"{due.outcome.replace('_', ' ')}. {due.why}")]
+        lines = [("fix", due.outcome.replace("_", " ")), *case_view.answer_lines(case, due)[1:]]
     else:
         lines = case_view.answer_lines(case)
     return {
@@ -126,11 +128,24 @@ def take(
     }
 
 
-def _judged(case: Case, number: int, bench: Bench) -> Answer:
-    experiment = runner.conclude(case, number, bench)
-    if experiment.judged is None:
-        return Answer("stopped", str(experiment.stopped))
-    return Answer(str(experiment.judged.outcome), experiment.judged.why)
+def _record(case: Case, last: Mapping[str, Any], bench: Bench) -> list[str]:
+    """Add the runs of the last step to their part of the case; return a line about each."""
+    names = [values["bundle_id"] for values in (last["run"], last["beside"]) if values]
+    runs: Sequence[Run] = [runner.finished(name, last["what"], bench) for name in names]
+    match last["part"]:
+        case "experiment":
+            runs = runner.take(case, last["number"], runs, bench)
+        case "comparison":
+            comparison.take(case, last["number"], runs)
+        case "place":
+            light_load.take(case, runs[0], bench)
+        case _:
+            case.save(runs=(*case.document.runs, *runs))
+    return [
+        f"{run.bundle.bundle_id} "
+        + (f"does not count and is repeated: {run.excluded}" if run.excluded else "is recorded")
+        for run in runs
+    ]
 
 
 def _reproduce(

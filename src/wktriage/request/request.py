@@ -49,6 +49,7 @@ TEXTS = frozenset(
         "question",
         "because",
         "regression_test",
+        "limit",
         "semantics",
     }
 )
@@ -75,6 +76,7 @@ OTHER = (
     "fail_on",
     "profile",
     "profile_seconds",
+    "idle_seconds",
     "keep_stack",
     "incident",
     "bundle_id",
@@ -164,6 +166,9 @@ class Request(Declared, frozen=True):
 
     profile: str = "after"
     """When profiles are taken: after the window, at the onset of a problem in it, or never."""
+
+    idle_seconds: int = 0
+    """How long the nodes are measured before the load starts."""
 
     data_snapshot: str | None = None
     """The snapshot that replaces the data before the run; None keeps the data."""
@@ -379,6 +384,7 @@ class Asked:
             checkout=checkout,
             incident=None,
             limits=limits,
+            idle_seconds=self.integer("idle_seconds", 0, 0, 60),
             **self.shared(scenario.name, project=project),
         )
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Annotated, Any, Literal, NamedTuple
 
@@ -9,7 +10,7 @@ import msgspec
 from msgspec import Meta
 
 from wktriage.core.declarations import Declared, convert
-from wktriage.core.durations import Duration, Rate, parse_rate
+from wktriage.core.durations import Duration, Rate, parse_duration, parse_rate
 from wktriage.core.errors import UsageError
 
 
@@ -132,6 +133,23 @@ def check(workload: Mapping[str, Any]) -> None:
     # A group needs a sender and a recipient.
     if group > 0 and members < 2:
         raise UsageError(f"group_members={members}: a group needs at least 2")
+
+
+def offered(workload: Mapping[str, Any]) -> float:
+    """Return the messages per second of all channels together."""
+    channels = int(workload["person_channels"]) + int(workload["group_channels"])
+    return channels * (parse_rate(workload["rate"]) or 0.0)
+
+
+def scaled(workload: Mapping[str, Any], share: float) -> dict[str, Any]:
+    """Return the same traffic for a share of the users and channels, with less to warm up."""
+    person, group = (
+        math.ceil(share * workload[f"{kind}_channels"]) for kind in ("person", "group")
+    )
+    users = max(round(share * workload["users"]), 2 * person, workload["group_members"])
+    warmup = math.ceil(share * (parse_duration(workload["warmup"]) or 0.0))
+    counts = {"users": users, "person_channels": person, "group_channels": group}
+    return {**workload, **counts, "warmup": f"{warmup}s"}
 
 
 def environment(workload: Mapping[str, Any]) -> dict[str, str]:

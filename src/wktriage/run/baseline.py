@@ -22,7 +22,7 @@ from wktriage.core.errors import TriageError, UsageError
 from wktriage.core.json_files import read_object
 from wktriage.core.times import parse_time
 from wktriage.diagnosis.signals.traffic import MET
-from wktriage.request import scenarios
+from wktriage.request import scenarios, workload
 from wktriage.request.request import Request
 from wktriage.run.record import RunPaths
 from wktriage.run.verdicts import verdict_of
@@ -35,6 +35,9 @@ CLOCK_TOLERANCE = 60.0
 
 ACCEPTED_PURPOSES = frozenset({"target", "baseline"})
 """Runs of the lab, which breaks the cluster, and of experiments don't count as baselines."""
+
+COMPARISON = "comparison"
+"""The purpose of runs whose load the harness chooses."""
 
 SHARED = ("driver", "hosts", "image_digest", "node_config_sha256", "node_env", "boot_id")
 """Facts that a run and its baseline must have in common."""
@@ -111,6 +114,21 @@ def gate(request: Request, boot_id: str | None, ran: Sequence[str]) -> Gate:
     verdict = verdict_of(latest)
     again = len(ran) == 1 and missed_closely(verdict)
     return Gate((latest, verdict), run_next=again, refused=not again)
+
+
+def needed(request: Request, purpose: str) -> bool:
+    """Return whether a run needs a healthy baseline first.
+
+    The rule protects against high rates. A comparison with fewer users, messages and receivers than
+    the baseline is a way to diagnose it, and must work on a machine that the baseline would fill.
+    """
+    if request.scenario == BASELINE_SCENARIO:
+        return False
+    if purpose != COMPARISON:
+        return True
+    own, usual = request.workload, scenarios.effective_workload(BASELINE_SCENARIO, {})
+    larger = any(own[name] > usual[name] for name in ("users", "group_members"))
+    return larger or workload.offered(own) >= workload.offered(usual)
 
 
 def missed_closely(verdict: Mapping[str, Any]) -> bool:

@@ -98,6 +98,7 @@ def spec(
         "settle": SETTLE_SECONDS,
         "profile": request.profile,
         "profile_seconds": float(request.profile_seconds),
+        "idle_seconds": request.idle_seconds,
         "docker_socket": settings["docker_socket"],
         "disk_paths": [topology.data_root] if topology.data_root else [],
         "hide_proc": bool(settings["hide_proc"]),

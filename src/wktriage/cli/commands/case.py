@@ -80,6 +80,7 @@ def show_command(case_id: str, cases_dir: Path, as_json: bool) -> None:
 @click.argument("case_id", metavar="ID")
 @CASES(type=DIRECTORY)
 @click.option("--regression-test", help="The test's command, such as 'go test ./pkg -run X'.")
+@click.option("--limit", help="For a benchmark, the most that passes, such as '500 B/op'.")
 @click.option("--wukongim-checkout", help="The WuKongIM checkout.")
 @click.option("--base", help="The revision without the fix. Default: that of the control.")
 @click.option("--tests-from", help="The revision with the test. Default: the checkout's changes.")

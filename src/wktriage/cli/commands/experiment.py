@@ -72,7 +72,7 @@ def regress(**options: list[str]) -> int:
     """Check whether a revision has a higher cost per message.
 
     Needs --base REF, --head REF, --stack-build-command and --wukongim-checkout DIR. Both run
-    alternately, for about a minute each. Writes regress.json, and comment.md for a pull request,
+    side by side until it is clear. Writes comparison.json, and comment.md for a pull request,
     into the case. If it is interrupted, the same command continues.
     Exit codes: 0 same or better, 2 refused, 3 worse, 4 too noisy to tell.
     """

@@ -263,6 +263,21 @@ class Metrics:
         result = prom.increase(*ends, family, where)
         return f"{ends[1].file}: {family} is damaged" if result is None else result
 
+    def idle_rate(self, family: str) -> float | None:
+        """Return a counter's growth per second on all nodes before the load; None if unknown."""
+        rates = []
+        for node in self.bundle.nodes:
+            name = rf"metrics/idle/{re.escape(self.bundle.metrics_key(node))}/(\d{{13}})\.prom\.gz"
+            files = [match for file in self.bundle.files if (match := re.fullmatch(name, file))]
+            if len(files) != 2:
+                return None
+            before, after = (self._load(file[0], [family]) for file in files)
+            grown = prom.increase(before, after, family, None) if before and after else None
+            if grown is None:
+                return None
+            rates.append(1000 * grown[0] / (int(files[1][1]) - int(files[0][1])))
+        return sum(rates) or None
+
     def grown(self, node: str, family: str) -> list[tuple[float, Point]]:
         """Return how much each series of a counter grew in the window, [] if unknown.
 

@@ -12,7 +12,7 @@
     return +(value / step[0]).toPrecision(3) + step[1];
   }
 
-  /* Widths are those of this run (side 0) or of the healthy one (side 1). */
+  /* Widths are those of this run (side 0) or of the other one (side 1). */
   function tree(flame, side) {
     var nodes = [];
     flame.boxes.forEach(function (box) {
@@ -42,7 +42,7 @@
     function label(box) {
       var node = box.data, text = node.name + ": " + amount(node.now, flame.unit) + flame.per;
       if (flame.unit !== "share") text += " (" + amount(node.now / root.now, "share") + ")";
-      return text + (node.usual === undefined ? "" : ", healthy run: " + amount(node.usual, flame.unit));
+      return text + (node.usual === undefined ? "" : ", other run: " + amount(node.usual, flame.unit));
     }
 
     function found(boxes) {

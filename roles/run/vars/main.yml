@@ -1,0 +1,2 @@
+---
+run_requests: "{{ [run_request, run_beside] | select }}"

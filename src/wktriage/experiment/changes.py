@@ -1,0 +1,219 @@
+"""What changed between two sides: costs per message, waiting times, and the functions behind them.
+
+Every comparison and experiment leaves this in its case, as a comment and as JSON.
+"""
+
+from __future__ import annotations
+
+import math
+from collections import defaultdict
+from collections.abc import Collection, Mapping, Sequence
+from pathlib import Path
+from statistics import fmean
+from typing import Any
+
+import msgspec
+from msgspec.structs import replace
+
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.readers.jsonl import number
+from wktriage.core.categories import ABSTAIN
+from wktriage.diagnosis import signals
+from wktriage.diagnosis.code import costs, waits
+from wktriage.diagnosis.code.location import named
+from wktriage.diagnosis.document import Kind
+from wktriage.diagnosis.signals.catalogue import sources
+from wktriage.diagnosis.signals.metrics import Metrics
+from wktriage.diagnosis.text import show
+from wktriage.experiment.case import Answer, Case, Change, Row, Run
+from wktriage.experiment.evaluation import SCATTER, USUAL_SCATTER, Comparison, compare, known
+from wktriage.experiment.registration import BundleRef, MinEffect
+from wktriage.profiles.waiting import PASSIVE
+from wktriage.report import page, rendering
+from wktriage.run.verdicts import verdict_of
+
+JSON, COMMENT, PAGE = "comparison.json", "comment.md", "difference.html"
+
+LATENCY, DELIVERY = "send_server_latency_mean", "delivery_delay"
+DECIDING = {
+    "cost_cpu": 0.05,
+    "cost_allocations": 0.03,
+    "cost_allocated": 0.05,
+    "cost_calls": 0.05,
+    "cost_sent": 0.05,
+    LATENCY: 0.2,
+    DELIVERY: 0.3,
+}
+"""The signals that decide, each with the change that "same" rules out: what a few pairs of runs can
+resolve (docs/measurements.md). A change counts from half of that on."""
+WEAK = ("cost_written", "cost_commits", "cost_collections", "sent_rate")
+"""Shown, but they don't decide: batches grow on a busy machine, and the rate is the offered one."""
+KEPT = (*DECIDING, *WEAK, "offered_rate", "host_cpu_busy", "containers_cpu_of_host")
+"""The signals that a case keeps of each run, so that no run is judged twice."""
+
+CHANGE_ALPHA, SAME_ALPHA = 0.003, 0.101
+"""Two-sided levels. Any signal can report a change after any pair, so that level is strict. "Same"
+needs all signals at once, which takes no correction (Berger 1982)."""
+RANK_ALPHA = 0.01
+"""The level for a change between runs in turn: five runs of each side that don't overlap."""
+
+FULL, FULL_SCATTER = 0.9, 2.0
+"""From this usage of the host on, the sides of a pair scatter so many times as much."""
+
+PROFILES: Mapping[str, Kind] = {
+    "cost_cpu": "cpu",
+    "cost_allocations": "allocations",
+    "cost_allocated": "allocated_bytes",
+}
+FUNCTIONS = 3
+MOVED: tuple[Change, ...] = ("worse", "better")
+
+Sides = tuple[Sequence[Run], Sequence[Run]]
+"""The runs of base and head, in the order of their pairs."""
+
+
+def measured(bundle: Bundle, verdict: Mapping[str, Any], what: str) -> Run:
+    """Return a finished run with the values to compare. Raises UsageError without a manifest."""
+    shown = {name: signal["value"] for name, signal in verdict["signals"].items()}
+    in_code = any(place["is_cause"] for place in verdict["code_locations"])
+    failure = str(verdict["headline"]) if shown.get("run_failed") or in_code else None
+    values = {name: number(shown.get(name)) for name in KEPT}
+    counters = (name for name in DECIDING if name.startswith("cost_"))
+    idle = {name: Metrics.of(bundle).idle_rate(sources()[name].family) for name in counters}
+    if verdict["category"] == ABSTAIN:
+        values, failure = {}, None
+    return Run(
+        BundleRef.of(bundle),
+        what,
+        str(verdict["category"]),
+        failure=failure,
+        values={name: value for name, value in values.items() if value is not None},
+        idle={name: rate for name, rate in idle.items() if rate},
+        stops={stop["id"]: stop["text"] for stop in verdict["hard_stops"]},
+    )
+
+
+def rows(sides: Sides, *, together: bool) -> tuple[Row, ...]:
+    """Compare the signals that at least one side has."""
+    full = any(run.values.get("host_cpu_busy", 1.0) > FULL for side in sides for run in side)
+    compared = []
+    for name in (*DECIDING, *WEAK):
+        base, head = ([run.values.get(name) for run in side] for side in sides)
+        if any(base) or any(head):
+            scatter = SCATTER.get(name, USUAL_SCATTER) * (FULL_SCATTER if full else 1)
+            comparison, change = changed(name, base, head, scatter if together else None)
+            idle = _idle(name, sides[0]), _idle(name, sides[1])
+            compared.append(Row(comparison, change, idle))
+    return tuple(compared)
+
+
+def changed(
+    name: str, base: Sequence[float | None], head: Sequence[float | None], scatter: float | None
+) -> tuple[Comparison, Change]:
+    """Compare one signal. ``scatter`` is the least within pairs; None for runs in turn."""
+    tolerance = MinEffect(DECIDING.get(name, 0.1), relative=True)
+    strict, loose = (
+        compare(name, base, head, tolerance, alpha, scatter=scatter)
+        for alpha in (CHANGE_ALPHA if scatter else RANK_ALPHA, SAME_ALPHA)
+    )
+    shift = strict.shift or 0.0
+    if (strict.low or 0.0) * (strict.high or 0.0) > 0 and abs(shift) >= tolerance.size / 2:
+        return loose, "worse" if (shift > 0) != (name == "sent_rate") else "better"
+    return loose, "same" if loose.change() == "same" else "unclear"
+
+
+def outcome_of(changes: Collection[Change]) -> Change:
+    """Return the result for several signals. One that got worse outweighs those that got better."""
+    if set(changes) == {"same"}:
+        return "same"
+    return next((change for change in MOVED if change in changes), "unclear")
+
+
+def deciding(compared: Sequence[Row]) -> list[Row]:
+    """Return the rows that count for the result."""
+    return [row for row in compared if row.signal in DECIDING]
+
+
+def _idle(name: str, runs: Sequence[Run]) -> float | None:
+    """Return the part of a cost per message that the nodes also have without any load."""
+    per_second = known([run.idle.get(name) for run in runs])
+    rates = known([run.values.get("sent_rate") or None for run in runs])
+    return fmean(per_second) / fmean(rates) if per_second and rates else None
+
+
+def publish(
+    case: Case,
+    answer: Answer,
+    method: str,
+    sides: Sides,
+    compared: Sequence[Row],
+    runs_dir: Path,
+) -> tuple[Row, ...]:
+    """Write the comment, its JSON and the page of differences; return the rows with functions.
+
+    ``method`` says what was compared, and how. Raises TamperedError for an edited bundle.
+    """
+    opened = [[(run, run.bundle.unchanged(runs_dir)) for run in side] for side in sides]
+    compared = tuple(
+        replace(row, functions=_functions(row, *opened)) if row.change in MOVED else row
+        for row in compared
+    )
+    base, head = (side[-1][1] if side else None for side in opened)
+    case.evidence(PAGE).unlink(missing_ok=True)
+    if base and head and any(file.startswith("pprof/") for file in head.files):
+        text = page.render(head, dict(verdict_of(head.root)), healthy=base)
+        case.keep(PAGE, text.encode("utf-8", "backslashreplace"))
+    document = {
+        "schema_version": 2,
+        "outcome": answer.outcome,
+        "why": answer.why,
+        "method": method,
+        "rows": compared,
+        "page": PAGE if case.evidence(PAGE).exists() else None,
+    }
+    case.keep(JSON, msgspec.json.format(msgspec.json.encode(document), indent=2))
+    comment = rendering.templates("md").get_template("comment.md.j2").render(document, weak=WEAK)
+    case.keep(COMMENT, comment.encode("utf-8", "backslashreplace"))
+    return compared
+
+
+Opened = Sequence[tuple[Run, Bundle]]
+
+
+def _functions(row: Row, base: Opened, head: Opened) -> tuple[str, ...]:
+    """Return the functions that changed most in the direction of a signal, with their change."""
+    grown: defaultdict[str, float] = defaultdict(float)
+    level: defaultdict[str, float] = defaultdict(float)
+    names = {}
+    for side, sign in ((base, -1), (head, 1)):
+        for run, bundle in side:
+            for function, name, amount in _per_message(row.signal, run, bundle):
+                grown[function] += sign * amount / len(side)
+                level[function] += amount / len(side)
+                names[function] = bundle.shown(name)
+    direction = 1 if row.change == "worse" else -1
+    moved = [function for function in grown if direction * grown[function] > 0]
+    # Profiles are samples, so a large function differs by more than a small one just by chance.
+    moved.sort(key=lambda function: (-abs(grown[function]) / math.sqrt(level[function]), function))
+    unit, mark = signals.catalogue()[row.signal]["unit"], "+" if direction > 0 else "-"
+    return tuple(f"{names[f]} {mark}{show(abs(grown[f]), unit)}" for f in moved[:FUNCTIONS])
+
+
+def _per_message(signal: str, run: Run, bundle: Bundle) -> list[tuple[str, str, float]]:
+    """Return function, its name with a line, and its part of a signal in one run."""
+    total, rate = run.values.get(signal), run.values.get("sent_rate")
+    if total and signal in PROFILES:
+        cost = costs.read(bundle)[PROFILES[signal]]
+        return [
+            (function, named(consumer.frame), total * consumer.value / sum(cost.totals.values()))
+            for function, consumer in cost.functions.items()
+            if consumer.value > 0
+        ]
+    if rate and signal in (LATENCY, DELIVERY):
+        # Little's law. Callers that wait for a result would only repeat what their servers show.
+        return [
+            (place.frame.declaration, named(place.frame), place.goroutines / rate)
+            for place in waits.places(bundle)
+            if place.activity not in (*PASSIVE, "running")
+        ]
+    return []

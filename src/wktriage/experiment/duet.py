@@ -1,0 +1,73 @@
+"""Runs both sides of a comparison at the same time (duet benchmarking, Bulej et al. 2020).
+
+Whatever the machine does then affects both alike. That only works at a load that leaves it room.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from wktriage.core.errors import UsageError
+from wktriage.core.model import SignalSet
+from wktriage.diagnosis.symptom import number
+from wktriage.experiment.bench import Bench
+from wktriage.experiment.options import Schedule
+from wktriage.experiment.registration import Variable
+from wktriage.stack import drivers
+
+SUFFIX, PORT_OFFSET = "-beside", 1000
+"""What the second stack adds to the project name, the data root and the ports of the first."""
+
+FIRST_RATE = 50.0
+"""Messages per second of each side in the probe: two such clusters use half of two cores."""
+
+LEAST, AIM, MOST = 0.25, 0.55, 0.8
+"""Share of the host's CPU for both stacks. Below LEAST, most of the cost is idle work; above MOST,
+work waits longer for one of two CPUs than it runs (M/M/2)."""
+
+SHARED = frozenset({"storage_commit", "host"})
+"""Components that both stacks would compete for."""
+
+
+def placed(
+    bench: Bench, first: Mapping[str, Any], second: Mapping[str, Any]
+) -> list[dict[str, Any]]:
+    """Return the extra vars of two runs, with a stack of its own for the second one."""
+    request = bench.check(second)
+    own = {
+        "stack_project": f"{request.project}{SUFFIX}",
+        "data_root": f"{request.data_root}{SUFFIX}",
+        "port_offset": request.port_offset + PORT_OFFSET,
+    }
+    return [dict(first), {**second, **own}]
+
+
+def possible(schedule: Schedule, bench: Bench, mode: str) -> bool:
+    """Return whether two runs in this mode may run together.
+
+    Raises UsageError if they can't, although the user asked for it.
+    """
+    can = mode == "clean" and drivers.named(bench.driver).runs_baselines
+    if schedule == "together" and not can:
+        raise UsageError(
+            "schedule=together needs mode=clean and a cluster that is started for the run, not a "
+            "replay or an attached one: leave schedule out"
+        )
+    return can and schedule != "in-turn"
+
+
+def has_room(control: SignalSet, component: str, variable: Variable) -> bool:
+    """Return whether two runs like the control would leave each other alone.
+
+    A treatment that helps sends all that is offered, and one on the workload may send any amount.
+    """
+    used, sent = number(control, "containers_cpu_of_host"), number(control, "achieved_rate_ratio")
+    if used is None or not sent or component in SHARED or variable.kind == "workload":
+        return False
+    return 2 * used / min(1.0, sent) <= MOST
+
+
+def fitted(share: float, used: float) -> float:
+    """Return the share of a workload to go on with, after a probe ``used`` this much of the CPU."""
+    return share if LEAST <= used <= MOST else min(1.0, share * AIM / used)

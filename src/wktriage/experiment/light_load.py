@@ -1,0 +1,163 @@
+"""Tests a place in the code by running the same build at a light load.
+
+On a saturated cluster, innocent code shows up in profiles, because work piles up in front of it. A
+defect costs every message, so it is still there when nothing is saturated.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+import msgspec
+from msgspec.structs import replace
+
+from wktriage.bundle.bundle import Bundle
+from wktriage.core import categories
+from wktriage.core.durations import parse_rate
+from wktriage.core.errors import UsageError
+from wktriage.core.times import utc_now
+from wktriage.diagnosis import code, signals
+from wktriage.diagnosis.code.location import BUSY, WAITS
+from wktriage.diagnosis.document import CodeLocation
+from wktriage.diagnosis.proposals import proposals
+from wktriage.diagnosis.text import join, show
+from wktriage.experiment import duet, runner, variables
+from wktriage.experiment.bench import Bench, Due, window_of
+from wktriage.experiment.case import VERDICT, Case, PlaceTest, Run
+from wktriage.experiment.compare import fingerprint_of
+from wktriage.experiment.evaluation import Outcome
+from wktriage.experiment.registration import BundleRef
+from wktriage.experiment.validation import without_baseline
+from wktriage.profiles.stacks import Frame
+from wktriage.request import workload
+
+RUNS, SECONDS = 2, 30
+REMAINS = 1 / 3
+"""The part of its share that a place must keep. Idle work and the usual steps of a send weigh up to
+three times as much at a light load."""
+LEAST_SHARE = 0.05
+"""A function that the user names must have this share: no comparison could verify less."""
+
+
+def suspect(verdict: Mapping[str, Any], function: str | None) -> CodeLocation | None:
+    """Return the place to test: the verdict's cause, or the ``function`` that the user named.
+
+    Raises UsageError if the verdict doesn't list that function, or if it has another cause.
+    """
+    places: list[CodeLocation] = verdict.get("code_locations", [])
+    stops = {stop["id"]: stop["text"] for stop in verdict["hard_stops"]}
+    first = [
+        stops[name] for name in ("client_is_the_limit", "isolate_before_mixed") if name in stops
+    ]
+    cause = next((place for place in places if place["is_cause"]), None)
+    if function is None or (cause and function in cause["function"]):
+        return None if first else cause
+    if verdict["category"] != categories.HEALTHY or first:
+        raise UsageError(
+            f"function={function} is not what made this run fail. Leave it out to investigate the "
+            "failure first, or start from a healthy run"
+        )
+    large = [p for p in places if p["share"] >= LEAST_SHARE and p["kind"] != "heap"]
+    named = [place for place in large if function in place["function"]]
+    if not named:
+        listed = ", ".join(dict.fromkeys(p["function"].rpartition("/")[2] for p in large))
+        raise UsageError(f"function={function}: this run's largest are {listed or 'not known'}")
+    return max(named, key=lambda place: place["share"])
+
+
+def register(case: Case, control: Bundle, verdict: Mapping[str, Any], place: CodeLocation) -> None:
+    """Write the test into the case, before its first run.
+
+    Raises UsageError if the control had no healthy baseline.
+    """
+    if why := without_baseline(control):
+        raise UsageError(f"refused (baseline): {why}")
+    inputs = fingerprint_of(control)["inputs"]
+    share = min(0.5, duet.FIRST_RATE / workload.offered(inputs["workload"]))
+    rate = (parse_rate(inputs["workload"]["rate"]) or 0.0) * share
+    case.keep(VERDICT, msgspec.json.encode(verdict, order="sorted") + b"\n")
+    case.save(
+        place=PlaceTest(
+            control=BundleRef.of(control),
+            location=place,
+            variable=variables.variable_of("rate", f"{rate:.3g}/s", inputs),
+            least_share=REMAINS * place["share"],
+            settings=_governing(control, str(verdict["component"])),
+            registered_at=utc_now(),
+        )
+    )
+
+
+def _governing(control: Bundle, component: str) -> tuple[str, ...]:
+    """Return the settings that may govern a place in this component.
+
+    They differ from the shipped ones or limit something in this run, and are not known to belong to
+    another component.
+    """
+    names = []
+    for experiment in (proposal.experiment for proposal in proposals(control)):
+        if experiment["kind"] == "config":
+            knob = variables.knob_of(experiment["variable"])
+            if knob is None or not knob.components or component in knob.components:
+                names.append(experiment["variable"])
+    return tuple(dict.fromkeys(names))
+
+
+def next_run(test: PlaceTest, bench: Bench) -> Due | None:
+    """Return the next run, or None after the last. Raises TamperedError for an edited control."""
+    if test.outcome is not None:
+        return None
+    control = test.control.unchanged(bench.runs_dir)
+    inputs = variables.applied(fingerprint_of(control)["inputs"], test.variable)
+    window = min(SECONDS, window_of(control))
+    seconds = bench.run_seconds([run.bundle.bundle_id for run in test.runs], window)
+    minutes = max(1, round((RUNS - len(test.runs)) * seconds / 60))
+    what = f"{test.expectation} Run {len(test.runs) + 1} of {RUNS}, about {minutes} min left"
+    return Due(what, [bench.request(control, inputs, window)], "place")
+
+
+def take(case: Case, run: Run, bench: Bench) -> None:
+    """Add a finished run. Raises TamperedError if more than the rate differs from the control."""
+    test = case.document.place
+    assert test is not None  # noqa: S101 (it asked for this run)
+    bundle = run.bundle.open(bench.runs_dir)
+    runner.check_inputs(test.control.open(bench.runs_dir), bundle, test.variable)
+    share = None if run.category == categories.ABSTAIN else share_of(test.location, bundle)
+    # Without free CPU, goroutines queue up whatever the load is. Only a sleep is none of that.
+    queues = test.location["kind"] in set(WAITS) - {"sleep", "stuck"}
+    if queues and run.values.get("host_cpu_busy", 1.0) >= BUSY:
+        share = None
+    test = replace(test, runs=(*test.runs, run), shares=(*test.shares, share))
+    case.save(place=_evaluated(test) if len(test.runs) == RUNS else test)
+
+
+def share_of(place: CodeLocation, bundle: Bundle) -> float | None:
+    """Return the share of a place's function in another run; None if that has no profiles.
+
+    Waits count alike: where nobody queues for a lock any more, its holder still takes its time.
+    """
+    found = code.find(bundle, signals.compute(bundle))
+    kinds = WAITS if place["kind"] in WAITS else (place["kind"],)
+    function = Frame(place["function"], place["file"], place["line"], own=True).declaration
+    same = [
+        other.share
+        for other in found
+        if other.kind in kinds
+        and (other.frame.declaration, other.frame.file) == (function, place["file"])
+    ]
+    return max(same, default=0.0) if found else None
+
+
+def _evaluated(test: PlaceTest) -> PlaceTest:
+    kept = {None if share is None else share >= test.least_share for share in test.shares}
+    shares = join([show(share, "share") for share in test.shares])
+    seen = f"Its share was {show(test.location['share'], 'share')}, and {shares} at the light load."
+    if kept == {True}:
+        why = f"{test.name} costs every message, whatever the load. {seen}"
+        return replace(test, outcome=Outcome.SUPPORTED, why=why)
+    if kept == {False}:
+        why = f"{test.name} only stands out under load, so it may be a consequence. {seen}"
+        return replace(test, outcome=Outcome.REFUTED, why=why)
+    why = f"The runs disagree on {test.name}, lack evidence, or had a full host. {seen}"
+    return replace(test, outcome=Outcome.INCONCLUSIVE, why=why)
