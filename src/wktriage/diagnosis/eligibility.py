@@ -40,7 +40,7 @@ _NOT_NAMED = {
 }
 
 _OPEN = {
-    "experiments": "First rule out workload and configuration with experiments.",
+    "experiments": "No experiment has ruled out load and settings yet.",
     "regression_test": "No regression test has been run and seen to fail.",
     "semantics": "There is no fix to check yet.",
     "verification": (

@@ -181,6 +181,9 @@ def _terms(
         if plan.person is not None:
             action, check = _format(formatter, plan.person), _check(str(plan.check), seen)
             terms |= {"by": "person", "action": action, "check": check}
+        if plan.in_code and run.bundle and run.mode != ATTACHED:
+            words = ["wktriage", "investigate", "-e", f"bundle={run.bundle}"]
+            terms["experiment"] = f"{shlex.join(words)} {stack_words(run)}"
     elif not isinstance(plan, knobs.Recur) and (expect := unmet(entry.expect, seen)) is not None:
         terms |= {"expect": expect, "falsified_if": f"not ({expect})"}
         terms["knob"] = getattr(plan, "knob", experiment["variable"])
