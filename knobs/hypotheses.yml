@@ -492,6 +492,7 @@ hypotheses:
     falsification_test: "Remove only the wait in {place}. Messages are just as late."
     experiment:
       kind: state
+      in_code: true
       variable: "code of {place}"
       from: with the wait
       to: without it
@@ -504,6 +505,7 @@ hypotheses:
     falsification_test: "Skip or cache only the work in {place}. Messages are just as late."
     experiment:
       kind: state
+      in_code: true
       variable: "code of {place}"
       from: with this work
       to: without it
@@ -516,6 +518,7 @@ hypotheses:
     falsification_test: "Release only what {place} allocates. The live heap grows just as fast."
     experiment:
       kind: state
+      in_code: true
       variable: "code of {place}"
       from: keeps the memory
       to: releases it
@@ -528,6 +531,7 @@ hypotheses:
     falsification_test: "End only the goroutines in {place}. The number of goroutines grows just as fast."
     experiment:
       kind: state
+      in_code: true
       variable: "code of {place}"
       from: leaves goroutines behind
       to: ends them
@@ -540,6 +544,7 @@ hypotheses:
     falsification_test: "Change only what returns '{error}'. Just as many messages fail."
     experiment:
       kind: state
+      in_code: true
       variable: "code that returns '{error}'"
       from: returns the error
       to: does not
@@ -552,6 +557,7 @@ hypotheses:
     falsification_test: "Prevent only the panic in {place}. The run fails as before."
     experiment:
       kind: state
+      in_code: true
       variable: "code of {place}"
       from: panics
       to: does not

@@ -67,6 +67,11 @@
     wk_duration: 15 # as in the processes scenario
     wk_users: 20
     wk_person_channels: 5
+    beside:
+      project: "{{ stack_project }}-beside"
+      data_root: "{{ data_root }}-beside"
+      port_offset: 1000
+      bundle_id: 20260101T000000Z-custom-0002
   tasks:
     - name: Check the request and the hosts
       ansible.builtin.include_role:
@@ -75,11 +80,12 @@
     - name: Keep accumulated data
       ansible.builtin.include_tasks: ../shared/tasks/accumulated.yml
 
-    - name: Run the scenario
+    - name: Run the scenario on two stacks at once
       ansible.builtin.include_role:
         name: wukongim.triage.run
       vars:
         run_request: "{{ wk_request }}"
+        run_beside: "{{ wk_request | combine(beside) }}"
 
     - name: The clean run removed the old data
       ansible.builtin.assert:
@@ -87,13 +93,14 @@
         fail_msg: "{{ old_data }} is still there"
         quiet: true
 
-    - name: Look at the bundle
+    - name: Look at both bundles
       ansible.builtin.command:
         argv:
           - "{{ ansible_playbook_python }}"
           - ../shared/files/check_bundle.py
-          - "{{ runs_dir }}/{{ wk_request.bundle_id }}"
+          - "{{ runs_dir }}/{{ item }}"
         chdir: "{{ playbook_dir }}"
+      loop: ["{{ wk_request.bundle_id }}", "{{ beside.bundle_id }}"]
       changed_when: false
 
 - name: Take it down

@@ -166,9 +166,9 @@ def next_step(
     command = _completed(str(step.get("command") or ""), stack, without="cases_dir")
     # An experiment takes the code from its control.
     experiment = _completed(str(step.get("experiment") or ""), stack, without="code")
-    if run:
-        by_id = shlex.quote(f"control={verdict.get('bundle')}")
-        experiment = experiment.replace(by_id, shlex.quote(f"control={run}"))
+    for option in ("control", "bundle") if run else ():
+        by_id = shlex.quote(f"{option}={verdict.get('bundle')}")
+        experiment = experiment.replace(by_id, shlex.quote(f"{option}={run}"))
     notes = [note for word, note in NOTES.items() if word in command]
     return NextStep(change, command or None, " ".join(notes), experiment or None)
 

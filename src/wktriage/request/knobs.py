@@ -58,7 +58,8 @@ class StateChange(Declared, frozen=True, tag_field="kind", tag="state"):
     """An experiment that changes the environment of a run, or its scenario, mode or duration.
 
     ``person`` says what the user has to do for it; ``check`` is a predicate over signals that tells
-    from the next run whether it was done.
+    from the next run whether it was done. ``in_code``: it is about a line, which ``investigate``
+    can test first.
     """
 
     variable: str
@@ -69,6 +70,7 @@ class StateChange(Declared, frozen=True, tag_field="kind", tag="state"):
     duration: Annotated[int, Meta(ge=5)] | None = None
     person: str | None = None
     check: str | None = None
+    in_code: bool = False
 
     def __post_init__(self) -> None:
         if (self.person is None) != (self.check is None):
