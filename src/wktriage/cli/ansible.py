@@ -85,10 +85,14 @@ def _run_interruptibly(argv: Sequence[str], env: dict[str, str]) -> int:
             signal.setitimer(signal.ITIMER_REAL, GRACE_SECONDS)
         interrupted = True
 
+    def kill(_signum: int, _frame: object) -> None:
+        if ansible:
+            ansible.kill()
+
     # Set before Ansible starts: a script's background job ignores SIGINT. Ansible would inherit
     # that, miss a signal while it is still loading, and do the whole run.
     previous = {number: signal.signal(number, interrupt) for number in INTERRUPTIONS}
-    previous[signal.SIGALRM] = signal.signal(signal.SIGALRM, lambda *_: ansible and ansible.kill())
+    previous[signal.SIGALRM] = signal.signal(signal.SIGALRM, kill)
     try:
         ansible = subprocess.Popen(argv, env=env)
         if interrupted:
