@@ -224,7 +224,7 @@ def _finalise(paths: RunPaths, reason: str | None) -> Path:
     finally:
         # Remove the stack even if the bundle could not be created.
         run = record.facts(paths)
-        if run.driver and run.project and run.driver in drivers.names():
+        if run.project and drivers.exists(run.driver):
             with suppress(*() if evidence else (TriageError,)):
                 drivers.named(run.driver).remove(run.project, paths.runs_dir)
     if not evidence and bundle.is_dir() and any(bundle.iterdir()):

@@ -17,9 +17,14 @@ def names() -> list[str]:
     return sorted(path.parent.name for path in Path(__file__).parent.glob("*/driver.py"))
 
 
+def exists(name: str | None) -> bool:
+    """Return whether there is such a driver; a damaged record may name any."""
+    return name in names()
+
+
 def named(name: str | None) -> Driver:
     """Return a driver by name. Raises UsageError with the valid names for an unknown one."""
-    if name not in names():
+    if not exists(name):
         raise UsageError(
             f"the inventory sets stack_driver to {name!r}: it must be one of "
             f"{', '.join(names())} (see inventory/)"
