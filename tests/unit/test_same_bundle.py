@@ -13,6 +13,7 @@ from tests.unit.test_processes import ask, binaries, here, recorded, remote, rep
 
 from wktriage.bundle import fingerprint, layout
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.run_record import RunRecord
 from wktriage.experiment.compare import at, compare
 from wktriage.request import scenarios
 from wktriage.request.request import StackHost
@@ -57,6 +58,8 @@ def made(tmp_path: Path, hosts: list[StackHost] | None, **asked: Any) -> Bundle:
         stack |= {"node_configs": nodes, "sim_config": str(simulator)}
         stack |= {"binaries": {n: p["sha256"] for n, p in request.own["programs"].items()}}
     run.run = planning.run_document(request, purpose="target", boot_id="b") | stack
+    # Strictly: a run would take a field of another type as unknown.
+    msgspec.json.decode(msgspec.json.encode(run.run), type=RunRecord)
     run.run["bundle_id"] = "b1"
     lead = run.topology["sim"]["host"]
     tars = {name: packed(tmp_path, name, lead=name == lead) for name in names}

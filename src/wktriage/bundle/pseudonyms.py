@@ -12,6 +12,7 @@ import hmac
 import ipaddress
 import re
 from contextlib import suppress
+from functools import cache
 
 from wktriage.bundle.redaction import HIDDEN, vocabulary
 from wktriage.profiles import pprof
@@ -26,7 +27,8 @@ _ID = r"(?:uid|user_?id|channel_?(?:id|key)|device_?id|client_?msg_?no)s?|uid_sa
 _ROLE = r"\b(?:user|member|sender|recipient|channel|session)"
 _NAMED = re.compile(
     # "uid": "a", uid="a", uids=[a b], missing client for "a"; within a JSON string, \"a\".
-    rf"""(?P<name>
+    # The names' first letters come first: that spares trying each name at every character.
+    rf"""(?=[cdkmrsuw"])(?P<name>
         (?:{_ID}|"(?:actor|operator|keyword))\\{{0,3}}"?\ ?[:=]\ ?(?=\\{{0,3}}"|\[)
       | (?:{_ID}|{_ROLE}|(?:client|session)\ for)\ (?=\\{{0,3}}")
       | (?:{_ID})[:=] | (?:{_ROLE}|\bkey)=
@@ -50,11 +52,11 @@ _WORD = re.compile(r'\\u[0-9a-f]{4}|\\.|": ?[\d.]+|\w+(?:[.+-]\w+)*')
 
 _PSEUDONYM = re.compile(r"anon-\d{12}")
 _ADDRESS = re.compile(
-    r"(?<![\d.])(?:\d{1,3}\.){3}\d{1,3}(?!\.?\d|-[a-z])"
-    r"|\b(?:(?:H:){7}H|H(?::H){0,6}::(?:H(?::H){0,6})?)(?!\w)".replace("H", "[0-9a-fA-F]{1,4}")
+    r"(?=[0-9a-fA-F]{1,4}+[.:])(?:(?<![\d.])(?:\d{1,3}\.){3}\d{1,3}(?!\.?\d|-[a-z])"
+    r"|\b(?:(?:H:){7}H|H(?::H){0,6}::(?:H(?::H){0,6})?)(?!\w))".replace("H", "[0-9a-fA-F]{1,4}")
 )
 _UNROUTED = {4: ipaddress.ip_network("240.0.0.0/4"), 6: ipaddress.ip_network("2001:db8::/32")}
-_METRIC_LABELS = re.compile(r"\{.*")
+_METRIC_LABELS = re.compile(r"\{(?:.*\}|.*)")
 _TASK_LABELS = (b"module", b"task")
 """The labels that WuKongIM gives its goroutines (pkg/goroutine). Any other may be an id."""
 
@@ -74,7 +76,7 @@ class Pseudonyms:
         self._pseudonyms: dict[str, str] = {}
         self._distinctive: set[str] = set()
         self._learned_labels: set[str] = set()
-        self._labels: dict[str, str] = {}
+        self._labels = cache(self._text)
 
     def learn(self, name: str, data: bytes) -> None:
         """Note the ids in an uncompressed file. Raises ValueError for a damaged profile."""
@@ -82,7 +84,7 @@ class Pseudonyms:
             self._profile(data)
         elif _is_scrape(name):
             # Scrapes repeat the same labels with other values.
-            labels = {rest.rpartition(" ")[0] for rest in _METRIC_LABELS.findall(_decoded(data))}
+            labels = set(_METRIC_LABELS.findall(_decoded(data)))
             self._named("\n".join(labels - self._learned_labels))
             self._learned_labels |= labels
         else:
@@ -93,16 +95,8 @@ class Pseudonyms:
         if name.endswith(".pb.gz"):
             return self._profile(data)
         if _is_scrape(name):
-            return _encoded(_METRIC_LABELS.sub(self._series, _decoded(data)))
+            return _encoded(_METRIC_LABELS.sub(lambda m: self._labels(m[0]), _decoded(data)))
         return _encoded(self._text(_decoded(data)))
-
-    def _series(self, match: re.Match[str]) -> str:
-        labels, brace, value = match[0].rpartition("}")
-        if not brace:
-            return self._text(value)
-        if labels not in self._labels:
-            self._labels[labels] = self._text(labels)
-        return self._labels[labels] + brace + value
 
     def _profile(self, data: bytes) -> bytes:
         profile = pprof.parse(data)
@@ -116,7 +110,7 @@ class Pseudonyms:
 
     def _text(self, text: str) -> str:
         text = _ADDRESS.sub(self._address, self._named(text))
-        if self._distinctive.isdisjoint(word[0] for word in _WORD.finditer(text)):
+        if self._distinctive.isdisjoint(_WORD.findall("\n".join(set(text.split())))):
             return text
         return _WORD.sub(lambda m: self._id(m[0]) if m[0] in self._distinctive else m[0], text)
 
