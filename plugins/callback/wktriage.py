@@ -29,6 +29,7 @@ import shutil
 import signal
 import sys
 import time
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -37,7 +38,8 @@ from ansible import constants, context
 from ansible.executor.task_result import CallbackTaskResult
 from ansible.plugins.callback.default import CallbackModule as DefaultCallback
 
-from wktriage.core.errors import UsageError
+from wktriage.core import topology
+from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.json_files import read_object
 from wktriage.core.terminal import visible
 from wktriage.plugin_support import console, headings, inventories
@@ -180,8 +182,10 @@ class CallbackModule(DefaultCallback):
     def _heading(self, task: Any) -> str | None:
         if task.action.endswith(GLUE_ACTIONS):
             return None
-        topology = read_object(self._runs[-1].topology_file) if self._runs else None
-        nodes = len(topology["nodes"]) if topology else None
+        nodes = None
+        if self._runs and self._runs[-1].topology_file.exists():
+            with suppress(InfraError):
+                nodes = len(topology.load(self._runs[-1].topology_file).nodes)
         return headings.heading(*place_of(task), nodes=nodes, attached=self._attached)
 
     def _begin(self, task: Any, prefix: str) -> None:

@@ -22,7 +22,7 @@ from wkcollect.evidence import Evidence
 from wktriage.bundle import clocks as host_clocks
 from wktriage.bundle import fingerprint, host_evidence, layout, manifest, redaction
 from wktriage.bundle.host_evidence import HostEvidence
-from wktriage.bundle.run_record import RunRecord
+from wktriage.bundle.run_record import Checkout, RunRecord
 from wktriage.core import private_files, schemas
 from wktriage.core import topology as topologies
 from wktriage.core.declarations import convert
@@ -317,6 +317,6 @@ def _env_text(run: RunRecord) -> str:
 
 def _git_text(run: RunRecord) -> str:
     """Return git.txt: branch, revision, and the changed files as git lists them."""
-    git = run.git
+    git = run.git or Checkout()
     branch, revision = git.branch, git.revision or run.git_revision
     return f"{branch or 'unknown'}\n{revision or 'unknown'}\n{git.status or ''}"

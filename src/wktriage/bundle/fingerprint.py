@@ -58,7 +58,7 @@ def build(
     derived = {
         "image_digest": run.image_digest,
         "binaries": run.binaries or ((recorded or {}).get("derived") or {}).get("binaries"),
-        "changed_files": run.git.changed,
+        "changed_files": run.git.changed if run.git else None,
     }
     return {
         "schema_version": SCHEMA_VERSION,

@@ -46,7 +46,7 @@ class RunRecord(msgspec.Struct, frozen=True):
     connect_rate: int | float | None = None
     profile: str | None = None
     profile_seconds: int | float | None = None
-    git: Checkout = Checkout()
+    git: Checkout | None = None
     boot_id: str | None = None
 
     # From the stack. ``env`` has the simulator's variables; configurations are paths of files.
