@@ -357,7 +357,7 @@ class CallbackModule(DefaultCallback):
         replayed = verdict.get("replay_of")
         stack = console.checkout_options(verdict, self._checkout) if replayed else self._stack
         if command := console.command_lines(
-            verdict, stack, self._run.bundle if self._run else None
+            verdict, stack, self._runs[-1].bundle if self._runs else None
         ):
             self._say("\n".join(command))
         for name in ("report", "summary"):
