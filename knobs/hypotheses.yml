@@ -523,7 +523,7 @@ hypotheses:
       from: keeps the memory
       to: releases it
       person: "Find what keeps the memory of {place}. Release it in a trial build, and run that."
-      check: run_failed == false
+      check: live_heap_gain < 16000000
     expected_result: The live heap levels off.
     stop_condition: Stop if the next run fails in the same way although it no longer names this place.
   code_goroutine_leak:
@@ -536,7 +536,7 @@ hypotheses:
       from: leaves goroutines behind
       to: ends them
       person: "Read {place}. Let its goroutines end in a trial build, and run that."
-      check: run_failed == false
+      check: goroutines_gain < 100
     expected_result: The number of goroutines levels off.
     stop_condition: Stop if the next run fails in the same way although it no longer names this place.
   code_error:

@@ -17,11 +17,15 @@ from tests.signalfakes import NODES, diagnose, element, run
 
 from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
-from wktriage.diagnosis import code
-from wktriage.diagnosis.code.location import Location, Proof
-from wktriage.diagnosis.verdict import judge, verdict_of
+from wktriage.core.model import Tri
+from wktriage.diagnosis import causes, code
+from wktriage.diagnosis.code.location import LEAKS, Location, Proof
+from wktriage.diagnosis.signals import compute
+from wktriage.diagnosis.text import LIKELY
+from wktriage.diagnosis.verdict import judge, read, verdict_of
 from wktriage.profiles import pprof
 from wktriage.profiles.stacks import MODULE, Frame
+from wktriage.request import knobs
 from wktriage.run import baseline
 
 SLOW = {"send_server_latency_mean": 1.0, "send_server_latency_p99": 2.4, "sendack_rate": 100}
@@ -29,6 +33,10 @@ CALLS = {
     "select": "runtime.gopark",
     "lock": "sync.runtime_SemacquireMutex",
     "sleep": "time.Sleep",
+    "send": "runtime.chansend",
+    "http": "net/http.(*Client).Do",
+    "GC": "runtime.GC",
+    "collector": "runtime.gcBgMarkWorker",
     "library": "example.com/store.Commit",
 }
 IDLE, FUTURE = "select next:1 loop:5", "select Await:1 a:1 b:1 serve:1"
@@ -118,6 +126,13 @@ def sampled(root: Path, counts: Mapping[str, int | Sequence[int]]) -> Path:
             id="a small pile behind a sleeping holder",
         ),
         pytest.param({IDLE: 20, "select f:2 loop:6": 80}, "wait f.go:2", id="nobody serves it"),
+        pytest.param({FUTURE: 100, "select http f:2 loop:6": 80}, "wait f.go:2", id="a webhook"),
+        pytest.param({FUTURE: 100, "select GC f:2 loop:6": 80}, "wait f.go:2", id="runtime.GC"),
+        pytest.param(
+            {FUTURE: 400, IDLE: 15, "send f:2 loop:6": 1},
+            "full_channel f.go:2",
+            id="nobody receives",
+        ),
     ],
 )
 def test_which_wait_is_the_cause(counts: dict[str, Any], expected: str, tmp_path: Path) -> None:
@@ -137,6 +152,47 @@ def test_one_dump_proves_a_deadlock_only_by_its_age(
     assert accused(tmp_path, **SLOW, host_cpu_busy=0.99) == expected
 
 
+def test_in_one_dump_the_lone_waiter_comes_before_its_victims(tmp_path: Path) -> None:
+    dump = "pprof/node1-goroutine.txt"
+    (hostileplants.make(tmp_path) / dump).write_bytes((recorded("deadlock") / dump).read_bytes())
+    assert code.find(Bundle.open(tmp_path), run())[0].frame.position == "append.go:30"
+
+
+def test_a_full_host_does_not_explain_a_holder_that_is_stuck(tmp_path: Path) -> None:
+    root = sampled(tmp_path, {"lock f:3 loop:6": 80, "lock f:4 loop:6": 1})
+    assert accused(root, **SLOW, host_cpu_busy=0.99) == "lock f.go:3"
+
+
+def test_of_a_chain_of_selects_the_narrowest_is_first_but_not_accused(tmp_path: Path) -> None:
+    chain = {FUTURE: 200, "select a:1 b:1 c:1 pool:1": 30, "select f:1 d:1 e:1 writer:1": 1}
+    first = code.find(Bundle.open(sampled(tmp_path, chain)), run(**SLOW))[0]
+    assert (first.frame.position, first.proof) == ("f.go:1", Proof.NONE)
+
+
+@pytest.mark.parametrize(
+    ("seconds", "expected"),
+    [
+        (
+            {"a:1 f:2 loop:1": 3, "b:1 f:3 loop:1": 2, "d:1 c:1 f:4 loop:1": 2},
+            ["f.go:2", "loop.go:1"],
+        ),
+        ({"a:1 f:2 loop:1": 7, "b:1 f:3 loop:1": 1}, ["a.go:1", "f.go:2"]),
+        ({"GC f:2": 1, "collector": 9}, ["f.go:2"]),
+        ({f"a{n}:1 b{n}:1 c{n}:1 d{n}:1 dispatch:1": 2 for n in range(4)}, []),
+    ],
+    ids=["spread over helpers", "one helper", "forced collections", "a dispatcher"],
+)
+def test_who_answers_for_cpu_time(
+    seconds: dict[str, int], expected: list[str], tmp_path: Path
+) -> None:
+    others = {f"other{n}:1": 1 for n in range(8)}
+    stacks = {stack: value * 10**9 for stack, value in (seconds | others).items()}
+    write(hostileplants.make(tmp_path) / "pprof/node1-cpu.pb.gz", stacks, 0, pprof.CPU)
+    found = code.find(Bundle.open(tmp_path), run(**SLOW, host_cpu_busy=0.99))
+    assert [place.frame.position for place in found if place.stands_out] == expected
+    assert [place.frame.position for place in found if place.proof] == expected[:1]
+
+
 def test_a_job_that_slept_before_the_load_is_idle(tmp_path: Path) -> None:
     root = sampled(tmp_path, {FUTURE: 100, "sleep job:2": 50})
     write(root / "pprof/series/node1/idle.pb.gz", {"sleep job:2": 50}, 0, pprof.GOROUTINES)
@@ -147,6 +203,18 @@ def test_a_job_that_slept_before_the_load_is_idle(tmp_path: Path) -> None:
 def test_goroutines_leak_unless_they_level_off(most: int, expected: str, tmp_path: Path) -> None:
     counts = [min(most, 50 * n) for n in range(len(EVEN))]
     assert accused(sampled(tmp_path, {"select f:1": counts})) == expected
+
+
+def test_the_check_of_a_leak_fails_until_the_leak_is_gone(tmp_path: Path) -> None:
+    kinds = pprof.LIVE, pprof.ALLOCATED, pprof.ALLOCATIONS
+    for growth, expected in ((50, Tri.NO), (1, Tri.YES)):
+        root = sampled(tmp_path / str(growth), {"select f:1": [growth * n for n in range(12)]})
+        for when, size in (("before", 1), ("after", 1 + growth)):
+            write(root / f"pprof/node1-heap-{when}.pb.gz", {"f:1": size * 10**6}, size, *kinds)
+        measured = compute(Bundle.open(root))
+        for leak in LEAKS:
+            check = knobs.hypotheses()[f"code_{leak}"].experiment.check
+            assert causes.condition(check, leak).evaluate(measured).tri is expected
 
 
 @pytest.mark.parametrize(
@@ -192,6 +260,20 @@ def test_code_or_infrastructure(
         run({"wk-node2": node2}, **SLOW, **signals), locations=[replace(PILE, proof=proof)]
     )
     assert ("code" if found.code else element(found)) == expected
+
+
+def test_a_full_host_is_only_likely_if_it_can_hide_nothing() -> None:
+    reading = read(Bundle.open(recorded("healthy")))
+    usual = replace(PILE, kind="cpu", prominence=1.0, proof=Proof.NONE)
+
+    def likely(places: list[Location], **more: Any) -> bool:
+        found = diagnose(run(**SLOW, host_cpu_busy=0.99, **more))
+        return replace(reading, diagnosis=found, locations=places).confidence >= LIKELY
+
+    assert likely([usual])
+    assert not likely([])
+    assert not likely([replace(usual, prominence=2.0)])
+    assert not likely([usual], foreign_cpu_of_host=0.5)
 
 
 def test_a_cause_needs_evidence_of_its_own() -> None:

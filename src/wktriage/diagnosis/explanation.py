@@ -224,6 +224,7 @@ def worth_a_look(diagnosis: Diagnosis, locations: Sequence[Location]) -> list[Re
         shown = [place for place in locations[:1] if place.stands_out]
     else:
         largest = first_of(locations, () if diagnosis.kind else WAITS, ["cpu"], ["allocated_bytes"])
+        largest = [p for p in locations[:1] if p.stands_out and p not in largest] + largest
         shown = largest if diagnosis.path else list(locations[:OTHERS])
     return [_reason("profiles", [Sentence(f"Worth a look: {p.text}", p.citations)]) for p in shown]
 

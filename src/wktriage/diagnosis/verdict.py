@@ -118,9 +118,8 @@ class Reading:
         busy, cause = self.signals.value("host_cpu_busy"), self.diagnosis.cause
         full = isinstance(busy, int | float) and busy >= FULL
         inferred = kind in ("link", "start", "wait") or (cause and cause.cause.entry.inferred)
-        # A host without CPU rarely makes sends fail by itself, but it hides what does.
-        failed = self.symptom.missed[symptom.FAILED_SENDS] is Tri.YES
-        if full and inferred and (failed or self.diagnosis.category != "local_capacity"):
+        by_host = self.diagnosis.category == "local_capacity"
+        if inferred and (self._may_hide_a_defect if by_host else full):
             confidence = min(confidence, CONFIDENCE_ON_FULL_HOST)
         # Times since the nodes started are a mix of the window and what came before it.
         if kind == "wait" and self.bundle.scraped_once:
@@ -128,6 +127,20 @@ class Reading:
         if self.diagnosis.contested:
             confidence = min(confidence, CONFIDENCE_IF_CONTESTED)
         return round(max(MIN_CONFIDENCE, confidence * (1 - self._damage)), 2)
+
+    @property
+    def _may_hide_a_defect(self) -> bool:
+        """Whether the run might fail with enough CPU, too.
+
+        That is only unlikely if the load itself fills the host, no send fails, and the CPU was
+        profiled and no place stands out. Beside other programs, every wait is long anyway.
+        """
+        return (
+            not self.diagnosis.by_load
+            or self.symptom.missed[symptom.FAILED_SENDS] is Tri.YES
+            or not any(place.kind == "cpu" for place in self.locations)
+            or any(place.stands_out for place in self.locations)
+        )
 
     @property
     def _damage(self) -> float:

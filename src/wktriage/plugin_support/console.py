@@ -96,7 +96,7 @@ def labelled(rows: Iterable[Sequence[str | None]], width: int = 100) -> list[str
             visible(runnable(text or "")).replace("\n", " "),
             max(40, width),
             initial_indent="" if label is None else f"{label:<{LABEL_WIDTH}}",
-            subsequent_indent=" " * LABEL_WIDTH,
+            subsequent_indent="" if label is None else " " * LABEL_WIDTH,
             break_on_hyphens=False,
         )
     return lines

@@ -6,7 +6,12 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
-from wktriage.profiles.stacks import Frame, Frames, Stack, owner
+from wktriage.profiles.stacks import Frame, Frames, Stack, launchers, owner
+
+HELPERS = 3
+"""How many calls deep a function's helpers are. What a dispatcher passes on is done deeper down."""
+
+FORCED_COLLECTION = "runtime.GC"
 
 _COLLECTOR = ("runtime.gcBgMarkWorker", "runtime.bgsweep", "runtime.bgscavenge")
 _ALLOCATOR = ("runtime.mallocgc", "runtime.gcAssist", "runtime.gcStart")
@@ -15,12 +20,29 @@ _OBSERVERS = ("net/http/pprof.", "github.com/prometheus/client_golang/prometheus
 
 @dataclass
 class Consumer:
-    """What one function uses, with its closures and the libraries that it calls."""
+    """What one function uses, with its closures and the libraries that it calls.
+
+    ``callees`` has the part of each function of the server that it calls, if those are included.
+    """
 
     value: float = 0.0
     lines: dict[Frame, float] = field(default_factory=lambda: defaultdict(float))
     nodes: dict[str, float] = field(default_factory=lambda: defaultdict(float))
     heaviest: Stack = field(default_factory=lambda: Stack((), 0))
+    callees: dict[str, float] = field(default_factory=lambda: defaultdict(float))
+
+    def add(self, node: str, frame: Frame, stack: Stack) -> None:
+        """Count a stack of a node for one of the function's lines."""
+        self.value += stack.value
+        self.lines[frame] += stack.value
+        self.nodes[node] += stack.value
+        if stack.value > self.heaviest.value:
+            self.heaviest = stack
+
+    @property
+    def in_library(self) -> bool:
+        """Whether a third-party library uses most of it."""
+        return any(frame.third_party for frame in self.heaviest.frames[:1])
 
     @property
     def frame(self) -> Frame:
@@ -37,15 +59,39 @@ def by_function(stacks: Mapping[str, Iterable[Stack]]) -> dict[str, Consumer]:
     for node, of_node in stacks.items():
         for stack in of_node:
             frame = owner(stack.frames)
-            if frame is None or observes(stack.frames):
-                continue
-            consumer = consumers[frame.declaration]
-            consumer.value += stack.value
-            consumer.lines[frame] += stack.value
-            consumer.nodes[node] += stack.value
-            if stack.value > consumer.heaviest.value:
-                consumer.heaviest = stack
+            if frame is not None and not observes(stack.frames):
+                consumers[frame.declaration].add(node, frame, stack)
     return dict(sorted(consumers.items(), key=lambda item: (-item[1].value, item[0])))
+
+
+def with_helpers(stacks: Mapping[str, Iterable[Stack]]) -> dict[str, Consumer]:
+    """Add up stacks like :func:`by_function`, but count each for its nearest callers, too."""
+    calls = [
+        (node, stack, [frame for frame in stack.frames if frame.own])
+        for node, of_node in stacks.items()
+        for stack in of_node
+        if not observes(stack.frames)
+    ]
+    wrappers = launchers(own for _, _, own in calls)
+    consumers: dict[str, Consumer] = defaultdict(Consumer)
+    for node, stack, own in calls:
+        counted: list[str] = []
+        for frame in own:
+            name = frame.declaration
+            if len(counted) > HELPERS or (counted and name in wrappers):
+                break
+            if name not in counted:
+                consumers[name].add(node, frame, stack)
+                if counted:
+                    consumers[name].callees[counted[-1]] += stack.value
+                counted.append(name)
+    return dict(consumers)
+
+
+def forcing_collections(cpu: Iterable[Stack]) -> str | None:
+    """Return the function that spends most time in ``runtime.GC``, if any calls it."""
+    forced = (s for s in cpu if any(f.function == FORCED_COLLECTION for f in s.frames))
+    return next(iter(by_function({"": forced})), None)
 
 
 def observes(frames: Frames) -> bool:

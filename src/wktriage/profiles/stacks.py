@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from functools import lru_cache
@@ -13,6 +14,9 @@ MODULE = "github.com/WuKongIM/WuKongIM/"
 
 DEPTH, NAME_CAP = 128, 300
 """Frames kept of a stack (as many as Go records), and characters kept of a name."""
+
+LAUNCHED = 5
+"""A function that starts so many different ones is a wrapper around ``go``, not a worker."""
 
 _CLOSURE = re.compile(r"(?:\.(?:func|gowrap|deferwrap)\d|-fm$|-range\d).*")
 _IN_MODULE = re.compile(r"(?:^|/)((?:internal\w*|pkg|cmd)/.*)")
@@ -39,7 +43,7 @@ class Frame(NamedTuple):
     @property
     def declaration(self) -> str:
         """The function, or for a closure the one in which it is written."""
-        return _CLOSURE.sub("", self.function)
+        return _declaration(self.function)
 
     @property
     def package(self) -> str:
@@ -60,7 +64,7 @@ class Frame(NamedTuple):
 
     def follows(self, other: Frame) -> bool:
         """Return whether this is a later line of the same function."""
-        return self.declaration == other.declaration and self.line > other.line
+        return self.line > other.line and self.declaration == other.declaration
 
 
 Frames = tuple[Frame, ...]
@@ -94,6 +98,11 @@ class Profile:
 
 
 @lru_cache(maxsize=20_000)
+def _declaration(function: str) -> str:
+    return _CLOSURE.sub("", function)
+
+
+@lru_cache(maxsize=20_000)
 def _names(function: str, file: str) -> tuple[str, str, bool]:
     own = function.startswith((MODULE, "main."))
     if own:
@@ -121,6 +130,16 @@ def owner(frames: Frames) -> Frame | None:
         if candidate.own:
             return candidate
     return None
+
+
+def launchers(stacks: Iterable[Sequence[Frame]]) -> set[str]:
+    """Return the wrappers around ``go``, given the server's own frames of many stacks."""
+    launched: dict[str, set[str]] = defaultdict(set)
+    for frames in filter(None, stacks):
+        root = frames[-1].declaration
+        first = next((f for f in reversed(frames) if f.declaration != root), None)
+        launched[root].update([first.package] if first else [])
+    return {root for root, packages in launched.items() if len(packages) >= LAUNCHED}
 
 
 def merged(stacks: Iterable[Stack]) -> list[Stack]:

@@ -12,13 +12,24 @@ from functools import cached_property, lru_cache
 from itertools import takewhile
 from typing import Literal
 
-from wktriage.profiles.consumers import observes
+from wktriage.profiles.consumers import FORCED_COLLECTION, observes
 from wktriage.profiles.dumps import MINUTES, UNSTATED
-from wktriage.profiles.stacks import Frame, Frames, Profile, Stack
+from wktriage.profiles.stacks import Frame, Frames, Profile, Stack, launchers
 
-Activity = Literal["lock", "sleep", "full_channel", "system_call", "running", "result", "network"]
+Activity = Literal[
+    "lock",
+    "sleep",
+    "full_channel",
+    "system_call",
+    "runtime",
+    "http",
+    "running",
+    "result",
+    "network",
+]
 """What a goroutine does. ``result`` is a select, a receive, a condition or a wait group: it waits
-for another goroutine, or for a timer."""
+for another goroutine, or for a timer. ``runtime``: it has asked Go to collect garbage, to stop the
+world or to run something else first."""
 
 PASSIVE: tuple[Activity, ...] = ("result", "network")
 """Waits that somebody else ends. Idle workers wait like this, too."""
@@ -27,10 +38,9 @@ LOOP_DEPTH = 3
 """A worker waits for work at most so many functions deep: where it was started, its loop, and the
 queue's method. Work is deeper."""
 
-LAUNCHED = 5
-"""A function that starts so many different ones is a wrapper around ``go``, not a worker."""
-
 _SIGNS: tuple[tuple[Activity, tuple[str, ...]], ...] = (
+    ("runtime", (FORCED_COLLECTION, "runtime.ReadMemStats", "runtime.Gosched")),
+    ("http", ("net/http.(*Client).",)),
     ("running", ("runnable", "running", "GC assist", "runtime.mallocgc", "runtime.gcStart")),
     ("lock", ("sync.runtime_SemacquireMutex", "sync.runtime_SemacquireRWMutex")),
     ("lock", ("internal/sync.runtime_SemacquireMutex",)),
@@ -87,7 +97,7 @@ def activity(frames: Frames, state: str) -> Activity:
     for found, signs in _SIGNS:
         if any(name.startswith(signs) for name in names):
             # How a library waits for its disk or its workers is not the caller's doing.
-            internal = found in ("lock", "sleep", "full_channel") and any(
+            internal = found in ("lock", "sleep", "full_channel", "runtime") and any(
                 f.third_party for f in called
             )
             return "result" if internal else found
@@ -162,11 +172,7 @@ def _idle(
 def _calls(stacks: Iterable[Frames]) -> dict[Frames, Frames]:
     """Return the server's own frames of each stack, without wrappers that start goroutines."""
     own = {frames: [f for f in frames if f.own] for frames in stacks if not observes(frames)}
-    launched: dict[str, set[str]] = defaultdict(set)
-    for frames in filter(None, own.values()):
-        root = frames[-1].declaration
-        launched[root].update([f.package for f in frames if f.declaration != root][-1:])
-    wrappers = {root for root, packages in launched.items() if len(packages) >= LAUNCHED}
+    wrappers = launchers(own.values())
     return {
         whole: tuple(f for f in frames if f.declaration not in wrappers)
         for whole, frames in own.items()
@@ -190,7 +196,7 @@ def holder(waiters: Place, others: Iterable[Place]) -> Place | None:
         frames = [frame for frame in other.frames if frame.own]
         active = other.activity not in (*PASSIVE, "lock")
         # A select may be a semaphore, but mostly it is just one of several steps.
-        inside = any(frame.follows(line) for frame in frames) and (
+        inside = any(frame.follows(line) for way in other.stacks for frame in way) and (
             active or waiters.activity not in PASSIVE
         )
         beside = active and waiters.activity == "lock" and any(map(nearby, frames[:LOOP_DEPTH]))

@@ -30,6 +30,9 @@ ONE_CORE = 0.6
 SIBLINGS = 3
 """So many methods of one type are added up if none of them has half of their sum."""
 
+MOST = 2 / 3
+"""A function of whose cost one callee has this share only passes the work on."""
+
 _KINDS: dict[Kind, tuple[str, str, float]] = {
     "cpu": ("uses {share} of the CPU time", "s", 0.15),
     "allocated_bytes": ("allocates {share} of the bytes", "bytes", 0.2),
@@ -51,6 +54,11 @@ class Cost:
     def functions(self) -> dict[str, Consumer]:
         """What each function uses, the largest first."""
         return consumers.by_function({n: s.profile.stacks for n, s in self.sources.items()})
+
+    @cached_property
+    def with_helpers(self) -> dict[str, Consumer]:
+        """What each function uses together with its helpers."""
+        return consumers.with_helpers({n: s.profile.stacks for n, s in self.sources.items()})
 
     @cached_property
     def totals(self) -> dict[str, float]:
@@ -93,40 +101,73 @@ def find(bundle: Bundle, load: Load) -> Iterator[Location]:
     """Yield the largest consumers of each kind."""
     costs = read(bundle)
     for cost in costs.values():
-        functions = _with_collector(cost, costs["allocated_bytes"])
-        for consumer, siblings in _grouped(functions)[:EXAMINED]:
-            yield _location(bundle, load, cost, consumer, siblings)
+        places = [
+            _location(bundle, load, cost, consumer, siblings)
+            for consumer, siblings in _grouped(_consumers(cost, costs["allocated_bytes"]))[
+                :EXAMINED
+            ]
+        ]
+        yield from places
+        if places and (first := max(places, key=lambda place: place.prominence)).stands_out:
+            yield from _caller(bundle, load, cost, first)
 
 
-def _with_collector(cost: Cost, allocated: Cost) -> list[Consumer]:
-    """Return the consumers; the garbage collector's CPU time is charged to those that allocate."""
-    if cost.kind != "cpu":
-        return list(cost.functions.values())
-    per_byte = {
-        node: consumers.collecting(source.profile.stacks) / allocated.totals[node]
-        for node, source in cost.sources.items()
-        if node in allocated.totals
+def _consumers(cost: Cost, allocated: Cost) -> list[Consumer]:
+    """Return each function with its helpers, or alone if one of them has most of their sum.
+
+    The garbage collector's CPU time is charged to the function that forces collections, or else to
+    those that allocate.
+    """
+    spread = {
+        name: consumer
+        for name, consumer in cost.with_helpers.items()
+        if 0 < max(consumer.callees.values(), default=0) < MOST * consumer.value
     }
-    charged = []
-    for name, consumer in cost.functions.items():
-        garbage = allocated.functions.get(name, Consumer()).nodes
-        nodes = {n: v + garbage.get(n, 0) * per_byte.get(n, 0) for n, v in consumer.nodes.items()}
-        charged.append(replace(consumer, value=sum(nodes.values()), nodes=nodes))
-    return charged
+    functions = cost.functions | spread
+    for node, source in cost.sources.items() if cost.kind == "cpu" else ():
+        collecting = consumers.collecting(source.profile.stacks)
+        forcing = consumers.forcing_collections(source.profile.stacks)
+        for name, consumer in functions.items():
+            garbage = (allocated.with_helpers if name in spread else allocated.functions).get(name)
+            share = garbage.nodes.get(node, 0) / allocated.totals.get(node, 1) if garbage else 0.0
+            if node in consumer.nodes and (part := float(name == forcing) if forcing else share):
+                nodes = consumer.nodes | {node: consumer.nodes[node] + part * collecting}
+                functions[name] = replace(consumer, value=sum(nodes.values()), nodes=nodes)
+    return list(functions.values())
+
+
+def _caller(bundle: Bundle, load: Load, cost: Cost, place: Location) -> Iterator[Location]:
+    """Yield the caller that a place does most of its work for, to be listed right after it.
+
+    A profile does not show whether a function is slow, or is called too often.
+    """
+    name = place.frame.declaration
+    for caller in cost.with_helpers.values():
+        if (
+            caller.callees.get(name, 0)
+            >= MOST * max(caller.value, cost.with_helpers[name].value)
+            > 0
+        ):
+            found = _location(bundle, load, cost, caller, [])
+            text = f"{found.text} It may call {place.frame.name} too often."
+            yield replace(found, text=text, prominence=0.99 * place.prominence, proof=Proof.NONE)
 
 
 def _grouped(functions: list[Consumer]) -> list[tuple[Consumer, list[Consumer]]]:
     """Return each consumer with the smaller methods of its type that are counted with it."""
     by_type = defaultdict(list)
+    groups: list[tuple[Consumer, list[Consumer]]] = []
     for consumer in sorted(functions, key=lambda c: -c.value):
         if consumer.value > 0:
             by_type[consumer.frame.receiver, consumer.frame.file].append(consumer)
-    groups = []
-    for first, *others in by_type.values():
-        if len(others) + 1 >= SIBLINGS and first.value < sum(other.value for other in others):
-            groups.append((first, others))
+    for methods in by_type.values():
+        # A helper is part of its caller's cost already.
+        helpers = {name for method in methods for name in method.callees}
+        apart = [method for method in methods if method.frame.declaration not in helpers]
+        if len(apart) >= SIBLINGS and apart[0].value < sum(other.value for other in apart[1:]):
+            groups.append((apart[0], apart[1:]))
         else:
-            groups += [(consumer, []) for consumer in (first, *others)]
+            groups += [(method, []) for method in methods]
     return sorted(groups, key=lambda group: -sum(c.value for c in (group[0], *group[1])))
 
 
@@ -144,6 +185,8 @@ def _location(
     text = named(frame)
     if siblings:
         text += f", with {counted(len(siblings), 'other method')} of its type,"
+    elif sum(consumer.callees.values()) >= (1 - MOST) * value:
+        text += ", with the functions that it calls,"
     text += f" {words.format(share=show(share, 'share'))}" + (f" of {join(nodes)}" if nodes else "")
     if per_message is not None:
         text += f": {show(per_message, unit)} per message"

@@ -1,4 +1,8 @@
-"""Finds goroutines and live memory that grow with each message, and do not level off."""
+"""Finds goroutines and live memory that grow with each message, and do not level off.
+
+Memory in third-party libraries is left out: the storage engine's tables and caches have a limit,
+but take minutes to fill up.
+"""
 
 from __future__ import annotations
 
@@ -142,7 +146,7 @@ def _by_profiles(heaps: Sequence[Source]) -> Iterator[tuple[Consumer, float]]:
     for name, consumer in consumers.by_function({"": during.stacks}).items():
         speed = consumer.value / during.duration
         goes_on = later.get(name, Consumer()).value / after.duration >= GOES_ON * speed
-        if goes_on and not _cached(consumer):
+        if goes_on and not consumer.in_library:
             yield consumer, speed
 
 
@@ -156,13 +160,5 @@ def _by_metrics(
     if heaps and rises(in_use) and in_use[-1] >= 2 * in_use[0]:
         last = heaps[-1].profile
         for consumer in list(consumers.by_function({"": last.stacks}).values())[:1]:
-            if consumer.value >= last.total / 2 and not _cached(consumer):
+            if consumer.value >= last.total / 2 and not consumer.in_library:
                 yield consumer, consumer.value * (1 - in_use[0] / in_use[-1]) / seconds
-
-
-def _cached(consumer: Consumer) -> bool:
-    """Return whether a third-party library holds the memory.
-
-    The storage engine's tables and caches have a limit, but take minutes to fill up.
-    """
-    return any(frame.third_party for frame in consumer.heaviest.frames[:1])

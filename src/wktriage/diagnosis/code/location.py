@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from enum import IntEnum
+from itertools import dropwhile
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import Citation, SignalSet
@@ -89,6 +90,8 @@ class Location:
 
     def as_dict(self, *, is_cause: bool) -> CodeLocation:
         """Return its entry in verdict.json."""
+        own = [frame for frame in self.frames if frame.own]
+        outwards = list(dropwhile(lambda frame: frame.declaration != self.frame.declaration, own))
         return {
             "kind": self.kind,
             "function": self.frame.function,
@@ -97,7 +100,7 @@ class Location:
             "share": self.share,
             "per_message": self.per_message,
             "nodes": list(self.nodes),
-            "callers": [named(frame) for frame in self.frames if frame.own][1 : CALLERS + 1],
+            "callers": [named(frame) for frame in outwards[1 : CALLERS + 1]],
             "error": self.error,
             "is_cause": is_cause,
             "text": self.text,

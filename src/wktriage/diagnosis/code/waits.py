@@ -44,6 +44,13 @@ LINGERS = 0.1
 """Workers that spend less of their time in a wait in their loop just give a batch time to fill.
 In a healthy server they spend 1 to 3 % there."""
 
+SATURATED = 0.65
+"""From this share of a pool's time on, work waits twice as long for it as it takes (M/M/1)."""
+
+LEAD = 1.4
+"""The prominence of a wait that may be the end of a chain of waits: above all places of a healthy
+server, and below one that stands out."""
+
 _HANDS_OVER = re.compile(r"(?i)wait|future|call|rpc|submit|poll")
 """How Go programmers name what hands work to another goroutine and waits for its result."""
 
@@ -52,6 +59,8 @@ _KINDS: dict[Activity, tuple[Kind, str, str]] = {
     "sleep": ("sleep", "in a sleep", "sleeps"),
     "full_channel": ("full_channel", "on a full channel", "waits on a full channel"),
     "system_call": ("system_call", "for a system call", "is in a system call"),
+    "runtime": ("wait", "for Go's garbage collector or scheduler", "waits for Go's runtime"),
+    "http": ("wait", "for an HTTP request", "waits for an HTTP request"),
     "result": ("wait", "for another goroutine or a timer", "waits"),
     "network": ("wait", "for the network", "waits for the network"),
     "running": ("cpu", "", "is running"),
@@ -80,6 +89,13 @@ def find(bundle: Bundle, load: Load) -> Iterator[Location]:
     ]
     with_work = sum(place.goroutines for place in examined)
     holders = [(place, waiting.holder(place, examined)) for place in blocked]
+    narrowest = _narrowest(examined) if load.is_slow and with_work >= SEEN else None
+    # In a single dump, a holder that waits for a result may be waiting for one that is stuck.
+    victims = [
+        waiters
+        for waiters, holder in holders
+        if holder and holder.activity in PASSIVE and any(map(_lone_waiter, examined))
+    ]
     for place in examined:
         holder = next((holder for waiters, holder in holders if waiters is place), None)
         behind = [waiters for waiters, holder in holders if holder is place]
@@ -91,11 +107,38 @@ def find(bundle: Bundle, load: Load) -> Iterator[Location]:
         if with_work >= SEEN and (inside or place.activity not in PASSIVE):
             pile = _stalling(_saturating(pile, together), place, examined)
         if holder is not None:
-            yield _behind_holder(bundle, pile, place, holder)
+            pile = _behind_holder(bundle, load, pile, place, holder)
+            if place in victims and not inside:
+                pile = replace(pile, prominence=min(pile.prominence, 1.0))
         elif place.activity in PASSIVE:
-            yield _for_result(pile, place, [other for other in examined if other is not place])
+            pile = _for_result(pile, place, [other for other in examined if other is not place])
+        elif with_work >= SEEN and _lone_waiter(place) and not place.for_minutes:
+            text = f"{pile.text} Another dump would show whether it is stuck."
+            prominence = LEAD if victims else 0.5
+            pile = replace(pile, text=text, share=_occupied(place), prominence=prominence)
         else:
-            yield _blocked(pile, place, load, queued=with_work >= SEEN)
+            pile = _blocked(pile, place, load, queued=with_work >= SEEN)
+        if place is narrowest and pile.prominence < LEAD:
+            pile = replace(_of_workers(pile, place, _occupied(place)), prominence=LEAD)
+        yield pile
+
+
+def _narrowest(examined: list[Place]) -> Place | None:
+    """Return the wait that takes up the smallest pool of workers, or that one of them never leaves.
+
+    A select does not show whether it waits for a timer. But piles shrink along a chain of waits,
+    since each pool lets only a few through, so the smallest one is nearest to the cause.
+    """
+    waits = [
+        place
+        for place in examined
+        if place.activity in PASSIVE
+        and place.takes_work
+        and _seen(place) >= SEEN
+        and not _HANDS_OVER.search(place.frame.name)
+        and _occupied(place) >= (USUAL if _never_leave(place, SEEN) else SATURATED)
+    ]
+    return min(waits, key=lambda place: place.goroutines, default=None)
 
 
 def _pile(bundle: Bundle, load: Load, together: list[Place]) -> Location:
@@ -151,13 +194,17 @@ def _saturating(pile: Location, together: list[Place]) -> Location:
     workers = any(each.takes_work for each in together)
     if pile.proof or not workers or occupied < EXPLAINS or sum(map(_seen, together)) < SEEN:
         return pile
+    return replace(
+        _of_workers(pile, place, occupied), prominence=occupied / USUAL, proof=Proof.WEAK
+    )
+
+
+def _of_workers(pile: Location, place: Place, occupied: float) -> Location:
     text = (
         f"Work queues up while workers spend {show(occupied, 'share')} of their time waiting "
         f"{_KINDS[place.activity][1]} in {named(place.frame)}."
     )
-    return replace(
-        pile, text=text, share=min(1.0, occupied), prominence=occupied / USUAL, proof=Proof.WEAK
-    )
+    return replace(pile, text=text, share=min(1.0, occupied))
 
 
 def _stalling(pile: Location, place: Place, examined: list[Place]) -> Location:
@@ -183,11 +230,14 @@ def _stalling(pile: Location, place: Place, examined: list[Place]) -> Location:
     return replace(pile, text=text, share=share, prominence=share / USUAL, proof=Proof.WEAK)
 
 
-def _behind_holder(bundle: Bundle, pile: Location, place: Place, holder: Place) -> Location:
+def _behind_holder(
+    bundle: Bundle, load: Load, pile: Location, place: Place, holder: Place
+) -> Location:
     """Name the holder of a lock. If that is in another function, it may be a victim itself."""
     inside = _same_function(place, holder)
     at = f"at {holder.frame.position}" if inside else f"in {named(holder.frame)}"
-    firm = pile.proof and inside and holder.activity in ("sleep", "result")
+    deadlock = holder.activity == "lock" and _stuck(holder, load) is Proof.FIRM
+    firm = pile.proof and inside and (deadlock or holder.activity in ("sleep", "result"))
     if not pile.proof and inside and holder.activity == "sleep" and _seen(place) >= SEEN:
         # No load makes a holder sleep, even if a full host hides how much that costs.
         pile = replace(pile, prominence=EXPLAINS / USUAL, proof=Proof.WEAK)
@@ -227,9 +277,12 @@ def _blocked(pile: Location, place: Place, load: Load, *, queued: bool) -> Locat
         stuck = _goroutines(sum(counts[-1] for counts in place.counts.values()))
         text = f"{stuck} got stuck on a lock in {named(place.frame)}. No holder is in sight."
         return replace(pile, kind="stuck", text=text, prominence=1 / USUAL, proof=proof)
-    if queued and place.activity == "lock" and list(place.counts.values()) == [[1]]:
-        text = f"{pile.text} Another dump would show whether it is stuck."
-        return replace(pile, text=text, share=_occupied(place), prominence=0.5)
+    if queued and place.activity == "full_channel" and not pile.proof and _never_leave(place, SEEN):
+        # A slow receiver keeps a channel full, too.
+        text = f"A worker never gets past a full channel in {named(place.frame)}."
+        return replace(
+            pile, text=text, share=_occupied(place), prominence=EXPLAINS / USUAL, proof=Proof.WEAK
+        )
     return replace(pile, proof=Proof.FIRM) if pile.proof and place.activity == "sleep" else pile
 
 
@@ -245,14 +298,21 @@ def _goroutines(mean: float) -> str:
     return counted(round(mean) if mean >= 10 else round(mean, 1), "goroutine")
 
 
+def _lone_waiter(place: Place) -> bool:
+    """Return whether there is a single dump, in which one goroutine waits for this lock."""
+    return place.activity == "lock" and list(place.counts.values()) == [[1]]
+
+
+def _never_leave(place: Place, samples: int) -> bool:
+    """Return whether a node has this pile in so many of its last samples, never shrinking."""
+    endings = (list(takewhile(bool, reversed(counts))) for counts in place.counts.values())
+    return any(len(last) >= samples and last == sorted(last, reverse=True) for last in endings)
+
+
 def _stuck(place: Place, load: Load) -> Proof:
     """Return how sure it is that goroutines never leave a line."""
-    if place.for_minutes:
+    if place.for_minutes or _never_leave(place, STILL + 2 * load.host_busy):
         return Proof.FIRM
-    for counts in place.counts.values():
-        last = list(takewhile(bool, reversed(counts)))
-        if len(last) >= STILL + 2 * load.host_busy and last == sorted(last, reverse=True):
-            return Proof.FIRM
     # Single dumps: a lone waiter at the same lock on several nodes, while messages are held up.
     dumps = [counts for counts in place.counts.values() if counts == [1]]
     return Proof.WEAK if len(dumps) > 1 and load.is_slow and not load.host_busy else Proof.NONE

@@ -1606,6 +1606,18 @@ signals:
     scope: node
     meaning: How fast the CPU time per send grows, and when it has doubled
     source: metrics/series/
+  - name: live_heap_gain
+    title: live memory that one function gained
+    unit: "bytes"
+    scope: both
+    meaning: The most live memory that a function of the server gained on a node during the window
+    source: pprof/
+  - name: goroutines_gain
+    title: goroutines that one function gained
+    unit: "count"
+    scope: both
+    meaning: The most goroutines that a function of the server gained on a node during the window
+    source: pprof/
   - name: node_heap_holder
     title: functions that hold most of the new memory
     unit: "string"

@@ -151,6 +151,27 @@ def room(scrape: Scrape, memory: float | None, disks: object) -> dict[Quantity, 
     return {MEMORY: memory, FILES: files, DATA: min(free, default=None)}
 
 
+@of_nodes("live_heap_gain", cluster="max", why="no heap profiles from both ends of the window")
+def _live_heap_gain(ctx: Context, node: str) -> Found:
+    heaps = profiles.read(ctx.bundle)[node].heaps[:2]
+    if len(heaps) < 2:
+        return {}
+    added = consumers.by_function({node: difference(*(heap.profile for heap in heaps)).stacks})
+    gains = [consumer.value for consumer in added.values() if not consumer.in_library]
+    return Seen(max([0.0, *gains]), [ctx.bundle.cite(heap.files[0]) for heap in heaps])
+
+
+@of_nodes("goroutines_gain", cluster="max", why="the goroutines were not sampled")
+def _goroutines_gain(ctx: Context, node: str) -> Found:
+    samples = profiles.read(ctx.bundle)[node].samples
+    if len(samples) < 2:
+        return {}
+    ends = samples[0], samples[-1]
+    added = consumers.by_function({node: difference(*(end.profile for end in ends)).stacks})
+    gains = [consumer.value for consumer in added.values()]
+    return Seen(max([0.0, *gains]), [ctx.bundle.cite(end.files[0]) for end in ends])
+
+
 @of_nodes(
     *(quantity.signal for quantity in QUANTITIES),
     "node_heap_holder",
