@@ -236,6 +236,13 @@ def test_which_growth_is_a_leak(
     assert accused(root) == expected
 
 
+def test_an_error_of_starved_servers_is_not_accused() -> None:
+    root = recorded("august-frames")
+    failed = {"send_errors": compute(Bundle.open(root)).value("sendack_errors"), **SLOW}
+    assert accused(root, **failed).startswith("error")
+    assert accused(root, **failed, host_cpu_busy=0.99) == ""
+
+
 PILE = Location("lock", Frame("p.f", "p/f.go", 1, True), 0.9, "text", (), 6.0, Proof.WEAK)
 DISK = {"storage_commit_mean": 0.2, "storage_device_share": 0.95}
 

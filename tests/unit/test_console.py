@@ -84,3 +84,9 @@ def test_why_a_task_failed_tells_no_secret() -> None:
     result = {"cmd": ["wk", "--token", "q7Zk2Wm9"], "stderr": "dial redis://:hunter22@r:1: refused"}
     lines = console.cause_lines(result)
     assert lines == ["cmd: wk --token REDACTED", "stderr: dial redis://REDACTED@r:1: refused"]
+
+
+def test_only_a_text_with_a_label_is_indented_when_it_wraps() -> None:
+    for label in (None, "because"):
+        second = console.labelled([(label, "word " * 30)], 40)[1]
+        assert second.startswith(" ") is bool(label)

@@ -11,7 +11,7 @@ from wktriage.bundle.readers import logs
 from wktriage.bundle.readers.logs import Template
 from wktriage.core.model import SignalSet
 from wktriage.diagnosis.code import location
-from wktriage.diagnosis.code.location import Location, Proof, named
+from wktriage.diagnosis.code.location import Load, Location, Proof, named
 from wktriage.diagnosis.signals import Context
 from wktriage.diagnosis.signals.plain import SLOW_S
 from wktriage.diagnosis.symptom import number
@@ -30,6 +30,7 @@ PROMINENCE = 6.0
 _CONSEQUENCE = re.compile(
     r"(?i)deadline|time ?out|timed out|cancel|connection|dial|EOF|broken pipe|closed|stopped"
     r"|busy|backpressur|\bfull\b|too many|not ready|unavailable|leader|quorum|stale"
+    r"|expire|(?<![a-z])lease"
 )
 """Errors that report a delay, an overload or a missing peer. What caused that is not in them."""
 
@@ -43,6 +44,9 @@ def find(bundle: Bundle, signals: SignalSet) -> Iterator[Location]:
     # If messages fail without any wait, their error is the best lead, whatever it says.
     send = number(signals, "send_server_latency_mean")
     refused = failures and send is not None and send <= SLOW_S
+    # Servers that are starved of CPU fail with errors of all kinds, whatever they are called.
+    load = Load.of(signals)
+    proof = Proof.WEAK if load.host_busy and send is not None and send > SLOW_S else Proof.FIRM
 
     def lines(template: Template) -> int:
         return template.in_window if bundle.window else template.count
@@ -73,7 +77,7 @@ def find(bundle: Bundle, signals: SignalSet) -> Iterator[Location]:
             f"{text}, while {counted(failures, 'message')} failed." if failures else f"{text}.",
             tuple(context.cite_templates(cited, window=bool(bundle.window))),
             share * (PROMINENCE if explains or refused else 0.2),
-            Proof.FIRM if explains and share >= 0.5 and count >= FEW else Proof.NONE,
+            proof if explains and share >= 0.5 and count >= FEW else Proof.NONE,
             nodes=location.affected(bundle, {n: lines(t) for n, t in sites[site].items()}),
             error=error,
         )
