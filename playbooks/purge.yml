@@ -12,6 +12,14 @@
       vars:
         preflight_needs_stack: false
 
+    - name: Lock the second stack of comparisons, whose data goes, too
+      wukongim.triage.wk_lock:
+        request: >-
+          {{ wk_request
+             | combine({'project': wk_request.project ~ '-beside', 'data_root': wk_request.data_root ~ '-beside'}) }}
+        brief: true
+      when: purge_confirmed | default(false) | bool
+
     - name: Remove a stack that still runs
       ansible.builtin.include_role:
         name: wukongim.triage.stack

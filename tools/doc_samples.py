@@ -70,7 +70,8 @@ def main() -> int:
     if report is None:
         print(done.stdout + done.stderr)
         return 1
-    output = done.stdout.replace(f"{ROOT}/", "").strip()
+    verdict = done.stdout[done.stdout.index("Verdict:") : done.stdout.index("Command of the next")]
+    output = f"{verdict}{report[0]}".replace(f"{ROOT}/", "")
     replaced(ROOT / "README.md", "make triage", f"```text\n{output}\n```")
     for name, (start, height) in PICTURES.items():
         picture(ROOT / report[1], name, start, height)

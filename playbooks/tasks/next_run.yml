@@ -25,5 +25,5 @@
   vars:
     experiment_refusals: "{{ triage_runs | map(attribute='refused') | select }}"
   when:
-    - experiment_step.purpose | default('') == 'experiment'
+    - experiment_step.purpose | default('') in ['experiment', 'comparison']
     - experiment_refusals | length > 0

@@ -251,7 +251,8 @@ class Lab:
     def judge(self, bundle: Bundle) -> dict[str, Any]:
         """Return the verdict on a bundle."""
         shown = self.seen.get(bundle.bundle_id, {})
-        healthy = shown.get("achieved_rate_ratio", 0.5) >= 0.95 and not shown.get("recv_errors")
+        sent = shown.get("achieved_rate_ratio", 1.0 if "cost_cpu" in shown else 0.5)
+        healthy = sent >= 0.95 and not shown.get("recv_errors")
         category = "healthy" if healthy else self.verdict["category"]
         verdict = {**self.verdict, "category": shown.get("category", category)}
         verdict["signals"] = {name: {"value": value} for name, value in shown.items()}

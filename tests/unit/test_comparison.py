@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gzip
 import json
 import random
 from collections import Counter
@@ -10,13 +11,19 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from tests.incidents import copied, recorded
 from tests.repositories import commit, git
 from tests.unit.experimentlab import Lab, StandIn
 from tests.unit.experimentlab import lab as lab
 
+from wktriage.bundle import manifest
+from wktriage.bundle.bundle import Bundle
 from wktriage.core import git as checkouts
 from wktriage.core.errors import UsageError
-from wktriage.experiment import changes, comparison, statistics
+from wktriage.diagnosis.signals.metrics import Metrics
+from wktriage.diagnosis.verdict import judge
+from wktriage.experiment import changes, comparison, light_load, statistics
+from wktriage.experiment.case import Answer, Case, Subject
 from wktriage.experiment.evaluation import SCATTER
 from wktriage.request import workload
 from wktriage.run import baseline
@@ -38,7 +45,7 @@ def regress(lab: Lab, head: Any = lambda run: {}, *, capacity: float = 200, **as
         speed = 1 + (len(lab.ran) - 1) // 2 % 2 / 2
         values: dict[str, Any] = dict.fromkeys(changes.DECIDING, speed)
         for name, factor in head(run).items() if run["code"] == changed else ():
-            values[name] = factor and factor * speed
+            values[name] = factor * speed if isinstance(factor, int | float) else factor
         used = min(0.5, workload.offered(run) / capacity)
         return {"host_cpu_busy": 2 * used, "containers_cpu_of_host": used, **values}
 
@@ -56,6 +63,10 @@ def regress(lab: Lab, head: Any = lambda run: {}, *, capacity: float = 200, **as
         ({changes.LATENCY: 1.2}, "worse"),
         ({"cost_allocations": 0.6}, "better"),
         ({"cost_allocations": 0.6, "cost_cpu": 1.3}, "worse"),
+        ({"cost_allocations": 0.6, changes.LATENCY: None}, "unclear"),
+        ({"cost_cpu": 0.5, "category": "delivery_path"}, "worse"),
+        ({"cost_cpu": 0.5, "category": "client_bottleneck"}, "not_measured"),
+        ({"category": "insufficient_evidence"}, "not_measured"),
         ({"cost_cpu": None}, "unclear"),
         ({"cost_cpu": 0.5, "run_failed": True}, "worse"),
     ],
@@ -207,3 +218,42 @@ def test_a_disturbed_run_takes_its_partner_with_it(lab: Lab) -> None:
     assert (ended["outcome"], len(lab.ran)) == ("supported", 10)
     sides = lab.case().experiments[0].sides()[:-1]
     assert [side == "treatment" for side in sides] == ["node_env" in run for run in lab.ran]
+
+
+@pytest.mark.parametrize(
+    ("incident", "signal", "line"),
+    [("mutex", changes.LATENCY, "submitSendBatchLane"), ("regexp", "cost_cpu", "mapper.go:48")],
+)
+def test_the_function_behind_a_real_change_is_named(
+    tmp_path: Path, incident: str, signal: str, line: str
+) -> None:
+    healthy, broken = (Bundle.open(recorded(name)) for name in ("healthy", incident))
+    verdict = judge(broken)
+    base, head = (
+        changes.measured(healthy, judge(healthy), ""),
+        changes.measured(broken, verdict, ""),
+    )
+    assert (base.failure, head.failure) == (None, verdict["headline"])
+    case, sides = Case.create(tmp_path, "Worse?", Subject()), ([base] * 2, [head] * 2)
+    rows = [row for row in changes.rows(sides, together=True) if row.signal == signal]
+    (row,) = changes.publish(case, Answer("worse", ""), "", sides, rows, tmp_path)
+    assert line in row.functions[0]
+    assert line in case.evidence(changes.COMMENT).read_text()
+    assert healthy.bundle_id in case.evidence(changes.PAGE).read_text()
+    place = verdict["code_locations"][0]
+    shares = [light_load.share_of(place, run) for run in (healthy, broken)]
+    assert shares[0] < light_load.REMAINS * place["share"] < shares[1]
+
+
+def test_idle_work_is_the_growth_between_two_scrapes_of_every_node(tmp_path: Path) -> None:
+    root, family = copied("healthy", tmp_path / "run"), "go_memstats_mallocs_total"
+    for node in ("node1", "node2", "node3"):
+        assert Metrics.of(Bundle.open(root)).idle_rate(family) is None
+        (root / "metrics/idle" / node).mkdir(parents=True)
+        for time, when in ((1_800_000_000_000, "-before"), (1_800_000_004_000, "")):
+            scrape = gzip.compress((root / f"metrics/{node}{when}.prom").read_bytes())
+            (root / f"metrics/idle/{node}/{time}.prom.gz").write_bytes(scrape)
+        manifest.reseal(root)
+    metrics = Metrics.of(Bundle.open(root))
+    grown = sum(metrics.increase(node, family)[0] for node in metrics.bundle.nodes)
+    assert metrics.idle_rate(family) == pytest.approx(grown / 4)

@@ -150,6 +150,8 @@ def test_a_real_benchmark_fails_above_its_limit(
         ran = gotest.run(checkout, "fix", command, None, limit)
         assert ran.result is Result[result]
         assert (verification.no_failure(ran, "") is None) is (result == "FAILED")
+    twice = "BenchmarkA-1 \t 10\t 900 B/op\nBenchmarkA-4 \t 10\t 100 B/op\n"
+    assert gotest.read_events(twice, "500 B/op")[0] is Result.FAILED
     for words, wrong in ((command, None), (command, "small"), (COMMAND, "1 B/op")):
         with pytest.raises(UsageError, match="limit"):
             gotest.run(checkout, "fix", words, None, wrong)

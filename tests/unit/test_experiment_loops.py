@@ -293,7 +293,7 @@ def test_the_commit_that_made_it_better_is_named(lab: Lab, repository: Repositor
     )
 
 
-COSTS = ("cost_cpu", "cost_allocations", "cost_allocated", "cost_calls", "cost_sent")
+COSTS = tuple(changes.DECIDING)
 
 
 @pytest.mark.parametrize(
@@ -643,6 +643,7 @@ def test_a_function_of_a_healthy_run_is_made_cheaper_and_recorded(
     assert eligible(control={"achieved_rate_ratio": 1.0}, function="send")
     (repository.directory / "code.go").write_text("package x // fixed\n")
     lab.shows = lambda run: {
+        **dict.fromkeys(COSTS, 1.0),
         "cost_allocated": 1.0 if run["code"] in repository.commits else factor,
         "achieved_rate_ratio": 0.5 if (run["scenario"], run["users"]) == (unhealthy, 1000) else 1.0,
     }

@@ -92,12 +92,40 @@
       vars:
         evidence_interrupted: >-
           {{ ansible_play_hosts_all | map('extract', hostvars) | selectattr('run_lock', 'defined')
-             | map(attribute='run_lock.lost', default='') | select | first | default('') }}
+             | map(attribute='run_lock.results', default=[]) | flatten
+             | map(attribute='lost', default='') | select | first | default('') }}
       block:
-        - name: Fetch the evidence and take down the stack
-          ansible.builtin.include_tasks: fetch.yml
-          loop: "{{ run_requests }}"
-          loop_control: *each
+        - name: Fetch the evidence
+          block:
+            - name: Check that this run held the lock to the end
+              wukongim.triage.wk_lock:
+                state: kept
+                request: "{{ run_side }}"
+              register: run_lock
+              loop: "{{ run_requests }}"
+              loop_control: *each
+
+            - name: Hand in
+              ansible.builtin.include_role:
+                name: wukongim.triage.evidence
+                tasks_from: hand_in
+              loop: "{{ run_requests }}"
+              loop_control: *each
+          always:
+            # Whatever becomes of the evidence, no node and no load goes on running.
+            - name: Take down the stack
+              ansible.builtin.include_role:
+                name: wukongim.triage.stack
+              vars:
+                stack_state: absent
+              loop: "{{ run_requests }}"
+              loop_control:
+                <<: *each
+                index_var: run_position
+              when:
+                - not run_side.keep_stack
+                # What runs there now is somebody else's.
+                - not run_lock.results[run_position].lost | default('')
 
         # This takes a few seconds of CPU time, and several times as long beside a loaded cluster.
         - name: Make the bundle

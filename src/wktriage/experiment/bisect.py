@@ -149,6 +149,8 @@ def _like_bad(compared: CommitComparison, whole: CommitComparison) -> bool | Non
     def fails(runs: Sequence[Run]) -> set[bool]:
         return {run.failure is not None for run in runs}
 
+    if compared.result.outcome == "not_measured":
+        return None
     good, bad, this = map(fails, (*whole.sides, compared.sides[1]))
     if good != bad:
         return True if this == bad else False if this == good else None

@@ -17,7 +17,7 @@ from msgspec.structs import replace
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers.jsonl import number
-from wktriage.core.categories import ABSTAIN
+from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.code import costs, waits
 from wktriage.diagnosis.code.location import named
@@ -46,6 +46,8 @@ DECIDING = {
 }
 """The signals that decide, each with the change that "same" rules out: what a few pairs of runs can
 resolve (docs/measurements.md). A change counts from half of that on."""
+REQUIRED = ("cost_cpu", LATENCY)
+"""Without these, the answer is never "same". Some versions of the servers lack the others."""
 WEAK = ("cost_written", "cost_commits", "cost_collections", "sent_rate")
 """Shown, but they don't decide: batches grow on a busy machine, and the rate is the offered one."""
 KEPT = (*DECIDING, *WEAK, "offered_rate", "host_cpu_busy", "containers_cpu_of_host")
@@ -75,12 +77,13 @@ Sides = tuple[Sequence[Run], Sequence[Run]]
 def measured(bundle: Bundle, verdict: Mapping[str, Any], what: str) -> Run:
     """Return a finished run with the values to compare. Raises UsageError without a manifest."""
     shown = {name: signal["value"] for name, signal in verdict["signals"].items()}
-    in_code = any(place["is_cause"] for place in verdict["code_locations"])
-    failure = str(verdict["headline"]) if shown.get("run_failed") or in_code else None
+    # A build that drops deliveries is cheap. Latency on a full host is only compared.
+    unhealthy = verdict["category"] not in (HEALTHY, "local_capacity")
+    failure = str(verdict["headline"]) if shown.get("run_failed") or unhealthy else None
     values = {name: number(shown.get(name)) for name in KEPT}
     counters = (name for name in DECIDING if name.startswith("cost_"))
     idle = {name: Metrics.of(bundle).idle_rate(sources()[name].family) for name in counters}
-    if verdict["category"] == ABSTAIN:
+    if verdict["category"] in (ABSTAIN, "client_bottleneck"):  # neither tells about the servers
         values, failure = {}, None
     return Run(
         BundleRef.of(bundle),
@@ -99,7 +102,7 @@ def rows(sides: Sides, *, together: bool) -> tuple[Row, ...]:
     compared = []
     for name in (*DECIDING, *WEAK):
         base, head = ([run.values.get(name) for run in side] for side in sides)
-        if any(base) or any(head):
+        if any(base) or any(head) or (base and name in REQUIRED):
             scatter = SCATTER.get(name, USUAL_SCATTER) * (FULL_SCATTER if full else 1)
             comparison, change = changed(name, base, head, scatter if together else None)
             idle = _idle(name, sides[0]), _idle(name, sides[1])

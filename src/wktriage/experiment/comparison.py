@@ -130,6 +130,10 @@ def _probed(current: CommitComparison) -> CommitComparison:
 def _failed(current: CommitComparison) -> Answer | None:
     """Return the answer if runs failed. What a failed run costs says little."""
     base, head = ([run.failure for run in side if run.failure] for side in current.sides)
+    if run := next((run for run in current.runs if not run.values and not run.failure), None):
+        verdict = run.category.replace("_", " ")
+        why = f"{run.bundle.bundle_id} can't be used, its verdict is {verdict}."
+        return Answer("not_measured", why, ("Mend that, and start again with a new -e case=<id>.",))
     if not base and not head:
         return None
     if len(head) >= FEWEST_PAIRS and not base:
@@ -144,9 +148,10 @@ def _failed(current: CommitComparison) -> Answer | None:
 
 def _answer(rows: Sequence[Row]) -> Answer:
     deciding = changes.deciding(rows)
-    if not deciding:
-        return Answer("unclear", "Neither costs nor latency were measured.")
     outcome = changes.outcome_of([row.change for row in deciding])
+    undecided = [row.comparison for row in deciding if row.change == "unclear"]
+    if outcome == "better" and any(c.shift is None or c.shift >= c.min_effect for c in undecided):
+        outcome = "unclear"  # the gain may be paid for elsewhere
     if outcome == "same":
         limits = [f"{row.title} {show(row.comparison.min_effect, 'share')}" for row in deciding]
         return Answer(outcome, f"Any change is smaller than this: {', '.join(limits)}.")

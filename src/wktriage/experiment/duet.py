@@ -38,6 +38,7 @@ def placed(
     own = {
         "stack_project": f"{request.project}{SUFFIX}",
         "data_root": f"{request.data_root}{SUFFIX}",
+        "keep_stack": False,
         "port_offset": request.port_offset + PORT_OFFSET,
     }
     return [dict(first), {**second, **own}]

@@ -174,7 +174,8 @@ def _benchmarks(output: str, limit: str) -> Attempt:
     """Compare each benchmark's result with a limit such as ``500 B/op``."""
     most, unit = _LIMIT.findall(limit)[0]
     line = rf"^(Benchmark\S*?)(?:-\d+)?\s+\d+\t.*?(\d+(?:\.\d+)?) {re.escape(unit)}(?!\S)"
-    results = dict(re.findall(line, output, re.MULTILINE))
+    # Of several results with one name (-cpu, or other packages), the largest counts.
+    results = dict(sorted(re.findall(line, output, re.MULTILINE), key=lambda r: float(r[1])))
     above = {name: value for name, value in results.items() if float(value) > float(most)}
     result = Result.FAILED if above else Result.PASSED if results else Result.NO_SUCH_TEST
     lines = (f"{name}: {value} {unit}, the limit is {most}\n" for name, value in results.items())

@@ -18,6 +18,7 @@ from wktriage.core import categories, git
 from wktriage.core.errors import UsageError
 from wktriage.core.json_files import read_object
 from wktriage.core.suggestions import did_you_mean
+from wktriage.diagnosis.code.location import LEAKS
 from wktriage.diagnosis.text import POSSIBLE, confidence_word, join
 from wktriage.experiment import comparison, gotest, runner, variables
 from wktriage.experiment.bench import Bench, Due, window_of
@@ -264,8 +265,8 @@ def _refs(case: Case, options: Options, bench: Bench) -> tuple[TestRun, str, str
     before = case.kept(BASE_TEST, TestRun)
     if before is None:
         raise UsageError(
-            f"case {case.id}: no regression test has been run on the base: wktriage case "
-            f"eligible {case.id} -e regression_test='go test …' -e {codes.REPOSITORY}=…"
+            f"case {case.id}: no regression test has been run on the base yet. See wktriage case "
+            "eligible --help"
         )
     fix = bench.code(options.fix_ref or git.WORKING_TREE).commit
     return before, bench.code(options.base or before.commit).commit, fix
@@ -324,7 +325,14 @@ def _by_cost(
     compared = comparison.step(case, commits, run, options, bench)
     if isinstance(compared, Due):
         return compared
-    if compared.result.outcome != "better":
+    # A leak or a rare error costs nothing in a short window. The target scenario has to show it.
+    place = _proven(case)
+    free = (
+        place
+        and place.location["is_cause"]
+        and place.location["kind"] in (*LEAKS, "error", "panic")
+    )
+    if compared.result.outcome not in (("better", "same") if free else ("better",)):
         return _no(f"The fix is no improvement. {compared.result.why}")
     return Answer(VERIFIED, compared.result.why, details=comparison.findings(compared))
 

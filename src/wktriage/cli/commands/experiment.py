@@ -69,11 +69,11 @@ def bisect(**options: list[str]) -> int:
 
 @playbook_command(*_options("regress"))
 def regress(**options: list[str]) -> int:
-    """Check whether a revision has a higher cost per message.
+    """Check whether a revision is slower or costs more per message.
 
-    Needs --base REF, --head REF, --stack-build-command and --wukongim-checkout DIR. Both run
-    side by side until it is clear. Writes comparison.json, and comment.md for a pull request,
-    into the case. If it is interrupted, the same command continues.
+    Needs --base REF, --stack-build-command and --wukongim-checkout DIR. Base and head run side by
+    side until the answer is clear. Writes comparison.json, and comment.md for a pull request, into
+    the case. If it is interrupted, the same command continues.
     Exit codes: 0 same or better, 2 refused, 3 worse, 4 too noisy to tell.
     """
     return run_to_answer("playbooks/regress.yml", options)
@@ -84,9 +84,9 @@ def history(**options: list[str]) -> int:
     """Plot the cost per message of many revisions.
 
     Needs --refs A..B or a list of revisions, --stack-build-command and
-    --wukongim-checkout DIR; --every N takes every Nth commit. Each revision runs once, for
-    under a minute; later calls only run new ones. The page names the commits that changed a cost,
-    latency or rate.
+    --wukongim-checkout DIR; --every N takes every Nth commit. Each is compared with the one
+    before; later calls only compare new ones. The page names the commits that changed a cost or
+    the latency.
     Exit codes: 0 changes found or ruled out, 2 refused, 4 too few revisions could be measured.
     """
     return run_to_answer("playbooks/history.yml", options)
