@@ -97,6 +97,11 @@ def test_a_probe_fits_the_load_to_the_machine(lab: Lab, capacity: float, rate: f
     assert workload.offered(lab.bench.check(lab.ran[-1]).workload) == pytest.approx(rate, abs=0.5)
 
 
+def test_stacks_that_other_programs_starve_get_no_more_load(lab: Lab) -> None:
+    regress(lab, lambda run: {"host_cpu_busy": 1.0}, capacity=10_000)
+    assert len({run["users"] for run in lab.ran}) == 1
+
+
 def test_in_turn_the_whole_load_runs_on_one_stack(lab: Lab) -> None:
     assert regress(lab, lambda run: {"cost_cpu": 3}, capacity=1, schedule="in-turn") == "worse"
     assert {(run["scenario"], run.get("port_offset")) for run in lab.ran} == {

@@ -17,6 +17,7 @@ from wktriage.core.errors import UsageError
 from wktriage.core.model import Citation
 from wktriage.diagnosis.proposals import Part, Proposal
 from wktriage.experiment import (
+    changes,
     finding,
     gotest,
     investigate,

@@ -121,7 +121,8 @@ def _probed(current: CommitComparison) -> CommitComparison:
     # If only one side fails, that is a result, and less load would hide it.
     if not all(used) or sum(run.failure is not None for run in current.runs) == 1:
         return current
-    share = duet.fitted(current.share, sum(filter(None, used)))
+    busy = max(run.values.get("host_cpu_busy", 1.0) for run in current.runs)
+    share = duet.fitted(current.share, sum(filter(None, used)), busy)
     if share == current.share:
         return current
     return replace(current, share=share, runs=(), probes=(*current.probes, *current.runs))

@@ -69,6 +69,12 @@ def has_room(control: SignalSet, component: str, variable: Variable) -> bool:
     return 2 * used / min(1.0, sent) <= MOST
 
 
-def fitted(share: float, used: float) -> float:
-    """Return the share of a workload to go on with, after a probe ``used`` this much of the CPU."""
-    return share if LEAST <= used <= MOST else min(1.0, share * AIM / used)
+def fitted(share: float, used: float, busy: float) -> float:
+    """Return the share of a workload to go on with after a probe.
+
+    ``used`` is the share of the CPU that both stacks took, ``busy`` that of all programs. Stacks
+    that others starve use little, too, so the load only grows into CPU that was free.
+    """
+    if used > MOST:
+        return share * AIM / used
+    return min(1.0, share * AIM / max(used, busy)) if used < LEAST and busy < AIM else share
