@@ -1,4 +1,4 @@
-"""The modules that run on hosts: ports, boot, disks."""
+"""The modules that run on hosts: ports, boot, readiness."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from pathlib import Path
 from types import ModuleType
 
 import pytest
+from tests.standin import serving
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -42,6 +43,13 @@ def test_disk_of_a_directory_that_is_not_there_yet(tmp_path: Path) -> None:
     assert module("wk_host_probe").filesystem("/proc") == "proc"
 
 
+@pytest.mark.parametrize(("status", "said"), [(200, None), (503, '{"ready":false}')])
+def test_readiness_is_what_the_node_says(status: int, said: str | None) -> None:
+    with serving({"/readyz": (status, b'{"ready":false}')}) as node:
+        assert module("wk_ready").ask(node.url) == said
+    assert "refused" in module("wk_ready").ask(node.url)
+
+
 @pytest.mark.skipif(not Path("/proc/net/tcp").exists(), reason="only Linux tells who holds a port")
 def test_a_port_of_our_own_process_counts_as_free(tmp_path: Path) -> None:
     probe = module("wk_host_probe")
@@ -60,6 +68,13 @@ def test_a_port_of_our_own_process_counts_as_free(tmp_path: Path) -> None:
         assert probe.taken(port, str(tmp_path / "other")).startswith(f"pid {process.pid} (")
         assert probe.taken(port, str(tmp_path)) is None
         process.kill()
+
+
+def test_a_refused_connection_is_not_ready(listening: int) -> None:
+    with socket.socket() as free:
+        free.bind(("127.0.0.1", 0))
+        port = free.getsockname()[1]
+    assert "refused" in module("wk_ready").ask(f"http://127.0.0.1:{port}")
 
 
 def test_a_taken_port_names_its_process(listening: int) -> None:

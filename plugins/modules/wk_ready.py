@@ -1,0 +1,50 @@
+#!/usr/bin/python
+# Copyright (c) the WuKongIM triage harness authors
+# SPDX-License-Identifier: Apache-2.0
+"""Wait for this host's nodes to be ready for writes."""
+
+from __future__ import annotations
+
+import time
+import urllib.error
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.urls import open_url
+
+PAUSE = 0.25
+# /readyz does a write probe on every slot and may take 5 s.
+ANSWER_SECONDS = 6
+
+
+def ask(url: str) -> str | None:
+    """Return None if the node is ready, else the reason from its answer."""
+    try:
+        with open_url(url + "/readyz", timeout=ANSWER_SECONDS, use_proxy=False):
+            return None
+    except urllib.error.HTTPError as exc:
+        reason: str = exc.read(300).decode("utf-8", "replace")
+        return reason or "HTTP %d" % exc.code
+    except (OSError, ValueError) as exc:
+        return str(exc)[:300]
+
+
+def main() -> None:
+    """Run the module."""
+    spec = {
+        "nodes": {"type": "list", "elements": "dict", "required": True},
+        "timeout": {"type": "float", "default": 60},
+    }
+    module = AnsibleModule(argument_spec=spec, supports_check_mode=True)
+    start, nodes = time.monotonic(), {n["name"]: n["api_url"] for n in module.params["nodes"]}
+    waiting: dict[str, str | None] = dict.fromkeys(nodes, "not asked")
+    while waiting and not module.check_mode:
+        answers = {name: ask(nodes[name]) for name in waiting}
+        waiting = {name: why for name, why in answers.items() if why is not None}
+        if not waiting or time.monotonic() - start > module.params["timeout"]:
+            break
+        time.sleep(PAUSE)
+    module.exit_json(changed=False, waiting=waiting, seconds=round(time.monotonic() - start, 2))
+
+
+if __name__ == "__main__":
+    main()

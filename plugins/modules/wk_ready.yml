@@ -1,0 +1,24 @@
+---
+DOCUMENTATION:
+  module: wk_ready
+  short_description: Wait for nodes to be ready for writes
+  author: WuKongIM triage harness authors (@WuKongIM)
+  description:
+    - >-
+      Polls each node's C(/readyz) until it returns 200 or the time is over. Never fails, since a node that does not
+      start is evidence. RV(ignore:waiting) has those nodes with their last answers.
+    - A node opens its API only after it can write, so a refused connection means "not yet".
+  options:
+    nodes:
+      description: Nodes, each with C(name) and C(api_url).
+      type: list
+      elements: dict
+      required: true
+    timeout:
+      description: Seconds to wait for all nodes.
+      type: float
+      default: 60
+EXAMPLES: |
+  - name: Wait for the node of this host
+    wukongim.triage.wk_ready:
+      nodes: [{name: wk-node1, api_url: "http://127.0.0.1:5001"}]
