@@ -223,7 +223,7 @@ def interrupted(trial: Trial, phase: int, delay: float, *, busy: int, teardown: 
 def main() -> int:
     """Do the runs; return 1 if one failed."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--runs-dir", type=int, default=30)
+    parser.add_argument("--runs", type=int, default=30)
     parser.add_argument("--seed", type=int, default=random.randrange(10**6))
     parser.add_argument("--busy", type=int, default=3, help="processes beside every other run")
     options = parser.parse_args()
