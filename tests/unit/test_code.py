@@ -126,10 +126,20 @@ def sampled(root: Path, counts: Mapping[str, int | Sequence[int]]) -> Path:
             id="a small pile behind a sleeping holder",
         ),
         pytest.param({IDLE: 20, "select f:2 loop:6": 80}, "wait f.go:2", id="nobody serves it"),
+        pytest.param(
+            {
+                FUTURE: 400,
+                IDLE: 15,
+                "select Await:1 f:3 loop:6": [1] * 6 + [0] * 6,
+                "lock f:2 loop:6": [0] * 6 + [1] * 6,
+            },
+            "stuck f.go:2",
+            id="who passed earlier holds nothing",
+        ),
         pytest.param({FUTURE: 100, "select http f:2 loop:6": 80}, "wait f.go:2", id="a webhook"),
         pytest.param({FUTURE: 100, "select GC f:2 loop:6": 80}, "wait f.go:2", id="runtime.GC"),
         pytest.param(
-            {FUTURE: 400, IDLE: 15, "send f:2 loop:6": 1},
+            {FUTURE: 400, IDLE: 15, "send f:2 loop:6": [0] * 6 + [1] * 6},
             "full_channel f.go:2",
             id="nobody receives",
         ),
@@ -163,10 +173,25 @@ def test_a_full_host_does_not_explain_a_holder_that_is_stuck(tmp_path: Path) -> 
     assert accused(root, **SLOW, host_cpu_busy=0.99) == "lock f.go:3"
 
 
-def test_of_a_chain_of_selects_the_narrowest_is_first_but_not_accused(tmp_path: Path) -> None:
-    chain = {FUTURE: 200, "select a:1 b:1 c:1 pool:1": 30, "select f:1 d:1 e:1 writer:1": 1}
+POOL = {FUTURE: 200, "select a:1 b:1 c:1 pool:1": 30}
+
+
+@pytest.mark.parametrize(
+    "chain",
+    [
+        POOL | {"select f:1 d:1 e:1 writer:1": 1},
+        POOL | {"sleep f:1 loop:6": 12, IDLE: 50},
+        POOL | {"select Call:1 d:1 e:1 rpc:1": 90, "select Call:2 d:1 e:1 rpc:1": 40},
+        {FUTURE: 70, "select f:1 d:1 e:1 serve:0": [5, 30] * 6},
+    ],
+    ids=["the narrowest pool", "what it waits for", "before a call", "an earlier step"],
+)
+def test_the_lead_in_a_chain_of_waits_is_first_but_not_accused(
+    chain: dict[str, Any], tmp_path: Path
+) -> None:
     first = code.find(Bundle.open(sampled(tmp_path, chain)), run(**SLOW))[0]
-    assert (first.frame.position, first.proof) == ("f.go:1", Proof.NONE)
+    assert first.frame.position in ("f.go:1", "Call.go:1")
+    assert first.proof is Proof.NONE
 
 
 @pytest.mark.parametrize(

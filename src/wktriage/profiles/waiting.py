@@ -60,6 +60,7 @@ class Place:
     ``counts`` has their number in each sample of a node. ``workers`` is the mean number of all
     goroutines of a node that run the same loops, idle or not. ``stacks`` has the mean number for
     each way to this line. ``depth`` counts the server's functions on the first of them.
+    ``samples`` has node and position of the samples in which each way was seen.
     ``for_minutes``: a text dump says that one has been there for at least a minute.
     ``takes_work``: they are workers, and not a periodic job that pauses in its loop.
     """
@@ -72,6 +73,7 @@ class Place:
     counts: dict[str, list[float]] = field(default_factory=dict)
     workers: dict[str, float] = field(default_factory=dict)
     stacks: dict[Frames, float] = field(default_factory=lambda: defaultdict(float))
+    samples: dict[Frames, set[tuple[str, int]]] = field(default_factory=lambda: defaultdict(set))
 
     @cached_property
     def nodes(self) -> dict[str, float]:
@@ -132,6 +134,7 @@ def places(samples: Mapping[str, Sequence[Profile]], idle: Iterable[Profile]) ->
                 place.for_minutes |= stack.state.endswith(MINUTES)
                 place.takes_work |= loop in with_queue or len(own) >= LOOP_DEPTH
                 place.stacks[stack.frames] += stack.value / len(profiles)
+                place.samples[stack.frames].add((node, position))
                 loops[own[0], doing][loop] = None
         for key, names in loops.items():
             found[key].workers[node] = sum(workers[name] for name in names)
@@ -196,25 +199,20 @@ def holder(waiters: Place, others: Iterable[Place]) -> Place | None:
         frames = [frame for frame in other.frames if frame.own]
         active = other.activity not in (*PASSIVE, "lock")
         # A select may be a semaphore, but mostly it is just one of several steps.
-        inside = any(frame.follows(line) for way in other.stacks for frame in way) and (
-            active or waiters.activity not in PASSIVE
-        )
+        passed = [way for way in other.stacks if any(frame.follows(line) for frame in way)]
+        inside = bool(passed) and (active or waiters.activity not in PASSIVE)
         beside = active and waiters.activity == "lock" and any(map(nearby, frames[:LOOP_DEPTH]))
         if (
             other is not waiters
             and (inside or beside)
-            and (share := _meanwhile(waiters, other)) >= 0.5
+            and (share := _meanwhile(waiters, other, passed or other.stacks)) >= 0.5
         ):
             ranked.append(((active, inside, share), other))
     return max(ranked, key=lambda entry: entry[0])[1] if ranked else None
 
 
-def _meanwhile(waiters: Place, other: Place) -> float:
-    """Return the share of the waiters that were seen together with a goroutine at ``other``."""
-    together = sum(
-        count
-        for node in waiters.counts.keys() & other.counts.keys()
-        for count, there in zip(waiters.counts[node], other.counts[node], strict=True)
-        if there
-    )
+def _meanwhile(waiters: Place, other: Place, ways: Iterable[Frames]) -> float:
+    """Return the share of the waiters that were seen with a goroutine on a way to ``other``."""
+    samples = {sample for way in ways for sample in other.samples[way]}
+    together = sum(waiters.counts[node][n] for node, n in samples if node in waiters.counts)
     return together / sum(map(sum, waiters.counts.values()))

@@ -29,8 +29,7 @@ PROMINENCE = 6.0
 
 _CONSEQUENCE = re.compile(
     r"(?i)deadline|time ?out|timed out|cancel|connection|dial|EOF|broken pipe|closed|stopped"
-    r"|busy|backpressur|\bfull\b|too many|not ready|unavailable|leader|quorum|stale"
-    r"|expire|(?<![a-z])lease"
+    r"|busy|backpressur|\bfull\b|too many|not ready|unavailable|leader|quorum|stale|expire"
 )
 """Errors that report a delay, an overload or a missing peer. What caused that is not in them."""
 

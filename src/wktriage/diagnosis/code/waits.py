@@ -127,7 +127,8 @@ def _narrowest(examined: list[Place]) -> Place | None:
     """Return the wait that takes up the smallest pool of workers, or that one of them never leaves.
 
     A select does not show whether it waits for a timer. But piles shrink along a chain of waits,
-    since each pool lets only a few through, so the smallest one is nearest to the cause.
+    since each pool lets only a few through, so the smallest one is nearest to the cause. A sleep,
+    lock or system call with enough goroutines to account for that pile is nearer still.
     """
     waits = [
         place
@@ -138,7 +139,17 @@ def _narrowest(examined: list[Place]) -> Place | None:
         and not _HANDS_OVER.search(place.frame.name)
         and _occupied(place) >= (USUAL if _never_leave(place, SEEN) else SATURATED)
     ]
-    return min(waits, key=lambda place: place.goroutines, default=None)
+    last = min(waits, key=lambda place: place.goroutines, default=None)
+    served_by = (
+        place
+        for place in examined
+        if last
+        and place.activity not in (*PASSIVE, "running")
+        and place.goroutines >= EXPLAINS * last.goroutines
+        and _occupied(place) >= USUAL
+        and _seen(place) >= SEEN
+    )
+    return next(served_by, last)
 
 
 def _pile(bundle: Bundle, load: Load, together: list[Place]) -> Location:
@@ -256,11 +267,14 @@ def _for_result(pile: Location, place: Place, others: list[Place]) -> Location:
     It only stands out if nobody can be serving it: the function hands its work on only afterwards,
     or there is hardly any work at the ``others``.
     """
+    frequent = [other for other in others if _seen(other) >= STILL]
+    callers = {f for other in frequent for f in other.frames if f.own and f != other.frame}
     if _HANDS_OVER.search(place.frame.name):
+        if pile.proof and any(other.frame.follows(place.frame) for other in frequent):
+            # No proof: it may wait for room in a queue whose server is slow.
+            text = f"{pile.text} That is before it waits for the result."
+            return replace(pile, text=text, prominence=EXPLAINS / USUAL, proof=Proof.NONE)
         return replace(pile, prominence=pile.prominence * USUAL * 0.3, proof=Proof.NONE)
-    callers = (
-        f for other in others if _seen(other) >= STILL for f in other.frames if f != other.frame
-    )
     if place.depth > waiting.LOOP_DEPTH and any(frame.follows(place.frame) for frame in callers):
         return replace(pile, text=f"{pile.text} Their work only begins after that.")
     serving = sum(other.goroutines for other in others)
@@ -268,6 +282,13 @@ def _for_result(pile: Location, place: Place, others: list[Place]) -> Location:
     if unserved and (pile.proof or _occupied(place) >= EXPLAINS):
         text = f"{pile.text} No goroutine works for them meanwhile."
         return replace(pile, text=text, prominence=EXPLAINS / USUAL, proof=Proof.WEAK)
+    lines = {frame.function: frame.line for frame in place.frames if frame.own}
+    elsewhere = (frame for other in frequent for way in other.stacks for frame in way)
+    if place.depth > waiting.LOOP_DEPTH and any(
+        f.line > lines.get(f.function, f.line) for f in elsewhere
+    ):
+        # A step on the way to the wait for the result.
+        return replace(pile, prominence=min(pile.prominence, LEAD), proof=Proof.NONE)
     return replace(pile, prominence=pile.prominence * USUAL * 0.9, proof=Proof.NONE)
 
 
@@ -277,7 +298,7 @@ def _blocked(pile: Location, place: Place, load: Load, *, queued: bool) -> Locat
         stuck = _goroutines(sum(counts[-1] for counts in place.counts.values()))
         text = f"{stuck} got stuck on a lock in {named(place.frame)}. No holder is in sight."
         return replace(pile, kind="stuck", text=text, prominence=1 / USUAL, proof=proof)
-    if queued and place.activity == "full_channel" and not pile.proof and _never_leave(place, SEEN):
+    if queued and place.activity == "full_channel" and not pile.proof and _stuck(place, load):
         # A slow receiver keeps a channel full, too.
         text = f"A worker never gets past a full channel in {named(place.frame)}."
         return replace(
