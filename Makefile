@@ -39,7 +39,7 @@ triage: $(VENV)/.run ## Triage a recorded incident, no Docker needed: make triag
 	  code=$$?; [ $$code -ge 3 -a $$code -le 5 ] || exit $$code
 
 test: $(VENV)/.dev ## Run every gate and every test that this machine can run
-	@log=$$(mktemp); nice $(MAKE) --no-print-directory lint JOBS=1 >$$log 2>&1 & gates=$$!; \
+	@log=$$(mktemp); $(MAKE) --no-print-directory lint JOBS=1 >$$log 2>&1 & gates=$$!; \
 	  $(BIN)/python -m pytest -n $(JOBS) --dist loadgroup --no-loadscope-reorder $(PYTEST_ARGS); \
 	  code=$$?; wait $$gates || code=1; cat $$log; rm $$log; exit $$code
 

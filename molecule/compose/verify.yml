@@ -70,7 +70,7 @@
     beside:
       project: "{{ stack_project }}-beside"
       data_root: "{{ data_root }}-beside"
-      port_offset: 1000
+      port_offset: 500 # replays of other tests have the ports from 26000
       bundle_id: 20260101T000000Z-custom-0002
   tasks:
     - name: Check the request and the hosts

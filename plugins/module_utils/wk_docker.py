@@ -58,7 +58,9 @@ def run(
         ) from exc
     if done.returncode != 0:
         lines = ((done.stderr or done.stdout).strip() or "no output").splitlines()
-        raise DockerError("`docker %s` failed: %s" % (" ".join(args[:6]), lines[-1][:400]))
+        # After a failed start, the last line only lists the containers.
+        reasons = [line for line in lines if line.startswith("Error response")] or lines
+        raise DockerError("`docker %s` failed: %s" % (" ".join(args[:6]), reasons[-1][:400]))
     return done.stdout
 
 
