@@ -40,7 +40,7 @@ triage: $(VENV)/.run ## Triage a recorded incident, no Docker needed: make triag
 
 test: $(VENV)/.dev ## Run every gate and every test that this machine can run
 	@log=$$(mktemp); $(MAKE) --no-print-directory lint JOBS=1 >$$log 2>&1 & gates=$$!; \
-	  $(BIN)/python -m pytest -n $(JOBS) --dist loadgroup --no-loadscope-reorder $(PYTEST_ARGS); \
+	  $(BIN)/python -m pytest -n $(JOBS) --no-loadscope-reorder $(PYTEST_ARGS); \
 	  code=$$?; wait $$gates || code=1; cat $$log; rm $$log; exit $$code
 
 quick: $(VENV)/.dev ## Run ruff and the fast tests

@@ -26,6 +26,8 @@ import hypothesis
 import pytest
 from tests import sshhosts
 from tests.hostprograms import oldest_python
+from xdist.remote import Producer
+from xdist.scheduler import LoadScopeScheduling
 
 from wktriage.core.garbage import collect_rarely
 
@@ -103,10 +105,24 @@ LONGEST = ("test_replay_experiment", "[remote]", "test_wheel", "[processes]", "[
 """Tests that take minutes. Each begins at once, on a worker of its own."""
 
 
-# Before xdist reads the groups.
-@pytest.hookimpl(tryfirst=True)
+class SharedFixtures(LoadScopeScheduling):
+    """Gives the tests of a file to one worker if they share a fixture, and all others one by one.
+
+    The marker ``xdist_group`` would do that, but has no effect with the locked pytest.
+    """
+
+    def _split_scope(self, nodeid: str) -> str:
+        file = nodeid.partition("::")[0]
+        return file if 'scope="module"' in (self.config.rootpath / file).read_text() else nodeid
+
+
+def pytest_xdist_make_scheduler(config: pytest.Config, log: Producer) -> LoadScopeScheduling:
+    """Build a wheel or start a Prometheus once, not on every worker."""
+    return SharedFixtures(config, log)
+
+
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Run the long tests first; keep those that share an engine, a lock or a fixture together."""
+    """Run the long tests first."""
     ranks = {}
     for item in items:
         e2e = item.path.parent.name == "e2e"
@@ -114,12 +130,6 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
         # A worker reserves its next test, too: short ones wait behind the longest.
         early = item.path.parent.name == "contract"
         ranks[item] = (not longest, longest, not early, not e2e)
-        fixtures = item._fixtureinfo.name2fixturedefs.values()
-        shares = any(each[-1].scope == "module" for each in fixtures)
-        if item.get_closest_marker("docker"):
-            item.add_marker(pytest.mark.xdist_group("docker"))
-        elif shares or (e2e and not item.get_closest_marker("molecule")):
-            item.add_marker(pytest.mark.xdist_group(item.path.stem))
     items.sort(key=ranks.__getitem__)
 
 

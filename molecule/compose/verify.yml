@@ -80,6 +80,10 @@
     - name: Keep accumulated data
       ansible.builtin.include_tasks: ../shared/tasks/accumulated.yml
 
+    - name: Take the lock of a second stack
+      wukongim.triage.wk_lock:
+        request: "{{ wk_request | combine(beside) }}"
+
     - name: Run the scenario on two stacks at once
       ansible.builtin.include_role:
         name: wukongim.triage.run

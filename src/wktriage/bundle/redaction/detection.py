@@ -42,6 +42,7 @@ _URL_PATH = re.compile(r"""://[^\s"'<>/]{1,300}+(/[^\s"'<>?#\\]*+)""")
 _SEGMENT = re.compile(r"[\w~-]{8,}")
 
 _TOKENS = any_of(WORDS["tokens"])
+_TOKEN = re.compile(rf"\b(?:{_TOKENS})[A-Za-z0-9]{{16}}")
 _FORMS = [re.compile(form.replace("TOKENS", _TOKENS), re.S) for form in WORDS["forms"]]
 _ESCAPED = one_of("escapes", re.I)
 _NESTED = 3
@@ -202,6 +203,11 @@ def _meant(escaped: str) -> str:
     return {"n": "\n", "r": "\r", "t": "\t"}.get(code, code)
 
 
+def _masked(frame: re.Match[str]) -> str:
+    """Hide a Go function or source file from the search, unless it has a token in its name."""
+    return frame[0] if _TOKEN.search(frame[0]) else "." * len(frame[0])
+
+
 def find(
     text: str, known: Mapping[str, str], name: str = "", nested: int = 0
 ) -> Iterator[tuple[int, int, str]]:
@@ -211,7 +217,7 @@ def find(
     is the field or setting that contains the text.
     """
     yield from ((*span, "known-secret") for span in _known(text, known))
-    text = _FRAME.sub(lambda frame: "." * len(frame[0]), text)
+    text = _FRAME.sub(_masked, text)
     yield from ((*span, "form") for span in webhook_tokens(text, name))
     yield from ((*m.span("value"), "form") for form in _FORMS for m in form.finditer(text))
     yield from ((*span, "form") for span in _random(text, name))

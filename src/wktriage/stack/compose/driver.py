@@ -11,6 +11,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+import msgspec
 import yaml
 from msgspec.structs import replace
 
@@ -59,7 +60,7 @@ KNOWN_PROGRAMS = ".image-binaries.json"
 class Project(Declared, frozen=True):
     """The driver's own part of a request: its node services, and if the host is another machine."""
 
-    nodes: tuple[str, ...] = ()
+    nodes: list[str] = msgspec.field(default_factory=list)
     remote: bool = False
 
     @classmethod
@@ -101,7 +102,7 @@ class ComposeDriver(Driver):
             raise UsageError(f"wukongim_checkout {checkout} has no {COMPOSE_FILE}")
         services = read_services(checkout)
         sim_settings(services, checkout)
-        own = Project(tuple(numbers(services)), remote)
+        own = Project(list(numbers(services)), remote)
         return replace(request, checkout=str(checkout), own=own.as_dict())
 
     def ports(self, request: Request) -> list[int]:
