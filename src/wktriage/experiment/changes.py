@@ -20,7 +20,7 @@ from wktriage.bundle.readers.jsonl import number
 from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.code import costs, waits
-from wktriage.diagnosis.code.location import named
+from wktriage.diagnosis.code.location import BUSY, named
 from wktriage.diagnosis.document import Kind
 from wktriage.diagnosis.signals.catalogue import sources
 from wktriage.diagnosis.signals.metrics import Metrics
@@ -42,14 +42,14 @@ DECIDING = {
     "cost_calls": 0.05,
     "cost_sent": 0.05,
     LATENCY: 0.2,
-    DELIVERY: 0.3,
 }
 """The signals that decide, each with the change that "same" rules out: what a few pairs of runs can
 resolve (docs/measurements.md). A change counts from half of that on."""
 REQUIRED = ("cost_cpu", LATENCY)
 """Without these, the answer is never "same". Some versions of the servers lack the others."""
-WEAK = ("cost_written", "cost_commits", "cost_collections", "sent_rate")
-"""Shown, but they don't decide: batches grow on a busy machine, and the rate is the offered one."""
+WEAK = (DELIVERY, "cost_written", "cost_commits", "cost_collections", "sent_rate")
+"""Shown, but they don't decide: deliveries differ by half between equal builds, batches grow on a
+busy machine, and the rate is the offered one. A side whose deliveries are late counts as failed."""
 KEPT = (*DECIDING, *WEAK, "offered_rate", "host_cpu_busy", "containers_cpu_of_host")
 """The signals that a case keeps of each run, so that no run is judged twice."""
 
@@ -60,7 +60,8 @@ RANK_ALPHA = 0.01
 """The level for a change between runs in turn: five runs of each side that don't overlap."""
 
 FULL, FULL_SCATTER = 0.9, 2.0
-"""From this usage of the host on, the sides of a pair scatter so many times as much."""
+"""From this usage of the host on, the sides of a pair scatter so many times as much. Latency does
+so as soon as work waits for a CPU."""
 
 PROFILES: Mapping[str, Kind] = {
     "cost_cpu": "cpu",
@@ -98,11 +99,12 @@ def measured(bundle: Bundle, verdict: Mapping[str, Any], what: str) -> Run:
 
 def rows(sides: Sides, *, together: bool) -> tuple[Row, ...]:
     """Compare the signals that at least one side has."""
-    full = any(run.values.get("host_cpu_busy", 1.0) > FULL for side in sides for run in side)
+    busy = max((run.values.get("host_cpu_busy", 1.0) for side in sides for run in side), default=0)
     compared = []
     for name in (*DECIDING, *WEAK):
         base, head = ([run.values.get(name) for run in side] for side in sides)
         if any(base) or any(head) or (base and name in REQUIRED):
+            full = busy > (BUSY if name == LATENCY else FULL)
             scatter = SCATTER.get(name, USUAL_SCATTER) * (FULL_SCATTER if full else 1)
             comparison, change = changed(name, base, head, scatter if together else None)
             idle = _idle(name, sides[0]), _idle(name, sides[1])

@@ -22,7 +22,7 @@ from wktriage.request import scenarios, workload
 
 WINDOW = {"scenario": "smoke-default", "duration": 20, "mode": "clean", "profile_seconds": 5}
 FEWEST_PAIRS, MOST_PAIRS = 2, 5
-"""Each side has been in both places after two pairs. Five take less than six minutes."""
+"""Each side has been in both places after two pairs."""
 MOST_PROBES = 2
 IDLE_SECONDS = 4
 """How long the clusters of the first pair are measured without load."""

@@ -10,6 +10,7 @@ from typing import Any
 
 from wktriage.core.errors import UsageError
 from wktriage.core.model import SignalSet
+from wktriage.diagnosis.code.location import BUSY
 from wktriage.diagnosis.symptom import number
 from wktriage.experiment.bench import Bench
 from wktriage.experiment.options import Schedule
@@ -20,11 +21,11 @@ SUFFIX, PORT_OFFSET = "-beside", 1000
 """What the second stack adds to the project name, the data root and the ports of the first."""
 
 FIRST_RATE = 50.0
-"""Messages per second of each side in the probe: two such clusters use half of two cores."""
+"""Messages per second of each side in the probe: two such clusters fit on two cores."""
 
-LEAST, AIM, MOST = 0.25, 0.55, 0.8
-"""Share of the host's CPU for both stacks. Below LEAST, most of the cost is idle work; above MOST,
-work waits longer for one of two CPUs than it runs (M/M/2)."""
+LEAST, AIM, MOST = 0.25, 0.55, 0.9
+"""Share of the host's CPU for both stacks. Below LEAST, most of the cost is idle work. Up to MOST,
+less load gains little: on two cores, a third less took the stacks from 85 to 76 %."""
 
 SHARED = frozenset({"storage_commit", "host"})
 """Components that both stacks would compete for."""
@@ -66,7 +67,7 @@ def has_room(control: SignalSet, component: str, variable: Variable) -> bool:
     used, sent = number(control, "containers_cpu_of_host"), number(control, "achieved_rate_ratio")
     if used is None or not sent or component in SHARED or variable.kind == "workload":
         return False
-    return 2 * used / min(1.0, sent) <= MOST
+    return 2 * used / min(1.0, sent) <= BUSY
 
 
 def fitted(share: float, used: float, busy: float) -> float:

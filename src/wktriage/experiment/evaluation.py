@@ -32,7 +32,7 @@ SCATTER = {
     "cost_calls": 0.015,
     "cost_sent": 0.015,
     "send_server_latency_mean": 0.07,
-    "delivery_delay": 0.1,
+    "delivery_delay": 0.5,
 }
 USUAL_SCATTER = 0.15
 """Standard deviation of the ratio between equal builds that run side by side, by signal and for all
