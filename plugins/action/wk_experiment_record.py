@@ -26,5 +26,6 @@ class ActionModule(TriageAction):
         before, after = finding.record(case, Path(arguments["checkout"]), dry=self.dry)
         if not self.dry:
             case_view.write(case)
+            self.say(f"Recorded: {case.document.finding}")
         # Only shown with --diff.
         return {"changed": before != after, "diff": {"before": before, "after": after}}

@@ -481,6 +481,7 @@ def test_a_fix_is_verified_by_test_comparison_and_scenarios(
     ended = lab.play("verify", **fixed)
     assert (ended["outcome"], ended["tell"]["exit_code"]) == ("verified", 0)
     assert [run["scenario"] for run in lab.ran[-2:]] == ["smoke-default", "sampled-correctness"]
+    assert lab.ran[-1]["idle_seconds"] > 0
     assert len(lab.ran) - before == 1 + 8 + 2 + 1
 
 

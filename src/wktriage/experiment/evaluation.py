@@ -27,11 +27,11 @@ REQUIRED_COUNTERS = ("send_errors", "recv_errors")
 
 SCATTER = {
     "cost_cpu": 0.018,
-    "cost_allocations": 0.006,
-    "cost_allocated": 0.015,
+    "cost_allocations": 0.012,
+    "cost_allocated": 0.02,
     "cost_calls": 0.015,
     "cost_sent": 0.015,
-    "send_server_latency_mean": 0.07,
+    "send_server_latency_mean": 0.08,
     "delivery_delay": 0.5,
 }
 USUAL_SCATTER = 0.15

@@ -152,7 +152,7 @@ def share_of(place: CodeLocation, bundle: Bundle) -> float | None:
 def _evaluated(test: PlaceTest) -> PlaceTest:
     kept = {None if share is None else share >= test.least_share for share in test.shares}
     shares = join([show(share, "share") for share in test.shares])
-    seen = f"Its share was {show(test.location['share'], 'share')}, and {shares} at the light load."
+    seen = f"Its share was {show(test.location['share'], 'share')}; at the light load, {shares}."
     if kept == {True}:
         why = f"{test.name} costs every message, whatever the load. {seen}"
         return replace(test, outcome=Outcome.SUPPORTED, why=why)

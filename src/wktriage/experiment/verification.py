@@ -34,7 +34,11 @@ BASE_TEST, FIX_TEST = "regression-base.json", "regression-fix.json"
 VERIFIED = "verified"
 SEMANTICS = "semantics.txt"
 PLAN = "verification-plan.json"
-ALWAYS = ("smoke-default", "sampled-correctness")
+CORRECTNESS = "sampled-correctness"
+SETTLING = 10
+"""Seconds before its users connect. If they connect at once, unchanged WuKongIM can lose messages
+at the start (incidents coldsc1 and coldsc2), which would fail any fix."""
+ALWAYS = ("smoke-default", CORRECTNESS)
 """Scenarios to verify every fix with, besides the target."""
 ASKED = (
     "regression_test",
@@ -307,9 +311,12 @@ def step(case: Case, options: Options, bench: Bench, _left: float) -> Due | Answ
         improved = _by_expectation(case, base, fix, options, bench)
     if isinstance(improved, Due) or improved.outcome != VERIFIED:
         return improved
+    planned[CORRECTNESS].setdefault("idle_seconds", SETTLING)
     ran = {run.what: run for run in case.document.runs}
     for place, (scenario, values) in enumerate(planned.items()):
         what = f"run {scenario} on {fix[:12]} ({place + 1} of {len(planned)} scenarios)"
+        if idle := values.get("idle_seconds"):
+            what += f", after {idle} s without load"
         if what not in ran:
             return Due(what, [values])
         if unhealthy := _unhealthy([ran[what]]):
