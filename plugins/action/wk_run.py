@@ -72,6 +72,8 @@ class ActionModule(TriageAction):
         failed = record.failure(paths)
         recovery.close(paths)
         self._mention([paths])
+        if self.request.keep_stack:
+            self.say(f"The cluster {self.request.project} keeps running until you tear it down.")
         if failed is not None:
             raise InfraError(failed)
         return {"changed": True}

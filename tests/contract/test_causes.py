@@ -8,9 +8,10 @@ from pathlib import Path
 import pytest
 from tests.signalfakes import diagnose, element, run
 
+from wktriage.bundle.redaction import redact_text
 from wktriage.core.categories import SERVERS
 from wktriage.core.errors import UsageError
-from wktriage.diagnosis import causes
+from wktriage.diagnosis import causes, next_experiment
 
 HALF = {"achieved_rate_ratio": 0.5, "worst_achieved_rate_ratio": 0.5}
 SLOW = {"send_server_latency_mean": 0.6, "send_server_latency_p99": 2.0, "sends_slow_share": 0.7}
@@ -55,3 +56,9 @@ def test_every_category_can_be_the_answer() -> None:
     answers = {category for entry in entries for category in entry.category.values()}
     answers |= {e.everywhere.category for e in entries if e.everywhere}
     assert answers >= SERVERS | {"client_bottleneck", "online_churn", "local_capacity"}
+
+
+def test_redaction_leaves_the_advice_for_mixed_traffic_alone() -> None:
+    run = next_experiment.Run("mixed-highrate", {}, "clean", 60)
+    texts = next_experiment._isolate(run).values()
+    assert [text for text in texts if redact_text(text) != text] == []

@@ -50,6 +50,7 @@ def test_the_node_of_an_unreachable_host_is_the_verdict(tmp_path: Path, node: St
     (verdict,) = tmp_path.glob("runs/*/verdict.json")
     assert json.loads(verdict.read_text())["nodes"] == ["wk-node1"]
     assert json.loads(verdict.read_text())["confidence"] >= LIKELY
+    assert json.loads(verdict.read_text())["since_not_before"] is None  # it was down before
     assert not list(tmp_path.glob("runs/.work/*"))
 
 

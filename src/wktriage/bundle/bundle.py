@@ -64,6 +64,11 @@ class Bundle(EvidenceFiles):
         root = Path(path)
         if not root.is_dir():
             raise UsageError(f"{root} is not a directory: use the directory of a bundle")
+        if (root / "case.json").is_file() and not is_bundle(root):
+            raise UsageError(
+                f"{root} is a case, not a run: name one of its runs, or send its case.html and "
+                "evidence/comment.md as they are"
+            )
         if not is_bundle(root):
             raise UsageError(
                 f"{root} is not a bundle: it has none of {', '.join(_MARKS)}; "

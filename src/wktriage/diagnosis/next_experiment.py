@@ -294,8 +294,8 @@ def _isolate(run: Run) -> dict[str, Any]:
         "from": f"{person} person and {group} group channels together",
         "to": to,
         "expected_result": (
-            "If one isolated scenario fails like the mix, the cause is in its path. If both pass, "
-            "the two kinds of traffic disturb each other."
+            "If one isolated scenario fails like the mix, the cause is in its path. If both are "
+            "healthy, the sum of their load is too much, or they disturb each other."
         ),
         "stop_condition": "Stop at the first isolated scenario that fails. Classify that run.",
         "command": command,

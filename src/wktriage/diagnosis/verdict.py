@@ -20,6 +20,7 @@ from wktriage.core.categories import ABSTAIN, COMPONENTS, HEALTHY
 from wktriage.core.declarations import convert
 from wktriage.core.errors import UsageError
 from wktriage.core.model import Citation, SignalSet, Tri
+from wktriage.core.times import parse_time
 from wktriage.diagnosis import (
     breakdown,
     code,
@@ -231,6 +232,10 @@ def judge(bundle: Bundle, healthy: Bundle | None = None) -> Verdict:
     if remedy := explanation.of_baseline(bundle, diagnosis, "next_step"):
         experiment["action"] = remedy
     since, not_before = _since(reading)
+    # A running cluster may have had its problem long before the window's first sample.
+    began = bundle.window[0] + 1 if bundle.window else 0.0
+    if run.mode == next_experiment.ATTACHED and (parse_time(not_before) or 0.0) <= began:
+        not_before = None
     success = {"all": [reading.scenario.success, symptom.delivery_criteria(signal_set)]}
     places = explanation.code_of_baseline(bundle, diagnosis) or [
         place.as_dict(is_cause=place is diagnosis.code) for place in reading.locations

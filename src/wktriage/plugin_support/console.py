@@ -98,6 +98,7 @@ def labelled(rows: Iterable[Sequence[str | None]], width: int = 100) -> list[str
             initial_indent="" if label is None else f"{label:<{LABEL_WIDTH}}",
             subsequent_indent="" if label is None else " " * LABEL_WIDTH,
             break_on_hyphens=False,
+            break_long_words=label != "comment",  # a path, to be copied
         )
     return lines
 

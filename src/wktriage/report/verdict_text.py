@@ -141,7 +141,7 @@ def since(verdict: Mapping[str, Any]) -> str:
     day, _, time = first.partition("T")
     if earliest and earliest != first:
         return f"{day} between {earliest[11:]} and {time} UTC"
-    return f"{day} {time} UTC" if first else ""
+    return f"{day} {time} UTC{'' if earliest else ' or earlier'}" if first else ""
 
 
 def next_step(
