@@ -6,7 +6,7 @@
 hard_stops:
   diagnosis.hard_stops: ["*"]
   run.baseline: [gate, needed, find_baseline, earlier_runs, missed_closely, _identity, _is_recent]
-  experiment.validation: [refusals, without_baseline, differing, _other_inputs, _isolated_first, _has_run]
+  experiment.validation: [refusals, without_baseline, differing, other_inputs, _isolated_first, _has_run]
   experiment.compare: [other_class, measured_mode]
   experiment.runner: [check_inputs]
   experiment.verification: [semantics_problem, _unnamed]

@@ -619,6 +619,13 @@ def test_only_a_setting_that_governs_the_line_is_ruled_out_first(
     assert (eligible(may_change=may_change), len(lab.case().experiments)) == (allowed, experiments)
 
 
+def test_a_line_is_not_tested_on_another_stack(lab: Lab, eligible: Callable[..., bool]) -> None:
+    lab.inputs["hosts"] = ["elsewhere"]
+    with pytest.raises(UsageError, match="hosts"):
+        eligible()
+    assert lab.ran == []
+
+
 @pytest.mark.parametrize("stop", ["client_is_the_limit", "isolate_before_mixed"])
 def test_a_line_does_not_get_past_a_hard_stop(stop: str) -> None:
     verdict = {"code_locations": [PLACE], "hard_stops": [], "category": "server_hot_path"}

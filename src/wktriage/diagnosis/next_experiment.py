@@ -73,6 +73,7 @@ class Run:
     """When profiles were taken (onset, after, none); this matters because they cost CPU time."""
     bundle: str = ""
     """The run's bundle, which an experiment can use as its control."""
+    replayed: bool = False
     from_checkout: bool = True
     """Whether the stack runs from a checkout, not from two binaries."""
     carried: scenarios.Scenario | None = None
@@ -181,7 +182,7 @@ def _terms(
         if plan.person is not None:
             action, check = _format(formatter, plan.person), _check(str(plan.check), seen)
             terms |= {"by": "person", "action": action, "check": check}
-        if plan.in_code and run.bundle and run.mode != ATTACHED:
+        if plan.in_code and run.bundle and run.mode != ATTACHED and not run.replayed:
             words = ["wktriage", "investigate", "-e", f"bundle={run.bundle}"]
             terms["experiment"] = f"{shlex.join(words)} {stack_words(run)}"
     elif not isinstance(plan, knobs.Recur) and (expect := unmet(entry.expect, seen)) is not None:

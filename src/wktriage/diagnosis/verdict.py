@@ -359,6 +359,7 @@ def _run(
         connect_rate=rate if type(rate) is int and rate > 0 else None,
         profiled=fingerprint.profiled(inputs.get("profiled")) or "after",
         # Binaries have no revision.
+        replayed=bundle.replay_of is not None,
         from_checkout=inputs.get("git_revision") != "not_applicable",
         carried=scenario if scenario.name == bundle.scenario else None,
     )

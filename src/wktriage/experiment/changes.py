@@ -68,7 +68,8 @@ PROFILES: Mapping[str, Kind] = {
     "cost_allocations": "allocations",
     "cost_allocated": "allocated_bytes",
 }
-FUNCTIONS = 3
+FUNCTIONS, MINOR = 3, 0.1
+"""How many functions are named, and below which share of the largest change none is."""
 MOVED: tuple[Change, ...] = ("worse", "better")
 
 Sides = tuple[Sequence[Run], Sequence[Run]]
@@ -197,7 +198,8 @@ def _functions(row: Row, base: Opened, head: Opened) -> tuple[str, ...]:
                 level[function] += amount / len(side)
                 names[function] = bundle.shown(name)
     direction = 1 if row.change == "worse" else -1
-    moved = [function for function in grown if direction * grown[function] > 0]
+    least = MINOR * max((direction * change for change in grown.values()), default=0.0)
+    moved = [function for function in grown if direction * grown[function] > max(0.0, least)]
     # Profiles are samples, so a large function differs by more than a small one just by chance.
     moved.sort(key=lambda function: (-abs(grown[function]) / math.sqrt(level[function]), function))
     unit, mark = signals.catalogue()[row.signal]["unit"], "+" if direction > 0 else "-"

@@ -116,7 +116,7 @@ def _in_code(
     if case.document.place is None:
         verdict = judge(control)
         if place := light_load.suspect(verdict, options.function):
-            light_load.register(case, control, verdict, place)
+            light_load.register(case, control, verdict, place, bench)
     test = case.document.place
     if test is None:
         return None

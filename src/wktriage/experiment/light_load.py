@@ -28,7 +28,7 @@ from wktriage.experiment.case import VERDICT, Case, PlaceTest, Run
 from wktriage.experiment.compare import fingerprint_of
 from wktriage.experiment.evaluation import Outcome
 from wktriage.experiment.registration import BundleRef
-from wktriage.experiment.validation import without_baseline
+from wktriage.experiment.validation import other_inputs, without_baseline
 from wktriage.profiles.stacks import Frame
 from wktriage.request import workload
 
@@ -66,22 +66,29 @@ def suspect(verdict: Mapping[str, Any], function: str | None) -> CodeLocation | 
     return max(named, key=lambda place: place["share"])
 
 
-def register(case: Case, control: Bundle, verdict: Mapping[str, Any], place: CodeLocation) -> None:
+def register(
+    case: Case, control: Bundle, verdict: Mapping[str, Any], place: CodeLocation, bench: Bench
+) -> None:
     """Write the test into the case, before its first run.
 
-    Raises UsageError if the control had no healthy baseline.
+    Raises UsageError if the control had no healthy baseline, or if more than the rate would differ.
     """
     if why := without_baseline(control):
         raise UsageError(f"refused (baseline): {why}")
     inputs = fingerprint_of(control)["inputs"]
     share = min(0.5, duet.FIRST_RATE / workload.offered(inputs["workload"]))
     rate = (parse_rate(inputs["workload"]["rate"]) or 0.0) * share
+    variable = variables.variable_of("rate", f"{rate:.3g}/s", inputs)
+    request = bench.request(control, variables.applied(inputs, variable), SECONDS)
+    treatment, checkout = bench.predict(request, inputs), bench.stack.get("wukongim_checkout")
+    if why := other_inputs(fingerprint_of(control), variable, treatment, checkout):
+        raise UsageError(f"refused (inputs): {why}")
     case.keep(VERDICT, msgspec.json.encode(verdict, order="sorted") + b"\n")
     case.save(
         place=PlaceTest(
             control=BundleRef.of(control),
             location=place,
-            variable=variables.variable_of("rate", f"{rate:.3g}/s", inputs),
+            variable=variable,
             least_share=REMAINS * place["share"],
             settings=_governing(control, str(verdict["component"])),
             registered_at=utc_now(),

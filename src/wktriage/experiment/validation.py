@@ -87,7 +87,7 @@ def refusals(
         )
     found["baseline"] = without_baseline(control.bundle)
     checkout = bench.stack.get("wukongim_checkout")
-    found["inputs"] = _other_inputs(then, variable, treatment, checkout)
+    found["inputs"] = other_inputs(then, variable, treatment, checkout)
     if (why := weakens_durability(variable)) and not registration.attribution_only:
         found["durability"] = (
             f"With {variable.knob} = {variable.after}, {why}, so a faster run would prove nothing. "
@@ -129,7 +129,7 @@ def without_baseline(control: Bundle) -> str | None:
     )
 
 
-def _other_inputs(
+def other_inputs(
     then: Mapping[str, Any], variable: Variable, treatment: Mapping[str, Any], checkout: str | None
 ) -> str | None:
     """Return what would differ besides the variable, or None."""
