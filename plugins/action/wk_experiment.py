@@ -30,5 +30,5 @@ class ActionModule(TriageAction):
         )
         for line in result.pop("say", ()):
             self.say(line)
-        update_result(**result.pop("tell", {}))
+        update_result(**result.pop("ending", {}))
         return result

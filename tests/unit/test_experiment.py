@@ -32,7 +32,7 @@ def test_it_is_supported_when_every_treatment_run_is_as_expected(lab: Lab) -> No
     lab.control()
     ended = lab.play("experiment", **ASKED)
     assert ended["outcome"] == "supported"
-    assert ended["tell"]["exit_code"] == 0
+    assert ended["ending"]["exit_code"] == 0
     assert sorted(run["concurrency"] for run in lab.ran) == [2] * 4 + [64] * 4
     assert [run["concurrency"] for run in lab.ran] != sorted(run["concurrency"] for run in lab.ran)
     page = Path(ended["case_file"]).read_text()
@@ -43,7 +43,7 @@ def test_it_is_supported_when_every_treatment_run_is_as_expected(lab: Lab) -> No
 def test_two_runs_a_side_decide_nothing_and_say_how_many_would(lab: Lab) -> None:
     lab.control()
     ended = lab.play("experiment", **ASKED, repeats="2")
-    assert (ended["outcome"], ended["tell"]["exit_code"]) == ("inconclusive", 4)
+    assert (ended["outcome"], ended["ending"]["exit_code"]) == ("inconclusive", 4)
     case = lab.case()
     assert case.experiments[0].outcomes[-1].more_pairs == 2
     again = lab.play("experiment", extend=case.document.id)
@@ -96,7 +96,7 @@ def test_it_ends_early(
     lab.control()
     lab.shows = lambda run: {"achieved_rate_ratio": 0.5, **shows}
     ended = lab.play("experiment", **ASKED, **asked)
-    assert (ended["outcome"], ended["tell"]["exit_code"]) == ("stopped", 5)
+    assert (ended["outcome"], ended["ending"]["exit_code"]) == ("stopped", 5)
     assert why in str(ended["outcome_lines"])
     assert len(lab.ran) == runs
 
@@ -270,7 +270,7 @@ def test_it_is_refuted_when_nothing_changes(lab: Lab) -> None:
     lab.control()
     lab.shows = lambda run: {"achieved_rate_ratio": 0.5 + len(lab.ran) / 1000}
     ended = lab.play("experiment", **ASKED)
-    assert (ended["outcome"], ended["tell"]["exit_code"]) == ("refuted", 3)
+    assert (ended["outcome"], ended["ending"]["exit_code"]) == ("refuted", 3)
 
 
 def test_the_verdict_s_own_proposal_can_be_taken(lab: Lab) -> None:

@@ -105,8 +105,8 @@ def blames(cause: str) -> Callable[[Mapping[str, Any]], dict[str, Any]]:
 def test_the_likeliest_cause_that_holds_is_isolated(lab: Lab) -> None:
     lab.shows = blames("users")
     ended = lab.play("investigate", **load(budget="5h"))
-    assert (ended["outcome"], ended["tell"]["exit_code"]) == ("isolated", 0)
-    assert "users: 1000 -> 2000" in ended["tell"]["message"]
+    assert (ended["outcome"], ended["ending"]["exit_code"]) == ("isolated", 0)
+    assert "users: 1000 -> 2000" in ended["ending"]["message"]
     assert story(lab) == [
         "run custom",
         "the same run again, for 60 s",
@@ -121,7 +121,7 @@ def test_the_likeliest_cause_that_holds_is_isolated(lab: Lab) -> None:
 def test_nothing_is_changed_that_may_not_be(lab: Lab) -> None:
     lab.shows = blames("gateway_workers")
     ended = lab.play("investigate", **load(budget="5h"))
-    assert (ended["outcome"], ended["tell"]["exit_code"]) == ("nothing_left", 3)
+    assert (ended["outcome"], ended["ending"]["exit_code"]) == ("nothing_left", 3)
     assert "gateway_workers" not in str(story(lab))
     shown = str(ended["outcome_lines"])
     assert "may_change=settings,workload,configuration" in shown
@@ -161,7 +161,7 @@ def test_mixed_traffic_is_taken_apart(lab: Lab, monkeypatch: pytest.MonkeyPatch)
 @pytest.mark.usefixtures("proposals")
 def test_a_budget_ends_it_and_the_same_command_goes_on(lab: Lab) -> None:
     short = lab.play("investigate", **load(budget="3m"))
-    assert (short["outcome"], short["tell"]["exit_code"]) == ("budget", 4)
+    assert (short["outcome"], short["ending"]["exit_code"]) == ("budget", 4)
     assert len(lab.ran) == 1
     assert lab.play("investigate", **load(budget="10m"))["outcome"] == "budget"
     assert len(lab.ran) == 1 + 1  # a repeat: fewer runs than an experiment needs can't decide it
@@ -243,8 +243,8 @@ def test_the_culprit_is_named_past_a_commit_that_does_not_build(
     )
     assert lab.play("bisect", most=12, **asked)["run"]
     ended = lab.play("bisect", **asked)
-    assert (ended["outcome"], ended["tell"]["exit_code"]) == ("named", 0)
-    assert f"{repository.commits[6][:12]} commit6" in ended["tell"]["message"]
+    assert (ended["outcome"], ended["ending"]["exit_code"]) == ("named", 0)
+    assert f"{repository.commits[6][:12]} commit6" in ended["ending"]["message"]
     assert "skipped" in str(ended["outcome_lines"])
     assert len(lab.ran) <= 1 + 8 * 5 + 1
 
@@ -263,7 +263,7 @@ def test_a_search_ends_where_there_is_nothing_to_search(lab: Lab, repository: Re
         lab.play("bisect", **asked)
     lab.shows = lambda run: {"achieved_rate_ratio": 0.97}
     ended = lab.play("bisect", **asked)
-    assert (ended["outcome"], ended["tell"]["exit_code"]) == ("like_good", 3)
+    assert (ended["outcome"], ended["ending"]["exit_code"]) == ("like_good", 3)
     lab.monkeypatch.setattr(StandIn, "unbuildable", (repository.commits[0],))
     with pytest.raises(BuildError):
         lab.play("bisect", **{**asked, "bad": repository.commits[3]})
@@ -288,7 +288,7 @@ def test_the_commit_that_made_it_better_is_named(lab: Lab, repository: Repositor
             **WORKLOAD,
         ),
     )
-    assert (ended["outcome"], f"{commits[3][:12]} commit3" in ended["tell"]["message"]) == (
+    assert (ended["outcome"], f"{commits[3][:12]} commit3" in ended["ending"]["message"]) == (
         "named",
         True,
     )
@@ -314,7 +314,7 @@ def test_revisions_are_compared_by_what_a_message_costs(
 
     lab.shows = shows
     ended = lab.play("regress", **repository.asked(base=repository.commits[0], head="main"))
-    assert (ended["outcome"], ended["tell"]["exit_code"]) == (outcome, code)
+    assert (ended["outcome"], ended["ending"]["exit_code"]) == (outcome, code)
     kept = json.loads(lab.case().evidence("comparison.json").read_text())
     moved = {row["comparison"]["signal"] for row in kept["rows"] if row["change"] == outcome}
     assert moved == ({signal} if signal else {*COSTS})
@@ -328,12 +328,12 @@ def test_the_commit_that_changed_a_cost_is_named_without_an_expectation(
     lab.shows = costs_of(lab, repository, since=6)
     asked = repository.asked(good=repository.commits[good], bad=repository.commits[bad])
     ended = lab.play("bisect", **asked)
-    assert (ended["outcome"], ended["tell"]["exit_code"]) == ("named", 0)
-    assert f"{repository.commits[6][:12]} commit6" in ended["tell"]["message"]
+    assert (ended["outcome"], ended["ending"]["exit_code"]) == ("named", 0)
+    assert f"{repository.commits[6][:12]} commit6" in ended["ending"]["message"]
     assert len(lab.ran) <= 5 * 4
     lab.shows = costs_of(lab, repository, since=9)
     ended = lab.play("bisect", case="nothing-changed", **asked)
-    assert (ended["outcome"], ended["tell"]["exit_code"]) == ("like_good", 3)
+    assert (ended["outcome"], ended["ending"]["exit_code"]) == ("like_good", 3)
 
 
 def costs_of(lab: Lab, repository: Repository, since: int) -> Shows:
@@ -361,7 +361,7 @@ def test_a_history_has_a_row_for_each_revision_and_names_where_a_cost_changed(
     everything = repository.asked(refs=f"{commits[0]},{commits[0]}..main")
     assert lab.play("history", most=2, **everything)["run"]  # interrupted: it goes on
     ended = lab.play("history", **everything)
-    assert (ended["outcome"], ended["tell"]["exit_code"]) == ("changed", 0)
+    assert (ended["outcome"], ended["ending"]["exit_code"]) == ("changed", 0)
     assert {run["code"] for run in lab.ran} == {*commits} - {commits[2]}
     assert lab.step("history", {}, **everything)["run"] == {}
     assert f"{commits[since - 1][:12]}..{commits[since][:12]}" in str(ended["outcome_lines"])
@@ -387,7 +387,7 @@ def test_a_history_does_not_call_the_same_what_it_could_not_build(
     lab.shows = costs_of(lab, repository, since=9)
     asked = repository.asked(refs="commit0,commit0..main")
     ended = lab.play("history", **asked)
-    assert (ended["outcome"], ended["tell"]["exit_code"]) == (outcome, code)
+    assert (ended["outcome"], ended["ending"]["exit_code"]) == (outcome, code)
     assert "it does not build" in str(ended["outcome_lines"])
     lab.monkeypatch.setattr(StandIn, "unbuildable", ())
     again = lab.step("history", {}, **asked)
@@ -423,7 +423,7 @@ def test_the_commit_that_fails_at_a_light_load_is_named(lab: Lab, repository: Re
     }
     ended = lab.play("bisect", **repository.asked(good="commit0", bad="main"))
     assert ended["outcome"] == "named"
-    assert repository.commits[3][:12] in ended["tell"]["message"]
+    assert repository.commits[3][:12] in ended["ending"]["message"]
 
 
 def test_a_history_reports_no_change_of_the_machine(lab: Lab, repository: Repository) -> None:
@@ -479,7 +479,7 @@ def test_a_fix_is_verified_by_test_comparison_and_scenarios(
     before = len(lab.ran)
     assert lab.play("verify", most=4, **fixed)["run"]
     ended = lab.play("verify", **fixed)
-    assert (ended["outcome"], ended["tell"]["exit_code"]) == ("verified", 0)
+    assert (ended["outcome"], ended["ending"]["exit_code"]) == ("verified", 0)
     assert [run["scenario"] for run in lab.ran[-2:]] == ["smoke-default", "sampled-correctness"]
     assert lab.ran[-1]["idle_seconds"] > 0
     assert len(lab.ran) - before == 1 + 8 + 2 + 1
@@ -490,11 +490,11 @@ def test_a_fix_that_changes_nothing_or_weakens_the_cluster_is_not_verified(
 ) -> None:
     lab.shows = lambda run: {"achieved_rate_ratio": 0.5 + len(lab.ran) / 10_000}
     ended = lab.play("verify", **fixed)
-    assert (ended["outcome"], ended["tell"]["exit_code"]) == ("not_verified", 3)
-    assert "did not improve" in ended["tell"]["message"]
+    assert (ended["outcome"], ended["ending"]["exit_code"]) == ("not_verified", 3)
+    assert "did not improve" in ended["ending"]["message"]
     shortcut = commit(repository.directory, "shortcut", code_go="if len(nodes) == 1 { return }\n")
     repository.commits.append(shortcut)
-    assert "local-only branch" in lab.play("verify", **fixed)["tell"]["message"]
+    assert "local-only branch" in lab.play("verify", **fixed)["ending"]["message"]
 
 
 @pytest.mark.parametrize(

@@ -199,10 +199,10 @@ def test_a_run_done_again_is_compared_with_the_old_one(lab: Lab) -> None:
     lab.monkeypatch.setattr(experiment_steps.compare, "judge", lab.judge)
     old = lab.control()
     same = lab.play("reproduce", bundle=str(old.root))
-    assert (same["outcome"], same["tell"]["exit_code"]) == ("agree", 0)
+    assert (same["outcome"], same["ending"]["exit_code"]) == ("agree", 0)
     written = lab.root / "runs" / lab.ran[0]["bundle_id"] / "reproduction.json"
     assert json.loads(written.read_text())["one"] == "control"
     lab.shows = lambda run: {"achieved_rate_ratio": 0.97}
-    assert lab.play("reproduce", bundle=str(old.root))["tell"]["exit_code"] == 3
+    assert lab.play("reproduce", bundle=str(old.root))["ending"]["exit_code"] == 3
     other = bundle(lab.root, "other", lab.inputs, data_bytes_at_start=7)
-    assert lab.play("reproduce", bundle=str(other.root))["tell"]["exit_code"] == 4
+    assert lab.play("reproduce", bundle=str(other.root))["ending"]["exit_code"] == 4

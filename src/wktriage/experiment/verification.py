@@ -211,8 +211,8 @@ def no_failure(test: TestRun | None, because: str) -> str | None:
         return f"The regression test on {test.ref}: {test.result}."
     if because not in test.output:
         return f"The regression test on {test.ref} fails, but not with {because!r}."
-    said = [line.strip() for line in test.output.splitlines() if line.strip()]
-    if all(line.startswith(("=== ", "--- ", "FAIL", "exit ")) for line in said):
+    printed = [line.strip() for line in test.output.splitlines() if line.strip()]
+    if all(line.startswith(("=== ", "--- ", "FAIL", "exit ")) for line in printed):
         return f"The regression test on {test.ref} fails without saying what it asserted."
     return None
 

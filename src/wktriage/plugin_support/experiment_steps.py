@@ -124,7 +124,7 @@ def take(
         "case_file": str(page),
         "hides_verdicts": True,
         "say": say,
-        "tell": {"exit_code": exit_codes.of_answer(due.outcome), "message": due.why},
+        "ending": {"exit_code": exit_codes.of_answer(due.outcome), "message": due.why},
     }
 
 
@@ -179,5 +179,5 @@ def _reproduce(
         "run": {},
         "outcome": outcome,
         "say": [*compare.lines(compared), message],
-        "tell": {"exit_code": exit_codes.of_answer(outcome), "message": message},
+        "ending": {"exit_code": exit_codes.of_answer(outcome), "message": message},
     }

@@ -80,11 +80,11 @@ class Findings:
     def settle(self) -> None:
         """Add the hosts' errors and warnings. If there are errors, raises them as one."""
         for (kind, text), hosts in self._of_hosts.items():
-            said = f"{', '.join(hosts)}: {text}"
+            message = f"{', '.join(hosts)}: {text}"
             if issubclass(kind, TriageError):
-                self.errors.append(kind(said))
+                self.errors.append(kind(message))
             else:
-                self.warnings.append(said)
+                self.warnings.append(message)
         self._of_hosts.clear()
         if self.errors:
             raise type(self.errors[0])("\n".join(str(error) for error in self.errors))
