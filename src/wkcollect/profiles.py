@@ -1,7 +1,8 @@
 """Fetches pprof profiles: CPU under load, heap, and goroutines all through the window.
 
 A profile taken after a stall shows an idle server; only one taken during the stall shows the cause.
-So profiles can also be taken in the window, as soon as a problem starts (its onset).
+So profiles can also be taken in the window, as soon as a problem starts (its onset). Two runs side
+by side can be profiled during their whole windows, since that disturbs both alike.
 """
 
 from __future__ import annotations
@@ -98,7 +99,7 @@ def stacks_pause(every: float, took: float) -> float:
 
 
 class Profiles:
-    """Takes the profiles of all nodes; that of the CPU once, after the window or at an onset."""
+    """Takes the profiles of all nodes; that of the CPU once, in the window or after it."""
 
     def __init__(self, run: Run) -> None:
         self._run = run
@@ -151,9 +152,16 @@ class Profiles:
             run.evidence.store("goroutine-series", file, lambda: body)
 
     def watch(self) -> None:
-        """Wait for a problem in the background, if that was requested."""
-        if self._run.spec.get("profile") == "onset" and self._seconds > 0:
-            self._watcher = self._run.spawn("pprof-cpu", self._await_onset)
+        """Profile in the background, if that was requested: right away, or at a problem."""
+        when = {"onset": self._await_onset, "during": self._during}
+        take = when.get(self._run.spec.get("profile", ""))
+        if take is not None and self._seconds > 0:
+            self._watcher = self._run.spawn("pprof-cpu", take)
+
+    def _during(self) -> None:
+        seconds = max(1, round(self._seconds))
+        self._run.window.profile["during"] = {"seconds": seconds}
+        self._fenced(lambda node: self._cpu(node, seconds))
 
     def _await_onset(self) -> None:
         run, window = self._run, self._run.window
@@ -184,6 +192,9 @@ class Profiles:
         """Take CPU profiles of all nodes at once, unless they were taken in the window."""
         run, profile = self._run, self._run.window.profile
         if self._watcher is not None:
+            if run.spec["profile"] == "during":
+                self._finish_during(self._watcher)
+                return
             self._watcher.join()
         if "onset" in profile:
             return
@@ -196,11 +207,25 @@ class Profiles:
         run.enter("profile")
 
         def take(node: Target) -> None:
-            if run.window.opened and not run.silent(node):
-                self._dump(node, HEAP_AFTER)
+            self._heap_after(node)
             self._cpu(node, max(1, round(self._seconds)))
 
         self._fenced(take)
+
+    def _finish_during(self, profiling: threading.Thread) -> None:
+        run = self._run
+        if run.stop_reason is None:
+            run.for_all("nodes", run.nodes, self._heap_after)
+        while profiling.is_alive():
+            if run.stop_reason is not None:
+                # Go sends a profile only at its end, which may be minutes away.
+                run.evidence.tally("pprof-cpu").settle("skipped", f"interrupted: {run.stop_reason}")
+                return
+            profiling.join(0.1)
+
+    def _heap_after(self, node: Target) -> None:
+        if self._run.window.opened and not self._run.silent(node):
+            self._dump(node, HEAP_AFTER)
 
     def _fenced(self, take: Callable[[Target], None]) -> None:
         """Profile all nodes, and record whether the load was running before and after."""

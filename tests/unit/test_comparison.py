@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from msgspec.structs import replace
 from tests.incidents import copied, recorded
 from tests.repositories import commit, git
 from tests.unit.experimentlab import Lab, StandIn
@@ -83,6 +84,27 @@ def test_the_sides_have_their_own_stacks_and_swap_them(lab: Lab) -> None:
     assert first["code"] == fourth["code"] != second["code"] == third["code"]
     for name in ("stack_project", "data_root", "port_offset"):
         assert first.get(name) == third.get(name) != second[name] == fourth[name]
+
+
+def test_only_sides_that_run_together_are_profiled_in_their_windows(lab: Lab) -> None:
+    regress(lab, duration=30)
+    together = lab.ran[-1]
+    regress(lab, schedule="in-turn")
+    assert (together["profile"], lab.ran[-1].get("profile")) == ("during", None)
+    assert together["profile_seconds"] > together["duration"] == 30
+
+
+def test_only_the_pairs_on_a_full_host_widen_the_interval() -> None:
+    healthy = Bundle.open(recorded("healthy"))
+    run = changes.measured(healthy, judge(healthy), "")
+
+    def margins(*usages: float) -> list[float]:
+        side = [replace(run, values=run.values | {"host_cpu_busy": usage}) for usage in usages]
+        rows = changes.deciding(changes.rows((side, side), together=True))
+        return [row.comparison.high or 0.0 for row in rows]
+
+    for quiet, mixed, full in zip(margins(0.5, 0.5), margins(0.5, 1), margins(1, 1), strict=True):
+        assert quiet < mixed < full
 
 
 def test_one_failed_run_is_never_the_same(lab: Lab) -> None:
@@ -248,6 +270,15 @@ def test_the_function_behind_a_real_change_is_named(
     place = verdict["code_locations"][0]
     shares = [light_load.share_of(place, run) for run in (healthy, broken)]
     assert shares[0] < light_load.REMAINS * place["share"] < shares[1]
+
+
+def test_a_run_without_cpu_profiles_does_not_clear_a_function(tmp_path: Path) -> None:
+    place = judge(Bundle.open(recorded("regexp")))["code_locations"][0]
+    root = copied("regexp", tmp_path / "run")
+    for profile in root.glob("pprof/*-cpu.pb.gz"):
+        profile.unlink()
+    manifest.reseal(root)
+    assert light_load.share_of(place, Bundle.open(root)) is None
 
 
 def test_idle_work_is_the_growth_between_two_scrapes_of_every_node(tmp_path: Path) -> None:

@@ -18,6 +18,7 @@ from wktriage.core.model import Citation
 from wktriage.diagnosis.proposals import Part, Proposal
 from wktriage.experiment import (
     changes,
+    comparison,
     finding,
     gotest,
     investigate,
@@ -429,7 +430,9 @@ def test_the_commit_that_fails_at_a_light_load_is_named(lab: Lab, repository: Re
 def test_a_history_reports_no_change_of_the_machine(lab: Lab, repository: Repository) -> None:
     lab.shows = lambda run: dict.fromkeys(COSTS, 1.0 if len(lab.ran) <= 8 else 6.0)
     assert lab.play("history", **repository.asked(refs="commit0..main"))["outcome"] == "same"
-    assert len(lab.ran) == 2 * 7
+    pairs = [each.pairs for each in lab.case().document.comparisons]
+    assert len(pairs) == 7
+    assert min(pairs) >= comparison.FEWEST_PAIRS
 
 
 def test_a_commit_whose_runs_were_disturbed_is_tried_again(

@@ -99,7 +99,7 @@ def _asked_profiles(run: RunRecord) -> str | None:
 
 
 def profiled(value: object) -> str | None:
-    """Normalise the input ``profiled`` to onset, after or none; None when it is unknown.
+    """Normalise the input ``profiled`` to after, during, onset or none; None when it is unknown.
 
     Older bundles have a boolean here.
     """

@@ -78,7 +78,7 @@ disturbances:
     why: "Its clock was set by {clock_step} during the run."
   - signal: profiled_in_window_seconds
     what: how the window would have continued without profiles
-    why: "CPU profiles were taken in it for {profiled_in_window_seconds}, when the problem started."
+    why: "CPU profiles were taken in it for {profiled_in_window_seconds}."
 
 # What is unknown about a cluster that runs without WuKongIM's simulator.
 clients_unseen:

@@ -70,7 +70,7 @@ class Run:
     refused: tuple[str, ...] = ()
     """Settings because of which a node refused to start."""
     profiled: str = "after"
-    """When profiles were taken (onset, after, none); this matters because they cost CPU time."""
+    """When profiles were taken (after, during, onset, none), which costs CPU time."""
     bundle: str = ""
     """The run's bundle, which an experiment can use as its control."""
     replayed: bool = False
@@ -330,7 +330,10 @@ def _command(
         extra.append(f"data_root={CLEAN_DATA_ROOT}")
     if run.connect_rate is not None:
         extra.append(f"connect_rate={run.connect_rate}")
-    extra += {"none": ["profile_seconds=0"], "onset": ["profile=onset"]}.get(run.profiled, [])
+    if run.profiled == "none":
+        extra.append("profile_seconds=0")
+    elif run.profiled in ("onset", "during"):
+        extra.append(f"profile={run.profiled}")
     kept = {k: v for k, v in run.node_env.items() if NODE_ENV.match(k) and _PLAIN.match(v)}
     kept.pop(unset or "", None)
     if environment := {**kept, **(node_env or {})}:

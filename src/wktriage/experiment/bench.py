@@ -81,7 +81,7 @@ class Bench:
         profiled = fingerprint.profiled(inputs.get("profiled"))
         if profiled == "none":
             values["profile_seconds"] = 0
-        elif profiled == "onset":
+        elif profiled in ("onset", "during"):
             values["profile"] = profiled
         if codes.CODE not in values:
             values |= drivers.named(self.driver).recall(original, inputs)

@@ -100,17 +100,24 @@ def measured(bundle: Bundle, verdict: Mapping[str, Any], what: str) -> Run:
 
 def rows(sides: Sides, *, together: bool) -> tuple[Row, ...]:
     """Compare the signals that at least one side has."""
-    busy = max((run.values.get("host_cpu_busy", 1.0) for side in sides for run in side), default=0)
+    usage = ([run.values.get("host_cpu_busy", 1.0) for run in side] for side in sides)
+    busy = [max(pair) for pair in zip(*usage, strict=False)]
     compared = []
     for name in (*DECIDING, *WEAK):
         base, head = ([run.values.get(name) for run in side] for side in sides)
         if any(base) or any(head) or (base and name in REQUIRED):
-            full = busy > (BUSY if name == LATENCY else FULL)
-            scatter = SCATTER.get(name, USUAL_SCATTER) * (FULL_SCATTER if full else 1)
-            comparison, change = changed(name, base, head, scatter if together else None)
+            scatter = _least_scatter(name, busy) if together else None
+            comparison, change = changed(name, base, head, scatter)
             idle = _idle(name, sides[0]), _idle(name, sides[1])
             compared.append(Row(comparison, change, idle))
     return tuple(compared)
+
+
+def _least_scatter(name: str, busy: Sequence[float]) -> float:
+    """Return the scatter of equal builds, in pairs that had these usages of the host."""
+    full = BUSY if name == LATENCY else FULL
+    variances = [FULL_SCATTER**2 if usage > full else 1 for usage in busy]
+    return SCATTER.get(name, USUAL_SCATTER) * math.sqrt(fmean(variances or [1]))
 
 
 def changed(

@@ -19,8 +19,14 @@ from wktriage.experiment.case import Answer, Case, CommitComparison, Row, Run
 from wktriage.experiment.options import Options
 from wktriage.request import code as codes
 from wktriage.request import scenarios, workload
+from wktriage.request.request import MAX_PROFILE_SECONDS
 
-WINDOW = {"scenario": "smoke-default", "duration": 20, "mode": "clean", "profile_seconds": 5}
+WINDOW = {"scenario": "smoke-default", "duration": 20, "mode": "clean"}
+PROFILE_SECONDS = 5
+"""The length of the CPU profile after a window, if the sides run in turn."""
+WINDOW_DELAY = 3
+"""Seconds after its warm-up at which a side's window starts. The other side's warm-up, which
+takes much more CPU, ends about a second later."""
 FEWEST_PAIRS, MOST_PAIRS = 2, 5
 """Each side has been in both places after two pairs."""
 MOST_PROBES = 2
@@ -29,18 +35,12 @@ IDLE_SECONDS = 4
 
 
 def step(
-    case: Case,
-    commits: tuple[str, str],
-    run: Mapping[str, Any],
-    options: Options,
-    bench: Bench,
-    *,
-    screening: bool = False,
+    case: Case, commits: tuple[str, str], run: Mapping[str, Any], options: Options, bench: Bench
 ) -> Due | CommitComparison:
     """Return the next runs of a comparison of base and head, or the finished comparison.
 
-    ``run`` has the extra vars that both sides share. ``screening`` ends after the first pair if
-    that shows no change. Raises BuildError, and UsageError for runs that this stack can't do.
+    ``run`` has the extra vars that both sides share. Raises BuildError, and UsageError for runs
+    that this stack can't do.
     """
     values = {**WINDOW, **run}
     current = case.compared(*commits) or _begin(case, commits, values, options, bench)
@@ -53,8 +53,6 @@ def step(
         rows = changes.rows(current.sides, together=current.together)
         answer = _failed(current) or _answer(rows)
         clear = current.pairs >= FEWEST_PAIRS and answer.outcome != "unclear"
-        if screening and current.pairs == 1 and _alike(current, rows):
-            answer, clear = Answer("same", "The first pair of runs shows no change."), True
         if clear or current.pairs >= most:
             rows = changes.publish(
                 case, answer, method(current), current.sides, rows, bench.runs_dir
@@ -163,11 +161,13 @@ def _answer(rows: Sequence[Row]) -> Answer:
     return Answer(outcome, f"Head is {outcome}: {listed}.")
 
 
-def _alike(current: CommitComparison, rows: Sequence[Row]) -> bool:
-    """Return whether no run failed, and each signal differs by less than matters."""
-    signals = [row.comparison for row in changes.deciding(rows)]
-    small = [each.shift is not None and abs(each.shift) < each.min_effect for each in signals]
-    return bool(small) and all(small) and not _failed(current)
+def _timing(current: CommitComparison, duration: int) -> dict[str, Any]:
+    """Return the extra vars that say when a run is measured and profiled."""
+    if not current.together:
+        return {"profile_seconds": PROFILE_SECONDS}
+    # Go allocates a lot to write a profile. That must come after the window's last scrape.
+    seconds = min(duration + 1, MAX_PROFILE_SECONDS)
+    return {"window_delay": WINDOW_DELAY, "profile": "during", "profile_seconds": seconds}
 
 
 def _due(
@@ -175,6 +175,7 @@ def _due(
 ) -> Due:
     request = bench.check({**values, codes.CODE: current.base})
     load = workload.scaled(request.workload, current.share)
+    values = {**_timing(current, request.duration), **values}
     if current.share < 1:
         values = {**values, **load, "scenario": scenarios.CUSTOM}
     number = case.document.comparisons.index(current) + 1

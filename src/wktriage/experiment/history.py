@@ -1,7 +1,6 @@
 """Measures the cost per message of many commits, and finds those that changed it.
 
-Each revision is compared with the one before, side by side. One pair of runs is enough if it shows
-no change. Later calls only compare what is new.
+Each revision is compared with the one before, side by side. Later calls only compare what is new.
 """
 
 from __future__ import annotations
@@ -91,7 +90,7 @@ def step(case: Case, options: Options, bench: Bench, _left: float) -> Due | Answ
             break
         try:
             commits = left[0], left[1]
-            found = comparison.step(case, commits, options.run, options, bench, screening=True)
+            found = comparison.step(case, commits, options.run, options, bench)
         except BuildError as exc:
             unbuilt[exc.commit] = str(exc)
             continue

@@ -19,7 +19,7 @@ from wktriage.core.errors import UsageError
 from wktriage.core.times import utc_now
 from wktriage.diagnosis import code, signals
 from wktriage.diagnosis.code.location import BUSY, WAITS
-from wktriage.diagnosis.document import CodeLocation
+from wktriage.diagnosis.document import CodeLocation, Kind
 from wktriage.diagnosis.proposals import proposals
 from wktriage.diagnosis.text import join, show
 from wktriage.experiment import duet, runner, variables
@@ -38,6 +38,14 @@ REMAINS = 1 / 3
 three times as much at a light load."""
 LEAST_SHARE = 0.05
 """A function that the user names must have this share: no comparison could verify less."""
+SHOWN_BY: Mapping[Kind, tuple[Kind, ...]] = {
+    "heap_leak": ("heap",),
+    "goroutine_leak": WAITS,
+    "error": (),
+    "panic": (),
+}
+"""A healthy run has no places of these kinds. Places of the listed kinds (or of any kind) show that
+its evidence would have had them."""
 
 
 def suspect(verdict: Mapping[str, Any], function: str | None) -> CodeLocation | None:
@@ -140,7 +148,7 @@ def take(case: Case, run: Run, bench: Bench) -> None:
 
 
 def share_of(place: CodeLocation, bundle: Bundle) -> float | None:
-    """Return the share of a place's function in another run; None if that has no profiles.
+    """Return the share of a place's function in another run; None if that lacks such profiles.
 
     Waits count alike: where nobody queues for a lock any more, its holder still takes its time.
     """
@@ -153,7 +161,9 @@ def share_of(place: CodeLocation, bundle: Bundle) -> float | None:
         if other.kind in kinds
         and (other.frame.declaration, other.frame.file) == (function, place["file"])
     ]
-    return max(same, default=0.0) if found else None
+    shown_by = SHOWN_BY.get(place["kind"], kinds)
+    measured = any(other.kind in shown_by or not shown_by for other in found)
+    return max(same, default=0.0) if measured else None
 
 
 def _evaluated(test: PlaceTest) -> PlaceTest:

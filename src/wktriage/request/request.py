@@ -32,10 +32,12 @@ from wktriage.request.workload import INTEGERS, KEYS
 MODES = ("clean", "accumulated")
 BUILDS = ("auto", "always", "never")
 FAIL_ON = ("unhealthy", "never")
-PROFILES = ("after", "onset", "none")
+PROFILES = ("after", "during", "onset", "none")
 MIN_DURATION = 5  # s: half of the interval at which the simulator publishes its counters
 MAX_DURATION = 86_000  # s: the simulator stops after 24 h
 MAX_PORT = 65535
+MAX_WINDOW_DELAY = 4  # s: most of the counters' first interval must be in the window
+MAX_PROFILE_SECONDS = 300
 DEFAULT_CONNECT_RATE = 200  # users/s: three nodes on two cores take this without an error
 SIMULATOR_RATE = "simulator"
 """The connect_rate that keeps the simulator's own setting, as older runs did by default."""
@@ -77,6 +79,7 @@ OTHER = (
     "profile",
     "profile_seconds",
     "idle_seconds",
+    "window_delay",
     "keep_stack",
     "incident",
     "bundle_id",
@@ -165,10 +168,13 @@ class Request(Declared, frozen=True):
     """The driver's own data."""
 
     profile: str = "after"
-    """When profiles are taken: after the window, at the onset of a problem in it, or never."""
+    """When profiles are taken: after the window, during it, at a problem's onset, or never."""
 
     idle_seconds: int = 0
     """How long the nodes are measured before the load starts."""
+
+    window_delay: int = 0
+    """The time from the warm-up to the window; 0 waits for the simulator's first counters."""
 
     data_snapshot: str | None = None
     """The snapshot that replaces the data before the run; None keeps the data."""
@@ -339,7 +345,7 @@ class Asked:
         elsewhere = bool(self.hosts) and not any(host.local for host in self.hosts)
         named = "host_dir" if "host_dir" in self.values else "runs_dir"
         profile = self.choice("profile", PROFILES, "after")
-        seconds = self.integer("profile_seconds", 10, 0, 300)
+        seconds = self.integer("profile_seconds", 10, 0, MAX_PROFILE_SECONDS)
         return {
             "project": self._text("stack_project", project, ProjectName),
             "port_offset": self.integer("port_offset", 0, 0, MAX_PORT),
@@ -385,6 +391,7 @@ class Asked:
             incident=None,
             limits=limits,
             idle_seconds=self.integer("idle_seconds", 0, 0, 60),
+            window_delay=self.integer("window_delay", 0, 0, MAX_WINDOW_DELAY),
             **self.shared(scenario.name, project=project),
         )
 

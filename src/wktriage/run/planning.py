@@ -75,7 +75,7 @@ def _connecting(request: Request) -> float:
 
 def _before_window(request: Request) -> float:
     warmup = parse_duration(request.workload["warmup"]) or 0.0
-    return _connecting(request) + warmup + COUNTER_SECONDS
+    return _connecting(request) + warmup + (request.window_delay or COUNTER_SECONDS)
 
 
 def expected_seconds(request: Request) -> float:
@@ -83,7 +83,8 @@ def expected_seconds(request: Request) -> float:
     # Otherwise the cluster runs already, or is a recording.
     starts_load = drivers.named(request.driver).runs_baselines
     waiting = _before_window(request) if starts_load else 0.0
-    return SETUP_SECONDS + waiting + request.duration + request.profile_seconds
+    measured = max if request.profile == "during" else sum
+    return SETUP_SECONDS + waiting + measured([request.duration, request.profile_seconds])
 
 
 def expected_time(*requests: Request) -> str:

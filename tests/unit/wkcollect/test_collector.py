@@ -5,6 +5,7 @@ from __future__ import annotations
 import gzip
 import json
 import os
+import threading
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -212,6 +213,49 @@ def test_profiles_at_the_onset_of_trouble_when_asked_for(stack: Stack) -> None:
     assert files == ["node2-onset-goroutine.txt"]
     assert onset["reason"] == "send_errors rose"
     assert window["start"] < onset["at"] < window["end"]
+
+
+def test_a_window_with_a_delay_does_not_wait_for_the_counters(stack: Stack) -> None:
+    stack.spec["window"] = {"seconds": 1.0, "delay": 0.3}
+    stack.sim.status.update(state="running")
+    stack.start()
+    window = stack.finish()
+    due = [row["due"] for row in stack.rows("status.jsonl") if "status" in row]
+    assert (window["valid"], window["reason"], window["counters_moved_at"]) == (True, None, None)
+    assert seconds_between({"start": due[0], "end": window["start"]}) >= 0.298
+
+
+def test_profiles_during_the_window_replace_those_after_it(stack: Stack) -> None:
+    stack.spec.update(profile="during", profile_seconds=2)
+    window = stack.run()
+    assert window["profile"]["during"] == {"seconds": 2}
+    assert "profile" not in [phase["name"] for phase in window["phases"]]
+    for node in stack.nodes:
+        assert sum("/debug/pprof/profile" in path for path in node.seen) == 1
+    # A leak is told from a cache by three heaps.
+    for name in ("cpu", "heap-before", "heap-after", "heap"):
+        assert (stack.evidence / f"pprof/node1-{name}.pb.gz").exists(), name
+
+
+def test_an_interruption_does_not_wait_for_a_profile_of_the_whole_window(stack: Stack) -> None:
+    asked, released = threading.Event(), threading.Event()
+
+    def profile(_path: str) -> bytes:
+        asked.set()
+        released.wait()
+        return b""
+
+    stack.nodes[0].answers["/debug/pprof/profile"] = profile
+    stack.spec.update(profile="during", profile_seconds=300, window={"seconds": 300})
+    stack.sim.run()
+    stack.start()
+    try:
+        until(asked.is_set)
+        stack.collector.run.stop("Ctrl-C")
+        assert stack.finish()["interrupted"] == "Ctrl-C"
+    finally:
+        released.set()
+    assert stack.statuses()["pprof-cpu"] == "skipped"
 
 
 CONFIG = {

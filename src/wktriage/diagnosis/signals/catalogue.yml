@@ -49,9 +49,7 @@ signals:
     title: CPU profiles inside the window
     unit: "s"
     scope: cluster
-    meaning: >-
-      Length of the CPU profiles that were taken in the window, at the onset of a problem; otherwise
-      0
+    meaning: Length of the CPU profiles that were taken in the window; otherwise 0
     source: window.json
   - name: collector_jitter_p99_ms
     title: lateness of status samples (p99)

@@ -76,8 +76,11 @@ def _jitter(ctx: Context) -> Found:
 
 @of_run("profiled_in_window_seconds", why="no window.json")
 def _profiled(ctx: Context) -> Found:
-    seconds, cites = ctx.document("window.json", "/profile/onset/seconds")
-    return Seen(number(seconds) or 0, cites or ctx.document("window.json", "/profile/start")[1])
+    for when in ("onset", "during"):
+        seconds, cites = ctx.document("window.json", f"/profile/{when}/seconds")
+        if number(seconds):
+            return Seen(number(seconds), cites)
+    return Seen(0, ctx.document("window.json", "/profile/start")[1])
 
 
 @of_run("metrics_since_start", why="there is no scrape")
