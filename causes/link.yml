@@ -47,8 +47,9 @@ causes:
     # Its clients are connected, and half of their sends are missing. Healthy: 0.22 at most.
     # Packets between clients and a node are lost if both send them again, and the other nodes do not: 102 to 1107
     # segments in three such runs, none in others in which the simulator sent 2 % again.
+    # A node that holds its sends for the clients' whole timeout (5 s) gets few new ones, too.
     when: >-
-      (sends_missing_vs_peers >= 0.5 and sendack_errors == 0)
+      (sends_missing_vs_peers >= 0.5 and sendack_errors == 0 and not seen(send_server_latency_mean >= 5))
       or (lone_retransmits >= 20 and sim_tcp_retransmit_ratio >= 0.02)
     category: {failed_sends: send_path, failed_receives: delivery_path, capacity: send_path}
     message:

@@ -3,7 +3,9 @@
 python -m tools.comparisons FILE --label equal --times 10 -- --base A --head B ...   adds to FILE
 python -m tools.comparisons FILE                                                     only prints
 
-Comparisons whose label starts with "equal" also give the scatter within pairs.
+Comparisons whose label starts with "equal" also give the scatter within pairs, the others the mean
+change over all their pairs. For foreign load, run two of these at once: give each its own
+--stack-project, --data-root and -e port_offset=.
 """
 
 from __future__ import annotations
@@ -16,13 +18,16 @@ import sys
 import tempfile
 import time
 from collections import Counter, defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from statistics import fmean
 from typing import Any
 
 from wktriage.diagnosis import signals
 from wktriage.experiment import case, changes, comparison
+
+Pairs = Sequence[Sequence[Mapping[str, float]]]
+"""The values of base and head in each pair of runs."""
 
 
 def measure(label: str, options: Sequence[str]) -> dict[str, Any]:
@@ -59,17 +64,39 @@ def tables(results: Sequence[dict[str, Any]]) -> Iterator[str]:
         busy = fmean(run["host_cpu_busy"] for pair in pairs[label] for run in pair if run)
         counts = ", ".join(f"{count} {answer}" for answer, count in answers)
         yield f"| {label} | {counts} | {' to '.join(map(str, minutes))} | {100 * busy:.0f} % |"
-    equal = [label for label in groups if label.startswith("equal")]
-    yield "\n| scatter within a pair |" + "".join(f" {e} ({len(pairs[e])} pairs) |" for e in equal)
-    yield "| --- |" + " --- |" * len(equal)
+    equal = {label: each for label, each in pairs.items() if label.startswith("equal")}
+    others = {label: each for label, each in pairs.items() if label not in equal}
+    yield from _by_signal("scatter within a pair", equal, _scatter)
+    yield from _by_signal("mean change", others, _change)
+
+
+def _by_signal(
+    title: str, pairs: Mapping[str, Pairs], figure: Callable[[Sequence[float]], str]
+) -> Iterator[str]:
+    """Yield a table with a column for each label; ``figure`` gets the logarithms of the ratios."""
+    if not pairs:
+        return
+    yield f"\n| {title} |" + "".join(f" {label} ({len(of)} pairs) |" for label, of in pairs.items())
+    yield "| --- |" + " --- |" * len(pairs)
     for name in changes.DECIDING:
-        cells = "".join(f" {_scatter(name, pairs[label])} |" for label in equal)
+        ratios = (
+            [
+                math.log(head[name] / base[name])
+                for base, head in of
+                if base.get(name) and head.get(name)
+            ]
+            for of in pairs.values()
+        )
+        cells = "".join(f" {figure(logs) if logs else 'unknown'} |" for logs in ratios)
         yield f"| {signals.title(name)} |{cells}"
 
 
-def _scatter(name: str, pairs: Sequence[Sequence[dict[str, float]]]) -> str:
-    squares = [math.log(a[name] / b[name]) ** 2 for a, b in pairs if a.get(name) and b.get(name)]
-    return f"{100 * math.sqrt(fmean(squares)):.1f} %" if squares else "unknown"
+def _scatter(logs: Sequence[float]) -> str:
+    return f"{100 * math.sqrt(fmean(log**2 for log in logs)):.1f} %"
+
+
+def _change(logs: Sequence[float]) -> str:
+    return f"{100 * math.expm1(fmean(logs)):+.1f} %"
 
 
 def main() -> None:

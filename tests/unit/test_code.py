@@ -294,6 +294,28 @@ def test_code_or_infrastructure(
     assert ("code" if found.code else element(found)) == expected
 
 
+@pytest.mark.parametrize(
+    ("nodes", "expected"),
+    [((), "code"), (("wk-node2",), "code"), (("wk-node1", "wk-node3"), "cluster_link")],
+)
+def test_a_node_without_cpu_looks_like_a_bad_link(nodes: tuple[str, ...], expected: str) -> None:
+    hot = replace(PILE, kind="cpu", proof=Proof.FIRM, nodes=nodes)
+    failing = {"push_errors_to": 4, "push_error_share_to": 1.0}
+    found = diagnose(run({"wk-node2": failing}, **SLOW), locations=[hot])
+    assert ("code" if found.code else element(found)) == expected
+
+
+@pytest.mark.parametrize(("seconds", "expected"), [(1.0, "client_path"), (30.0, "code")])
+def test_a_node_that_holds_its_sends_gets_few_new_ones(seconds: float, expected: str) -> None:
+    node2 = {
+        "sends_missing_vs_peers": 0.9,
+        "sendack_errors": 0,
+        "send_server_latency_mean": seconds,
+    }
+    found = diagnose(run({"wk-node2": node2}, **SLOW), locations=[PILE])
+    assert ("code" if found.code else element(found)) == expected
+
+
 def test_a_full_host_is_only_likely_if_it_can_hide_nothing() -> None:
     reading = read(Bundle.open(recorded("healthy")))
     usual = replace(PILE, kind="cpu", prominence=1.0, proof=Proof.NONE)

@@ -154,9 +154,8 @@ def find(
     contested = any(place.kind != "error" for place in suspects)
     for state in rules:
         if state.cause.kind != "wait":
-            # Slow code makes its node look far away; a cut link makes the peers spin and retry.
             for place in firm:
-                if place.kind != "error" and place.nodes and place.nodes == state.nodes:
+                if _slows_down(place, state.nodes):
                     return replace(descent.to_code(place), contested=True)
             return replace(descent.to_resource(state, ""), contested=contested)
     if firm:
@@ -281,6 +280,17 @@ class _Descent:
             sources = sources_of(stage)
         hops = [Hop("symptom", self.symptom.kind, whole, cited(*signs))] if signs else []
         return (*hops, Hop("stage", stage, seconds, cited(*sources))) if stage else tuple(hops)
+
+
+def _slows_down(place: Location, nodes: tuple[str, ...]) -> bool:
+    """Return whether a place can make these nodes look far away.
+
+    It must be on just these nodes, or use up the CPU of all. A cut link makes goroutines wait on
+    both of its sides, and only the peers spin and retry.
+    """
+    if not place.nodes:
+        return place.kind == "cpu" and bool(nodes)
+    return place.kind != "error" and place.nodes == nodes
 
 
 def _code_hop(place: Location | None) -> tuple[Hop, ...]:
