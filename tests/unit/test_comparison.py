@@ -23,7 +23,7 @@ from wktriage.core import git as checkouts
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis.signals.metrics import Metrics
 from wktriage.diagnosis.verdict import judge
-from wktriage.experiment import changes, comparison, light_load, statistics
+from wktriage.experiment import changes, comparison, duet, light_load, statistics
 from wktriage.experiment.case import Answer, Case, Subject
 from wktriage.experiment.evaluation import SCATTER
 from wktriage.request import workload
@@ -122,6 +122,15 @@ def test_a_probe_fits_the_load_to_the_machine(lab: Lab, capacity: float, rate: f
 def test_stacks_that_other_programs_starve_get_no_more_load(lab: Lab) -> None:
     regress(lab, lambda run: {"host_cpu_busy": 1.0}, capacity=10_000)
     assert len({run["users"] for run in lab.ran}) == 1
+
+
+@pytest.mark.parametrize(
+    ("used", "busy", "lighter"), [(0.88, 0.96, True), (0.82, 0.88, False), (0.6, 1.0, False)]
+)
+def test_only_stacks_that_fill_the_host_get_less_load(
+    used: float, busy: float, lighter: bool
+) -> None:
+    assert (duet.fitted(0.2, used, busy) < 0.2) is lighter
 
 
 def test_in_turn_the_whole_load_runs_on_one_stack(lab: Lab) -> None:

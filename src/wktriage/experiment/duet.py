@@ -24,8 +24,9 @@ FIRST_RATE = 50.0
 """Messages per second of each side in the probe: two such clusters fit on two cores."""
 
 LEAST, AIM, MOST = 0.25, 0.55, 0.9
-"""Share of the host's CPU for both stacks. Below LEAST, most of the cost is idle work. Up to MOST,
-less load gains little: on two cores, a third less took the stacks from 85 to 76 %."""
+"""Shares of the host's CPU. If both stacks use less than LEAST, most of their cost is idle work.
+While the host is at most MOST busy, less load gains little: on two cores, a third less took the
+stacks from 85 to 76 %."""
 
 SHARED = frozenset({"storage_commit", "host"})
 """Components that both stacks would compete for."""
@@ -74,8 +75,9 @@ def fitted(share: float, used: float, busy: float) -> float:
     """Return the share of a workload to go on with after a probe.
 
     ``used`` is the share of the CPU that both stacks took, ``busy`` that of all programs. Stacks
-    that others starve use little, too, so the load only grows into CPU that was free.
+    that others starve use little, too, so the load only grows into CPU that was free. It only
+    shrinks if the stacks themselves fill the host, with what the kernel does for them.
     """
-    if used > MOST:
+    if used > BUSY and busy > MOST:
         return share * AIM / used
     return min(1.0, share * AIM / max(used, busy)) if used < LEAST and busy < AIM else share
