@@ -112,7 +112,7 @@ causes:
       - if: store_task_mean >= 0.03 and storage_commit_mean < 0.03
         say: >-
           A worker needs {store_task_mean} to store an append, although a commit to the disk takes only
-          {storage_commit_mean}: the rest of the time it waits for a CPU.
+          {storage_commit_mean}.
       - "The threads of a node waited up to {node_cpu_wait_share} of the time for a CPU."
     incidents: [busy1, busy2, highrate, l02, s20261127-15]
     by_load: true

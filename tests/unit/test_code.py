@@ -17,6 +17,8 @@ from tests.signalfakes import NODES, diagnose, element, run
 
 from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.readers.logs import innermost_error
+from wktriage.core.errors import UsageError
 from wktriage.core.model import Tri
 from wktriage.diagnosis import causes, code
 from wktriage.diagnosis.code.location import LEAKS, Location, Proof
@@ -230,6 +232,15 @@ def test_goroutines_leak_unless_they_level_off(most: int, expected: str, tmp_pat
     assert accused(sampled(tmp_path, {"select f:1": counts})) == expected
 
 
+@pytest.mark.parametrize(("count", "kinds"), [(5000, ["goroutine_leak"]), (400, [])])
+def test_a_crowd_in_a_single_dump_is_a_lead(count: int, kinds: list[str], tmp_path: Path) -> None:
+    stacks = {IDLE: 500, "select f:1": count}
+    write(hostileplants.make(tmp_path) / "pprof/series/node1/1.pb.gz", stacks, 0, pprof.GOROUTINES)
+    leads = [place for place in code.find(Bundle.open(tmp_path), run()) if place.stands_out]
+    assert [place.kind for place in leads] == kinds
+    assert all((place.frame.position, place.proof) == ("f.go:1", Proof.NONE) for place in leads)
+
+
 def test_the_check_of_a_leak_fails_until_the_leak_is_gone(tmp_path: Path) -> None:
     kinds = pprof.LIVE, pprof.ALLOCATED, pprof.ALLOCATIONS
     for growth, expected in ((50, Tri.NO), (1, Tri.YES)):
@@ -259,6 +270,12 @@ def test_which_growth_is_a_leak(
     for when, second, size in zip(("-before", "-after", ""), (0, 30, 40), megabytes, strict=True):
         write(root / f"pprof/node1-heap{when}.pb.gz", {stack: size * 10**6}, second, *kinds)
     assert accused(root) == expected
+
+
+def test_a_recovered_panic_keeps_who_recovered_it() -> None:
+    local = b"internal/channelappend: effect panic: append: runtime error: divide by zero"
+    forwarded = b"internal/access/node: " + local
+    assert innermost_error(local) == innermost_error(forwarded) == local
 
 
 def test_an_error_of_starved_servers_is_not_accused() -> None:
@@ -356,6 +373,12 @@ def test_beside_a_healthy_run_what_was_added_comes_first() -> None:
     added = replace(PILE, frame=Frame("p.g", "p/g.go", 1, True), prominence=0.5, per_message=0.04)
     first, second = code.beside([usual, added], [usual])
     assert (first, second.proof) == (added, Proof.NONE)
+
+
+@pytest.mark.parametrize("incident", ["heapleak", "regexp"])
+def test_a_broken_run_is_refused_as_the_healthy_one(incident: str) -> None:
+    with pytest.raises(UsageError):
+        judge(Bundle.open(recorded(incident)), Bundle.open(recorded(incident)))
 
 
 def test_path_hypothesis_and_test_speak_of_the_line_even_behind_a_failed_baseline(

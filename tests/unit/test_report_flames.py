@@ -86,7 +86,7 @@ def test_heap_collections_and_goroutines_are_plotted(tmp_path: Path) -> None:
 
 
 def test_a_comparison_never_replaces_the_verdict_of_a_run(tmp_path: Path) -> None:
-    run, out, healthy = tmp_path / "runs" / "one", tmp_path / "out", recorded("b01")
+    run, out, healthy = tmp_path / "runs" / "one", tmp_path / "out", recorded("baseline")
     Scenario(run).build()
     command = "classify", run, "--runs-dir", run.parent, "--healthy", healthy
     wktriage(*command)

@@ -85,6 +85,7 @@ def test_page_summary_and_terminal_have_the_line_that_ran_and_its_commit(checkou
         ("app: invalid frame", [2]),
         ("slot N has no owner", [6]),
         ("decode: short read", [8]),
+        ("app: invalid frame: append: runtime error: index out of range", [2]),
         ("library: invalid frame", []),
         ("send: context deadline exceeded", []),
         ("*", []),

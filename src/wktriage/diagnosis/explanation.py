@@ -151,8 +151,8 @@ def headline(
             return "Sends meet all criteria. Deliveries were not measured."
         if locations and locations[0].stands_out:
             return f"All criteria are met, but one place stands out: {locations[0].text}"
-        if not all(node.heaps for node in profiles.read(bundle).values()):
-            return "All criteria are met. Leaks were not checked: heap profiles are missing."
+        if not all(node.heaps and node.samples for node in profiles.read(bundle).values()):
+            return "All criteria are met. Leaks were not checked: profiles are missing or damaged."
         return "The run is healthy: all criteria are met."
     if not diagnosis.path:
         return "There is not enough evidence to decide."

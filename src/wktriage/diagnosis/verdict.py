@@ -200,7 +200,10 @@ _KNOWN = ("run", "event", "link")
 
 
 def read(bundle: Bundle, healthy: Bundle | None = None) -> Reading:
-    """Run all steps of the diagnosis. With a ``healthy`` run, code counts by what it adds to it."""
+    """Run all steps of the diagnosis. With a ``healthy`` run, code counts by what it adds to it.
+
+    Raises UsageError if that run has a problem itself.
+    """
     signal_set = signals.compute(bundle)
     scenario = bundle.once("scenario", lambda: _scenario(bundle))
     user_impact = symptom.of(signal_set, scenario.success)
@@ -209,7 +212,7 @@ def read(bundle: Bundle, healthy: Bundle | None = None) -> Reading:
     states = drilldown.states(signal_set)
     places = code.find(bundle, signal_set)
     if healthy is not None:
-        places = code.beside(places, code.find(healthy, signals.compute(healthy)))
+        places = code.beside(places, _usual_places(healthy))
         bundle.inferred.append(f"code: compared with the healthy run {healthy.bundle_id}")
     diagnosis = drilldown.find(user_impact, times, signal_set, states, places)
     places = code.listed(
@@ -217,6 +220,18 @@ def read(bundle: Bundle, healthy: Bundle | None = None) -> Reading:
     )
     run = _run(bundle, signal_set, scenario)
     return Reading(bundle, signal_set, scenario, user_impact, times, states, diagnosis, run, places)
+
+
+def _usual_places(healthy: Bundle) -> list[Location]:
+    """Return the places of a healthy run. A defect that it shares would cancel out."""
+    reading = read(healthy)
+    if reading.diagnosis.category not in (HEALTHY, ABSTAIN) or reading.diagnosis.code:
+        verdict = reading.diagnosis.category.replace("_", " ")
+        raise UsageError(
+            f"{healthy.bundle_id} is not healthy ({verdict}), so it could hide the cause: "
+            "compare with another run, or leave --healthy out"
+        )
+    return code.find(healthy, reading.signals)
 
 
 def judge(bundle: Bundle, healthy: Bundle | None = None) -> Verdict:

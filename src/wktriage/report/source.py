@@ -243,7 +243,9 @@ def _fit(text: str, error: str) -> int:
         return 0
     fixed, pattern = sum(map(len, pieces)), text.replace("[", "[[]")
     # In "decode: short frame", the first word is either a package or a caller's addition.
-    readings = error, error.rpartition(": ")[2]
+    readings = [error, error.rpartition(": ")[2]]
+    if "runtime error: " in error:  # Go's own text; the start is from the code that recovered
+        readings.append(": ".join(error.split(": ")[:2]))
     return fixed * any(2 * fixed >= len(each) and fnmatchcase(each, pattern) for each in readings)
 
 

@@ -291,12 +291,16 @@ def innermost_error(error: bytes) -> bytes:
     """Return the error that the others wrap, with N for each word that has a digit.
 
     Go wraps errors from the left, and the innermost often starts with its package: "pkg: text".
+    A recovered panic of Go's runtime names no place, so it keeps what the last package added.
     """
     words = (
         b"N" + b":" * w.endswith(b":") if _NUMBER.search(w) else w
         for w in _ASIDE.sub(b"", error).split()
     )
     *outer, innermost = b" ".join(words).split(b": ")
+    if outer[-1:] == [b"runtime error"]:
+        package = max((n for n, part in enumerate(outer) if b"/" in part), default=0)
+        return b": ".join([*outer[package:], innermost])
     if outer and outer[-1].replace(b"/", b"").isalpha() and outer[-1] != b"N":
         innermost = outer[-1] + b": " + innermost
     return innermost

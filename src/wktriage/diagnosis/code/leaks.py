@@ -33,6 +33,9 @@ SHORTEST = 15.0
 GOROUTINES, BYTES = 100, 16e6
 """Least growth on a node. That is a worker pool, or 32 samples of the heap profiler."""
 
+CROWD = 1000
+"""Least goroutines in one function of a single dump. A healthy node has about 600 in all."""
+
 PROMINENCE = 4.0
 """A healthy server has no leak, so one ranks like a function with 60 % of the CPU."""
 
@@ -45,6 +48,7 @@ def find(bundle: Bundle, load: Load) -> Iterator[Location]:
         if not connections or connections[-1] <= 1.1 * connections[0]:
             nodes.append(node)
     seconds = bundle.window[1] - bundle.window[0] if bundle.window else 0.0
+    yield from _crowds(bundle, load)
     if seconds >= SHORTEST:
         yield from _goroutines(bundle, nodes, load, seconds)
         yield from _heap(bundle, nodes, load, seconds)
@@ -99,6 +103,30 @@ def _goroutines(bundle: Bundle, nodes: list[str], load: Load, seconds: float) ->
             location.affected(bundle, by_node),
             ways[frame],
         )
+
+
+def _crowds(bundle: Bundle, load: Load) -> Iterator[Location]:
+    """Yield the line with most goroutines of a node that has only one dump, if they are many.
+
+    They may be idle workers or serve one connection each, so that is no proof.
+    """
+    for node, of in profiles.read(bundle).items():
+        if len(of.samples) != 1:
+            continue
+        dump, files = of.samples[0]
+        crowd = next(iter(consumers.by_function({node: dump.stacks}).values()), Consumer())
+        if crowd.value >= max(_least(CROWD, load), dump.total / 2):
+            yield Location(
+                "goroutine_leak",
+                crowd.frame,
+                crowd.value / dump.total,
+                f"{show(crowd.value)} of {show(dump.total)} goroutines are in "
+                f"{named(crowd.frame)}. Another dump would show whether they pile up.",
+                location.cite(bundle, files, crowd.frame),
+                PROMINENCE / 2,
+                nodes=location.affected(bundle, crowd.nodes),
+                frames=crowd.heaviest.frames,
+            )
 
 
 def _heap(bundle: Bundle, nodes: list[str], load: Load, seconds: float) -> Iterator[Location]:
