@@ -97,8 +97,8 @@ def test_a_full_disk_ends_the_run_and_purge_removes_what_was_copied(
     (home / "files/precious").touch()
     code, said = bench.say("teardown", inventory, "--purge", "--yes")
     assert code == 0, said
-    # Its lock goes when the command has ended.
-    until(lambda: not (home / "data.lock").exists())
+    # The locks of both stacks go when the command has ended, each by its own process.
+    until(lambda: not list(home.glob("*.lock")))
     assert sorted(path.name for path in home.rglob("*") if path.is_file()) == [
         ".wktriage-data-root",
         "precious",
