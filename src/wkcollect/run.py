@@ -52,8 +52,7 @@ class Run:
             None if agreed is None else self.clock.mono(float(agreed)), self.interval, self.launched
         )
         self.proc = Proc(bool(spec.get("hide_proc")))
-        seconds, delay = float(spec["window"]["seconds"]), float(spec["window"].get("delay", 0))
-        self.window = Window(self.clock, seconds, self.interval, delay)
+        self.window = Window(self.clock, float(spec["window"]["seconds"]), self.interval)
         self.reserve = Reserve(self.out)
         self.evidence = Evidence(os.path.join(self.out, "evidence"))
         self.sampling_over = threading.Event()

@@ -55,12 +55,9 @@ class Window:
     ``opening`` has the counters at the start; it is empty without a simulator. ``changed`` is
     notified of each status sample. ``profile`` says when CPU profiles were taken, and whether the
     load was running before and after (``fenced``).
-
-    The window starts when the simulator's counters first change, or ``delay`` seconds after its
-    warm-up if that is set and earlier.
     """
 
-    def __init__(self, clock: Clock, seconds: float, interval: float, delay: float = 0.0) -> None:
+    def __init__(self, clock: Clock, seconds: float, interval: float) -> None:
         self.changed = threading.Condition()
         self.seconds = seconds
         self.interval = interval
@@ -83,8 +80,6 @@ class Window:
         }
         self.sim_run_id: Any = None
         self._clock = clock
-        self._delay = delay
-        self._running_due = 0.0
         self._counters: list[float] = []
         self._running_since: str | None = None
         self._moved_at: str | None = None
@@ -137,15 +132,13 @@ class Window:
                 self.running_at = self._running_since = None
             elif self.running_at is None or sim_run_id != self.sim_run_id:
                 self.running_at, self.sim_run_id = time.monotonic(), sim_run_id
-                self.opening, self._running_due = counters, due
+                self.opening = counters
                 since = parse_iso(status.get("last_transition_at"))
                 since = since - self._clock.ahead if since else self._clock.wall(began)
                 self._running_since = iso(since)
             elif any(now > then for now, then in zip(counters, self.opening)):
                 self._moved_at = self._clock.iso(began)
                 self.start, self.opening = due, counters
-            elif 0 < self._delay <= round(due - self._running_due, 3):
-                self.start = due
         elif self._restarted is None and self.end is None:
             fell = any(now < then for now, then in zip(counters, self._counters))
             if fell or sim_run_id != self.sim_run_id:

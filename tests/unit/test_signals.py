@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import dataclasses
 import gzip
 import json
 import shutil
@@ -577,13 +576,6 @@ def test_a_step_is_as_long_as_the_simulator_made_it(
     samples: list[Sample], seconds: list[float]
 ) -> None:
     assert [step.seconds for step in steps(samples, (5.0, 28.0))] == seconds
-
-
-def test_the_first_step_starts_when_the_simulator_begins_to_run() -> None:
-    # The sample at 5 s sees it run, and the one at 15 s just misses its first counters.
-    samples = sampled({15.01: 500.0, 25.01: 1000.0}, {5: 0.02})
-    samples[:5] = [dataclasses.replace(sample, state="starting") for sample in samples[:5]]
-    assert [(s.sent, s.seconds) for s in steps(samples, (8.0, 28.0))] == [(500, 10), (500, 10)]
 
 
 @given(st.dictionaries(st.sampled_from("abcdefg"), st.integers(0, 5).map(float), min_size=2))

@@ -24,7 +24,7 @@ from wktriage.stack import builds, drivers
 BETWEEN_SECONDS = 8
 """Time between two runs, for preflight, verdict and report."""
 
-OVERHEAD = 45
+OVERHEAD = 60
 """Estimated seconds that a run takes beyond its window, used until a run has finished."""
 
 

@@ -24,9 +24,6 @@ from wktriage.request.request import MAX_PROFILE_SECONDS
 WINDOW = {"scenario": "smoke-default", "duration": 20, "mode": "clean"}
 PROFILE_SECONDS = 5
 """The length of the CPU profile after a window, if the sides run in turn."""
-WINDOW_DELAY = 3
-"""Seconds after its warm-up at which a side's window starts. The other side's warm-up, which
-takes much more CPU, ends about a second later."""
 FEWEST_PAIRS, MOST_PAIRS = 2, 5
 """Each side has been in both places after two pairs."""
 MOST_PROBES = 2
@@ -161,13 +158,13 @@ def _answer(rows: Sequence[Row]) -> Answer:
     return Answer(outcome, f"Head is {outcome}: {listed}.")
 
 
-def _timing(current: CommitComparison, duration: int) -> dict[str, Any]:
-    """Return the extra vars that say when a run is measured and profiled."""
+def _profiling(current: CommitComparison, duration: int) -> dict[str, Any]:
+    """Return the extra vars that say when a run is profiled."""
     if not current.together:
         return {"profile_seconds": PROFILE_SECONDS}
     # Go allocates a lot to write a profile. That must come after the window's last scrape.
     seconds = min(duration + 1, MAX_PROFILE_SECONDS)
-    return {"window_delay": WINDOW_DELAY, "profile": "during", "profile_seconds": seconds}
+    return {"profile": "during", "profile_seconds": seconds}
 
 
 def _due(
@@ -175,7 +172,7 @@ def _due(
 ) -> Due:
     request = bench.check({**values, codes.CODE: current.base})
     load = workload.scaled(request.workload, current.share)
-    values = {**_timing(current, request.duration), **values}
+    values = {**_profiling(current, request.duration), **values}
     if current.share < 1:
         values = {**values, **load, "scenario": scenarios.CUSTOM}
     number = case.document.comparisons.index(current) + 1

@@ -36,7 +36,6 @@ PROFILES = ("after", "during", "onset", "none")
 MIN_DURATION = 5  # s: half of the interval at which the simulator publishes its counters
 MAX_DURATION = 86_000  # s: the simulator stops after 24 h
 MAX_PORT = 65535
-MAX_WINDOW_DELAY = 4  # s: most of the counters' first interval must be in the window
 MAX_PROFILE_SECONDS = 300
 DEFAULT_CONNECT_RATE = 200  # users/s: three nodes on two cores take this without an error
 SIMULATOR_RATE = "simulator"
@@ -79,7 +78,6 @@ OTHER = (
     "profile",
     "profile_seconds",
     "idle_seconds",
-    "window_delay",
     "keep_stack",
     "incident",
     "bundle_id",
@@ -172,9 +170,6 @@ class Request(Declared, frozen=True):
 
     idle_seconds: int = 0
     """How long the nodes are measured before the load starts."""
-
-    window_delay: int = 0
-    """The time from the warm-up to the window; 0 waits for the simulator's first counters."""
 
     data_snapshot: str | None = None
     """The snapshot that replaces the data before the run; None keeps the data."""
@@ -391,7 +386,6 @@ class Asked:
             incident=None,
             limits=limits,
             idle_seconds=self.integer("idle_seconds", 0, 0, 60),
-            window_delay=self.integer("window_delay", 0, 0, MAX_WINDOW_DELAY),
             **self.shared(scenario.name, project=project),
         )
 

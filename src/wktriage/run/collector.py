@@ -91,7 +91,7 @@ def spec(
         # Older log lines belong to an earlier run.
         "stack_started_at": utc_now(),
         "status_url": topology.sim.status_url if topology.sim else None,
-        "window": {"seconds": float(request.duration), "delay": request.window_delay},
+        "window": {"seconds": float(request.duration)},
         "interval": float(settings["interval"]),
         "series_interval": float(settings["series_interval"]),
         "ready_timeout": float(settings["ready_timeout"] or ready_timeout(request)),

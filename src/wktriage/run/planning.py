@@ -75,7 +75,7 @@ def _connecting(request: Request) -> float:
 
 def _before_window(request: Request) -> float:
     warmup = parse_duration(request.workload["warmup"]) or 0.0
-    return _connecting(request) + warmup + (request.window_delay or COUNTER_SECONDS)
+    return _connecting(request) + warmup + COUNTER_SECONDS
 
 
 def expected_seconds(request: Request) -> float:

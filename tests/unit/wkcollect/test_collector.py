@@ -215,16 +215,6 @@ def test_profiles_at_the_onset_of_trouble_when_asked_for(stack: Stack) -> None:
     assert window["start"] < onset["at"] < window["end"]
 
 
-def test_a_window_with_a_delay_does_not_wait_for_the_counters(stack: Stack) -> None:
-    stack.spec["window"] = {"seconds": 1.0, "delay": 0.3}
-    stack.sim.status.update(state="running")
-    stack.start()
-    window = stack.finish()
-    due = [row["due"] for row in stack.rows("status.jsonl") if "status" in row]
-    assert (window["valid"], window["reason"], window["counters_moved_at"]) == (True, None, None)
-    assert seconds_between({"start": due[0], "end": window["start"]}) >= 0.298
-
-
 def test_profiles_during_the_window_replace_those_after_it(stack: Stack) -> None:
     stack.spec.update(profile="during", profile_seconds=2)
     window = stack.run()

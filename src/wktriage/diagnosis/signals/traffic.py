@@ -113,8 +113,7 @@ def steps(samples: Sequence[Sample], window: tuple[float, float] | None) -> list
             mark = None
         last = sample
         if mark is None:
-            # The simulator's first interval starts when it begins to run.
-            before_mark = before if before is not None and before.state != "running" else None
+            before_mark = None
             if sample.state == "running":
                 mark = sample
         elif sample.total > mark.total:
@@ -315,7 +314,7 @@ def _refine(ctx: Context, name: str, step: Step) -> tuple[float, list[Citation]]
 def _errors_before(ctx: Context) -> Found:
     """Count failures between the warm-up and the window: errors of a cold start.
 
-    If the window starts before the first publication of the counters, they count for the window.
+    The window starts with the first publication of the counters.
     """
     opening = [s for s in ctx.answered if ctx.window and s.time <= ctx.window[0] + 0.001][-1:]
     for last in opening:
