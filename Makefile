@@ -112,7 +112,7 @@ $(BIN)/python:
 $(VENV)/.run: requirements.lock pyproject.toml | $(BIN)/python
 	$(PIP_INSTALL) --require-hashes -r requirements.lock
 	$(PIP_INSTALL) --no-build-isolation -e .
-	$(BIN)/python -m compileall -q -j 0 -x /tests/ $(VENV)/lib
+	$(BIN)/python -m compileall -q -j 0 -x /tests/ $(VENV)/lib src
 	@touch $@
 
 $(VENV)/.dev: requirements-dev.lock $(VENV)/.run

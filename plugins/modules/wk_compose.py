@@ -70,7 +70,8 @@ def created(module: AnsibleModule) -> dict[str, Any]:
         return {"changed": True}
     up = compose(params, "up", "--no-start", "--no-build", "--pull", "never", *params["services"])
     wk_docker.run(up, env=params["env"])
-    containers, known = containers_of(params), dict(params["known_programs"])
+    containers = containers_of(params["project"], params["services"])
+    known = dict(params["known_programs"])
     config = wk_docker.run(compose(params, "config", *params["services"]), env=params["env"])
     report = {
         "containers": [wk_docker.summary(each) for each in containers],
@@ -83,24 +84,27 @@ def created(module: AnsibleModule) -> dict[str, Any]:
 
 def started(module: AnsibleModule) -> dict[str, Any]:
     """Start containers with one command, as a single node gives up after 30 s."""
-    if module.check_mode and not wk_docker.containers(module.params["project"]):
+    params = module.params
+    projects = list(filter(None, (params["project"], params["beside"])))
+    if module.check_mode and not all(map(wk_docker.containers, projects)):
         return {"changed": True}
-    idle = [each["Id"] for each in containers_of(module.params) if not each["State"]["Running"]]
+    containers = [each for name in projects for each in containers_of(name, params["services"])]
+    idle = [each["Id"] for each in containers if not each["State"]["Running"]]
     if idle and not module.check_mode:
         wk_docker.run(["start", *idle])
     return {"changed": bool(idle)}
 
 
-def containers_of(params: dict[str, Any]) -> list[dict[str, Any]]:
+def containers_of(project: str, services: list[str]) -> list[dict[str, Any]]:
     """Return the container of each service. Raises DockerError when one is missing."""
-    found = wk_docker.services(params["project"])
-    missing = [name for name in params["services"] if name not in found]
+    found = wk_docker.services(project)
+    missing = [name for name in services if name not in found]
     if missing:
         raise wk_docker.DockerError(
             "project %s has no container for %s: was it removed by something else?"
-            % (params["project"], ", ".join(missing))
+            % (project, ", ".join(missing))
         )
-    return [found[name] for name in params["services"]]
+    return [found[name] for name in services]
 
 
 def program_hash(
@@ -135,6 +139,7 @@ def main() -> None:
         argument_spec={
             "state": {"type": "str", "required": True, "choices": list(states)},
             "project": {"type": "str", "required": True},
+            "beside": {"type": "str"},
             "directory": {"type": "path"},
             "files": {"type": "list", "elements": "str"},
             "services": {"type": "list", "elements": "str"},

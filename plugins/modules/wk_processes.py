@@ -46,9 +46,10 @@ def create(top: str, processes: list[dict[str, Any]]) -> None:
     wk_supervisor.write(os.path.join(top, wk_supervisor.PROGRAM), program)
 
 
-def start(module: AnsibleModule, top: str, names: list[str]) -> bool:
-    """Start processes; return whether any was started. Raises ProcessError."""
-    idle = [p for p in (Process(os.path.join(top, name)) for name in names) if not p.alive()]
+def start(module: AnsibleModule, tops: list[str], names: list[str]) -> bool:
+    """Start processes of these stacks; return whether any was started. Raises ProcessError."""
+    named = (Process(os.path.join(top, name)) for top in tops for name in names)
+    idle = [process for process in named if not process.alive()]
     if not module.check_mode:
         for program, sha256 in {(s["argv"][0], s["sha256"]) for s in map(Process.spec, idle)}:
             if sha256 is not None and sha256 != module.sha256(program):
@@ -77,6 +78,7 @@ def main() -> None:
     spec = {
         "state": dict(text, choices=["identified", "created", "started", "absent"]),
         "directory": path,
+        "beside": {"type": "path"},
         "processes": {"type": "list", "elements": "dict", "default": []},
         "programs": {"type": "list", "elements": "path", "default": []},
         "forget_binaries": {"type": "bool", "default": False},
@@ -89,7 +91,7 @@ def main() -> None:
     try:
         programs = {path: module.sha256(path) for path in asked["programs"]}
         if state == "started":
-            changed = start(module, top, asked["names"])
+            changed = start(module, list(filter(None, (top, asked["beside"]))), asked["names"])
         elif state == "absent":
             changed = absent(top, asked["forget_binaries"], module.check_mode)
         elif changed and not module.check_mode:

@@ -20,6 +20,9 @@ DOCUMENTATION:
       description: The stack's directory on the host.
       type: path
       required: true
+    beside:
+      description: The directory of a second stack, whose processes are started at the same time.
+      type: path
     processes:
       description:
         - The processes to create, each with C(name), C(argv), C(sha256) of its program, C(env) and C(stop_seconds).

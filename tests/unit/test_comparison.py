@@ -31,10 +31,13 @@ from wktriage.run import baseline
 from wktriage.stack.builds import BuildError
 
 
-def regress(lab: Lab, head: Any = lambda run: {}, *, capacity: float = 200, **asked: Any) -> str:
+def regress(
+    lab: Lab, head: Any = lambda run: {}, *, capacity: float = 200, busy: float = 0, **asked: Any
+) -> str:
     """Compare two commits on a machine whose speed changes by half from pair to pair.
 
-    ``head`` returns factors for the head's signals; ``capacity`` is in messages per second.
+    ``head`` returns factors for the head's signals; ``capacity`` is in messages per second;
+    ``busy`` is the least usage of the host.
     """
     checkout = lab.root / "checkout"
     if not checkout.exists():
@@ -48,7 +51,7 @@ def regress(lab: Lab, head: Any = lambda run: {}, *, capacity: float = 200, **as
         for name, factor in head(run).items() if run["code"] == changed else ():
             values[name] = factor * speed if isinstance(factor, int | float) else factor
         used = min(0.5, workload.offered(run) / capacity)
-        return {"host_cpu_busy": 2 * used, "containers_cpu_of_host": used, **values}
+        return {"host_cpu_busy": max(busy, 2 * used), "containers_cpu_of_host": used, **values}
 
     lab.shows = shows
     stack = {"wukongim_checkout": str(checkout), "stack_build_command": "make"}
@@ -94,29 +97,60 @@ def test_only_sides_that_run_together_are_profiled_in_their_windows(lab: Lab) ->
     assert together["profile_seconds"] > together["duration"] == 30
 
 
-def test_only_the_pairs_on_a_full_host_widen_the_interval() -> None:
+def test_pairs_on_a_full_host_only_widen_the_interval_of_the_latency() -> None:
     healthy = Bundle.open(recorded("healthy"))
     run = changes.measured(healthy, judge(healthy), "")
 
-    def margins(*usages: float) -> list[float]:
+    def margins(*usages: float) -> dict[str, float]:
         side = [replace(run, values=run.values | {"host_cpu_busy": usage}) for usage in usages]
         rows = changes.deciding(changes.rows((side, side), together=True))
-        return [row.comparison.high or 0.0 for row in rows]
+        return {row.signal: row.comparison.high or 0.0 for row in rows}
 
-    for quiet, mixed, full in zip(margins(0.5, 0.5), margins(0.5, 1), margins(1, 1), strict=True):
-        assert quiet < mixed < full
+    quiet, mixed, full = margins(0.5, 0.5), margins(0.5, 1), margins(1, 1)
+    assert quiet.pop(changes.LATENCY) < mixed.pop(changes.LATENCY) < full.pop(changes.LATENCY)
+    assert quiet == mixed == full
+
+
+def test_three_percent_more_allocations_show_on_a_full_host(lab: Lab) -> None:
+    # Five real pairs, which were "unclear" while costs counted as twice as noisy on a full host.
+    factors = (1.023, 1.037, 1.018, 1.041, 1.033)
+
+    def head(run: Mapping[str, Any]) -> dict[str, float]:
+        return {"cost_allocations": factors[(len(lab.ran) - 1) // 2]}
+
+    assert regress(lab, head, busy=0.95) == "worse"
 
 
 def test_one_failed_run_is_never_the_same(lab: Lab) -> None:
     assert regress(lab, lambda run: {"run_failed": len(lab.ran) == 2}) == "unclear"
 
 
-@pytest.mark.parametrize(("capacity", "rate"), [(200, 50), (100, 27.5), (10_000, 125)])
-def test_a_probe_fits_the_load_to_the_machine(lab: Lab, capacity: float, rate: float) -> None:
+@pytest.mark.parametrize(
+    ("capacity", "rate", "pairs"), [(200, 50, 2), (100, 27.5, 3), (10_000, 125, 2)]
+)
+def test_a_probe_fits_the_load_to_the_machine(
+    lab: Lab, capacity: float, rate: float, pairs: int
+) -> None:
     assert regress(lab, capacity=capacity) == "same"
     (compared,) = lab.case().document.comparisons
-    assert (compared.pairs, bool(compared.probes)) == (2, rate != 50)
+    assert (compared.pairs, bool(compared.probes)) == (pairs, rate != 50)
     assert workload.offered(lab.bench.check(lab.ran[-1]).workload) == pytest.approx(rate, abs=0.5)
+
+
+def test_a_probe_on_a_full_host_counts_for_costs_but_not_for_latency(lab: Lab) -> None:
+    assert regress(lab, lambda run: {"cost_cpu": 1.05}, capacity=100) == "worse"
+    assert len(lab.ran) == 4
+
+    def wait(run: Mapping[str, Any]) -> dict[str, float]:
+        return {changes.LATENCY: 1 if workload.offered(run) == duet.FIRST_RATE else 1.2}
+
+    assert regress(lab, wait, capacity=100, case="wait") == "worse"
+
+
+def test_a_comparison_that_continues_after_its_probe_lowers_the_load_once(lab: Lab) -> None:
+    regress(lab, capacity=100, repeats=1)
+    regress(lab, capacity=100, repeats=5)
+    assert workload.offered(lab.ran[-1]) == pytest.approx(27.5, abs=0.5)
 
 
 def test_stacks_that_other_programs_starve_get_no_more_load(lab: Lab) -> None:
@@ -125,7 +159,7 @@ def test_stacks_that_other_programs_starve_get_no_more_load(lab: Lab) -> None:
 
 
 @pytest.mark.parametrize(
-    ("used", "busy", "lighter"), [(0.88, 0.96, True), (0.82, 0.88, False), (0.6, 1.0, False)]
+    ("used", "busy", "lighter"), [(0.78, 0.95, True), (0.82, 0.88, False), (0.72, 1.0, False)]
 )
 def test_only_stacks_that_fill_the_host_get_less_load(
     used: float, busy: float, lighter: bool

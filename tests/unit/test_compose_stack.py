@@ -34,6 +34,7 @@ class Stack:
 
     def module(self, *services: str, check_mode: bool = False) -> Any:
         params = self.request.as_dict() | self.plan | {"files": [], "services": services}
+        params["beside"] = None
         params["nodes"] = [name.removeprefix("wk-") for name in self.nodes]
         return ansible_module(check_mode, **params)
 
@@ -105,6 +106,12 @@ def test_all_nodes_start_in_one_command_and_only_once(docker: FakeDocker, nodes:
         module = ours.module(*ours.nodes, check_mode=check_mode)
         assert wk_compose.started(module)["changed"] is changed
     assert [len(c) - 1 for c in docker.commands if c[0] == "start"] == [nodes]
+
+
+def test_the_simulators_of_two_stacks_start_in_one_command(docker: FakeDocker) -> None:
+    simulators = [docker.add("wk-sim", project) for project in ("one", "other")]
+    wk_compose.started(ansible_module(project="one", beside="other", services=["wk-sim"]))
+    assert [c[1:] for c in docker.commands if c[0] == "start"] == [simulators]
 
 
 def test_variables_reach_their_own_side_and_those_of_nodes_no_file(docker: FakeDocker) -> None:

@@ -347,17 +347,30 @@ def test_processes_are_made_started_and_removed(tmp_path: Path, request_here: Re
     assert plan["copies"] == {}
     module.create(top, ours)
     assert (Path(top) / "wk-node1" / "process.json").stat().st_mode & 0o077 == 0
-    assert module.start(ansible_module(check_mode=True), top, ["wk-node1"])
-    assert module.start(ansible_module(), top, ["wk-node1"])
-    assert not module.start(ansible_module(), top, ["wk-node1"])
+    assert module.start(ansible_module(check_mode=True), [top], ["wk-node1"])
+    assert module.start(ansible_module(), [top], ["wk-node1"])
+    assert not module.start(ansible_module(), [top], ["wk-node1"])
     # Created anew: what was left is stopped first.
     module.create(top, ours)
     Path(ours[0]["argv"][0]).write_text("#!/bin/sh\n# another\n")
     with pytest.raises(module.wk_supervisor.ProcessError, match="has changed since"):
-        module.start(ansible_module(), top, ["wk-node1"])
+        module.start(ansible_module(), [top], ["wk-node1"])
     assert DRIVER.remove("wktriage", tmp_path / "runs")
     assert not DRIVER.remove("wktriage", tmp_path / "runs")
     assert not (tmp_path / "runs").exists()
+
+
+def test_two_stacks_start_in_one_call(tmp_path: Path, request_here: Request) -> None:
+    module = host_module("wk_processes")
+    plan = DRIVER.place(request_here, Site(tmp_path))
+    tops = [plan["directory"], str(tmp_path / "other")]
+    for top in tops:
+        module.create(top, plan["processes"]["localhost"])
+    try:
+        assert module.start(ansible_module(), tops, ["wk-sim"])
+        assert all(module.Process(f"{top}/wk-sim").alive() for top in tops)
+    finally:
+        module.wk_supervisor.remove(tops[1])
 
 
 def test_what_is_copied_stays_for_the_next_run_and_goes_when_it_is_torn_down(

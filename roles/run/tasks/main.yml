@@ -61,12 +61,14 @@
             timeout: "{{ run_request.idle_seconds + 1 }}"
           when: run_request.idle_seconds > 0
 
+        # In one task: two would be seconds apart on a busy host, and so would the windows.
         - name: Start the workload
           ansible.builtin.include_role:
             name: wukongim.triage.workload
             tasks_from: start
-          loop: "{{ run_requests }}"
-          loop_control: *each
+          vars:
+            workload_request: "{{ run_request }}"
+            workload_beside: "{{ run_beside }}"
 
         - name: Watch the run
           ansible.builtin.include_role:

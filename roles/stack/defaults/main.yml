@@ -1,6 +1,8 @@
 ---
 # The harness's own folder of the run. Not needed to remove a stack.
 stack_work_dir: ""
+# The request of a second stack, whose simulator starts at the same time.
+stack_beside: {}
 # Whether what a driver keeps on hosts for the next run goes, too.
 stack_forget: false
 # Your own templates, in place of those in templates/.

@@ -19,6 +19,10 @@ argument_specs:
         type: dict
         required: true
         description: The checked request.
+      stack_beside:
+        type: dict
+        default: {}
+        description: The request of a second stack, whose simulator starts at the same time (C(loaded)).
       stack_work_dir:
         type: path
         default: ""

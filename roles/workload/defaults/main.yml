@@ -1,4 +1,5 @@
 ---
+workload_beside: {}
 workload_ready_seconds: 60
 # Your own template, in place of those in templates/.
 workload_preset_template: ""

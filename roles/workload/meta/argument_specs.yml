@@ -10,6 +10,10 @@ argument_specs:
         type: dict
         required: true
         description: The checked request.
+      workload_beside: &beside
+        type: dict
+        default: {}
+        description: The request of a second stack whose nodes are ready. Its simulator starts at the same time.
       workload_ready_seconds: &ready_seconds
         type: int
         default: 60
@@ -28,6 +32,7 @@ argument_specs:
     short_description: Only start the simulator
     options:
       workload_request: *request
+      workload_beside: *beside
       workload_work_dir: *work_dir
   preset:
     short_description: Write the simulator's configuration

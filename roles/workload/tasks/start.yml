@@ -5,4 +5,5 @@
   vars:
     stack_state: loaded
     stack_request: "{{ workload_request }}"
+    stack_beside: "{{ workload_beside }}"
     stack_work_dir: "{{ workload_work_dir }}"

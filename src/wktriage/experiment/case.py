@@ -113,7 +113,8 @@ class Row(msgspec.Struct, frozen=True):
 class CommitComparison(msgspec.Struct, frozen=True):
     """Two commits, run ``together`` or in turn at a ``share`` of their scenario's load.
 
-    ``runs`` are in the order base, head, head, base. ``probes`` had a load that did not fit.
+    ``runs`` are in the order base, head, head, base. ``probes`` had a load that did not fit; if it
+    was only too high, they are among the ``runs`` as well, without their latency.
     """
 
     base: str

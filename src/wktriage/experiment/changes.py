@@ -59,9 +59,9 @@ needs all signals at once, which takes no correction (Berger 1982)."""
 RANK_ALPHA = 0.01
 """The level for a change between runs in turn: five runs of each side that don't overlap."""
 
-FULL, FULL_SCATTER = 0.9, 2.0
-"""From this usage of the host on, the sides of a pair scatter so many times as much. Latency does
-so as soon as work waits for a CPU."""
+BUSY_SCATTER = 0.11
+"""How much the latency of equal builds differs on a busy host, where work waits for a CPU. Their
+costs differ no more than on a quiet one (docs/measurements.md)."""
 
 PROFILES: Mapping[str, Kind] = {
     "cost_cpu": "cpu",
@@ -115,9 +115,10 @@ def rows(sides: Sides, *, together: bool) -> tuple[Row, ...]:
 
 def _least_scatter(name: str, busy: Sequence[float]) -> float:
     """Return the scatter of equal builds, in pairs that had these usages of the host."""
-    full = BUSY if name == LATENCY else FULL
-    variances = [FULL_SCATTER**2 if usage > full else 1 for usage in busy]
-    return SCATTER.get(name, USUAL_SCATTER) * math.sqrt(fmean(variances or [1]))
+    quiet = SCATTER.get(name, USUAL_SCATTER)
+    if name != LATENCY or not busy:
+        return quiet
+    return math.sqrt(fmean((BUSY_SCATTER if usage > BUSY else quiet) ** 2 for usage in busy))
 
 
 def changed(

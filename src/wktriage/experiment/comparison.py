@@ -76,9 +76,11 @@ def method(current: CommitComparison) -> str:
         for name in ("offered_rate", "host_cpu_busy", "containers_cpu_of_host")
     )
     if rate:
-        text += f", at {rate[0]:.3g} messages/s each"
+        text += f", at {rate[-1]:.3g} messages/s each"
     if current.share < 1:
         text += f" ({show(current.share, 'share')} of the scenario, to fit this machine)"
+    if rate and rate[0] > rate[-1]:
+        text += f". The first pair filled the host at {rate[0]:.3g}, so only its costs count"
     if busy and own:
         others = max(0.0, fmean(busy) - fmean(own) * (2 if current.together else 1))
         text += f". The host was {show(fmean(busy), 'share')} busy"
@@ -109,18 +111,27 @@ def _begin(
 
 
 def _probed(current: CommitComparison) -> CommitComparison:
-    """Take the first pair as a probe: if its load doesn't fit the machine, start again."""
+    """Take the first pair as a probe: if its load doesn't fit the machine, go on with another."""
     used = [run.values.get("containers_cpu_of_host") for run in current.runs]
     if not current.together or current.pairs != 1 or len(current.probes) >= 2 * MOST_PROBES:
         return current
+    if current.runs[0].bundle in (probe.bundle for probe in current.probes):
+        return current  # this step was interrupted, and has changed the load already
+    failures = sum(run.failure is not None for run in current.runs)
     # If only one side fails, that is a result, and less load would hide it.
-    if not all(used) or sum(run.failure is not None for run in current.runs) == 1:
+    if not all(used) or failures == 1:
         return current
     busy = max(run.values.get("host_cpu_busy", 1.0) for run in current.runs)
     share = duet.fitted(current.share, sum(filter(None, used)), busy)
     if share == current.share:
         return current
-    return replace(current, share=share, runs=(), probes=(*current.probes, *current.runs))
+    # Costs compare as well on a full host. Latency there is mostly queueing, which hides a wait.
+    costs = tuple(
+        replace(run, values={k: v for k, v in run.values.items() if k != changes.LATENCY})
+        for run in current.runs
+        if share < current.share and not failures
+    )
+    return replace(current, share=share, runs=costs, probes=(*current.probes, *current.runs))
 
 
 def _failed(current: CommitComparison) -> Answer | None:

@@ -76,8 +76,8 @@ def fitted(share: float, used: float, busy: float) -> float:
 
     ``used`` is the share of the CPU that both stacks took, ``busy`` that of all programs. Stacks
     that others starve use little, too, so the load only grows into CPU that was free. It only
-    shrinks if the stacks themselves fill the host, with what the kernel does for them.
+    shrinks if the stacks themselves fill the host, with what kernel and hypervisor do for them.
     """
-    if used > BUSY and busy > MOST:
+    if busy > MOST and used > BUSY * busy:
         return share * AIM / used
     return min(1.0, share * AIM / max(used, busy)) if used < LEAST and busy < AIM else share

@@ -17,7 +17,7 @@ from msgspec.structs import replace
 from wktriage.core import git
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis import signals
-from wktriage.experiment import changes, comparison
+from wktriage.experiment import changes, comparison, duet
 from wktriage.experiment.bench import Bench, Due
 from wktriage.experiment.case import Answer, Case, CommitComparison, find_or_create
 from wktriage.experiment.evaluation import known
@@ -132,7 +132,7 @@ def _row(revision: git.Commit, compared: Sequence[CommitComparison], unbuilt: st
         row,
         bundle=runs[-1].bundle.bundle_id,
         problem=None if usable else runs[-1].failure or "Nothing was measured.",
-        full=any(run.get("host_cpu_busy", 0.0) > changes.FULL for run in usable),
+        full=any(run.get("host_cpu_busy", 0.0) > duet.MOST for run in usable),
         values={name: median(each) for name, each in values.items() if each},
     )
 

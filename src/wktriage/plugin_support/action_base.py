@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import shlex
 import shutil
 import sys
@@ -73,6 +74,9 @@ def _prepare_for_tasks() -> None:
     # Asking for one loads all that are built in.
     loader.filter_loader.get("bool")
     loader.test_loader.get("truthy")
+    # Local tasks inherit this, and then don't compile Ansible's modules again and again.
+    search_path = (os.environ.get("PYTHONPATH"), str(Path(__file__).with_name("startup")))
+    os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, search_path))
 
 
 if context.CLIARGS:

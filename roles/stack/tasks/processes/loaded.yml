@@ -3,6 +3,7 @@
   wukongim.triage.wk_processes:
     state: started
     directory: "{{ stack_directory }}"
+    beside: "{{ stack_beside.host_dir ~ '/.processes/' ~ stack_beside.project if stack_beside else omit }}"
     names: "{{ stack_names }}"
   vars:
     stack_names: >-
