@@ -105,7 +105,7 @@ def test_any_number_of_nodes_is_a_whole_cluster_on_one_machine(
     assert len(listeners) == 4 * count
     simulator = yaml.safe_load(Path(known["sim_config"]).read_text())
     assert len(simulator["target"]["api_addrs"]) == count
-    assert simulator["online"]["connect_rate"] == "200/s"
+    assert simulator["online"]["connect_rate"] == "1000/s"
 
 
 def test_a_port_offset_moves_every_port_and_is_no_setting(

@@ -46,7 +46,7 @@ def test_defaults(tmp_path: Path, checkout: Path) -> None:
     assert asked.scenario == "smoke-default"
     assert asked.mode == "clean"
     assert asked.duration >= 30
-    assert asked.connect_rate == 200
+    assert asked.connect_rate == 1000
     assert asked.runs_dir == str(tmp_path / "runs")
     assert asked.workload["users"] == 1000
     assert from_dict(asked.as_dict()) == asked

@@ -8,6 +8,7 @@ from __future__ import annotations
 import math
 from collections import defaultdict
 from collections.abc import Collection, Mapping, Sequence
+from itertools import accumulate
 from pathlib import Path
 from statistics import fmean
 from typing import Any
@@ -70,6 +71,9 @@ PROFILES: Mapping[str, Kind] = {
 }
 FUNCTIONS, MINOR = 3, 0.1
 """How many functions are named, and below which share of the largest change none is."""
+EXPLAINED = 0.5
+"""No more are named once they add up to this share of the whole change. Among the many other
+functions, some always differ by chance."""
 MOVED: tuple[Change, ...] = ("worse", "better")
 
 Sides = tuple[Sequence[Run], Sequence[Run]]
@@ -210,8 +214,11 @@ def _functions(row: Row, base: Opened, head: Opened) -> tuple[str, ...]:
     moved = [function for function in grown if direction * grown[function] > max(0.0, least)]
     # Profiles are samples, so a large function differs by more than a small one just by chance.
     moved.sort(key=lambda function: (-abs(grown[function]) / math.sqrt(level[function]), function))
+    whole = abs((row.comparison.shift or 0.0) * fmean(known(row.comparison.control) or [0.0]))
+    explained = accumulate(abs(grown[function]) for function in moved)
+    count = min(FUNCTIONS, 1 + sum(part < EXPLAINED * whole for part in explained))
     unit, mark = signals.catalogue()[row.signal]["unit"], "+" if direction > 0 else "-"
-    return tuple(f"{names[f]} {mark}{show(abs(grown[f]), unit)}" for f in moved[:FUNCTIONS])
+    return tuple(f"{names[f]} {mark}{show(abs(grown[f]), unit)}" for f in moved[:count])
 
 
 def _per_message(signal: str, run: Run, bundle: Bundle) -> list[tuple[str, str, float]]:

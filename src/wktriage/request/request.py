@@ -37,7 +37,10 @@ MIN_DURATION = 5  # s: half of the interval at which the simulator publishes its
 MAX_DURATION = 86_000  # s: the simulator stops after 24 h
 MAX_PORT = 65535
 MAX_PROFILE_SECONDS = 300
-DEFAULT_CONNECT_RATE = 200  # users/s: three nodes on two cores take this without an error
+DEFAULT_PROFILE_SECONDS = 6  # enough to find the planted defects in measurements/
+DEFAULT_CONNECT_RATE = 1000
+"""Users per second, at most: the simulator connects one after the other, so a slower cluster sets
+the pace. Three nodes on two cores take this without an error."""
 SIMULATOR_RATE = "simulator"
 """The connect_rate that keeps the simulator's own setting, as older runs did by default."""
 TEXTS = frozenset(
@@ -340,7 +343,7 @@ class Asked:
         elsewhere = bool(self.hosts) and not any(host.local for host in self.hosts)
         named = "host_dir" if "host_dir" in self.values else "runs_dir"
         profile = self.choice("profile", PROFILES, "after")
-        seconds = self.integer("profile_seconds", 10, 0, MAX_PROFILE_SECONDS)
+        seconds = self.integer("profile_seconds", DEFAULT_PROFILE_SECONDS, 0, MAX_PROFILE_SECONDS)
         return {
             "project": self._text("stack_project", project, ProjectName),
             "port_offset": self.integer("port_offset", 0, 0, MAX_PORT),

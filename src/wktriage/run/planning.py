@@ -14,12 +14,11 @@ from wktriage.core.git import GitState, git_state
 from wktriage.request import scenarios
 from wktriage.request import workload as workloads
 from wktriage.request.code import CLEAN_DIFF
-from wktriage.request.request import Request, new_bundle_id
+from wktriage.request.request import DEFAULT_PROFILE_SECONDS, Request, new_bundle_id
 from wktriage.run.baseline import BASELINE_SCENARIO
 from wktriage.stack import drivers
 
 BASELINE_SECONDS = 30
-BASELINE_PROFILE_SECONDS = 6  # enough to find the planted defects in measurements/
 SETUP_SECONDS = 20.0  # to start and stop three nodes and to judge them, on two cores
 SHIPPED_CONNECT_RATE = 10.0  # users/s, docker/sim/dev-sim.yaml of WuKongIM
 READINESS_SECONDS = 120.0  # the simulator's own readiness_timeout
@@ -49,7 +48,7 @@ def baseline_request(request: Request) -> Request:
         request,
         scenario=BASELINE_SCENARIO,
         duration=BASELINE_SECONDS,
-        profile_seconds=min(request.profile_seconds, BASELINE_PROFILE_SECONDS),
+        profile_seconds=min(request.profile_seconds, DEFAULT_PROFILE_SECONDS),
         mode="clean",
         workload=scenarios.effective_workload(BASELINE_SCENARIO, {}),
         data_root=str(data_root / "baseline" if request.mode == "accumulated" else data_root),
