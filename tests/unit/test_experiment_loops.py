@@ -332,6 +332,7 @@ def test_the_commit_that_changed_a_cost_is_named_without_an_expectation(
     assert (ended["outcome"], ended["ending"]["exit_code"]) == ("named", 0)
     assert f"{repository.commits[6][:12]} commit6" in ended["ending"]["message"]
     assert len(lab.ran) <= 5 * 4
+    assert all(run["code"][:12] in str(ended["outcome_lines"]) for run in lab.ran)
     lab.shows = costs_of(lab, repository, since=9)
     ended = lab.play("bisect", case="nothing-changed", **asked)
     assert (ended["outcome"], ended["ending"]["exit_code"]) == ("like_good", 3)

@@ -93,7 +93,11 @@ def answer_lines(case: Case, answer: Answer | None = None) -> list[tuple[str, st
         lines += [("outcome", answer.why), *(("found", text) for text in answer.details)]
     if place := document.place:
         lines.append(("tried", f"{place.variable}: {place.outcome or 'under way'}"))
-    lines += [("compared", comparison.method(each)) for each in document.comparisons[-1:]]
+    for compared in document.comparisons:
+        outcome = compared.result.outcome.replace("_", " ")
+        brief = f"{compared.head[:12]} with {compared.base[:12]}: {outcome}"
+        alone = len(document.comparisons) == 1
+        lines.append(("compared", comparison.method(compared) if alone else brief))
     for run in document.runs:
         category = run.category.replace("_", " ")
         lines.append(("run", f"{run.what}: {category} ({run.bundle.bundle_id})"))
