@@ -317,16 +317,16 @@ def test_the_function_behind_a_real_change_is_named(
 
 @pytest.mark.parametrize(("change", "count"), [(0.001, 1), (100, changes.FUNCTIONS)])
 def test_no_more_functions_are_named_than_it_takes_to_explain_a_change(
-    tmp_path: Path, change: float, count: int
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, change: float, count: int
 ) -> None:
+    monkeypatch.setattr(changes, "MINOR", 0.0)  # the planted function dwarfs all others
     bundles = (Bundle.open(recorded(name)) for name in ("healthy", "regexp"))
     base, head = ([changes.measured(bundle, judge(bundle), "")] * 2 for bundle in bundles)
     (row,) = (r for r in changes.rows((base, head), together=True) if r.signal == "cost_cpu")
     row = replace(row, comparison=replace(row.comparison, shift=change))
     case = Case.create(tmp_path, "Worse?", Subject())
     (row,) = changes.publish(case, Answer("worse", ""), "", (base, head), [row], tmp_path)
-    assert 1 <= len(row.functions) <= count
-    assert (len(row.functions) > 1) is (count > 1)
+    assert len(row.functions) == count
 
 
 def test_a_run_without_cpu_profiles_does_not_clear_a_function(tmp_path: Path) -> None:
