@@ -61,8 +61,8 @@ RANK_ALPHA = 0.01
 """The level for a change between runs in turn: five runs of each side that don't overlap."""
 
 BUSY_SCATTER = 0.11
-"""How much the latency of equal builds differs on a busy host, where work waits for a CPU. Their
-costs differ no more than on a quiet one (docs/measurements.md)."""
+"""The least scatter of the latency on a busy host, where work waits for a CPU. Equal builds
+differed by 6 to 11 % there, and their costs no more than on a quiet one."""
 
 PROFILES: Mapping[str, Kind] = {
     "cost_cpu": "cpu",
