@@ -27,9 +27,7 @@ from pathlib import Path
 NETWORK = "10.213.{}.{}"
 SSHD = "/usr/sbin/sshd"
 START_SECONDS = 20.0
-STARTUP = (
-    Path(__file__).resolve().parents[1] / "src/wktriage/plugin_support/startup/sitecustomize.py"
-)
+STARTUP = Path(__file__).resolve().parent / "startup/sitecustomize.py"
 
 SSHD_CONFIG = """\
 ListenAddress {address}

@@ -23,7 +23,6 @@ requirements:
 """
 
 import contextlib
-import ctypes
 import os
 import shutil
 import signal
@@ -43,7 +42,7 @@ from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.json_files import read_object
 from wktriage.core.terminal import visible
 from wktriage.plugin_support import console, headings, inventories
-from wktriage.plugin_support.result_file import RESULT_FILE, update_result
+from wktriage.plugin_support.result_file import update_result
 from wktriage.run.record import RunPaths, interrupt
 
 #: Tasks that only lead to others, and may be skipped with them.
@@ -52,7 +51,6 @@ DEBUG_ACTIONS = ("debug", "ansible.builtin.debug")
 #: Tasks that take at least this many seconds get their own line.
 SLOW_TASK_S = 2.0
 STACK_GROUP = "wk_stack"
-PR_SET_PDEATHSIG = 1
 
 
 def place_of(task: Any) -> tuple[list[str], str]:
@@ -64,25 +62,6 @@ def place_of(task: Any) -> tuple[list[str], str]:
         state = state or item.vars.get("stack_state")
         item = getattr(item, "_parent", None)
     return roles, str(state or Path(task.get_path()).stem)
-
-
-def tie_to_controller() -> None:
-    """Have Linux end the processes of tasks together with this one.
-
-    Otherwise, if the controller is killed, its task goes on using a stack that is being removed.
-    This process itself is interrupted if the ``wktriage`` that started it is killed.
-    """
-    try:
-        prctl = ctypes.CDLL(None).prctl
-    except (AttributeError, OSError):
-        return
-    if RESULT_FILE in os.environ:
-        prctl(PR_SET_PDEATHSIG, int(signal.SIGINT))
-
-    def tie() -> None:
-        prctl(PR_SET_PDEATHSIG, int(signal.SIGTERM))
-
-    os.register_at_fork(after_in_child=tie)
 
 
 class CallbackModule(DefaultCallback):
@@ -148,7 +127,6 @@ class CallbackModule(DefaultCallback):
     # -- events --------------------------------------------------------------------------------
 
     def v2_playbook_on_start(self, playbook: Any) -> None:
-        tie_to_controller()
         for signum in (signal.SIGINT, signal.SIGTERM):
             signal.signal(signum, partial(self._interrupt, signal.getsignal(signum)))
         self._default("v2_playbook_on_start", playbook)

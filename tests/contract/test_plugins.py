@@ -26,8 +26,17 @@ def imports(path: Path) -> set[str]:
 
 DOCUMENTED = sorted(
     {p.stem for p in ROOT.glob("plugins/modules/wk*")}
-    | {p.stem for p in ROOT.glob("plugins/action/*.py")} - {"__pycache__"}
+    | {p.stem for p in ROOT.glob("plugins/action/*.py")} - {"wk_on_host"}
 )
+
+
+def test_every_module_runs_through_an_action_that_ends_with_the_playbook() -> None:
+    runtime = yaml.safe_load((ROOT / "meta/runtime.yml").read_text("utf-8"))
+    modules, actions = (
+        {path.stem for path in ROOT.glob(f"plugins/{kind}/*.py")} for kind in ("modules", "action")
+    )
+    route = {"action_plugin": "wukongim.triage.wk_on_host"}
+    assert runtime["plugin_routing"]["modules"] == dict.fromkeys(modules - actions, route)
 
 
 @pytest.mark.parametrize("name", DOCUMENTED)

@@ -46,14 +46,19 @@ def test_a_controller_that_is_ended(program: str, number: int, why: str, tmp_pat
     mark = f"WKTRIAGE_DISTURBED={stack}"
     given = ("-i", "replay", *extra(runs_dir=runs, stack_project=stack))
     shorter = extra(incident="baseline", duration=8, profile_seconds=0)
+    command = ["wktriage", "triage", *given]
+    if number == signal.SIGKILL and program == "ansible-playbook":
+        # Without our callback, which wktriage would always use.
+        command = [program, "triage.yml", "-i", "inventory/replay", *given[2:]]
     with (tmp_path / "log").open("wb") as out:
         run = subprocess.Popen(
-            [Path(sys.executable).with_name("wktriage"), "triage", *given, *shorter],
+            [Path(sys.executable).with_name(command[0]), *command[1:], *shorter],
+            cwd=programs.ROOT,
             stdin=subprocess.DEVNULL,
             stdout=out,
             stderr=subprocess.STDOUT,
             start_new_session=True,
-            env={**os.environ, "WKTRIAGE_DISTURBED": stack},
+            env={**os.environ, "WKTRIAGE_DISTURBED": stack, "ANSIBLE_STDOUT_CALLBACK": "default"},
         )
     try:
         until(lambda: run.poll() is not None or [*runs.glob(".work/*/collector/*/pid")], 90)

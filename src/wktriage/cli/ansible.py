@@ -13,11 +13,13 @@ from collections.abc import Sequence
 from configparser import ConfigParser
 from configparser import Error as ConfigError
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 from ansible.config.manager import find_ini_config_file
 
+from wktriage.core import cleanup, user_environment
 from wktriage.core.errors import InfraError
 from wktriage.core.json_files import read_object
 from wktriage.core.paths import PROJECT, cache_dir
@@ -57,7 +59,7 @@ def run_playbook(playbook: str, options: Sequence[str] = ()) -> Outcome:
         result = Path(private) / "result.json"
         sys.stdout.flush()
         program = str(Path(sys.executable).with_name("ansible-playbook"))
-        env = {**environment(private), RESULT_FILE: str(result)}
+        env = user_environment.noted({**environment(private), RESULT_FILE: str(result)})
         try:
             rc = _run_interruptibly([program, *options, str(PROJECT / playbook)], env)
         except OSError as exc:
@@ -94,7 +96,9 @@ def _run_interruptibly(argv: Sequence[str], env: dict[str, str]) -> int:
     previous = {number: signal.signal(number, interrupt) for number in INTERRUPTIONS}
     previous[signal.SIGALRM] = signal.signal(signal.SIGALRM, kill)
     try:
-        ansible = subprocess.Popen(argv, env=env)
+        # Ansible is interrupted if this process is killed.
+        tie = partial(cleanup.signal_after_parent, os.getpid(), signal.SIGINT)
+        ansible = subprocess.Popen(argv, env=env, preexec_fn=tie)  # noqa: PLW1509 (no threads here)
         if interrupted:
             ansible.send_signal(signal.SIGINT)
         rc = ansible.wait()

@@ -6,12 +6,17 @@ shell that waits for a pipe to close, which happens however this process ends.
 
 from __future__ import annotations
 
+import ctypes
 import os
+import signal
 import subprocess
+import sys
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 from pathlib import Path
+
+PR_SET_PDEATHSIG = 1
 
 _OUTER_PIPES: ContextVar[tuple[int, ...]] = ContextVar("outer_pipes", default=())
 
@@ -46,3 +51,14 @@ def afterwards(script: str, *arguments: str | Path) -> Iterator[int]:
 def process_group() -> AbstractContextManager[int]:
     """Yield a new process group, whose processes are killed when the block or this process ends."""
     return afterwards("kill -s KILL 0")
+
+
+def signal_after_parent(parent: int, number: signal.Signals) -> None:
+    """Have this process signalled when its parent, which has this pid, ends or has ended.
+
+    Only Linux can do the first. It lasts through ``exec``, and children don't inherit it.
+    """
+    if sys.platform == "linux":
+        ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, int(number))
+    if os.getppid() != parent:
+        signal.raise_signal(number)

@@ -20,7 +20,7 @@ from pathlib import Path
 import msgspec
 
 from wktriage.bundle.redaction import HIDDEN, redact_output, redact_text
-from wktriage.core import cleanup, git
+from wktriage.core import cleanup, git, user_environment
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.json_files import parse_object
 
@@ -208,7 +208,7 @@ def _attempt(
             stdin=subprocess.DEVNULL,
             stdout=output,
             stderr=subprocess.STDOUT,
-            env={**os.environ, **environment},
+            env={**user_environment.original(), **environment},
             process_group=group,
             check=False,
         )

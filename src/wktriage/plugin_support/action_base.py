@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-import os
+import multiprocessing
 import shlex
 import shutil
+import signal
 import sys
 from abc import abstractmethod
 from collections.abc import Mapping
@@ -18,6 +19,7 @@ from ansible.plugins import loader
 from ansible.plugins.action import ActionBase
 
 from wktriage.bundle.redaction import redact_text
+from wktriage.core import cleanup
 from wktriage.core.commands import runnable
 from wktriage.core.errors import TriageError
 from wktriage.core.garbage import collect_rarely
@@ -67,20 +69,27 @@ REQUEST: dict[str, Any] = {"type": "dict", "required": True}
 """Argument of plugins that work on a run: the request that role preflight checked."""
 
 
-def _prepare_for_tasks() -> None:
-    """Load once what each task would load again: Ansible forks a process for each task and host."""
-    collect_rarely()
+def _import_for_tasks() -> None:
+    """Import once what each task would import again: Ansible forks a process for each."""
     import_module("jsonschema")
-    # Asking for one loads all that are built in.
+    # Asking for one imports all that are built in.
     loader.filter_loader.get("bool")
     loader.test_loader.get("truthy")
-    # Local tasks inherit this, and then don't compile Ansible's modules again and again.
-    search_path = (os.environ.get("PYTHONPATH"), str(Path(__file__).with_name("startup")))
-    os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, search_path))
 
 
 if context.CLIARGS:
-    _prepare_for_tasks()
+    _import_for_tasks()
+
+
+def enter_task() -> None:
+    """Set up the process that Ansible has forked for one of our tasks, and no other.
+
+    It ends with the playbook's process: otherwise it would go on using a stack that the guard of
+    the run is removing.
+    """
+    if playbook := multiprocessing.parent_process():
+        cleanup.signal_after_parent(playbook.pid or 0, signal.SIGTERM)
+        collect_rarely()
 
 
 class TriageAction(ActionBase):  # type: ignore[misc]
@@ -100,6 +109,7 @@ class TriageAction(ActionBase):  # type: ignore[misc]
 
     def run(self, tmp: Any = None, task_vars: Any = None) -> dict[str, Any]:
         """Check the arguments and act. A TriageError fails the task, without a traceback."""
+        enter_task()
         do_without_account()
         super().run(tmp, task_vars)
         arguments: dict[str, Any] = {}

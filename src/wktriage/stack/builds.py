@@ -19,7 +19,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from wktriage.bundle.redaction import redact_output
-from wktriage.core import cleanup, git, private_files
+from wktriage.core import cleanup, git, private_files, user_environment
 from wktriage.core.errors import UsageError
 from wktriage.core.terminal import visible
 from wktriage.request.code import COMMAND, Code
@@ -132,7 +132,7 @@ def _run(code: Code, worktree: Path, directory: Path, seconds: float) -> tuple[s
                 status = subprocess.call(
                     ["/bin/sh", "-c", code.command],
                     cwd=worktree,
-                    env={**os.environ, **environment},
+                    env={**user_environment.original(), **environment},
                     stdin=subprocess.DEVNULL,
                     stdout=tail.stdin,
                     stderr=subprocess.STDOUT,

@@ -1,7 +1,8 @@
-"""Halves the CPU time of a task on the controller's own machine; see action_base.
+"""Halves the CPU time of a module in the test suite, which puts this folder on PYTHONPATH.
 
 Ansible's modules and our host programs arrive as zip files, whose code Python compiles at each
 start, twice. Here it is cached by its content. The arguments of a task are not in these files.
+It patches a private function of zipimport, so it is never shipped.
 Python 3.8, standard library only.
 """
 
@@ -20,7 +21,7 @@ def _cached(path: str, source: bytes) -> object:
     file = f"{CACHE}/{_imp.source_hash(sys.hexversion, source).hex()}.{sys.flags.optimize}.pyc"
     try:
         with open(file, "rb") as stored:
-            code = marshal.loads(stored.read())  # noqa: S302 (as trusted as this file's own .pyc)
+            code = marshal.loads(stored.read())
     except (OSError, EOFError, ValueError):
         code = _compile(path, source)
         if not sys.dont_write_bytecode:
