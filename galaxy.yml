@@ -34,6 +34,7 @@ build_ignore:
   - skills
   - src
   - tests/[!s]*
+  - tests/s[!a]*
   - tests/*.py
   - tools
   - triage.yml
