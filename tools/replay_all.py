@@ -8,13 +8,14 @@ node differs.
 
 from __future__ import annotations
 
-import json
 import os
 import subprocess
 import sys
 import tempfile
 from pathlib import Path
 
+from wktriage.diagnosis import verdict_files
+from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.verdict import verdict_of
 from wktriage.incidents import library
 
@@ -29,21 +30,23 @@ def main(names: list[str]) -> int:
     for incident in chosen:
         with tempfile.TemporaryDirectory() as directory:
             where = Path(directory)
-            recorded = dict(verdict_of(library.unpack(incident, where / "recorded")))
+            recorded = verdict_of(library.unpack(incident, where / "recorded"))
             argv = [str(Path(sys.executable).with_name("wktriage")), "triage"]
             argv += ["-i", "inventory/replay", "-e", f"incident={incident.bundle}"]
             argv += ["-e", f"runs_dir={where}/runs", "-e", f"stack_project=replay-{os.getpid()}"]
             done = subprocess.run(argv, cwd=ROOT, capture_output=True, text=True, check=False)
-            bundle = next((p.parent for p in (where / "runs").glob("*/verdict.json")), None)
-            replayed = json.loads((bundle / "verdict.json").read_text()) if bundle else {}
-            keys = ("category", "nodes")
-            same = all(recorded[k] == replayed.get(k) for k in keys)
+            file = next((where / "runs").glob("*/verdict.json"), None)
+            before, after = _result(recorded), _result(verdict_files.read(file)) if file else ()
+            same = before[:2] == after[:2]
             different += not same
-            both = {k: (recorded[k], replayed.get(k)) for k in (*keys, "confidence")}
-            if bundle is None:
+            if file is None:
                 print(done.stdout[-2000:], done.stderr[-2000:], file=sys.stderr)
-            print("same" if same else "DIFFERENT", incident.bundle, json.dumps(both), flush=True)
+            print("same" if same else "DIFFERENT", incident.bundle, before, after, flush=True)
     return different
+
+
+def _result(verdict: Verdict) -> tuple[object, ...]:
+    return verdict["category"], verdict["nodes"], verdict["confidence"]
 
 
 if __name__ == "__main__":

@@ -38,7 +38,8 @@ class ActionModule(TriageAction):
         ours = runs_dir(arguments["runs_dir"])
         path = run_path(arguments["bundle"], ours)
         out = verdict_files.target(path, Path(arguments["out"]) if arguments["out"] else None, ours)
-        verdict, summary = arguments["verdict"], arguments["summary"]
+        verdict = verdict_files.from_variable(arguments["verdict"], "the argument verdict")
+        summary = arguments["summary"]
         data = summary.encode("utf-8", errors="backslashreplace")
         current = (
             all((out / name).is_file() for name in NAMES)

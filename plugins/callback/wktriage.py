@@ -39,8 +39,8 @@ from ansible.plugins.callback.default import CallbackModule as DefaultCallback
 
 from wktriage.core import topology
 from wktriage.core.errors import InfraError, UsageError
-from wktriage.core.json_files import read_object
 from wktriage.core.terminal import visible
+from wktriage.diagnosis import verdict_files
 from wktriage.plugin_support import console, headings, inventories
 from wktriage.plugin_support.result_file import update_result
 from wktriage.run.record import RunPaths, interrupt
@@ -77,7 +77,7 @@ class CallbackModule(DefaultCallback):
         self._phase = ""
         self._task: Any = None
         self._live = False
-        self._verdict: dict[str, Any] = {}
+        self._report: dict[str, Any] = {}
         self._outcome: dict[str, Any] = {}
         self._hidden = False
         self._broken = False
@@ -226,13 +226,13 @@ class CallbackModule(DefaultCallback):
             for line in console.extension_lines(self._outcome["outcome_lines"], self._stack or {}):
                 self._say(line)
             self._say(f"case:     {self._outcome['case_file']!s}")
-        elif self._verdict:
+        elif self._report:
             self._show_verdict()
         failed = sorted(h for h in stats.processed if stats.failures.get(h) or stats.dark.get(h))
-        if failed and (self._broken or not self._verdict):
+        if failed and (self._broken or not self._report):
             self._head(f"failed on {', '.join(failed)}", constants.COLOR_ERROR)
         elif failed:
-            self._head(f"done, and not healthy: {self._verdict['msg']}", None)
+            self._head(f"done, and not healthy: {self._report['msg']}", None)
         else:
             self._head("done", constants.COLOR_OK)
 
@@ -312,7 +312,7 @@ class CallbackModule(DefaultCallback):
         if result.get("outcome_lines"):
             self._outcome = dict(result)
         if result.get("verdict_file") and not self._hidden:
-            self._verdict = dict(result)
+            self._report = dict(result)
 
     @staticmethod
     def _width() -> int:
@@ -326,18 +326,18 @@ class CallbackModule(DefaultCallback):
         self._say("\n".join(shown), color)
 
     def _show_verdict(self) -> None:
-        verdict = read_object(Path(str(self._verdict["verdict_file"]))) or {}
-        healthy = verdict.get("category") == "healthy"
+        verdict = verdict_files.read(Path(str(self._report["verdict_file"])))
+        healthy = verdict["category"] == "healthy"
         color = constants.COLOR_OK if healthy else constants.COLOR_CHANGED
-        source = self._verdict.get("source", ())
+        source = self._report.get("source", ())
         self._box("verdict", console.verdict_lines(verdict, self._width(), source), color)
         # The next step after a replay needs a real cluster.
-        replayed = verdict.get("replay_of")
+        replayed = verdict["replay_of"]
         stack = console.checkout_options(verdict, self._checkout) if replayed else self._stack
         if command := console.command_lines(
             verdict, stack, self._runs[-1].bundle if self._runs else None
         ):
             self._say("\n".join(command))
         for name in ("report", "summary"):
-            if file := self._verdict.get(f"{name}_file"):
+            if file := self._report.get(f"{name}_file"):
                 self._say(f"{name + ':':<9} {file!s}")

@@ -7,7 +7,6 @@ Ansible doesn't evaluate what a filter returns, so text from evidence stays text
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
@@ -15,26 +14,29 @@ from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.manifest import LEFT
 from wktriage.core import paths
+from wktriage.diagnosis import verdict_files
+from wktriage.diagnosis.document import Verdict
 from wktriage.experiment import case_view
 from wktriage.incidents.run_names import run_path
 from wktriage.report import source
 from wktriage.report.summary import render
-from wktriage.run.verdicts import verdict_of
+from wktriage.run.verdicts import cached_verdict
 
 
-def classify(run: str, runs_dir: str = "") -> Mapping[str, Any]:
+def classify(run: str, runs_dir: str = "") -> Verdict:
     with opened(run_path(run, paths.runs_dir(runs_dir))) as directory:
-        return verdict_of(directory)
+        return cached_verdict(directory)
 
 
 def summary(
-    verdict: Mapping[str, Any],
+    value: object,
     template: str = "",
     run: str = "",
     runs_dir: str = "",
     link_cases: bool = False,
     checkout: str = "",
 ) -> str:
+    verdict = verdict_files.from_variable(value, "the input of the filter summary")
     cases, left, code = [], None, source.NO_SOURCE
     if run:
         runs = paths.runs_dir(runs_dir)

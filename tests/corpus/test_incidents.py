@@ -5,7 +5,6 @@ from __future__ import annotations
 import functools
 import random
 from pathlib import Path
-from typing import Any
 
 import pytest
 from tests.corpus.test_findings import EXPLAINED
@@ -17,10 +16,10 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.citations import verify_citation
 from wktriage.bundle.redaction import redact_tree
 from wktriage.cli.commands.verify import citations
-from wktriage.core import schemas
+from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import LIKELY
 from wktriage.diagnosis.verdict import verdict_of
-from wktriage.diagnosis.verdict_files import dump
+from wktriage.diagnosis.verdict_files import decode, dump
 from wktriage.incidents import library
 
 ROOT = Path(__file__).resolve().parents[2] / "incidents"
@@ -36,7 +35,7 @@ BEYOND_PLAIN = ("s20261124-11", "quotaall")
 
 
 @functools.cache
-def judged(name: str) -> dict[str, Any]:
+def judged(name: str) -> Verdict:
     """Return the verdict of an incident as it was recorded, its citations checked."""
     path = recorded(name)
     verdict, bundle = verdict_of(path), Bundle.open(path)
@@ -44,7 +43,7 @@ def judged(name: str) -> dict[str, Any]:
     return verdict
 
 
-def check(name: str, verdict: dict[str, Any], layout: str = "") -> None:
+def check(name: str, verdict: Verdict, layout: str = "") -> None:
     """Compare a verdict with the label, and with the cause that is known from this incident."""
     case = CASES[name]
     assert case.accepts(verdict["category"])
@@ -58,7 +57,7 @@ def check(name: str, verdict: dict[str, Any], layout: str = "") -> None:
 def test_verdict_is_right_cited_and_proposes_a_command(name: str) -> None:
     verdict = judged(name)
     check(name, verdict)
-    schemas.validate("verdict", verdict)
+    decode(verdict, name)
     label, places = LABELS[name], verdict["code_locations"]
     accused = [place for place in places if place["is_cause"]]
     if label.functions or label.error:

@@ -12,7 +12,9 @@ from unittest import mock
 
 from msgspec.structs import replace
 from tests.unit.experimentlab import StandIn
+from tests.unit.verdictfakes import verdict_with
 
+from wktriage.diagnosis.document import Verdict
 from wktriage.run import baseline
 from wktriage.run.record import RunPaths
 
@@ -35,7 +37,7 @@ INPUTS: dict[str, Any] = {
     "connect_rate": None,
     "profiled": "after",
 }
-HEALTHY = {"category": "healthy"}
+HEALTHY = verdict_with(category="healthy")
 
 
 def bundle(runs: Path, at: str = "11", **changes: Any) -> Path:
@@ -86,12 +88,12 @@ def gate(
     (work / "stack.json").write_text(json.dumps(STACK))
     driver = SimpleNamespace(own_baseline=lambda _: own, runs_baselines=runs_baselines)
 
-    def judge(path: Path) -> dict[str, Any]:
-        return {"category": recorded if path == own else categories[path], "signals": values}
+    def judge(path: Path) -> Verdict:
+        return verdict_with(category=recorded if path == own else categories[path], signals=values)
 
     with (
         mock.patch.object(baseline.drivers, "named", return_value=driver),
-        mock.patch.object(baseline, "verdict_of", judge),
+        mock.patch.object(baseline, "cached_verdict", judge),
         mock.patch("time.time", return_value=NOW),
     ):
         return baseline.gate(request, STACK["boot_id"], ran)

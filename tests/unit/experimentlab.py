@@ -13,11 +13,13 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from tests.unit.verdictfakes import verdict_with
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import Signal, SignalSet
 from wktriage.core.times import iso, parse_time
 from wktriage.diagnosis import signals as catalogue_of
+from wktriage.diagnosis.document import Verdict
 from wktriage.experiment import case as cases
 from wktriage.experiment import case_view, investigate, runner, validation, variables
 from wktriage.experiment.bench import BETWEEN_SECONDS, Bench
@@ -238,7 +240,7 @@ class Lab:
             self.monkeypatch.setattr(module, "judge", self.judge)
         for module in (runner, baselines):
             self.monkeypatch.setattr(
-                module, "verdict_of", lambda path: self.judge(Bundle.open(path))
+                module, "cached_verdict", lambda path: self.judge(Bundle.open(path))
             )
         self.monkeypatch.setattr(
             catalogue_of, "compute", lambda bundle: signals(**self._signals(bundle.bundle_id))
@@ -248,19 +250,22 @@ class Lab:
         numbers = itertools.count()
         self.monkeypatch.setattr(secrets, "token_hex", lambda size: f"{next(numbers):0{2 * size}x}")
 
-    def judge(self, bundle: Bundle) -> dict[str, Any]:
+    def judge(self, bundle: Bundle) -> Verdict:
         """Return the verdict on a bundle."""
         shown = self.seen.get(bundle.bundle_id, {})
         sent = shown.get("achieved_rate_ratio", 1.0 if "cost_cpu" in shown else 0.5)
         healthy = sent >= 0.95 and not shown.get("recv_errors")
         category = "healthy" if healthy else self.verdict["category"]
         verdict = {**self.verdict, "category": shown.get("category", category)}
-        verdict["signals"] = {name: {"value": value} for name, value in shown.items()}
+        verdict["signals"] = {
+            name: {"value": value} for name, value in shown.items() if name != "hard_stops"
+        }
         if healthy:
             verdict["code_locations"] = [
                 {**p, "is_cause": False} for p in verdict["code_locations"]
             ]
-        return verdict | {"bundle": bundle.bundle_id, "hard_stops": shown.get("hard_stops", [])}
+        verdict |= {"bundle": bundle.bundle_id, "hard_stops": shown.get("hard_stops", [])}
+        return verdict_with(**verdict)
 
     def _signals(self, bundle_id: str) -> dict[str, Any]:
         known = catalogue_of.catalogue()
@@ -336,7 +341,7 @@ def refusals(
         after = changed(after, path, value)
     run = validation.Control(
         bundle(lab.root / "runs", "control", before, baseline=baseline, data_bytes_at_start=data),
-        {**VERDICT, "next_experiment": {}, **verdict},
+        verdict_with(**{**VERDICT, "next_experiment": {}, **verdict}),
         signals(achieved_rate_ratio=0.5),
     )
     registration = registered(variable=one, **(plan or {}))

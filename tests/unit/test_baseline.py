@@ -20,7 +20,7 @@ Judge = Callable[[Path], Mapping[str, Any]]
 
 def look(runs: Path, judge: Judge = lambda _: HEALTHY, **stack: Any) -> Path | None:
     with (
-        mock.patch.object(baseline, "verdict_of", judge),
+        mock.patch.object(baseline, "cached_verdict", judge),
         mock.patch("time.time", return_value=NOW),
     ):
         found = find_baseline(runs, {**STACK, **stack})
@@ -29,7 +29,7 @@ def look(runs: Path, judge: Judge = lambda _: HEALTHY, **stack: Any) -> Path | N
 
 def twin(runs: Path, judge: Judge = lambda _: HEALTHY) -> Path | None:
     with (
-        mock.patch.object(baseline, "verdict_of", judge),
+        mock.patch.object(baseline, "cached_verdict", judge),
         mock.patch("time.time", return_value=NOW),
     ):
         found = find_twin(runs, INPUTS, "sha256:a")

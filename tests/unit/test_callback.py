@@ -11,6 +11,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from tests.unit.verdictfakes import verdict_with
 
 from wktriage.run.record import BY_USER, RunPaths, interrupt
 
@@ -53,7 +54,7 @@ class ActionModule(ActionBase):
 
 @pytest.fixture
 def playbook(tmp_path: Path) -> Path:
-    (tmp_path / "verdict.json").write_text(json.dumps({"category": "send_path", "nodes": ["n2"]}))
+    (tmp_path / "verdict.json").write_text(json.dumps(verdict_with(nodes=["n2"])))
     (tmp_path / "action_plugins").mkdir()
     returns(tmp_path, verdict_file=str(tmp_path / "verdict.json"), failed=True, msg="n2 was paused")
     (tmp_path / "play.yml").write_text(PLAY)

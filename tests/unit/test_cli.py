@@ -10,6 +10,7 @@ from typing import Any
 import click
 import pytest
 from tests.incidents import wktriage
+from tests.unit.verdictfakes import verdict_with
 
 from wktriage.cli import main, playbooks
 from wktriage.cli.ansible import Outcome
@@ -142,7 +143,7 @@ def play(
         seen.update(extra_vars.read(options[1::2]))
         if category is not None:
             bundle.mkdir()
-            (bundle / "verdict.json").write_text(json.dumps({"category": category, "nodes": []}))
+            (bundle / "verdict.json").write_text(json.dumps(verdict_with(category=category)))
         return replace(ended, bundle=bundle)
 
     monkeypatch.setattr(playbooks, "run_playbook", playbook)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from tests.unit.verdictfakes import verdict_with
 
 from wktriage.plugin_support import console
 
@@ -34,7 +35,7 @@ STEP = {
 def test_the_command_of_the_next_step_is_one_line_that_can_be_run_here(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    verdict = {"category": "send_path", "next_experiment": STEP}
+    verdict = verdict_with(next_experiment=STEP)
     ours = tmp_path / ".venv" / "bin" / "wktriage"
     ours.parent.mkdir(parents=True)
     ours.write_text("#!/bin/sh\n")
@@ -56,12 +57,12 @@ def test_the_command_of_the_next_step_is_one_line_that_can_be_run_here(
 
 def test_a_command_on_old_data_says_which_data_it_goes_on_with() -> None:
     step = STEP | {"command": "wktriage triage -e mode=accumulated"}
-    verdict = {"category": "send_path", "next_experiment": step}
+    verdict = verdict_with(next_experiment=step)
     assert "data_root=DIR" in "\n".join(console.command_lines(verdict))
 
 
 def test_a_healthy_verdict_needs_no_step_and_gets_no_command() -> None:
-    verdict = {"category": "healthy", "next_experiment": STEP}
+    verdict = verdict_with(category="healthy", next_experiment=STEP)
     assert console.command_lines(verdict) == []
 
 

@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 from tests.unit.experimentlab import INPUTS, VERDICT, Lab, refusals
 from tests.unit.experimentlab import lab as lab
+from tests.unit.verdictfakes import verdict_with
 
 from wktriage.core.git import GitState
 from wktriage.core.paths import PROJECT
@@ -143,7 +144,7 @@ def test_one_bundle_never_allows_a_code_change(
     # A case comes to the same result.
     case = Case.create(lab.root, "Why?", Subject())
     verdict = {**VERDICT, "category": category, "component": component, "confidence": confidence}
-    case.keep("verdict.json", json.dumps(verdict).encode())
+    case.keep("verdict.json", json.dumps(verdict_with(**verdict)).encode())
     condition = verification.eligible(case, {})[0]
     assert (condition.met, component in condition.text) == (named, True)
 

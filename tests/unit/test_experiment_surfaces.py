@@ -12,6 +12,7 @@ import pytest
 from click.testing import CliRunner
 from tests.unit.experimentlab import INPUTS, Lab, bundle, changed
 from tests.unit.experimentlab import lab as lab
+from tests.unit.verdictfakes import verdict_with
 
 from wktriage.cli.main import group
 from wktriage.core.errors import UsageError
@@ -111,9 +112,7 @@ def test_prune_stops_at_a_case_that_cannot_be_read(tmp_path: Path) -> None:
 def test_runs_are_listed_newest_first_and_filtered(tmp_path: Path) -> None:
     shelved(tmp_path, "first", "2026-11-01T00:00:00Z")
     shelved(tmp_path, "second", "2026-11-02T00:00:00Z")
-    (tmp_path / "second" / "verdict.json").write_text(
-        json.dumps({"category": "healthy", "confidence": 0.9, "nodes": []})
-    )
+    (tmp_path / "second" / "verdict.json").write_text(json.dumps(verdict_with(category="healthy")))
     done = CliRunner().invoke(group, ["runs", "--runs-dir", str(tmp_path)])
     lines = done.output.splitlines()
     assert [line.split()[0] for line in lines] == ["run", "second", "first"]

@@ -18,7 +18,7 @@ from wktriage.bundle.readers import container_stats, prom, status
 from wktriage.cli.commands.verify import citations
 from wktriage.core import json_files
 from wktriage.diagnosis.verdict import judge
-from wktriage.diagnosis.verdict_files import dump
+from wktriage.diagnosis.verdict_files import decode, dump
 
 NO_NUMBERS = ("1e999", "NaN", "1" * 400, '"5"')
 COUNTERS = (*status.COUNTERS, "active_users")
@@ -37,7 +37,7 @@ def with_status(root: Path, field: str, text: str, *, rows: slice = slice(None))
 def judged(root: Path) -> dict[str, Any]:
     """Return a verdict that was computed, dumped and whose citations hold."""
     opened = Bundle.open(root)
-    verdict = json.loads(dump(judge(opened)))
+    verdict = decode(json.loads(dump(judge(opened))), "it")
     assert [w for c in citations(verdict) if (w := verify_citation(opened, c))] == []
     return dict(verdict)
 

@@ -6,6 +6,7 @@ from pathlib import Path
 from unittest import mock
 
 import pytest
+from tests.unit.verdictfakes import verdict_with
 
 from wktriage.diagnosis import verdict_files
 from wktriage.run import verdicts
@@ -17,7 +18,7 @@ from wktriage.run import verdicts
 def test_a_run_is_judged_once_until_something_changes(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, changed: str
 ) -> None:
-    run, failed = tmp_path / "run", {"category": "send_path"}
+    run, failed = tmp_path / "run", verdict_with(category="send_path")
     for file in (run / "status.jsonl", tmp_path / "rules/cause.yml"):
         file.parent.mkdir()
         file.touch()
@@ -25,7 +26,7 @@ def test_a_run_is_judged_once_until_something_changes(
     monkeypatch.setattr(verdicts.verdict, "verdict_of", judge)
     monkeypatch.setattr(verdicts, "RULES", [tmp_path / "rules"])
     monkeypatch.setattr(verdicts, "cache_dir", lambda: tmp_path / "cache")
-    verdict_files.write(run, verdicts.verdict_of(run))
-    assert (verdicts.verdict_of(run), judge.call_count) == (failed, 1)
-    (tmp_path / changed).write_text('{"category": "healthy"}')
-    assert (verdicts.verdict_of(run), judge.call_count) == (failed, 2)
+    verdict_files.write(run, verdicts.cached_verdict(run))
+    assert (verdicts.cached_verdict(run), judge.call_count) == (failed, 1)
+    (tmp_path / changed).write_bytes(verdict_files.dump(verdict_with(category="healthy")))
+    assert (verdicts.cached_verdict(run), judge.call_count) == (failed, 2)

@@ -18,11 +18,13 @@ from tests.contract.test_skill import SKILL, typed
 from tests.incidents import copied, recorded, wktriage
 from tests.repositories import commit, git
 from tests.unit.stackfakes import make_checkout
+from tests.unit.verdictfakes import verdict_with
 
 from wktriage.cli import playbooks
 from wktriage.cli.ansible import Outcome
 from wktriage.core import paths
 from wktriage.core.errors import UsageError
+from wktriage.diagnosis.document import Verdict
 from wktriage.experiment import options, runner
 from wktriage.experiment.bench import Bench
 from wktriage.incidents.run_names import run_path
@@ -132,8 +134,8 @@ def options_of(monkeypatch: pytest.MonkeyPatch, inventory: str, **given: Any) ->
     return stack_options(given)
 
 
-def verdict(command: str) -> dict[str, Any]:
-    return {"next_experiment": {"variable": "mode", "command": command}}
+def verdict(command: str) -> Verdict:
+    return verdict_with(next_experiment={"variable": "mode", "command": command})
 
 
 def test_the_next_look_is_at_the_same_cluster(

@@ -16,6 +16,7 @@ import pytest
 from tests.unit import bundlefakes
 from tests.unit.collectstack import Detached, Stack, until
 from tests.unit.test_topology import sample
+from tests.unit.verdictfakes import verdict_with
 
 from wktriage.bundle import assembly
 from wktriage.bundle.bundle import Bundle
@@ -32,14 +33,7 @@ RUN = bundlefakes.RUN | {
     "boot_id": "b",
     "project": "wktriage-unit-test",
 }
-FAILED = {
-    "breakdown": {"stages": []},
-    "category": "send_path",
-    "component": "node_process",
-    "nodes": ["wk-node2"],
-    "confidence": 0.9,
-    "reasons": [{"text": "it does not answer"}],
-}
+FAILED = verdict_with(component="node_process", nodes=["wk-node2"], confidence=0.9)
 
 
 @pytest.fixture
@@ -216,13 +210,13 @@ def test_a_refused_run_points_at_its_baseline(
     sample().write(baseline / "topology.json")
     (baseline / "manifest.json").write_text(json.dumps({"created": "2026-01-01T00:00:00.000Z"}))
     with monkeypatch.context() as patched:
-        patched.setattr(recovery, "verdict_of", lambda _b: FAILED)
+        patched.setattr(recovery, "cached_verdict", lambda _b: FAILED)
         recovery.refuse(paths, RUN, baseline, pid=os.getpid())
     reference = read(paths, "references/baseline.json")
     assert (reference["bundle_id"], reference["healthy"]) == (baseline.name, False)
     assert "refused by baseline" in read(paths, "manifest.json")["interrupted"]
     assert not paths.pending_file.exists()
-    assert recovery.verdict_of(paths.bundle)["category"] == "baseline_health"
+    assert recovery.cached_verdict(paths.bundle)["category"] == "baseline_health"
 
 
 @pytest.mark.parametrize(

@@ -18,7 +18,9 @@ from tests.unit.recorded import Scenario, at
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.citations import verify_citation
 from wktriage.bundle.readers import logs
+from wktriage.core.model import Citation
 from wktriage.diagnosis.breakdown import STAGES
+from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.verdict import judge
 from wktriage.report import breakdown, evidence, node_timeline, page, plots, rendering
 from wktriage.report.cited_lines import CitedLines
@@ -31,7 +33,7 @@ def p01() -> Path:
 
 
 @pytest.fixture(scope="module")
-def verdict(p01: Path) -> dict[str, Any]:
+def verdict(p01: Path) -> Verdict:
     return judge(Bundle.open(p01))
 
 
@@ -108,7 +110,7 @@ def test_unknown_is_never_shown_as_well(tmp_path: Path) -> None:
         assert said in text
 
 
-def test_replay_is_said_before_everything_else(p01: Path, verdict: dict[str, Any]) -> None:
+def test_replay_is_said_before_everything_else(p01: Path, verdict: Verdict) -> None:
     text = page.render(Bundle.open(p01), {**verdict, "replay_of": "<b>paused-node"})
     assert text.index("<strong>REPLAY</strong>") < text.index("<h1")
     assert "&lt;b&gt;paused-node" in text
@@ -178,7 +180,7 @@ def test_long_runs_keep_peaks_and_gaps_in_few_points() -> None:
 
 
 def test_baseline_figures_become_a_band_and_hostile_ones_none(
-    p01: Path, verdict: dict[str, Any], tmp_path: Path
+    p01: Path, verdict: Verdict, tmp_path: Path
 ) -> None:
     (tmp_path / "references").mkdir()
     (tmp_path / "env.txt").write_text("SCENARIO=x\n")
@@ -224,7 +226,7 @@ def test_figures_of_a_plot_are_there_as_text() -> None:
     assert "8 to 12 s" not in rows
 
 
-def test_the_cause_comes_first_in_the_table(verdict: dict[str, Any]) -> None:
+def test_the_cause_comes_first_in_the_table(verdict: Verdict) -> None:
     first, *others = evidence.causes(verdict)
     assert len(others) == len(verdict["causes"]) - 1
     assert first["result"] == "cause"
@@ -252,8 +254,8 @@ def test_every_link_and_citation_leads_into_the_page(shown: str, p01: Path) -> N
 
 def test_a_cited_series_shows_its_line_and_a_profile_its_stack(p01: Path) -> None:
     cited = CitedLines(Bundle.open(p01))
-    cited.add([{"file": "metrics/node1.prom", "series": "go_goroutines"}])
-    cited.add([{"file": "pprof/node1-cpu.pb.gz", "excerpt": "runtime.mallocgc"}])
+    cited.add([Citation("metrics/node1.prom", "", series="go_goroutines").as_dict()])
+    cited.add([Citation("pprof/node1-cpu.pb.gz", "", excerpt="runtime.mallocgc").as_dict()])
     marked = [passage.lines[passage.line or 0].split()[0] for passage in cited.read()]
     assert marked == ["go_goroutines", "runtime.mallocgc"]
 

@@ -8,10 +8,12 @@ from typing import Any
 
 import pytest
 from tests.repositories import commit, git
+from tests.unit.verdictfakes import verdict_with
 
 from wktriage import report
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.git import git_state
+from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.verdict import judge
 from wktriage.plugin_support import console
 from wktriage.report import source, verdict_text
@@ -52,19 +54,20 @@ def run_of(checkout: Path, revision: str = "") -> Bundle:
     return Bundle.open(root)
 
 
-def accusing(**fields: Any) -> dict[str, Any]:
+def accusing(**fields: Any) -> Verdict:
     place = {"kind": "lock", "function": "x/app.(*App).Send.func1", "file": FILE, "line": 5}
     place |= {"is_cause": True, "text": "Sends wait.", "error": None, "nodes": [], "citations": []}
-    return {"code_locations": [{**place, "callers": ["app.Caller (<img src=x>)"], **fields}]}
+    place |= {"share": 0.5, "per_message": None, "callers": ["app.Caller (<img src=x>)"]}
+    return verdict_with(code_locations=[{**place, **fields}])
 
 
-def logging(error: str) -> dict[str, Any]:
+def logging(error: str) -> Verdict:
     return accusing(kind="error", function="", file="app/send.go", error=error)
 
 
 def test_page_summary_and_terminal_have_the_line_that_ran_and_its_commit(checkout: Path) -> None:
     bundle = run_of(checkout)
-    verdict = {**judge(bundle), **accusing()}
+    verdict = {**judge(bundle), "code_locations": accusing()["code_locations"]}
     before = json.dumps(verdict)
     code = source.read(bundle, verdict, checkout)
     report.write_all(bundle, verdict, bundle.root, source=code)
@@ -147,7 +150,8 @@ def test_where_names_a_line_only_if_it_is_the_cause() -> None:
 
 @pytest.mark.parametrize("kind", ["heap_leak", "goroutine_leak"])
 def test_a_leak_has_an_impact(kind: str) -> None:
-    verdict = {"symptom": {"kind": "none", "shares": {"slow": 0.0}}, **accusing(kind=kind)}
+    verdict = accusing(kind=kind)
+    verdict["symptom"] |= {"kind": "none", "shares": {"slow": 0.0}}
     assert verdict_text.impact(verdict) not in ("none", "unknown")
 
 
@@ -161,12 +165,17 @@ def test_a_leak_has_an_impact(kind: str) -> None:
 )
 def test_missed_deliveries_have_an_impact(signal: str, value: float) -> None:
     symptom = {"kind": "deliveries", "shares": {"slow": 0.0}, "signs": [signal]}
-    assert "42" in verdict_text.impact({"symptom": symptom, "signals": {signal: {"value": value}}})
+    assert "42" in verdict_text.impact(
+        verdict_with(symptom=symptom, signals={signal: {"value": value}})
+    )
 
 
 def test_reports_keep_their_source_while_the_places_are_the_same(checkout: Path) -> None:
     bundle = run_of(checkout)
-    verdict, page = {**judge(bundle), **accusing()}, bundle.root / "report.html"
+    verdict, page = (
+        {**judge(bundle), "code_locations": accusing()["code_locations"]},
+        bundle.root / "report.html",
+    )
     report.write_all(bundle, verdict, bundle.root, source=source.read(bundle, verdict, checkout))
     first = page.read_text()
     report.write_all(bundle, verdict, bundle.root)

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import re
-from typing import Any
 
 import pytest
 from tests.incidents import recorded
 
+from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.verdict import verdict_of
 from wktriage.report import rendering, summary
 
@@ -44,7 +44,7 @@ def shape(text: str) -> dict[str, list[str]]:
 
 
 @pytest.fixture(scope="module")
-def verdicts() -> dict[str, dict[str, Any]]:
+def verdicts() -> dict[str, Verdict]:
     return {name: verdict_of(recorded(name)) for name in ("p01", "b01")}
 
 
@@ -74,7 +74,7 @@ def test_code_ends_where_its_text_does() -> None:
     assert rendering.code("main.f` @bob\n# x") == "`main.f' @bob # x`"
 
 
-def test_headings_and_fields_are_the_skills_own(verdicts: dict[str, dict[str, Any]]) -> None:
+def test_headings_and_fields_are_the_skills_own(verdicts: dict[str, Verdict]) -> None:
     for verdict in verdicts.values():
         text = summary.render(verdict)
         assert shape(text) == SHAPE
@@ -85,7 +85,7 @@ def test_headings_and_fields_are_the_skills_own(verdicts: dict[str, dict[str, An
     assert text.startswith("> **REPLAY** of the recorded incident p01")
 
 
-def test_hostile_text_stays_text_on_its_line(verdicts: dict[str, dict[str, Any]]) -> None:
+def test_hostile_text_stays_text_on_its_line(verdicts: dict[str, Verdict]) -> None:
     hostile = (
         "a\n## Injected\n<script>x</script> [l](http://h) `c` {{ 7*7 }} \x1b[31m " + "z" * 9999
     )
@@ -98,13 +98,13 @@ def test_hostile_text_stays_text_on_its_line(verdicts: dict[str, dict[str, Any]]
     assert max(map(len, text.splitlines())) < 2000
 
 
-def test_a_replay_says_so_first(verdicts: dict[str, dict[str, Any]]) -> None:
+def test_a_replay_says_so_first(verdicts: dict[str, Verdict]) -> None:
     text = summary.render({**verdicts["p01"], "replay_of": "p01"})
     assert text.startswith("> **REPLAY** of the recorded incident p01")
 
 
 def test_since_and_whole_citations_survive_many_long_reasons(
-    verdicts: dict[str, dict[str, Any]],
+    verdicts: dict[str, Verdict],
 ) -> None:
     cite = {"file": "metrics/node1.prom", "line": None, "series": 'm{class="timeout"}'}
     reasons = [{"rule": "r", "text": f"{n} " + "x" * 200, "citations": [cite]} for n in range(9)]

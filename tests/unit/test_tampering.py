@@ -83,6 +83,7 @@ def test_an_edited_verdict_is_found_out(bundle: Path) -> None:
         {"line": "x"},
         {"value": {"a": 1}},
         {"pointer": 7},
+        {"unknown key": 7},
     ],
 )
 def test_a_damaged_verdict_is_refused_in_words(how: dict[str, Any], bundle: Path) -> None:

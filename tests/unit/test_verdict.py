@@ -17,7 +17,7 @@ from wktriage.diagnosis import eligibility, next_experiment, settings, signals, 
 from wktriage.diagnosis.settings import Setting
 from wktriage.diagnosis.text import SentenceFormatter
 from wktriage.diagnosis.verdict import judge, verdict_of
-from wktriage.diagnosis.verdict_files import dump, write_verdict
+from wktriage.diagnosis.verdict_files import decode, dump, write
 from wktriage.request import knobs, scenarios
 
 RUN = signals_of_run()
@@ -279,8 +279,10 @@ def test_proposed_clean_run_leaves_the_old_data_alone() -> None:
 def test_empty_bundle_abstains_and_is_written_alike_anywhere(tmp_path: Path) -> None:
     root = write_bundle(tmp_path / "b")
     copy = Path(shutil.copytree(root, tmp_path / "elsewhere"))
-    first = write_verdict(root, root).read_bytes()
-    assert write_verdict(root, root).read_bytes() == first
+    assert write(root, verdict_of(root))
+    assert not write(root, verdict_of(root))
+    first = (root / "verdict.json").read_bytes()
+    assert dump(decode(json.loads(first), "it")) == first
     verdict = judge(Bundle.open(copy))
     assert dump(verdict) == first
     assert verdict["category"] == "insufficient_evidence"

@@ -88,6 +88,17 @@ def convert(raw: object, kind: type[T], where: str, error: type[TriageError] = U
         raise error(f"{where}: {_explained(raw, kind) or str(exc).replace('`', '')}") from None
 
 
+def checked(raw: object, kind: type[T], where: str, error: type[TriageError] = UsageError) -> T:
+    """Return a parsed document unchanged, as the TypedDict ``kind``. Raises like ``convert``.
+
+    Converting would drop unknown keys and turn 1 into 1.0, so the document would be written
+    differently than it was read.
+    """
+    if convert(raw, kind, where, error) != raw and (why := _explained(raw, kind)):
+        raise error(f"{where}: {why}")
+    return cast("T", raw)
+
+
 def salvage(raw: object, kind: type[T]) -> T:
     """Return what is valid of a damaged document; all fields of ``kind`` need a default."""
     document = raw if isinstance(raw, dict) else {}

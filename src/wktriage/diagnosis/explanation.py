@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import itertools
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -25,6 +25,7 @@ from wktriage.diagnosis.document import (
     CheckedCause,
     CodeLocation,
     Comparison,
+    Criterion,
     Reason,
     Step,
     Unknown,
@@ -176,7 +177,7 @@ def reasons(
     bundle: Bundle,
     diagnosis: Diagnosis,
     symptom: Symptom,
-    missed: Sequence[Mapping[str, Any]],
+    missed: Sequence[Criterion],
     signal_set: SignalSet,
 ) -> list[Reason]:
     """Return the symptom and its cause with their citations.
@@ -256,7 +257,7 @@ def growing(signal_set: SignalSet) -> list[Reason]:
     ]
 
 
-def _missed(rows: Sequence[Mapping[str, Any]], signal_set: SignalSet) -> list[Sentence]:
+def _missed(rows: Sequence[Criterion], signal_set: SignalSet) -> list[Sentence]:
     """Return a sentence for each missed criterion, with its value and limit."""
     return [
         Sentence(

@@ -1,22 +1,50 @@
-"""Writes verdict.json, and decides where it may be written."""
+"""Reads and writes verdict.json, and decides where it may be written."""
 
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
 
-from wktriage.bundle.bundle import Bundle
 from wktriage.core import private_files
+from wktriage.core.declarations import checked
 from wktriage.core.errors import UsageError
+from wktriage.core.json_files import read_object
 from wktriage.core.terminal import json_visible
-from wktriage.diagnosis.verdict import judge
+from wktriage.diagnosis.document import Verdict
 
 NAME = "verdict.json"
 
 
-def dump(verdict: Mapping[str, Any]) -> bytes:
+def decode(raw: object, where: str) -> Verdict:
+    """Return parsed JSON as a verdict.
+
+    Raises UsageError, beginning with ``where``, if it is not a verdict of this version.
+    """
+    try:
+        return checked(raw, Verdict, f"{where} is not a valid verdict")
+    except UsageError as exc:
+        raise UsageError(f"{exc}. Classify the run again") from None
+
+
+def from_variable(value: object, where: str) -> Verdict:
+    """Like ``decode``, for a variable of Ansible, whose containers are lazy and values tagged."""
+    return decode(json.loads(json.dumps(value, default=str)), where)
+
+
+def read(file: Path) -> Verdict:
+    """Return the verdict in a file. Raises UsageError if it is missing or has none."""
+    return decode(read_object(file), str(file))
+
+
+def stored(directory: Path) -> Verdict | None:
+    """Return the verdict.json of a directory; None if it is missing, damaged or outdated."""
+    try:
+        return read(directory / NAME) if (directory / NAME).is_file() else None
+    except UsageError:
+        return None
+
+
+def dump(verdict: Verdict) -> bytes:
     """Format verdict.json: sorted keys, two spaces, one final newline.
 
     Control characters are escaped, so that it is safe to print the file in a terminal.
@@ -25,7 +53,7 @@ def dump(verdict: Mapping[str, Any]) -> bytes:
     return (json_visible(text) + "\n").encode("utf-8", errors="backslashreplace")
 
 
-def write(directory: Path, verdict: Mapping[str, Any], *, dry: bool = False) -> bool:
+def write(directory: Path, verdict: Verdict, *, dry: bool = False) -> bool:
     """Write verdict.json into ``directory``; return whether it changed.
 
     With ``dry``, nothing is written. Raises UsageError or InfraError when writing fails.
@@ -39,12 +67,6 @@ def write(directory: Path, verdict: Mapping[str, Any], *, dry: bool = False) -> 
     if changed and not dry:
         private_files.write(file, data, synced=False)
     return changed
-
-
-def write_verdict(path: Path, out: Path) -> Path:
-    """Judge the bundle at ``path``, write verdict.json into ``out`` and return the file."""
-    write(out, judge(Bundle.open(path)))
-    return out / NAME
 
 
 def target(bundle: Path, out: Path | None, runs_dir: Path) -> Path:

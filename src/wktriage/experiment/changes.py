@@ -11,7 +11,6 @@ from collections.abc import Collection, Mapping, Sequence
 from itertools import accumulate
 from pathlib import Path
 from statistics import fmean
-from typing import Any
 
 import msgspec
 from msgspec.structs import replace
@@ -22,7 +21,7 @@ from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.code import costs, waits
 from wktriage.diagnosis.code.location import BUSY, named
-from wktriage.diagnosis.document import Kind
+from wktriage.diagnosis.document import Kind, Verdict
 from wktriage.diagnosis.signals.catalogue import sources
 from wktriage.diagnosis.signals.metrics import Metrics
 from wktriage.diagnosis.text import show
@@ -31,7 +30,7 @@ from wktriage.experiment.evaluation import SCATTER, USUAL_SCATTER, Comparison, c
 from wktriage.experiment.registration import BundleRef, MinEffect
 from wktriage.profiles.waiting import PASSIVE
 from wktriage.report import page, rendering
-from wktriage.run.verdicts import verdict_of
+from wktriage.run.verdicts import cached_verdict
 
 JSON, COMMENT, PAGE = "comparison.json", "comment.md", "difference.html"
 
@@ -80,7 +79,7 @@ Sides = tuple[Sequence[Run], Sequence[Run]]
 """The runs of base and head, in the order of their pairs."""
 
 
-def measured(bundle: Bundle, verdict: Mapping[str, Any], what: str) -> Run:
+def measured(bundle: Bundle, verdict: Verdict, what: str) -> Run:
     """Return a finished run with the values to compare. Raises UsageError without a manifest."""
     shown = {name: signal["value"] for name, signal in verdict["signals"].items()}
     # A build that drops deliveries is cheap. Latency on a full host is only compared.
@@ -179,7 +178,7 @@ def publish(
     base, head = (side[-1][1] if side else None for side in opened)
     case.evidence(PAGE).unlink(missing_ok=True)
     if base and head and any(file.startswith("pprof/") for file in head.files):
-        text = page.render(head, dict(verdict_of(head.root)), healthy=base)
+        text = page.render(head, cached_verdict(head.root), healthy=base)
         case.keep(PAGE, text.encode("utf-8", "backslashreplace"))
     document = {
         "schema_version": 2,

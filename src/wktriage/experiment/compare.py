@@ -18,6 +18,7 @@ from wktriage.bundle.readers.jsonl import number
 from wktriage.core.errors import UsageError
 from wktriage.core.tables import aligned
 from wktriage.diagnosis import signals
+from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import show
 from wktriage.diagnosis.verdict import judge
 
@@ -165,12 +166,9 @@ def _incomparable(
             yield f"{bundle.bundle_id} has no measured window: record it again."
 
 
-def _verdicts(old: Mapping[str, Any], new: Mapping[str, Any]) -> Iterator[Difference]:
-    def hypothesis(verdict: Mapping[str, Any]) -> Any:
-        return (verdict.get("hypothesis") or {}).get("id")
-
+def _verdicts(old: Verdict, new: Verdict) -> Iterator[Difference]:
     yield Difference("category", old["category"], new["category"])
-    yield Difference("hypothesis", hypothesis(old), hypothesis(new))
+    yield Difference("hypothesis", old["hypothesis"]["id"], new["hypothesis"]["id"])
     yield Difference("component", old["component"], new["component"])
     yield Difference("nodes", sorted(old["nodes"]), sorted(new["nodes"]))
 

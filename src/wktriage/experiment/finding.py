@@ -12,7 +12,7 @@ from pathlib import Path
 from wktriage.core import private_files
 from wktriage.core.errors import UsageError
 from wktriage.experiment.case import Case
-from wktriage.experiment.verification import verdict_of
+from wktriage.experiment.verification import kept_verdict
 from wktriage.report import rendering
 
 PATH = Path("docs/development/WKSIM_STRESS_FINDINGS.md")
@@ -53,4 +53,4 @@ def section_of(case: Case) -> str:
     ):
         raise UsageError(f"case {case.id}: no experiment has an outcome yet")
     template = rendering.templates("md").get_template("finding.md.j2")
-    return template.render(c=case.document, control=case.control, v=verdict_of(case))
+    return template.render(c=case.document, control=case.control, v=kept_verdict(case))

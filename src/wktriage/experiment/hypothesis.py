@@ -8,6 +8,7 @@ from typing import Any
 
 from wktriage.core.errors import UsageError
 from wktriage.core.times import utc_now
+from wktriage.diagnosis.document import Experiment, Hypothesis
 from wktriage.diagnosis.next_experiment import SHIPPED
 from wktriage.experiment import duet, variables
 from wktriage.experiment.bench import Bench, window_of
@@ -35,8 +36,8 @@ def registration_of(options: Options, bench: Bench, control: Control) -> Registr
     Raises UsageError for invalid options, and for a proposal that only a person can carry out.
     """
     verdict, inputs = control.verdict, control.fingerprint["inputs"]
-    proposal: Mapping[str, Any] = verdict.get("next_experiment") or {}
-    blamed: Mapping[str, Any] = verdict.get("hypothesis") or {}
+    proposal = verdict["next_experiment"]
+    blamed = verdict["hypothesis"]
     expected = options.expect
     if options.proposal is not None:
         variable = _proposed(proposal, inputs)
@@ -58,8 +59,8 @@ def registration_of(options: Options, bench: Bench, control: Control) -> Registr
             parse(text, name)
     cause = _cause(variable, blamed, proposal)
     statement = blamed.get("statement") if cause == blamed.get("id") else None
-    scenario = (verdict.get("scenario") or {}).get("name")
-    category = str(verdict.get("category")).replace("_", " ")
+    scenario = verdict["scenario"]["name"]
+    category = verdict["category"].replace("_", " ")
     together = duet.possible(options.schedule, bench, str(inputs.get("mode"))) and (
         options.schedule == "together"
         or duet.has_room(control.signals, str(verdict["component"]), variable)
@@ -88,7 +89,7 @@ def registration_of(options: Options, bench: Bench, control: Control) -> Registr
     )
 
 
-def _proposed(proposal: Mapping[str, Any], inputs: Mapping[str, Any]) -> Variable:
+def _proposed(proposal: Experiment, inputs: Mapping[str, Any]) -> Variable:
     name, expect = proposal.get("knob"), proposal.get("expect")
     if isinstance(name, str) and isinstance(expect, str):
         return variables.variable_of(name, proposal.get("to"), inputs)
@@ -102,7 +103,7 @@ def _proposed(proposal: Mapping[str, Any], inputs: Mapping[str, Any]) -> Variabl
     )
 
 
-def _cause(variable: Variable, blamed: Mapping[str, Any], proposal: Mapping[str, Any]) -> str:
+def _cause(variable: Variable, blamed: Hypothesis, proposal: Experiment) -> str:
     """Return the id of the hypothesis that this variable tests, or else the knob's name."""
     names = (variable.knob, variable.fingerprint_input.removeprefix("node_env."))
     away = blamed.get("id") == SHIPPED and variable.after is not None

@@ -7,7 +7,6 @@ defect costs every message, so it is still there when nothing is saturated.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
 
 import msgspec
 from msgspec.structs import replace
@@ -19,7 +18,7 @@ from wktriage.core.errors import UsageError
 from wktriage.core.times import utc_now
 from wktriage.diagnosis import code, signals
 from wktriage.diagnosis.code.location import BUSY, WAITS
-from wktriage.diagnosis.document import CodeLocation, Kind
+from wktriage.diagnosis.document import CodeLocation, Kind, Verdict
 from wktriage.diagnosis.proposals import proposals
 from wktriage.diagnosis.text import join, show
 from wktriage.experiment import duet, runner, variables
@@ -48,12 +47,12 @@ SHOWN_BY: Mapping[Kind, tuple[Kind, ...]] = {
 its evidence would have had them."""
 
 
-def suspect(verdict: Mapping[str, Any], function: str | None) -> CodeLocation | None:
+def suspect(verdict: Verdict, function: str | None) -> CodeLocation | None:
     """Return the place to test: the verdict's cause, or the ``function`` that the user named.
 
     Raises UsageError if the verdict doesn't list that function, or if it has another cause.
     """
-    places: list[CodeLocation] = verdict.get("code_locations", [])
+    places = verdict["code_locations"]
     stops = {stop["id"]: stop["text"] for stop in verdict["hard_stops"]}
     first = [
         stops[name] for name in ("client_is_the_limit", "isolate_before_mixed") if name in stops
@@ -75,7 +74,7 @@ def suspect(verdict: Mapping[str, Any], function: str | None) -> CodeLocation | 
 
 
 def register(
-    case: Case, control: Bundle, verdict: Mapping[str, Any], place: CodeLocation, bench: Bench
+    case: Case, control: Bundle, verdict: Verdict, place: CodeLocation, bench: Bench
 ) -> None:
     """Write the test into the case, before its first run.
 

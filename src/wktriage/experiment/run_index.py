@@ -17,6 +17,7 @@ import msgspec
 from wktriage.bundle.readers.jsonl import number
 from wktriage.core.errors import TriageError, UsageError
 from wktriage.core.json_files import read_object
+from wktriage.diagnosis import verdict_files
 from wktriage.experiment.case import cases
 from wktriage.request import code as codes
 from wktriage.run import record
@@ -111,16 +112,16 @@ def _old_builds(runs_dir: Path) -> Iterator[Built]:
 
 
 def _row(directory: Path, manifest: Mapping[str, Any]) -> Row:
-    verdict = read_object(directory / "verdict.json") or {}
-    nodes, files = verdict.get("nodes"), manifest.get("files")
+    verdict = verdict_files.stored(directory)
+    files = manifest.get("files")
     listed = [f for f in files if isinstance(f, dict)] if isinstance(files, list) else []
     names = ("scenario", "mode", "purpose", "driver")
     return Row(
         id=directory.name,
         created=str(manifest.get("created") or ""),
-        category=str(verdict.get("category") or "not classified"),
-        confidence=number(verdict.get("confidence")),
-        nodes=tuple(map(str, nodes[:6])) if isinstance(nodes, list) else (),
+        category=verdict["category"] if verdict else "not classified",
+        confidence=verdict["confidence"] if verdict else None,
+        nodes=tuple(verdict["nodes"][:6]) if verdict else (),
         complete=manifest.get("complete") is True and not manifest.get("interrupted"),
         bytes=round(sum(number(file.get("bytes")) or 0 for file in listed)),
         **{name: str(manifest.get(name) or "unknown") for name in names},

@@ -38,7 +38,7 @@ from wktriage.experiment.registration import (
 )
 from wktriage.experiment.validation import Control, differing, refusals
 from wktriage.incidents.run_names import lasting_directory, run_path
-from wktriage.run.verdicts import verdict_of
+from wktriage.run.verdicts import cached_verdict
 from wktriage.stack import drivers
 
 MOST_EQUAL_RUNS = 24
@@ -143,7 +143,7 @@ def _next_sides(experiment: cases.Experiment) -> list[Side]:
 def finished(bundle_id: str, what: str, bench: Bench) -> Run:
     """Return a run that has just ended, from the verdict that its playbook wrote."""
     bundle = Bundle.open(bench.runs_dir / bundle_id)
-    return changes.measured(bundle, verdict_of(bundle.root), what)
+    return changes.measured(bundle, cached_verdict(bundle.root), what)
 
 
 def take(case: Case, number: int, new: Sequence[Run], bench: Bench) -> Sequence[Run]:

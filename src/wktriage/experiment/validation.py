@@ -14,6 +14,7 @@ from wktriage.core.categories import ABSTAIN
 from wktriage.core.durations import parse_rate
 from wktriage.core.git import git_state
 from wktriage.core.model import SignalSet, Tri
+from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.next_experiment import BASELINES
 from wktriage.experiment import variables
 from wktriage.experiment.bench import Bench
@@ -55,7 +56,7 @@ class Control:
     """The run that an experiment starts from, with its verdict and signals."""
 
     bundle: Bundle
-    verdict: Mapping[str, Any]
+    verdict: Verdict
     signals: SignalSet
 
     @property
@@ -211,12 +212,10 @@ def weakens_durability(variable: Variable) -> str | None:
     return why
 
 
-def _simpler_first(
-    verdict: Mapping[str, Any], registration: Registration, case: Case | None
-) -> str | None:
+def _simpler_first(verdict: Verdict, registration: Registration, case: Case | None) -> str | None:
     """Refuse to change configuration or code before the verdict's simpler experiment is decided."""
-    cause = (verdict.get("hypothesis") or {}).get("id")
-    knob = variables.knob_of(str((verdict.get("next_experiment") or {}).get("knob")))
+    cause = verdict["hypothesis"]["id"]
+    knob = variables.knob_of(str(verdict["next_experiment"]["knob"]))
     before = {"config": ("workload",), "code": ("workload", "config")}
     if knob is None or knob.kind not in before.get(registration.variable.kind, ()):
         return None
@@ -258,4 +257,4 @@ def _has_run(scenario: str, control: Mapping[str, Any], runs_dir: Path) -> bool:
         )
 
     no_result = (ABSTAIN, "baseline_health")
-    return any(run.verdict["category"] not in no_result for run in earlier_runs(runs_dir, fits))
+    return any(run.category not in no_result for run in earlier_runs(runs_dir, fits))

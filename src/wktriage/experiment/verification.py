@@ -16,9 +16,10 @@ from msgspec.structs import replace
 
 from wktriage.core import categories, git
 from wktriage.core.errors import UsageError
-from wktriage.core.json_files import read_object
 from wktriage.core.suggestions import did_you_mean
+from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.code.location import LEAKS
+from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import POSSIBLE, confidence_word, join
 from wktriage.experiment import comparison, gotest, runner, variables
 from wktriage.experiment.bench import Bench, Due, window_of
@@ -60,17 +61,16 @@ _FEWEST_WORDS = 5
 _LINE_SHOWN = 120
 
 
-def verdict_of(case: Case) -> dict[str, Any]:
+def kept_verdict(case: Case) -> Verdict:
     """Return the verdict on the run that a case is about. Raises UsageError without one."""
-    verdict = read_object(case.evidence(VERDICT))
-    if verdict is None:
+    if not case.evidence(VERDICT).is_file():
         raise UsageError(f"case {case.id} has no verdict: it has no experiment yet")
-    return verdict
+    return verdict_files.read(case.evidence(VERDICT))
 
 
 def target_of(case: Case) -> str:
     """Return the scenario of the failure."""
-    return str((verdict_of(case).get("scenario") or {}).get("name"))
+    return kept_verdict(case)["scenario"]["name"]
 
 
 def eligible(case: Case, asked: Mapping[str, Any]) -> tuple[Condition, ...]:
@@ -99,7 +99,7 @@ def eligible(case: Case, asked: Mapping[str, Any]) -> tuple[Condition, ...]:
         case.keep(PLAN, json.dumps({"scenarios": scenarios}).encode())
     if asked.get("semantics"):
         case.keep(SEMANTICS, str(asked["semantics"]).encode())
-    verdict, test = verdict_of(case), case.kept(BASE_TEST, TestRun)
+    verdict, test = kept_verdict(case), case.kept(BASE_TEST, TestRun)
     no_plan = None if case.evidence(PLAN).is_file() else "No runs are planned to verify the fix."
     place, component = _proven(case), str(verdict["component"]).replace("_", " ")
     checks = (
@@ -143,14 +143,18 @@ def eligible(case: Case, asked: Mapping[str, Any]) -> tuple[Condition, ...]:
     return conditions
 
 
-def _unnamed(verdict: Mapping[str, Any]) -> str | None:
+def _unnamed(verdict: Verdict) -> str | None:
     """Return why a verdict doesn't blame a part of the server, or None if it does."""
     for stop in verdict["hard_stops"]:
         if stop["id"] == "client_is_the_limit":
             return str(stop["text"])
-    category, component, confidence = (verdict[k] for k in ("category", "component", "confidence"))
-    server = category in categories.SERVERS and component not in (None, "none")
-    in_code = any(step.get("level") == "code" for step in verdict.get("walk", ()))
+    category, component, confidence = (
+        verdict["category"],
+        verdict["component"],
+        verdict["confidence"],
+    )
+    server = category in categories.SERVERS and component != "none"
+    in_code = any(step["level"] == "code" for step in verdict["walk"])
     if (server or in_code) and confidence >= POSSIBLE:
         return None
     blamed = f"{category}, {component}, {confidence_word(confidence)}"

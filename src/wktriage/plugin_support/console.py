@@ -15,6 +15,7 @@ from wktriage.bundle.redaction import redact_text
 from wktriage.core.commands import runnable
 from wktriage.core.paths import runs_dir
 from wktriage.core.terminal import visible
+from wktriage.diagnosis.document import Verdict
 from wktriage.report import verdict_text
 
 LABEL_WIDTH = 11
@@ -76,7 +77,7 @@ def cause_lines(result: Mapping[str, Any]) -> list[str]:
 
 
 def verdict_lines(
-    verdict: Mapping[str, Any], width: int = 100, source: Sequence[tuple[str, str]] = ()
+    verdict: Verdict, width: int = 100, source: Sequence[tuple[str, str]] = ()
 ) -> list[str]:
     """Return a verdict as labelled lines of at most ``width`` columns (at least 40).
 
@@ -117,24 +118,22 @@ def variable_options(**variables: object) -> dict[str, str]:
     }
 
 
-def checkout_options(
-    verdict: Mapping[str, Any], checkout: Path | str | None
-) -> dict[str, str] | None:
+def checkout_options(verdict: Verdict, checkout: Path | str | None) -> dict[str, str] | None:
     """Return the options to repeat a recorded run on a checkout; None if that is not enough."""
-    command = str((verdict.get("next_experiment") or {}).get("command"))
+    command = verdict["next_experiment"]["command"] or ""
     enough = checkout and "wukongim_checkout=" in command
     return variable_options(wukongim_checkout=checkout) if enough else None
 
 
 def command_lines(
-    verdict: Mapping[str, Any], stack: Mapping[str, str] | None = None, run: Path | None = None
+    verdict: Verdict, stack: Mapping[str, str] | None = None, run: Path | None = None
 ) -> list[str]:
     """Return the commands of the next step, each on its own line for copying; empty without one.
 
     ``stack`` has the options for the user's cluster by variable, if they are known. ``run`` is the
     directory or archive that was judged.
     """
-    elsewhere = run is not None and run.absolute() != runs_dir() / str(verdict.get("bundle"))
+    elsewhere = run is not None and run.absolute() != runs_dir() / verdict["bundle"]
     step = verdict_text.next_step(verdict, stack, str(run) if elsewhere else None)
     if step.command is None:
         return []

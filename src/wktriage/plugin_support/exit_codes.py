@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Any
+from wktriage.diagnosis.document import Verdict
 
 HARD_STOP = 5
 _BY_CATEGORY = {"healthy": 0, "insufficient_evidence": 4, "baseline_health": HARD_STOP}
@@ -15,9 +14,9 @@ _ANSWERS = {
 """Exit codes by outcome of an experiment or search. Other outcomes are inconclusive (4)."""
 
 
-def exit_code(verdict: Mapping[str, Any]) -> int:
+def exit_code(verdict: Verdict) -> int:
     """Return the exit code for a verdict."""
-    return _BY_CATEGORY.get(str(verdict["category"]), 3)
+    return _BY_CATEGORY.get(verdict["category"], 3)
 
 
 def of_answer(outcome: str) -> int:

@@ -5,14 +5,14 @@ The same inputs always give the same reports. They are not in the manifest.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.manifest import LEFT
 from wktriage.core import private_files
+from wktriage.diagnosis.document import Verdict
 from wktriage.report.source import NO_SOURCE, Source, load, save
 
 
@@ -28,7 +28,7 @@ class CaseLink:
 
 def write_all(
     bundle: Bundle,
-    verdict: Mapping[str, Any],
+    verdict: Verdict,
     out: Path,
     cases: Sequence[CaseLink] = (),
     *,
@@ -54,7 +54,7 @@ def write_all(
         summary_text = summary.render(verdict, cases, left, source=source)
     for name, text in (
         ("summary.md", summary_text),
-        ("report.html", page.render(bundle, dict(verdict), cases, source, healthy)),
+        ("report.html", page.render(bundle, verdict, cases, source, healthy)),
     ):
         data = text.encode("utf-8", errors="backslashreplace")
         private_files.write(out / name, data, synced=False)

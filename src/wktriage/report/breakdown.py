@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from wktriage.bundle.readers.jsonl import exact_sum
+from wktriage.diagnosis.document import StageTime, Times, Verdict
 from wktriage.diagnosis.text import clean, counted, join, show
 from wktriage.report.verdict_text import percent
 
@@ -20,14 +21,14 @@ BAR = 24
 """Length of the longest bar on the terminal, in characters."""
 
 
-def lines(verdict: Mapping[str, Any]) -> list[str]:
+def lines(verdict: Verdict) -> list[str]:
     """Return the explanation of a verdict, from symptom to cause, as lines for the terminal."""
     found = [clean(verdict["headline"]), ""]
     found += [f"{share:>8} of the messages: {text}" for text, share in shares(verdict)]
-    for row in verdict["scenario"]["success_criteria"]:
-        mark = {True: "met", False: "MISSED", None: "unknown"}[row["met"]]
-        limit = f" (limit: {row['limit']})" if row["limit"] else ""
-        found.append(f"{mark:>8} {clean(row['title'])}: {clean(row['value'])}{limit}")
+    for criterion in verdict["scenario"]["success_criteria"]:
+        mark = {True: "met", False: "MISSED", None: "unknown"}[criterion["met"]]
+        limit = f" (limit: {criterion['limit']})" if criterion["limit"] else ""
+        found.append(f"{mark:>8} {clean(criterion['title'])}: {clean(criterion['value'])}{limit}")
     breakdown = verdict["breakdown"]
     if breakdown["whole_s"] is None:
         found += ["", "No latency breakdown: the stages of a message were not recorded."]
@@ -46,13 +47,13 @@ def lines(verdict: Mapping[str, Any]) -> list[str]:
     return found
 
 
-def shares(verdict: Mapping[str, Any]) -> list[tuple[str, str]]:
+def shares(verdict: Verdict) -> list[tuple[str, str]]:
     """Return the kinds of failed messages, each with its share of all messages."""
     found = verdict["symptom"]["shares"]
     return [(SHARES[kind], percent(share)) for kind, share in found.items() if share]
 
 
-def failures(breakdown: Mapping[str, Any]) -> list[str]:
+def failures(breakdown: Times) -> list[str]:
     """Return the failures that the servers counted, one line per stage."""
     found = []
     for where in dict.fromkeys(row["where"] for row in breakdown["failures"]):
@@ -65,7 +66,7 @@ def failures(breakdown: Mapping[str, Any]) -> list[str]:
     return found
 
 
-def bars(breakdown: Mapping[str, Any], nodes: Sequence[str]) -> list[dict[str, Any]]:
+def bars(breakdown: Times, nodes: Sequence[str]) -> list[dict[str, Any]]:
     """Return a bar of the stages' times for the run and each node, all on one scale.
 
     The baseline has no bar, as a bundle has only its shares.
@@ -73,7 +74,9 @@ def bars(breakdown: Mapping[str, Any], nodes: Sequence[str]) -> list[dict[str, A
     stages, whole = breakdown["stages"], breakdown["whole_s"]
     if whole is None:
         return []
-    rows = [("on average", whole, [row["seconds"] or 0.0 for row in stages])]
+    rows: list[tuple[str, float | None, list[float]]] = [
+        ("on average", whole, [row["seconds"] or 0.0 for row in stages])
+    ]
     for node in nodes:
         times = [row["nodes"].get(node) or 0.0 for row in stages]
         rows.append((node, exact_sum(times) or None, times))
@@ -85,7 +88,7 @@ def bars(breakdown: Mapping[str, Any], nodes: Sequence[str]) -> list[dict[str, A
 
 
 def _parts(
-    stages: Sequence[Mapping[str, Any]], times: Sequence[float], longest: float
+    stages: Sequence[StageTime], times: Sequence[float], longest: float
 ) -> list[dict[str, str]]:
     parts, left = [], 0.0
     for row, seconds in zip(stages, times, strict=True):

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import islice
-from typing import Any
 
 from wktriage.bundle import profiles, redaction
 from wktriage.bundle.bundle import Bundle
+from wktriage.core.model import Cited
 from wktriage.diagnosis.text import clean
 from wktriage.profiles import pprof
 from wktriage.profiles.stacks import Stack
@@ -45,17 +45,17 @@ class CitedLines:
         self._bundle = bundle
         self._passages: dict[tuple[object, ...], Passage] = {}
 
-    def add(self, citations: Sequence[Mapping[str, Any]]) -> list[Passage]:
+    def add(self, citations: Sequence[Cited]) -> list[Passage]:
         """Return the passages to link to for a claim: the first few, in different places."""
-        by_place: dict[tuple[str, int | None], Mapping[str, Any]] = {}
+        by_place: dict[tuple[str, int | None], Cited] = {}
         for cited in citations:
-            by_place.setdefault((cited["file"], cited.get("line")), cited)
+            by_place.setdefault((cited["file"], cited["line"]), cited)
         linked = []
         for place, cited in islice(by_place.items(), PER_CLAIM):
-            series, value = cited.get("series") or "", cited.get("value")
-            name = clean(series or cited.get("pointer") or "", 300)
+            series, value = cited["series"] or "", cited["value"]
+            name = clean(series or cited["pointer"] or "", 300)
             fact = f"{name} = {clean(value, 300)}" if name and value is not None else name
-            key = (*place, series, cited.get("excerpt") or "", fact)
+            key = (*place, series, cited["excerpt"], fact)
             if key in self._passages or len(self._passages) < PER_PAGE:
                 passage = Passage(f"cited-{len(self._passages)}", *key)
                 linked.append(self._passages.setdefault(key, passage))

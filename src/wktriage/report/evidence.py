@@ -11,7 +11,9 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.manifest import LEFT
 from wktriage.bundle.readers import usage
 from wktriage.bundle.readers.jsonl import number
+from wktriage.core.model import Citation, Cited
 from wktriage.diagnosis import signals
+from wktriage.diagnosis.document import CheckedCause, Comparison, Verdict
 from wktriage.diagnosis.signals.context import Context
 from wktriage.diagnosis.signals.logs import templates as log_templates
 from wktriage.diagnosis.text import clean, show
@@ -21,13 +23,13 @@ from wktriage.report.verdict_text import counted
 TEMPLATES_SHOWN, VALUES_SHOWN, FILES_SHOWN = 40, 6, 5000
 
 
-def read(bundle: Bundle, verdict: Mapping[str, Any]) -> dict[str, Any]:
+def read(bundle: Bundle, verdict: Verdict) -> dict[str, Any]:
     """Return the template variables for the sections below the timeline."""
     context = Context(bundle)
     return {
         "causes": causes(verdict),
         "logs": [
-            {**template, "first": clock(template["first"], 12)}
+            {**template, "first": clock(template["first"], 12), "cited": _cited(bundle, template)}
             for template in log_templates(context)[:TEMPLATES_SHOWN]
         ],
         "logged": any(context.logs[n].files for n in (*bundle.nodes, usage.SIM)),
@@ -40,19 +42,24 @@ def read(bundle: Bundle, verdict: Mapping[str, Any]) -> dict[str, Any]:
     }
 
 
-def causes(verdict: Mapping[str, Any]) -> list[dict[str, Any]]:
+def _cited(bundle: Bundle, template: Mapping[str, Any]) -> Cited:
+    file, line, excerpt = template["file"], template["line"], template["excerpt"]
+    return Citation(file, bundle.sha256(file), line, excerpt=excerpt).as_dict()
+
+
+def causes(verdict: Verdict) -> list[dict[str, Any]]:
     """Return the causes for the table: first the verdict's cause, then others that hold."""
     order = ("cause", "holds", "unknown", "no")
     rows = sorted(verdict["causes"], key=lambda row: order.index(row["result"]))
     return [{**row, **_values(row)} for row in rows]
 
 
-def _values(cause: Mapping[str, Any]) -> dict[str, Any]:
+def _values(cause: CheckedCause) -> dict[str, Any]:
     """Return a cause's comparisons of signals with limits, the decisive ones first."""
     holds = cause["result"] in ("cause", "holds")
     units = {name: entry["unit"] for name, entry in signals.catalogue().items()}
 
-    def rank(one: Mapping[str, Any]) -> tuple[bool, bool]:
+    def rank(one: Comparison) -> tuple[bool, bool]:
         elsewhere = one["node"] is not None and one["node"] not in (cause["nodes"] or [one["node"]])
         return (one["result"] == "yes") != holds, elsewhere
 

@@ -8,15 +8,14 @@ import re
 import shutil
 import tarfile
 import tempfile
-from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
 
 from wktriage.bundle import layout, manifest, pseudonyms, redaction
 from wktriage.bundle.bundle import Bundle
 from wktriage.core import private_files
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis import verdict_files
+from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import clean
 from wktriage.diagnosis.verdict import judge
 from wktriage.report import source, write_all
@@ -105,10 +104,14 @@ def _content(root: Path, file: str) -> bytes:
     return data
 
 
-def _conclusion(verdict: Mapping[str, Any]) -> list[object]:
+def _conclusion(verdict: Verdict) -> list[object]:
     """Return a verdict without its texts and citations, which may quote ids."""
     return [
-        *(verdict[key] for key in ("category", "component", "nodes", "confidence", "since")),
+        verdict["category"],
+        verdict["component"],
+        verdict["nodes"],
+        verdict["confidence"],
+        verdict["since"],
         [cause["element"] for cause in verdict["causes"] if cause["result"] == "cause"],
         [
             (place["file"], place["line"])

@@ -6,7 +6,7 @@ import heapq
 import itertools
 import re
 from collections import defaultdict
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import cache, cached_property
 from typing import Any
@@ -16,6 +16,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.code import costs, waits
 from wktriage.diagnosis.code.location import WAITS, Load
+from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import clean, counted, show
 from wktriage.profiles import consumers, waiting
 from wktriage.profiles.stacks import Frame, Stack
@@ -72,7 +73,7 @@ class Measured:
         return sum(stack.value for stack in self.stacks)
 
 
-def read(bundle: Bundle, verdict: Mapping[str, Any], healthy: Bundle | None) -> dict[str, Any]:
+def read(bundle: Bundle, verdict: Verdict, healthy: Bundle | None) -> dict[str, Any]:
     """Return the template variables of the profiles, compared with a ``healthy`` run if given."""
 
     @cache
@@ -82,7 +83,7 @@ def read(bundle: Bundle, verdict: Mapping[str, Any], healthy: Bundle | None) -> 
 
     measured, usual = _measure(bundle), _measure(healthy) if healthy else {}
     failures = {n: bundle.error(f"pprof/{bundle.metrics_key(n)}-cpu.pb.gz") for n in bundle.nodes}
-    accused = cause(verdict).get("kind", "")
+    accused = place["kind"] if (place := cause(verdict)) else ""
     preferred = _GRAPH_OF.get(accused, accused), "cpu", *measured
     return {
         "first_graph": next((kind for kind in preferred if kind in measured), None),

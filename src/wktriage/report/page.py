@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers.jsonl import number
 from wktriage.core import categories
 from wktriage.core.times import iso
+from wktriage.diagnosis.document import Verdict
 from wktriage.report import (
     breakdown,
     evidence,
@@ -27,7 +28,7 @@ STYLES = ("uPlot.min.css", "d3-flame-graph.min.css", "report.css")
 
 def render(
     bundle: Bundle,
-    verdict: dict[str, Any],
+    verdict: Verdict,
     cases: Sequence[Any] = (),
     source: Source = NO_SOURCE,
     healthy: Bundle | None = None,
@@ -58,9 +59,9 @@ def render(
     )
 
 
-def _over_time(bundle: Bundle, verdict: Mapping[str, Any]) -> dict[str, Any]:
+def _over_time(bundle: Bundle, verdict: Verdict) -> dict[str, Any]:
     """Return the template variables of the timeline: plots, marks and node states."""
-    offered = verdict["signals"].get("offered_rate", {}).get("value")
+    offered = verdict_text.signal(verdict, "offered_rate")
     axis = plots.Axis.of(bundle)
     drawn = plots.read(bundle, axis, number(offered))
     shown = [plot for plot in drawn if plot["lines"]]

@@ -12,6 +12,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import health, host_cpu, prom, status, usage
 from wktriage.bundle.readers.jsonl import exact_sum, number
 from wktriage.core.times import parse_time
+from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.signals.metrics import ACTIVE, COLLECTIONS, GOROUTINES, HEAP, SEND, Metrics
 from wktriage.diagnosis.text import clean, show
 
@@ -331,12 +332,14 @@ def _mean(values: Sequence[float]) -> float:
     return exact_sum(values) / len(values)
 
 
-def moments(axis: Axis, verdict: Mapping[str, Any]) -> list[dict[str, Any]]:
+def moments(axis: Axis, verdict: Verdict) -> list[dict[str, Any]]:
     """Return the moments to mark on all plots: the start of the cause and of the symptom."""
     symptom, since = verdict["symptom"], parse_time(verdict["since"])
     # Signals of the worst moment don't say when it began.
     signs = [name for name in symptom["signs"] if not name.startswith("worst_")]
-    times = [parse_time(verdict["signals"].get(name, {}).get("since")) for name in signs]
+    times = [
+        parse_time(each.get("since")) for name, each in verdict["signals"].items() if name in signs
+    ]
     cause = next((c["title"] for c in verdict["causes"] if c["result"] == "cause"), "first sign")
     found = {since: cause}
     if began := min((time for time in times if time is not None), default=None):

@@ -15,7 +15,6 @@ from fnmatch import fnmatchcase
 from functools import cached_property
 from pathlib import Path
 from textwrap import dedent
-from typing import Any
 
 import msgspec
 
@@ -24,7 +23,7 @@ from wktriage.bundle.layout import SOURCE
 from wktriage.bundle.readers.logs import innermost_error
 from wktriage.core import git, private_files
 from wktriage.core.errors import TriageError, UsageError
-from wktriage.diagnosis.document import CodeLocation
+from wktriage.diagnosis.document import CodeLocation, Verdict
 from wktriage.diagnosis.text import clean
 
 PLACES, ORIGINS, CONTEXT = 3, 3, 4
@@ -73,7 +72,7 @@ class Source:
     note: str = ""
     places: Sequence[Lookup] = ()
 
-    def rows(self, verdict: Mapping[str, Any]) -> list[tuple[str, str]]:
+    def rows(self, verdict: Verdict) -> list[tuple[str, str]]:
         """Return labels and texts about the cause, for the terminal and the summary."""
         if not any(place["is_cause"] for place in verdict["code_locations"][:1]):
             return []
@@ -92,7 +91,7 @@ NO_SOURCE = Source()
 
 
 def read(
-    bundle: Bundle, verdict: Mapping[str, Any], checkout: Path | None, revision: str | None = None
+    bundle: Bundle, verdict: Verdict, checkout: Path | None, revision: str | None = None
 ) -> Source:
     """Look up the first places at the revision that ran, or at the commit ``revision``.
 
@@ -107,13 +106,13 @@ def read(
         return Source(f"The checkout could not be read: {clean(error)}")
 
 
-def save(directory: Path, bundle: Bundle, verdict: Mapping[str, Any], source: Source) -> None:
+def save(directory: Path, bundle: Bundle, verdict: Verdict, source: Source) -> None:
     """Keep the lines for reports that are written again without a checkout. Raises TriageError."""
     data = msgspec.json.encode({_identity(bundle, verdict): source})
     private_files.write(directory / SOURCE, data, synced=False)
 
 
-def load(directory: Path, bundle: Bundle, verdict: Mapping[str, Any]) -> Source:
+def load(directory: Path, bundle: Bundle, verdict: Verdict) -> Source:
     """Return the saved lines, unless they are damaged or belong to another run or other places."""
     with suppress(OSError, ValueError, KeyError, RecursionError, msgspec.MsgspecError):
         data = private_files.read(directory / SOURCE, _SAVED_CAP) or b""
@@ -121,7 +120,7 @@ def load(directory: Path, bundle: Bundle, verdict: Mapping[str, Any]) -> Source:
     return NO_SOURCE
 
 
-def _identity(bundle: Bundle, verdict: Mapping[str, Any]) -> str:
+def _identity(bundle: Bundle, verdict: Verdict) -> str:
     places = [(p["file"], p["line"], p["error"]) for p in verdict["code_locations"][:PLACES]]
     return hashlib.sha256(ascii((bundle.bundle_id, places)).encode()).hexdigest()
 

@@ -2,27 +2,29 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
 from jinja2 import TemplateError
 
 from wktriage.core.errors import UsageError
+from wktriage.core.model import Cited
+from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import clean
 from wktriage.report import rendering, verdict_text
 from wktriage.report.rendering import CAP
 from wktriage.report.source import NO_SOURCE, Source
 
 
-def place(citation: Mapping[str, Any]) -> str:
+def place(citation: Cited) -> str:
     """Return a citation as short text: file, line and series."""
-    line = "" if citation.get("line") is None else f":{citation['line']}"
-    series = f" {citation['series']}" if citation.get("series") else ""
+    line = "" if citation["line"] is None else f":{citation['line']}"
+    series = f" {citation['series']}" if citation["series"] else ""
     return f"{citation['file']}{line}{series}"
 
 
-def reason_line(verdict: Mapping[str, Any]) -> str:
+def reason_line(verdict: Verdict) -> str:
     """Return the reasons with their first citations, and the start time.
 
     Reasons that don't fit are only counted, so that no citation is cut off.
@@ -33,7 +35,7 @@ def reason_line(verdict: Mapping[str, Any]) -> str:
     parts: list[str] = []
     for reason in verdict["reasons"]:
         places = list(dict.fromkeys(place(c) for c in reason["citations"]))[:3]
-        text = str(reason["text"]).rstrip(".") + (f" ({', '.join(places)})" if places else "")
+        text = reason["text"].rstrip(".") + (f" ({', '.join(places)})" if places else "")
         if parts and sum(map(len, parts)) + len(text) + len(end) > CAP - 60:
             break
         parts.append(clean(text, CAP - 160))
@@ -43,7 +45,7 @@ def reason_line(verdict: Mapping[str, Any]) -> str:
 
 
 def render(
-    verdict: Mapping[str, Any],
+    verdict: Verdict,
     cases: Sequence[Any] = (),
     left: object = None,
     template: Path | None = None,

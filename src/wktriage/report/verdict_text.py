@@ -1,7 +1,6 @@
 """Texts about a verdict, for the terminal, the summary and the page.
 
-The verdict may come from an untrusted verdict.json: missing fields count as unknown, and callers
-must escape the texts.
+They quote evidence, so callers must escape them.
 """
 
 from __future__ import annotations
@@ -10,8 +9,9 @@ import re
 import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
 
+from wktriage.core.model import Value
+from wktriage.diagnosis.document import CodeLocation, Verdict
 from wktriage.diagnosis.text import clean, confidence_word, show
 
 NODES_SHOWN, REASONS_SHOWN, MISMATCHES_SHOWN, DIGEST_SHOWN = 6, 3, 5, 16
@@ -65,35 +65,38 @@ def percent(share: float | None) -> str:
     return "< 0.1 %" if 0 < share < 0.001 else f"{100 * share:.3g} %"
 
 
-def impact(verdict: Mapping[str, Any]) -> str:
+def signal(verdict: Verdict, name: str) -> Value:
+    """Return the value of a signal for the whole run; None if it is unknown."""
+    return verdict["signals"][name]["value"] if name in verdict["signals"] else None
+
+
+def impact(verdict: Verdict) -> str:
     """Return the impact on users as shares of the messages; "none" only if that was measured."""
-    symptom, signals = verdict["symptom"], verdict.get("signals") or {}
+    symptom = verdict["symptom"]
     shares = {kind: share for kind, share in symptom["shares"].items() if share is not None}
     parts = []
     for words, kinds in IMPACTS.items():
         share = sum(shares.get(kind, 0.0) for kind in kinds)
-        if share >= 0.001 or (share > 0 and symptom.get("kind") in kinds):
+        if share >= 0.001 or (share > 0 and symptom["kind"] in kinds):
             parts.append(f"{_rounded(share)} {words}")
     parts[:1] = [part.replace("%", "% of messages") for part in parts[:1]]
     # Messages that were not accepted are not delivered either: that needs no mention.
-    if symptom.get("kind") == "deliveries":
+    if symptom["kind"] == "deliveries":
         parts += [
-            words.format(show(signals.get(name, {}).get("value"), unit))
+            words.format(show(signal(verdict, name), unit))
             for name, (words, unit) in DELIVERY_IMPACTS.items()
             if name in symptom["signs"]
         ]
-    if leak := LEAK_IMPACTS.get(cause(verdict).get("kind", "")):
-        parts.append(leak)
+    if (place := cause(verdict)) and place["kind"] in LEAK_IMPACTS:
+        parts.append(LEAK_IMPACTS[place["kind"]])
     if parts:
         return ", ".join(parts)
-    simulated = signals.get("workload_ran", {}).get("value")
-    if simulated is False and signals.get("sim_ever_running", {}).get("value") is not None:
+    simulated = signal(verdict, "workload_ran")
+    if simulated is False and signal(verdict, "sim_ever_running") is not None:
         return "no message was sent"
     # Only a simulator also counts the messages of users whose node has failed.
-    counted_all = simulated and verdict.get("category") != "insufficient_evidence"
-    unharmed = verdict.get("category") == "healthy" or (
-        counted_all and symptom.get("kind") == "none"
-    )
+    counted_all = simulated and verdict["category"] != "insufficient_evidence"
+    unharmed = verdict["category"] == "healthy" or (counted_all and symptom["kind"] == "none")
     return "none" if unharmed else "unknown"
 
 
@@ -101,43 +104,43 @@ def _rounded(share: float) -> str:
     return f"{100 * share:.0f} %" if share >= 0.01 else percent(share)
 
 
-def nodes(verdict: Mapping[str, Any]) -> str:
+def nodes(verdict: Verdict) -> str:
     """Return the names of the first few nodes at fault, and how many more there are."""
-    return ", ".join(_first(verdict.get("nodes"), NODES_SHOWN, "more node"))
+    return ", ".join(_first(verdict["nodes"], NODES_SHOWN, "more node"))
 
 
-def _first(texts: Sequence[Any] | None, most: int, noun: str) -> list[str]:
+def _first(texts: Sequence[str], most: int, noun: str) -> list[str]:
     """Return the first texts, followed by the number of the others."""
-    shown = [str(text) for text in texts or ()]
+    shown = list(texts)
     return shown[:most] + ([counted(len(shown) - most, noun)] if len(shown) > most else [])
 
 
-def headline(verdict: Mapping[str, Any]) -> str:
+def headline(verdict: Verdict) -> str:
     """Return category and nodes as one phrase."""
     named = nodes(verdict)
-    return f"{verdict.get('category', 'unknown')}" + (f" on {named}" if named else "")
+    return verdict["category"] + (f" on {named}" if named else "")
 
 
-def cause(verdict: Mapping[str, Any]) -> Mapping[str, Any]:
-    """Return the place in the code that is the cause; empty if none is."""
-    return next((p for p in verdict.get("code_locations") or () if p.get("is_cause")), {})
+def cause(verdict: Verdict) -> CodeLocation | None:
+    """Return the place in the code that is the cause, if one is."""
+    return next((p for p in verdict["code_locations"] if p["is_cause"]), None)
 
 
-def where(verdict: Mapping[str, Any]) -> str:
+def where(verdict: Verdict) -> str:
     """Return the nodes, and the line of code if one is the cause, else the component."""
-    component = str(verdict.get("component") or "none").replace("_", " ")
+    component = verdict["component"].replace("_", " ")
     component = {"none": "", "client": "simulator"}.get(component, component)
-    if (place := cause(verdict)).get("file"):
-        logged = "logged at " if place.get("kind") == "error" else ""
-        component = f"{logged}{place.get('file')}:{place.get('line')}"
+    if (place := cause(verdict)) and place["file"]:
+        logged = "logged at " if place["kind"] == "error" else ""
+        component = f"{logged}{place['file']}:{place['line']}"
     parts = [nodes(verdict), component]
-    nowhere = "nowhere" if verdict.get("category") == "healthy" else "unknown"
+    nowhere = "nowhere" if verdict["category"] == "healthy" else "unknown"
     return ", ".join(filter(None, parts)) or nowhere
 
 
-def since(verdict: Mapping[str, Any]) -> str:
+def since(verdict: Verdict) -> str:
     """Return when the problem began (UTC), or between which times; empty if there is none."""
-    first, earliest = (str(verdict.get(k) or "")[:19] for k in ("since", "since_not_before"))
+    first, earliest = (verdict["since"] or "")[:19], (verdict["since_not_before"] or "")[:19]
     day, _, time = first.partition("T")
     if earliest and earliest != first:
         return f"{day} between {earliest[11:]} and {time} UTC"
@@ -145,29 +148,27 @@ def since(verdict: Mapping[str, Any]) -> str:
 
 
 def next_step(
-    verdict: Mapping[str, Any], stack: Mapping[str, str] | None = None, run: str | None = None
+    verdict: Verdict, stack: Mapping[str, str] | None = None, run: str | None = None
 ) -> NextStep:
     """Return the next step; none for a healthy run.
 
     ``stack`` has the options that say where the cluster runs, by variable; without it, commands
     keep their placeholders. ``run`` is the path of a run that its id would not find.
     """
-    step = verdict.get("next_experiment") or {}
-    if verdict.get("category") == "healthy":
+    step = verdict["next_experiment"]
+    if verdict["category"] == "healthy":
         return NextStep("Nothing")
-    if not step.get("variable"):
-        return NextStep("unknown")
-    variable, before, after = (str(step.get(key)) for key in ("variable", "from", "to"))
+    variable, before, after = step["variable"], str(step["from"]), str(step["to"])
     change = f"Change {variable} from {before} to {after}"
-    if step.get("action") or before == after:
-        change = str(step.get("action") or variable)
+    if step["action"] or before == after:
+        change = step["action"] or variable
     elif after == "not set":
         change = f"Remove the setting {variable} (now {before})"
-    command = _completed(str(step.get("command") or ""), stack, without="cases_dir")
+    command = _completed(step["command"] or "", stack, without="cases_dir")
     # An experiment takes the code from its control.
-    experiment = _completed(str(step.get("experiment") or ""), stack, without="code")
+    experiment = _completed(step["experiment"] or "", stack, without="code")
     for option in ("control", "bundle") if run else ():
-        by_id = shlex.quote(f"{option}={verdict.get('bundle')}")
+        by_id = shlex.quote(f"{option}={verdict['bundle']}")
         experiment = experiment.replace(by_id, shlex.quote(f"{option}={run}"))
     notes = [note for word, note in NOTES.items() if word in command]
     return NextStep(change, command or None, " ".join(notes), experiment or None)
@@ -182,10 +183,10 @@ def _completed(command: str, stack: Mapping[str, str] | None, *, without: str) -
     return " ".join([command, *(stack[name] for name in missing)])
 
 
-def profile_command(verdict: Mapping[str, Any]) -> str:
+def profile_command(verdict: Verdict) -> str:
     """Return the command to view the CPU profiles of all nodes; empty if there are none."""
-    profiled = ((verdict.get("signals") or {}).get("node_gc_cpu_share") or {}).get("value")
-    run = str(verdict.get("bundle"))
+    profiled = signal(verdict, "node_gc_cpu_share")
+    run = verdict["bundle"]
     if profiled is None or re.fullmatch(r"[\w-]+", run, re.ASCII) is None:
         return ""
     return f"go tool pprof -http=: runs/{run}/pprof/node*-cpu.pb.gz"
@@ -204,71 +205,65 @@ def _condition(text: str) -> str:
         return text
 
 
-def settings(verdict: Mapping[str, Any]) -> str:
+def settings(verdict: Verdict) -> str:
     """Return the settings that differ from the defaults or the scenario; empty if none do."""
     return "; ".join(
-        f"{s.get('name')} = {s.get('value')} "
-        f"({'scenario' if s.get('kind') == 'workload' else 'shipped'}: "
-        f"{s.get('shipped') or 'unknown'})"
-        for s in verdict.get("settings") or ()
+        f"{s['name']} = {s['value']} "
+        f"({'scenario' if s['kind'] == 'workload' else 'shipped'}: "
+        f"{s['shipped'] or 'unknown'})"
+        for s in verdict["settings"]
     )
 
 
-def rows(
-    verdict: Mapping[str, Any], source: Sequence[tuple[str, str]] = ()
-) -> list[tuple[str | None, str]]:
+def rows(verdict: Verdict, source: Sequence[tuple[str, str]] = ()) -> list[tuple[str | None, str]]:
     """Return the verdict as (label, text) rows for the terminal; a label may be None.
 
     The command of the next step is left out: it is printed on its own line, to be copied.
     ``source`` are the rows of :meth:`wktriage.report.source.Source.rows`.
     """
-    step = verdict.get("next_experiment") or {}
-    confidence = verdict.get("confidence")
-    likely = confidence_word(confidence) if isinstance(confidence, int | float) else None
-    check, fix = step.get("check") or step.get("expect"), verdict.get("fix_eligibility") or {}
-    other = (verdict.get("alternatives") or [{}])[0]
-    reasons = [reason.get("text") for reason in verdict.get("reasons") or ()]
-    healthy = verdict.get("category") == "healthy"
+    step = verdict["next_experiment"]
+    check, fix = step["check"] or step["expect"], verdict["fix_eligibility"]
+    other = verdict["alternatives"][0]
+    reasons = [reason["text"] for reason in verdict["reasons"]]
+    healthy = verdict["category"] == "healthy"
     stop = "note" if healthy else "HARD STOP"
-    replay, missing = verdict.get("replay_of"), len(verdict.get("unknown") or ())
+    replay, missing = verdict["replay_of"], len(verdict["unknown"])
     lines: list[tuple[str | None, str | None]] = [
         (None, f"REPLAY of {replay}" if replay else None),
         *(("TAMPERED", text) for text in tampered(verdict)),
-        (None, verdict.get("headline")),
-        ("impact", impact(verdict) if verdict.get("symptom") else None),
+        (None, verdict["headline"]),
+        ("impact", impact(verdict)),
         ("where", where(verdict)),
         *source,
         ("since", since(verdict)),
-        ("how sure", likely),
+        ("how sure", confidence_word(verdict["confidence"])),
         ("do now", next_step(verdict).change),
-        ("checked by", f"{_condition(str(check))}, in the next run" if check else None),
+        ("checked by", f"{_condition(check)}, in the next run" if check else None),
         *(("because", text) for text in _first(reasons, REASONS_SHOWN, "more reason")),
-        *((stop, str(each.get("text"))) for each in verdict.get("hard_stops") or ()),
+        *((stop, each["text"]) for each in verdict["hard_stops"]),
         ("changed", settings(verdict)),
-        ("category", str(verdict.get("category", "unknown"))),
-        ("why not", f"{other.get('category')}: {other.get('why_not')}" if other else None),
+        ("category", verdict["category"]),
+        ("why not", f"{other['category']}: {other['why_not']}"),
         (
             "code",
-            None
-            if healthy or not fix
-            else f"change needed: {fix.get('code_change_needed')}. {fix.get('reason')}",
+            None if healthy else f"change needed: {fix['code_change_needed']}. {fix['reason']}",
         ),
         ("unknown", f"{counted(missing, 'thing')}, listed in the report" if missing else None),
-        ("bundle", identity(verdict) if verdict.get("bundle") else None),
+        ("bundle", identity(verdict)),
     ]
-    return [(label, str(text)) for label, text in lines if text]
+    return [(label, text) for label, text in lines if text]
 
 
-def identity(verdict: Mapping[str, Any]) -> str:
+def identity(verdict: Verdict) -> str:
     """Return the bundle's id with the hash of its manifest, which can't be forged like the id."""
-    digest = verdict.get("manifest_sha256")
-    name = str(verdict.get("bundle", "unknown"))
-    return f"{name}, manifest sha256 {str(digest)[:DIGEST_SHOWN]}" if digest else name
+    digest = verdict["manifest_sha256"]
+    name = verdict["bundle"]
+    return f"{name}, manifest sha256 {digest[:DIGEST_SHOWN]}" if digest else name
 
 
-def tampered(verdict: Mapping[str, Any]) -> list[str]:
+def tampered(verdict: Verdict) -> list[str]:
     """Return the first few files that don't match the manifest."""
-    return _first(verdict.get("mismatches"), MISMATCHES_SHOWN, "more file")
+    return _first(verdict["mismatches"], MISMATCHES_SHOWN, "more file")
 
 
 def counted(number: int, noun: str) -> str:

@@ -21,11 +21,12 @@ from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.core.errors import TriageError, UsageError
 from wktriage.core.json_files import read_object
 from wktriage.core.times import parse_time
+from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.signals.traffic import MET
 from wktriage.request import scenarios, workload
 from wktriage.request.request import Request
 from wktriage.run.record import RunPaths
-from wktriage.run.verdicts import verdict_of
+from wktriage.run.verdicts import cached_verdict
 from wktriage.stack import drivers
 
 BASELINE_SCENARIO = "smoke-default"
@@ -45,7 +46,7 @@ SHARED = ("driver", "hosts", "image_digest", "node_config_sha256", "node_env", "
 FIGURES = ("node_cpu_cores", "node_cpu_max_cores", "node_healthz_p99_ms", "send_server_latency_p99")
 """Signals of the baseline that the report's plots show as a band."""
 
-Found = tuple[Path, Mapping[str, Any]]
+Found = tuple[Path, Verdict]
 """A bundle and its verdict."""
 
 
@@ -68,7 +69,7 @@ def find_baseline(runs_dir: Path, stack: Mapping[str, Any]) -> Found | None:
         return asked and same and manifest.get("purpose") in ACCEPTED_PURPOSES
 
     newest = next(earlier_runs(runs_dir, fits), None)
-    if newest is None or newest.verdict["category"] != HEALTHY:
+    if newest is None or newest.verdict is None or newest.category != HEALTHY:
         return None
     return newest.bundle, newest.verdict
 
@@ -101,7 +102,7 @@ def gate(request: Request, boot_id: str | None, ran: Sequence[str]) -> Gate:
     driver, paths = drivers.named(request.driver), RunPaths.of(request)
     own = driver.own_baseline(request)
     if own is not None:
-        verdict = verdict_of(own)
+        verdict = cached_verdict(own)
         return Gate((own, verdict), refused=verdict["category"] != HEALTHY)
     if not driver.runs_baselines:
         return Gate()
@@ -111,7 +112,7 @@ def gate(request: Request, boot_id: str | None, ran: Sequence[str]) -> Gate:
     if not ran:
         return Gate(run_next=True)
     latest = paths.runs_dir / ran[-1]
-    verdict = verdict_of(latest)
+    verdict = cached_verdict(latest)
     again = len(ran) == 1 and missed_closely(verdict)
     return Gate((latest, verdict), run_next=again, refused=not again)
 
@@ -131,12 +132,12 @@ def needed(request: Request, purpose: str) -> bool:
     return larger or workload.offered(own) >= workload.offered(usual)
 
 
-def missed_closely(verdict: Mapping[str, Any]) -> bool:
+def missed_closely(verdict: Verdict) -> bool:
     """Return whether only latency was too high: no message failed, and the offered rate was met.
 
     On small machines, results vary enough for the same build to pass once and fail the next time.
     """
-    values = {name: signal["value"] for name, signal in verdict.get("signals", {}).items()}
+    values = {name: signal["value"] for name, signal in verdict["signals"].items()}
     met = values.get("achieved_rate_ratio")
     errors = (values.get("send_errors"), values.get("recv_errors"))
     return errors == (0, 0) and isinstance(met, int | float) and met >= MET
@@ -161,8 +162,8 @@ def find_twin(runs_dir: Path, inputs: Mapping[str, Any], image_digest: str | Non
         return clean and same_image and asked and not differing and _is_recent(manifest)
 
     for run in earlier_runs(runs_dir, fits):
-        category = run.verdict["category"]
-        if category == HEALTHY or (category != ABSTAIN and run.manifest.get("purpose") != "lab"):
+        failed = run.category != ABSTAIN and run.manifest.get("purpose") != "lab"
+        if run.verdict and (run.category == HEALTHY or failed):
             return run.bundle, run.verdict
     return None
 
@@ -178,12 +179,17 @@ def _ask_the_same(one: str, other: str) -> bool:
 class EarlierRun:
     """A bundle in the directory of runs.
 
-    If it is interrupted, incomplete or unreadable, its verdict only says "insufficient evidence".
+    If it is interrupted, incomplete or unreadable, it has no verdict.
     """
 
     bundle: Path
     manifest: Mapping[str, Any]
-    verdict: Mapping[str, Any]
+    verdict: Verdict | None
+
+    @property
+    def category(self) -> str:
+        """The category of its verdict; "insufficient evidence" without one."""
+        return self.verdict["category"] if self.verdict else ABSTAIN
 
 
 def earlier_runs(runs_dir: Path, fits: Fits) -> Iterator[EarlierRun]:
@@ -197,10 +203,10 @@ def earlier_runs(runs_dir: Path, fits: Fits) -> Iterator[EarlierRun]:
                 continue
         except (KeyError, TypeError, AttributeError):
             continue  # its fingerprint is incomplete
-        verdict: Mapping[str, Any] = {"category": ABSTAIN}
+        verdict = None
         if manifest.get("complete") and not manifest.get("interrupted"):
             with suppress(TriageError):
-                verdict = verdict_of(bundle)
+                verdict = cached_verdict(bundle)
         yield EarlierRun(bundle, manifest, verdict)
 
 
@@ -209,18 +215,18 @@ def _is_recent(manifest: Mapping[str, Any]) -> bool:
     return created is not None and -CLOCK_TOLERANCE <= time.time() - created <= MAX_AGE
 
 
-def reference(bundle: Path, verdict: Mapping[str, Any]) -> dict[str, Any]:
+def reference(bundle: Path, verdict: Verdict) -> dict[str, Any]:
     """Return the contents of references/baseline.json: the baseline's bundle and verdict."""
     return {
         **in_short(bundle, verdict),
-        "figures": {k: v for k, v in verdict.get("signals", {}).items() if k in FIGURES},
-        "code_locations": verdict.get("code_locations", [])[:3],
+        "figures": {k: v for k, v in verdict["signals"].items() if k in FIGURES},
+        "code_locations": verdict["code_locations"][:3],
         # Only shares, since times of different runs are not compared.
         "stages": {s["stage"]: s["share"] for s in verdict["breakdown"]["stages"]},
     }
 
 
-def in_short(bundle: Path, verdict: Mapping[str, Any]) -> dict[str, Any]:
+def in_short(bundle: Path, verdict: Verdict) -> dict[str, Any]:
     """Return a reference to a bundle, with the main results of its verdict.
 
     It has no measurements, since those of clean and accumulated runs must not be compared.
@@ -232,8 +238,8 @@ def in_short(bundle: Path, verdict: Mapping[str, Any]) -> dict[str, Any]:
         "manifest_sha256": sha256(manifest) if manifest.exists() else None,
         "category": verdict["category"],
         "healthy": verdict["category"] == HEALTHY,
-        "headline": verdict.get("headline"),
-        "next_step": verdict.get("next_experiment", {}).get("action"),
-        "component": verdict.get("component"),
-        "nodes": verdict.get("nodes", []),
+        "headline": verdict["headline"],
+        "next_step": verdict["next_experiment"]["action"],
+        "component": verdict["component"],
+        "nodes": verdict["nodes"],
     }

@@ -36,12 +36,14 @@ from wktriage.core import private_files
 from wktriage.core import topology as topologies
 from wktriage.core.errors import TriageError
 from wktriage.core.json_files import read_object, write_object
-from wktriage.diagnosis.verdict_files import write_verdict
+from wktriage.diagnosis import verdict_files
+from wktriage.diagnosis.document import Verdict
+from wktriage.diagnosis.verdict import verdict_of
 from wktriage.run import record
 from wktriage.run.baseline import find_twin, in_short, reference
 from wktriage.run.collector import directory_in
 from wktriage.run.record import CONTROLLER_GONE, RunPaths, process_start
-from wktriage.run.verdicts import verdict_of
+from wktriage.run.verdicts import cached_verdict
 from wktriage.stack import drivers
 
 WATCH_SECONDS = 1.0
@@ -145,7 +147,7 @@ def _twin(paths: RunPaths) -> dict[str, Path]:
     return {"clean-twin": file}
 
 
-def refer(paths: RunPaths, baseline: Path, verdict: Mapping[str, Any]) -> None:
+def refer(paths: RunPaths, baseline: Path, verdict: Verdict) -> None:
     """Write the reference to a run's baseline."""
     write_object(paths.work / "baseline.json", reference(baseline, verdict))
 
@@ -156,7 +158,7 @@ def refuse(paths: RunPaths, run: Mapping[str, Any], baseline: Path, *, pid: int)
     It has the request, the baseline's topology, and ``references/baseline.json``.
     """
     record.begin(paths, {**run, "refused": "baseline"}, pid=pid)
-    refer(paths, baseline, verdict_of(baseline))
+    refer(paths, baseline, cached_verdict(baseline))
     shutil.copyfile(baseline / "topology.json", paths.topology_file)
     make_bundle(paths)
     record.end(paths)
@@ -211,7 +213,8 @@ def _complete(paths: RunPaths) -> bool:
 
 
 def _judge(bundle: Path) -> None:
-    verdict = read_object(write_verdict(bundle, bundle)) or {}
+    verdict = verdict_of(bundle)
+    verdict_files.write(bundle, verdict)
     report.write_all(Bundle.open(bundle), verdict, bundle)
 
 

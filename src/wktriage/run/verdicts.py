@@ -7,10 +7,8 @@ that this code got exactly this verdict from exactly these files.
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
-from typing import Any
 
 from wktriage.bundle import layout
 from wktriage.core import private_files
@@ -18,6 +16,7 @@ from wktriage.core.errors import TriageError
 from wktriage.core.json_files import parse_object
 from wktriage.core.paths import PROJECT, cache_dir
 from wktriage.diagnosis import verdict, verdict_files
+from wktriage.diagnosis.document import Verdict
 
 RULES = (Path(__file__).parents[1], *(PROJECT / name for name in ("causes", "knobs", "scenarios")))
 """The folders that a verdict depends on, besides its bundle."""
@@ -25,7 +24,7 @@ RULES = (Path(__file__).parents[1], *(PROJECT / name for name in ("causes", "kno
 _CAP = 16 << 20
 
 
-def verdict_of(bundle: Path) -> Mapping[str, Any]:
+def cached_verdict(bundle: Path) -> Verdict:
     """Return a bundle's verdict, from verdict.json if nothing changed since it was judged.
 
     Raises UsageError if the directory is not a bundle.
@@ -37,8 +36,8 @@ def verdict_of(bundle: Path) -> Mapping[str, Any]:
 
     with suppress(OSError, TriageError):
         stored = private_files.read(bundle / verdict_files.NAME, _CAP)
-        if stored and receipt(stored).exists() and (known := parse_object(stored)):
-            return known
+        if stored and receipt(stored).exists():
+            return verdict_files.decode(parse_object(stored), verdict_files.NAME)
     fresh = verdict.verdict_of(bundle)
     with suppress(OSError, TriageError):
         file = receipt(verdict_files.dump(fresh))

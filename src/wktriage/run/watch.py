@@ -35,9 +35,10 @@ from wktriage.bundle.readers import prom
 from wktriage.bundle.readers.prom import Histogram, Scrape
 from wktriage.core import topology
 from wktriage.core.errors import InfraError, TriageError
-from wktriage.core.json_files import read_object, write_object
+from wktriage.core.json_files import write_object
 from wktriage.core.private_files import PRIVATE_DIRECTORY, directory
 from wktriage.core.times import iso, parse_time
+from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.signals import catalogue, growth
 from wktriage.diagnosis.signals.catalogue import sources
 from wktriage.diagnosis.signals.metrics import (
@@ -478,7 +479,7 @@ class Watch:
             done = subprocess.run(
                 finish, capture_output=True, text=True, check=False, start_new_session=True
             )
-            verdict = read_object(paths.bundle / "verdict.json")
+            verdict = verdict_files.stored(paths.bundle)
             if verdict is None:
                 raise InfraError(done.stderr.strip()[-300:])
             self._news.append(f"{verdict['headline']} See {paths.bundle}")

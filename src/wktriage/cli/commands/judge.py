@@ -6,10 +6,9 @@ import json
 import os
 import shutil
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from contextlib import nullcontext
 from pathlib import Path
-from typing import Any
 
 import click
 import msgspec
@@ -23,6 +22,7 @@ from wktriage.core import budget, git, paths
 from wktriage.core.errors import UsageError
 from wktriage.core.suggestions import did_you_mean
 from wktriage.diagnosis import verdict_files
+from wktriage.diagnosis.document import CheckedCause, Verdict
 from wktriage.diagnosis.text import clean, show
 from wktriage.diagnosis.verdict import judge, verdict_of
 from wktriage.incidents.run_names import LATEST, run_path
@@ -162,7 +162,7 @@ def _past(
 
 def _write(
     bundle: Bundle,
-    verdict: Mapping[str, Any],
+    verdict: Verdict,
     where: Path,
     runs_dir: Path,
     code: source.Source,
@@ -208,8 +208,8 @@ def explain(bundle: Path, everything: bool, element: str | None, as_json: bool) 
 
 
 def chosen(
-    causes: Sequence[Mapping[str, Any]], *, everything: bool, element: str | None
-) -> list[Mapping[str, Any]]:
+    causes: Sequence[CheckedCause], *, everything: bool, element: str | None
+) -> list[CheckedCause]:
     """Return the causes to show: one by name, all, or those that hold.
 
     Raises UsageError for an unknown name.
@@ -223,7 +223,7 @@ def chosen(
     return [cause for cause in causes if everything or cause["result"] in ("cause", "holds")]
 
 
-def compared(causes: Sequence[Mapping[str, Any]]) -> list[str]:
+def compared(causes: Sequence[CheckedCause]) -> list[str]:
     """Return causes as lines with values, limits and citations."""
     from wktriage.report.summary import place
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import click
 
 from wktriage.cli.playbooks import ATTACH, code_of, playbook_command, run_options, run_to_end
-from wktriage.core.json_files import read_object
+from wktriage.diagnosis import verdict_files
 from wktriage.plugin_support import exit_codes
 from wktriage.request.request import KNOWN, PLACES
 
@@ -15,11 +15,7 @@ from wktriage.request.request import KNOWN, PLACES
 def triage(collect_only: bool, **options: list[str]) -> int:
     """Run a scenario, or look at a running cluster."""
     ended = run_to_end("playbooks/collect.yml" if collect_only else "triage.yml", options)
-    if (
-        not collect_only
-        and ended.bundle
-        and (verdict := read_object(ended.bundle / "verdict.json"))
-    ):
+    if not collect_only and ended.bundle and (verdict := verdict_files.stored(ended.bundle)):
         return exit_codes.exit_code(verdict)
     return code_of(ended)
 

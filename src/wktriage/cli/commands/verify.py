@@ -14,10 +14,9 @@ from wktriage.bundle.citations import verify_citation
 from wktriage.bundle.signature import signer
 from wktriage.cli.arguments import BUNDLE, PATH
 from wktriage.cli.output import say
-from wktriage.core import schemas
-from wktriage.core.errors import UsageError
-from wktriage.core.json_files import read_object
 from wktriage.core.model import Citation
+from wktriage.diagnosis import verdict_files
+from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import clean
 from wktriage.diagnosis.verdict import judge
 from wktriage.diagnosis.verdict_files import NAME
@@ -48,7 +47,7 @@ def verify(bundle: Path, signature: Path | None, allowed_signers: Path) -> int:
         allowed = allowed_signers.expanduser()
         by, why = signer(directory, signature, allowed) if signature else (None, "")
         evidence = Bundle.open(directory)
-        written = _written(directory)
+        written = verdict_files.read(directory / NAME) if (directory / NAME).is_file() else None
         fresh = judge(evidence)
         amiss = [*evidence.mismatches, *evidence.budget.statements()]
         cited, wrong = _checked(evidence, written or fresh)
@@ -80,19 +79,7 @@ def _say_all(wrong: list[str]) -> None:
         say(f"and {more} more", err=True)
 
 
-def _written(directory: Path) -> dict[str, Any] | None:
-    """Read the verdict.json of a bundle; None without one. Raises UsageError."""
-    file = directory / NAME
-    if not file.is_file():
-        return None
-    verdict = read_object(file)
-    problem = "it is not a JSON object" if verdict is None else schemas.problem("verdict", verdict)
-    if problem is not None:
-        raise UsageError(f"{file} is not a valid verdict ({problem}): delete it or classify again")
-    return verdict
-
-
-def _checked(evidence: Bundle, verdict: Mapping[str, Any]) -> tuple[int, list[str]]:
+def _checked(evidence: Bundle, verdict: Verdict) -> tuple[int, list[str]]:
     """Return the number of citations in a verdict, and the errors in them."""
     checked: dict[Citation, str | None] = {}
     for citation in citations(verdict):
@@ -107,13 +94,13 @@ def _checked(evidence: Bundle, verdict: Mapping[str, Any]) -> tuple[int, list[st
     return len(checked), wrong + bare
 
 
-def _differences(verdict: Mapping[str, Any], fresh: Mapping[str, Any]) -> list[str]:
+def _differences(verdict: Verdict, fresh: Verdict) -> list[str]:
     """Return how a verdict differs from a new one."""
+    written = dict(verdict)
     return [
-        f"{NAME}: {key} is {_told(verdict[key])}, but the evidence says {_told(fresh[key])}"
-        for key in sorted(fresh)
-        # Verdicts of earlier releases may lack keys.
-        if key in verdict and verdict[key] != fresh[key]
+        f"{NAME}: {key} is {_told(written[key])}, but the evidence says {_told(value)}"
+        for key, value in sorted(fresh.items())
+        if written[key] != value
     ]
 
 
