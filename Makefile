@@ -15,13 +15,6 @@ unexport PYTHONDONTWRITEBYTECODE
 # The code that is shipped to hosts.
 HOST_CODE = plugins/modules plugins/module_utils src/wkcollect src/wkreplay
 
-# Tests that "make quick" leaves out: they start programs, wait, or judge many bundles.
-NOT_QUICK = builds callback code collecting collector command damaged_evidence delivery \
-  experiment experiment_fix experiment_loops experiment_statistics foreign_bundle fuzzing \
-  host_programs hostile_* incident_archives lab* lease library limits logs playbooks \
-  printed_commands processes recovery redaction replay report_* run_names runner same_bundle \
-  score signature supervisor tampering upstream_script watch
-
 # The locks name every package. They are compiled on all cores.
 PIP_INSTALL = $(BIN)/python -m pip install --quiet --disable-pip-version-check --no-deps --no-compile
 COMPILE = $(BIN)/uv pip compile pyproject.toml --quiet --universal --python-version 3.11 \
@@ -43,10 +36,9 @@ test: $(VENV)/.dev ## Run every gate and every test that this machine can run
 	  $(BIN)/python -m pytest -n $(JOBS) --no-loadscope-reorder $(PYTEST_ARGS); \
 	  code=$$?; wait $$gates || code=1; cat $$log; rm $$log; exit $$code
 
-quick: $(VENV)/.dev ## Run ruff and the fast tests
+quick: $(VENV)/.dev ## Run ruff and the unit tests
 	@$(MAKE) --no-print-directory lint-ruff
-	$(BIN)/python -m pytest -q -n 2 tests/unit tests/contract $(NOT_QUICK:%=--ignore-glob='*/test_%.py') \
-	  -m "not (slow or docker or hosts or browser or go or prometheus)" $(PYTEST_ARGS)
+	$(BIN)/python -m pytest -q -n 2 tests/unit $(PYTEST_ARGS)
 
 mutants: $(VENV)/.dev ## Break the hard stops and the statistics, and check that tests notice
 	$(BIN)/python -m tools.mutants

@@ -35,6 +35,5 @@ build_ignore:
   - src
   - tests/[!s]*
   - tests/s[!a]*
-  - tests/*.py
   - tools
   - triage.yml

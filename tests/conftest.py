@@ -24,8 +24,8 @@ import ansible.plugins.action
 import ansible.plugins.callback
 import hypothesis
 import pytest
-from tests import sshhosts
-from tests.hostprograms import oldest_python
+from tests.support import sshhosts
+from tests.support.hostprograms import oldest_python
 from xdist.remote import Producer
 from xdist.scheduler import LoadScopeScheduling
 

@@ -16,7 +16,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
-from tests.unit.collectstack import Detached, Stack, until
+from tests.support.collectstack import Detached, Stack, until
 
 
 def metrics(kilobytes: int) -> bytes:

@@ -19,7 +19,7 @@ import tempfile
 from collections.abc import Callable
 from pathlib import Path
 
-from tests import hostileplants
+from tests.support import hostileplants
 
 PEAK_UNIT = 1 if sys.platform == "darwin" else 1024
 BAR = 30

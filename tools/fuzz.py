@@ -14,7 +14,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from tests import fuzzing
+from tests.support import fuzzing
 
 
 def main() -> int:

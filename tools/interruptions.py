@@ -26,7 +26,7 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
-from tests import sshhosts, standin
+from tests.support import sshhosts, standin
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.paths import PROJECT
@@ -46,7 +46,7 @@ simulator = Simulator()
 simulator.run()
 StandIn({**node_answers(), "/status": simulator}, address=(host, int(port))).closing.wait()
 """
-"""Makes a program of tests/standin.py that takes the arguments of a node or the simulator."""
+"""Makes a program of the tests' stand-in that takes the arguments of a node or the simulator."""
 
 
 class Trial:

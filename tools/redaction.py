@@ -13,7 +13,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from tests.secretcases import LOOKALIKES, SECRETS, Case, read
+from tests.support.secretcases import LOOKALIKES, SECRETS, Case, read
 
 from wktriage.bundle import redaction
 

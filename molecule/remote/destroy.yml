@@ -10,7 +10,7 @@
   tasks:
     - name: Stop the hosts
       ansible.builtin.command:
-        argv: ["{{ ansible_playbook_python }}", "{{ project }}/tests/sshhosts.py", down, "{{ base }}"]
+        argv: ["{{ ansible_playbook_python }}", "{{ project }}/tests/support/sshhosts.py", down, "{{ base }}"]
         removes: "{{ base }}/subnet"
 
     - name: Remove what they wrote

@@ -6,7 +6,7 @@ import shutil
 from pathlib import Path
 
 import pytest
-from tests.signalfakes import diagnose, element, run
+from tests.support.signalfakes import diagnose, element, run
 
 from wktriage.bundle.redaction import redact_text
 from wktriage.core.categories import SERVERS

@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from tests.hostprograms import oldest_python
+from tests.support.hostprograms import oldest_python
 
 from wktriage.core import zipapps
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from tests.programs import ROOT, run
+from tests.support.programs import ROOT, run
 
 PLAYBOOKS = Path(__file__).resolve().parents[2] / "playbooks"
 

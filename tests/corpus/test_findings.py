@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 import yaml
-from tests.signalfakes import diagnose, element, signal_set
+from tests.support.signalfakes import diagnose, element, signal_set
 
 from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.diagnosis import causes

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 from tests.corpus.test_findings import EXPLAINED
-from tests.incidents import copied, recorded
+from tests.support.incidents import copied, recorded
 from tools import code_score, robustness, score
 
 from wktriage.bundle import manifest

@@ -13,9 +13,9 @@ from typing import Any
 
 import pytest
 import yaml
-from tests.programs import ROOT, run
-from tests.standin import StandIn, node_answers, serving
-from tests.unit.collectstack import until
+from tests.support.collectstack import until
+from tests.support.programs import ROOT, run
+from tests.support.standin import StandIn, node_answers, serving
 
 from wktriage.diagnosis.text import LIKELY
 

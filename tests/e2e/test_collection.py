@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from tests.programs import ROOT, extra, run
+from tests.support.programs import ROOT, extra, run
 
 from wktriage.diagnosis.verdict import verdict_of
 

@@ -12,9 +12,9 @@ from contextlib import suppress
 from pathlib import Path
 
 import pytest
-from tests import programs
-from tests.programs import extra
-from tests.unit.collectstack import until
+from tests.support import programs
+from tests.support.collectstack import until
+from tests.support.programs import extra
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.run.record import BY_USER, CONTROLLER_GONE, process_start

@@ -11,10 +11,10 @@ from typing import Any
 
 import pytest
 from msgspec.structs import replace
-from tests.programs import ROOT, run
-from tests.standin import Simulator, node_answers, serving
-from tests.unit.bundlefakes import topology
-from tests.unit.stackfakes import make_checkout
+from tests.support.bundlefakes import topology
+from tests.support.programs import ROOT, run
+from tests.support.stackfakes import make_checkout
+from tests.support.standin import Simulator, node_answers, serving
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.core import schemas

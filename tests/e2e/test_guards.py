@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 from ansible.module_utils import wk_lease
-from tests.programs import extra, run
-from tests.unit.stackfakes import make_checkout
+from tests.support.programs import extra, run
+from tests.support.stackfakes import make_checkout
 
 PROJECT = "wktriage-e2e-guards"
 

@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 import yaml
-from tests import sshhosts
-from tests.programs import ROOT, run
-from tests.unit.collectstack import until
+from tests.support import sshhosts
+from tests.support.collectstack import until
+from tests.support.programs import ROOT, run
 
 pytestmark = [pytest.mark.hosts, pytest.mark.slow]
 

@@ -12,8 +12,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from tests.programs import ROOT
-from tests.repositories import commit
+from tests.support.programs import ROOT
+from tests.support.repositories import commit
 
 BIN = Path(sys.executable).parent
 DESCRIBE = """

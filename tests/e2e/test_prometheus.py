@@ -14,8 +14,8 @@ from urllib.request import urlopen
 
 import pytest
 from click.testing import CliRunner
-from tests.incidents import wktriage
-from tests.unit.recorded import T0, P, gateway
+from tests.support.incidents import wktriage
+from tests.support.recorded import T0, P, gateway
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.cli import main

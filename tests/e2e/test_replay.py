@@ -21,7 +21,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from tests.unit.collectstack import spec_of, until
+from tests.support.collectstack import spec_of, until
 
 from wkreplay.recording import RESET, Recording, classify_error
 from wkreplay.times import parse_time, shift_metrics, shift_time

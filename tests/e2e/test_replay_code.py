@@ -6,8 +6,8 @@ import json
 from pathlib import Path
 
 import pytest
-from tests.programs import replay
-from tests.repositories import commit, git
+from tests.support.programs import replay
+from tests.support.repositories import commit, git
 
 pytestmark = pytest.mark.slow
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from tests.programs import replay
+from tests.support.programs import replay
 
 from wktriage.experiment.case import Case
 

@@ -12,7 +12,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 
 import pytest
-from tests.programs import ROOT, extra, run
+from tests.support.programs import ROOT, extra, run
 
 from wktriage.incidents import library
 

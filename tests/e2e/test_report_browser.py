@@ -8,7 +8,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from tests.incidents import recorded
+from tests.support.incidents import recorded
 
 from wktriage import report
 from wktriage.bundle.bundle import Bundle

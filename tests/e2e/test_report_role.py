@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from tests.incidents import copied, wktriage
-from tests.programs import extra, run
+from tests.support.incidents import copied, wktriage
+from tests.support.programs import extra, run
 
 from wktriage.bundle import manifest
 

@@ -14,8 +14,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-from tests.incidents import copied, recorded
-from tests.standin import node_answers, serving
+from tests.support.incidents import copied, recorded
+from tests.support.standin import node_answers, serving
 from tools import wheel_contents
 
 from wktriage.incidents import library

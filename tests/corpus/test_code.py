@@ -1,0 +1,414 @@
+"""From the stage to the line: what is accused, and above all what is not."""
+
+from __future__ import annotations
+
+import gzip
+import json
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+from tests.support import hostileplants
+from tests.support.incidents import copied, recorded
+from tests.support.signalfakes import NODES, diagnose, element, run
+
+from wktriage.bundle import manifest
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.readers.logs import innermost_error
+from wktriage.core.errors import UsageError
+from wktriage.core.model import Tri
+from wktriage.diagnosis import causes, code
+from wktriage.diagnosis.code.location import LEAKS, Location, Proof
+from wktriage.diagnosis.signals import compute
+from wktriage.diagnosis.text import LIKELY
+from wktriage.diagnosis.verdict import judge, read, verdict_of
+from wktriage.profiles import pprof
+from wktriage.profiles.stacks import MODULE, Frame
+from wktriage.request import knobs
+from wktriage.run import baseline
+
+SLOW = {"send_server_latency_mean": 1.0, "send_server_latency_p99": 2.4, "sendack_rate": 100}
+CALLS = {
+    "select": "runtime.gopark",
+    "lock": "sync.runtime_SemacquireMutex",
+    "sleep": "time.Sleep",
+    "send": "runtime.chansend",
+    "http": "net/http.(*Client).Do",
+    "GC": "runtime.GC",
+    "collector": "runtime.gcBgMarkWorker",
+    "library": "example.com/store.Commit",
+}
+IDLE, FUTURE = "select next:1 loop:5", "select Await:1 a:1 b:1 serve:1"
+EVEN = [1] * 12
+
+
+def write(path: Path, stacks: Mapping[str, int], second: int, *kinds: str) -> None:
+    """Write a profile; a stack is its words from the innermost on: CALLS, or function:line."""
+    message = pprof.parse(b"")
+    message.time_nanos = second * 10**9
+
+    def text(value: str) -> int:
+        message.string_table.append(value.encode())
+        return len(message.string_table) - 1
+
+    for kind in kinds:
+        message.sample_type.add(type=text(kind))
+    for stack, value in stacks.items():
+        sample = message.sample.add(value=[value] * len(kinds))
+        for word in stack.split():
+            name, _, line = word.partition(":")
+            number, function = len(message.function) + 1, CALLS.get(word, f"{MODULE}pkg/p.{name}")
+            message.function.add(id=number, name=text(function), filename=text(f"pkg/p/{name}.go"))
+            message.location.add(id=number).line.add(function_id=number, line=int(line or 1))
+            sample.location_id.append(number)
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_bytes(gzip.compress(message.SerializeToString()))
+
+
+def accused(root: Path, **signals: Any) -> str:
+    """Return kind and line of the cause in a bundle's profiles, or ""."""
+    found = run(**signals)
+    place = diagnose(found, locations=code.find(Bundle.open(root), found)).code
+    return f"{place.kind} {place.frame.position}" if place else ""
+
+
+def sampled(root: Path, counts: Mapping[str, int | Sequence[int]]) -> Path:
+    hostileplants.make(root)
+    for n in range(len(EVEN)):
+        stacks = {stack: c if isinstance(c, int) else c[n] for stack, c in counts.items()}
+        write(root / f"pprof/series/node1/{100 + n}.pb.gz", stacks, 3 * n, pprof.GOROUTINES)
+    return root
+
+
+@pytest.mark.parametrize(
+    ("counts", "expected"),
+    [
+        pytest.param({IDLE: 500}, "", id="idle workers"),
+        pytest.param({IDLE: 500, FUTURE: 100}, "", id="waits for a future"),
+        pytest.param({"lock f:3 loop:6": 80, "sleep f:4 loop:6": 1}, "lock f.go:3", id="holder"),
+        pytest.param(
+            {"lock f:3 loop:6": 80, "sleep g:9 f:4 loop:6": 1},
+            "sleep g.go:9",
+            id="what the holder calls",
+        ),
+        pytest.param(
+            {FUTURE: 100, IDLE: 1, "sleep f:2 loop:6": 1}, "sleep f.go:2", id="one of two workers"
+        ),
+        pytest.param({FUTURE: 100, "sleep job:2": 1}, "", id="a periodic job"),
+        pytest.param({FUTURE: 100, IDLE: 100, "sleep f:2 loop:6": 2}, "", id="a batch fills"),
+        pytest.param({FUTURE: 100, "lock library f:2 loop:6": 4}, "", id="inside of a library"),
+        pytest.param(
+            {FUTURE: 400, IDLE: 15, "lock f:2 loop:6": [0] * 6 + [1] * 6},
+            "stuck f.go:2",
+            id="one never moves",
+        ),
+        pytest.param(
+            {FUTURE: 400, IDLE: 15, "lock f:2 loop:6": [0, 1] * 6}, "", id="one that moves"
+        ),
+        pytest.param(
+            {
+                FUTURE: [2, 2, 2, 90] * 3,
+                IDLE: [1, 1, 1, 0] * 3,
+                "sleep f:2 loop:6": [0, 0, 0, 1] * 3,
+            },
+            "sleep f.go:2",
+            id="a stall that comes and goes",
+        ),
+        pytest.param(
+            {"select a:1 b:1 c:1 serve:1": 60, "select Await:1 a:2 b:1 c:1 serve:1": 40},
+            "wait a.go:1",
+            id="a timer before the work",
+        ),
+        pytest.param(
+            {FUTURE: 200, IDLE: 90, "lock f:3 loop:6": 8, "sleep f:4 loop:6": 1},
+            "lock f.go:3",
+            id="a small pile behind a sleeping holder",
+        ),
+        pytest.param({IDLE: 20, "select f:2 loop:6": 80}, "wait f.go:2", id="nobody serves it"),
+        pytest.param(
+            {
+                FUTURE: 400,
+                IDLE: 15,
+                "select Await:1 f:3 loop:6": [1] * 6 + [0] * 6,
+                "lock f:2 loop:6": [0] * 6 + [1] * 6,
+            },
+            "stuck f.go:2",
+            id="who passed earlier holds nothing",
+        ),
+        pytest.param({FUTURE: 100, "select http f:2 loop:6": 80}, "wait f.go:2", id="a webhook"),
+        pytest.param({FUTURE: 100, "select GC f:2 loop:6": 80}, "wait f.go:2", id="runtime.GC"),
+        pytest.param(
+            {FUTURE: 400, IDLE: 15, "send f:2 loop:6": [0] * 6 + [1] * 6},
+            "full_channel f.go:2",
+            id="nobody receives",
+        ),
+    ],
+)
+def test_which_wait_is_the_cause(counts: dict[str, Any], expected: str, tmp_path: Path) -> None:
+    assert accused(sampled(tmp_path, counts), **SLOW) == expected
+    assert accused(tmp_path, sendack_rate=100) == "", "a run that meets its criteria has no cause"
+
+
+@pytest.mark.parametrize(
+    ("waited", "expected"), [(b"", ""), (b", 3 minutes", "stuck append.go:30")]
+)
+def test_one_dump_proves_a_deadlock_only_by_its_age(
+    waited: bytes, expected: str, tmp_path: Path
+) -> None:
+    dump = (recorded("deadlock") / "pprof/node1-goroutine.txt").read_bytes()
+    aged = re.sub(rb"\[sync.RWMutex.Lock[^\]]*", b"[sync.RWMutex.Lock" + waited, dump)
+    (hostileplants.make(tmp_path) / "pprof/node1-goroutine.txt").write_bytes(aged)
+    assert accused(tmp_path, **SLOW, host_cpu_busy=0.99) == expected
+
+
+def test_in_one_dump_the_lone_waiter_comes_before_its_victims(tmp_path: Path) -> None:
+    dump = "pprof/node1-goroutine.txt"
+    (hostileplants.make(tmp_path) / dump).write_bytes((recorded("deadlock") / dump).read_bytes())
+    assert code.find(Bundle.open(tmp_path), run())[0].frame.position == "append.go:30"
+
+
+def test_a_full_host_does_not_explain_a_holder_that_is_stuck(tmp_path: Path) -> None:
+    root = sampled(tmp_path, {"lock f:3 loop:6": 80, "lock f:4 loop:6": 1})
+    assert accused(root, **SLOW, host_cpu_busy=0.99) == "lock f.go:3"
+
+
+POOL = {FUTURE: 200, "select a:1 b:1 c:1 pool:1": 30}
+
+
+@pytest.mark.parametrize(
+    "chain",
+    [
+        POOL | {"select f:1 d:1 e:1 writer:1": 1},
+        POOL | {"sleep f:1 loop:6": 12, IDLE: 50},
+        POOL | {"select Call:1 d:1 e:1 rpc:1": 90, "select Call:2 d:1 e:1 rpc:1": 40},
+        {FUTURE: 70, "select f:1 d:1 e:1 serve:0": [5, 30] * 6},
+    ],
+    ids=["the narrowest pool", "what it waits for", "before a call", "an earlier step"],
+)
+def test_the_lead_in_a_chain_of_waits_is_first_but_not_accused(
+    chain: dict[str, Any], tmp_path: Path
+) -> None:
+    first = code.find(Bundle.open(sampled(tmp_path, chain)), run(**SLOW))[0]
+    assert first.frame.position in ("f.go:1", "Call.go:1")
+    assert first.proof is Proof.NONE
+
+
+@pytest.mark.parametrize(
+    ("seconds", "expected"),
+    [
+        (
+            {"a:1 f:2 loop:1": 3, "b:1 f:3 loop:1": 2, "d:1 c:1 f:4 loop:1": 2},
+            ["f.go:2", "loop.go:1"],
+        ),
+        ({"a:1 f:2 loop:1": 7, "b:1 f:3 loop:1": 1}, ["a.go:1", "f.go:2"]),
+        ({"GC f:2": 1, "collector": 9}, ["f.go:2"]),
+        ({f"a{n}:1 b{n}:1 c{n}:1 d{n}:1 dispatch:1": 2 for n in range(4)}, []),
+    ],
+    ids=["spread over helpers", "one helper", "forced collections", "a dispatcher"],
+)
+def test_who_answers_for_cpu_time(
+    seconds: dict[str, int], expected: list[str], tmp_path: Path
+) -> None:
+    others = {f"other{n}:1": 1 for n in range(8)}
+    stacks = {stack: value * 10**9 for stack, value in (seconds | others).items()}
+    write(hostileplants.make(tmp_path) / "pprof/node1-cpu.pb.gz", stacks, 0, pprof.CPU)
+    found = code.find(Bundle.open(tmp_path), run(**SLOW, host_cpu_busy=0.99))
+    assert [place.frame.position for place in found if place.stands_out] == expected
+    assert [place.frame.position for place in found if place.proof] == expected[:1]
+
+
+def test_a_job_that_slept_before_the_load_is_idle(tmp_path: Path) -> None:
+    root = sampled(tmp_path, {FUTURE: 100, "sleep job:2": 50})
+    write(root / "pprof/series/node1/idle.pb.gz", {"sleep job:2": 50}, 0, pprof.GOROUTINES)
+    assert accused(root, **SLOW) == ""
+
+
+@pytest.mark.parametrize(("most", "expected"), [(9999, "goroutine_leak f.go:1"), (300, "")])
+def test_goroutines_leak_unless_they_level_off(most: int, expected: str, tmp_path: Path) -> None:
+    counts = [min(most, 50 * n) for n in range(len(EVEN))]
+    assert accused(sampled(tmp_path, {"select f:1": counts})) == expected
+
+
+@pytest.mark.parametrize(("count", "kinds"), [(5000, ["goroutine_leak"]), (400, [])])
+def test_a_crowd_in_a_single_dump_is_a_lead(count: int, kinds: list[str], tmp_path: Path) -> None:
+    stacks = {IDLE: 500, "select f:1": count}
+    write(hostileplants.make(tmp_path) / "pprof/series/node1/1.pb.gz", stacks, 0, pprof.GOROUTINES)
+    leads = [place for place in code.find(Bundle.open(tmp_path), run()) if place.stands_out]
+    assert [place.kind for place in leads] == kinds
+    assert all((place.frame.position, place.proof) == ("f.go:1", Proof.NONE) for place in leads)
+
+
+def test_the_check_of_a_leak_fails_until_the_leak_is_gone(tmp_path: Path) -> None:
+    kinds = pprof.LIVE, pprof.ALLOCATED, pprof.ALLOCATIONS
+    for growth, expected in ((50, Tri.NO), (1, Tri.YES)):
+        root = sampled(tmp_path / str(growth), {"select f:1": [growth * n for n in range(12)]})
+        for when, size in (("before", 1), ("after", 1 + growth)):
+            write(root / f"pprof/node1-heap-{when}.pb.gz", {"f:1": size * 10**6}, size, *kinds)
+        measured = compute(Bundle.open(root))
+        for leak in LEAKS:
+            check = knobs.hypotheses()[f"code_{leak}"].experiment.check
+            assert causes.condition(check, leak).evaluate(measured).tri is expected
+
+
+@pytest.mark.parametrize(
+    ("stack", "megabytes", "expected"),
+    [
+        ("f:1", (10, 70, 90), "heap_leak f.go:1"),
+        ("f:1", (10, 70, 71), ""),
+        ("library f:1", (10, 70, 90), ""),
+        ("f:1", (70, 10, 90), ""),
+    ],
+    ids=["leak", "a cache that is full", "the storage engine's cache", "a restart"],
+)
+def test_which_growth_is_a_leak(
+    stack: str, megabytes: Sequence[int], expected: str, tmp_path: Path
+) -> None:
+    root, kinds = hostileplants.make(tmp_path), (pprof.LIVE, pprof.ALLOCATED, pprof.ALLOCATIONS)
+    for when, second, size in zip(("-before", "-after", ""), (0, 30, 40), megabytes, strict=True):
+        write(root / f"pprof/node1-heap{when}.pb.gz", {stack: size * 10**6}, second, *kinds)
+    assert accused(root) == expected
+
+
+def test_a_recovered_panic_keeps_who_recovered_it() -> None:
+    local = b"internal/channelappend: effect panic: append: runtime error: divide by zero"
+    forwarded = b"internal/access/node: " + local
+    assert innermost_error(local) == innermost_error(forwarded) == local
+
+
+def test_an_error_of_starved_servers_is_not_accused() -> None:
+    root = recorded("august-frames")
+    failed = {"send_errors": compute(Bundle.open(root)).value("sendack_errors"), **SLOW}
+    assert accused(root, **failed).startswith("error")
+    assert accused(root, **failed, host_cpu_busy=0.99) == ""
+
+
+PILE = Location("lock", Frame("p.f", "p/f.go", 1, True), 0.9, "text", (), 6.0, Proof.WEAK)
+DISK = {"storage_commit_mean": 0.2, "storage_device_share": 0.95}
+
+
+@pytest.mark.parametrize(
+    ("proof", "signals", "node2", "expected"),
+    [
+        (Proof.FIRM, {}, {"node_paused": True}, "paused"),
+        (Proof.FIRM, {}, {"peer_connects": 90}, "cluster_link"),
+        (Proof.FIRM, {"in_flight_limit_binds": True}, {}, "client_concurrency"),
+        (Proof.WEAK, DISK, {}, "data_device"),
+        (Proof.WEAK, {"host_cpu_busy": 0.99}, {}, "host_cpu"),
+        (Proof.FIRM, {"host_cpu_busy": 0.99}, {}, "code"),
+        (Proof.WEAK, {"worker_saturation": 1.0}, {}, "code"),
+        (Proof.NONE, {}, {}, ""),
+    ],
+)
+def test_code_or_infrastructure(
+    proof: Proof, signals: dict[str, Any], node2: dict[str, Any], expected: str
+) -> None:
+    found = diagnose(
+        run({"wk-node2": node2}, **SLOW, **signals), locations=[replace(PILE, proof=proof)]
+    )
+    assert ("code" if found.code else element(found)) == expected
+
+
+@pytest.mark.parametrize(
+    ("nodes", "expected"),
+    [((), "code"), (("wk-node2",), "code"), (("wk-node1", "wk-node3"), "cluster_link")],
+)
+def test_a_node_without_cpu_looks_like_a_bad_link(nodes: tuple[str, ...], expected: str) -> None:
+    hot = replace(PILE, kind="cpu", proof=Proof.FIRM, nodes=nodes)
+    failing = {"push_errors_to": 4, "push_error_share_to": 1.0}
+    found = diagnose(run({"wk-node2": failing}, **SLOW), locations=[hot])
+    assert ("code" if found.code else element(found)) == expected
+
+
+@pytest.mark.parametrize(("seconds", "expected"), [(1.0, "client_path"), (30.0, "code")])
+def test_a_node_that_holds_its_sends_gets_few_new_ones(seconds: float, expected: str) -> None:
+    node2 = {
+        "sends_missing_vs_peers": 0.9,
+        "sendack_errors": 0,
+        "send_server_latency_mean": seconds,
+    }
+    found = diagnose(run({"wk-node2": node2}, **SLOW), locations=[PILE])
+    assert ("code" if found.code else element(found)) == expected
+
+
+def test_a_full_host_is_only_likely_if_it_can_hide_nothing() -> None:
+    reading = read(Bundle.open(recorded("healthy")))
+    usual = replace(PILE, kind="cpu", prominence=1.0, proof=Proof.NONE)
+
+    def likely(places: list[Location], **more: Any) -> bool:
+        found = diagnose(run(**SLOW, host_cpu_busy=0.99, **more))
+        return replace(reading, diagnosis=found, locations=places).confidence >= LIKELY
+
+    assert likely([usual])
+    assert not likely([])
+    assert not likely([replace(usual, prominence=2.0)])
+    assert not likely([usual], foreign_cpu_of_host=0.5)
+
+
+def test_a_cause_needs_evidence_of_its_own() -> None:
+    fine = {"node_tcp_retransmit_ratio": 0, "peer_connects": 0, "push_errors": 0}
+    fine |= {"push_errors_to": 0, "push_rpc_latency_to_vs_others": 1.03}
+    nodes = {node: fine | {"push_rpc_latency_to_mean": 0.004} for node in NODES}
+    nodes["wk-node2"] |= {"peers_reporting_failures": 2, "peer_reported_failure_share": 1.0}
+    pool = {"append_pool_wait_share": 0.9, "worker_saturation": 0.178}
+    assert element(diagnose(run(nodes, **SLOW, **pool))) == ""
+
+
+@pytest.mark.parametrize(
+    "deliveries",
+    [
+        {"delivery_delay": 4.0},
+        {"deliveries_unacknowledged_ratio": 0.5},
+        {"deliveries_per_message": 0, "verify_recv_on": False},
+    ],
+)
+def test_sendacks_alone_make_no_run_healthy(deliveries: dict[str, Any]) -> None:
+    assert diagnose(run(**deliveries)).category == "delivery_path"
+
+
+def test_beside_a_healthy_run_what_was_added_comes_first() -> None:
+    usual = replace(PILE, per_message=0.5)
+    added = replace(PILE, frame=Frame("p.g", "p/g.go", 1, True), prominence=0.5, per_message=0.04)
+    first, second = code.beside([usual, added], [usual])
+    assert (first, second.proof) == (added, Proof.NONE)
+
+
+@pytest.mark.parametrize("incident", ["heapleak", "regexp"])
+def test_a_broken_run_is_refused_as_the_healthy_one(incident: str) -> None:
+    with pytest.raises(UsageError):
+        judge(Bundle.open(recorded(incident)), Bundle.open(recorded(incident)))
+
+
+def test_path_hypothesis_and_test_speak_of_the_line_even_behind_a_failed_baseline(
+    tmp_path: Path,
+) -> None:
+    verdict = judge(Bundle.open(recorded("mutex")))
+    assert [step["level"] for step in verdict["walk"]] == ["symptom", "stage", "code"]
+    assert all(step["seconds"] and step["citations"] for step in verdict["walk"])
+    assert verdict["walk"][-1]["seconds"] == pytest.approx(2.1, abs=0.2)
+    for text in (
+        verdict["hypothesis"]["statement"],
+        verdict["hypothesis"]["falsification_test"],
+        verdict["fix_eligibility"]["required_regression_test"],
+        verdict["evidence"]["pprof"],
+    ):
+        assert "submitSendBatchLane" in text
+    target = copied("healthy", tmp_path / "target")
+    reference = baseline.reference(recorded("mutex"), verdict)
+    (target / "references/baseline.json").write_text(json.dumps(reference))
+    manifest.reseal(target)
+    gated = verdict_of(target)
+    assert (gated["category"], gated["code_locations"][0]["line"]) == ("baseline_health", 488)
+
+
+def test_a_crash_without_a_stack_is_listed_and_never_healthy(tmp_path: Path) -> None:
+    root = copied("healthy", tmp_path / "crashed")
+    with (root / "logs/compose/wk-node2.log").open("a") as log:
+        log.write("fatal error: concurrent map writes\n")
+    manifest.reseal(root)
+    verdict = verdict_of(root)
+    first = verdict["code_locations"][0]
+    assert (first["kind"], first["nodes"], first["is_cause"]) == ("panic", ["wk-node2"], False)
+    assert verdict["category"] != "healthy"

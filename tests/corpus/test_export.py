@@ -1,0 +1,115 @@
+"""An exported run has no ids, and the same verdict."""
+
+from __future__ import annotations
+
+import base64
+import gzip
+import json
+import re
+import tarfile
+from pathlib import Path
+
+import pytest
+from tests.support.incidents import copied, recorded, wktriage
+
+from wktriage.bundle import manifest
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.pseudonyms import Pseudonyms
+from wktriage.core import paths
+from wktriage.core.errors import UsageError
+from wktriage.diagnosis.verdict import judge
+from wktriage.profiles import pprof
+from wktriage.report import export
+
+CHANNEL = base64.urlsafe_b64encode(b"alice@bruno").decode().rstrip("=")
+PRIVATE = re.compile(rf"alice(?!blue)|bruno|张三|13800138000|203\.0\.113|2a00:|{CHANNEL}")
+
+
+def replaced(text: str, key: bytes = b"key") -> str:
+    names = Pseudonyms(key, "http://10.0.0.1:5001")
+    names.learn("a.log", text.encode())
+    return names.replace("a.log", text.encode()).decode()
+
+
+@pytest.mark.parametrize(
+    "fields",
+    [
+        {"uid": "alice", "channelID": "alice@bruno____cmd", "device_id": "张三"},
+        {"channelKey": f"channel/1/{CHANNEL}", "error": "nothing for\nbruno."},
+        {"uids": ["alice", "bruno"], "fromUID": 'alice "x" bruno'},
+        {"error": 'route keys uidCount=2 sampleUID="alice": route key="bruno" hashSlot=3'},
+        {"error": 'missing client for recipient "alice"', "next": 'missing session for "bruno"'},
+        {"error": "key=1:alice channel_id=bruno, UID:张三 DeviceId:13800138000"},
+        {"error": "no such channel ", "text": "uid=", "uid": "alice"},
+        {"path": "/users/13800138000", "uid": "13800138000"},
+        {"remoteAddr": "[2a00:1450::8a]:4", "error": "tcp 10.0.0.1:1->203.0.113.9:2: reset"},
+    ],
+)
+def test_ids_go_and_the_line_stays_json(fields: dict[str, object]) -> None:
+    line = replaced(json.dumps(fields, ensure_ascii=False))
+    assert not PRIVATE.search(line)
+    assert json.loads(line).keys() == fields.keys()
+    assert replaced(line) == line
+
+
+def test_what_only_looks_like_an_id_stays() -> None:
+    rest = '12:30:45 timeout 3 {"sent": 123456} invalid uid: empty 10.0.0.1 [::]:1 5.15.1.4-generic'
+    assert replaced(f"uid=timeout uid=3 uid=123456\n{rest}").endswith(rest)
+
+
+def test_a_pseudonym_depends_on_id_and_key_only() -> None:
+    one, other = (replaced(f"uid={user}")[4:] for user in ("alice", "bruno"))
+    assert replaced(f"channel/1/{CHANNEL}") == f"channel/1/{one}@{other}"
+    assert len({one, other, replaced("uid=alice", b"another")[4:]}) == 3
+
+
+@pytest.fixture
+def run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """A small run with ids in a log, a compressed scrape and a profile."""
+    monkeypatch.setattr(paths, "INSTALLED", True)
+    monkeypatch.chdir(tmp_path)
+    root = copied("refused", tmp_path / "run")
+    profile = pprof.parse(gzip.decompress((recorded("p01") / "pprof/node1-cpu.pb.gz").read_bytes()))
+    profile.sample[0].label.add(key=1, str=len(profile.string_table))
+    profile.string_table.append(b"13800138000")
+    for name, data in {
+        "logs/warn/wk-node1.log": b'2026-11-24 06:06:28.000\tWARN\tfailed\t{"uid": "alice"}\n',
+        "metrics/series/node1/1.prom.gz": b'sends{channel_id="bruno",peer="203.0.113.9"} 1\n',
+        "pprof/node1-cpu.pb.gz": profile.SerializeToString(),
+        "core": b"\0\5bruno7",
+    }.items():
+        (root / name).parent.mkdir(parents=True, exist_ok=True)
+        (root / name).write_bytes(gzip.compress(data) if name.endswith(".gz") else data)
+    manifest.reseal(root)
+    return root
+
+
+@pytest.mark.parametrize(("options", "files_with_ids"), [([], 0), (["--keep-ids"], 5)])
+def test_archive_is_a_bundle_with_its_report(
+    run: Path, options: list[str], files_with_ids: int
+) -> None:
+    assert wktriage("export", run, "--out", "sent.tar.gz", *options)[0] == 0
+    with tarfile.open("sent.tar.gz") as archive:
+        archive.extractall("received", filter="data")
+    (page,) = Path("received").glob("*/report.html")
+    copy = Bundle.open(page.parent)
+    texts = [page.read_text(), *(copy.read_text(file) or "" for file in copy.files)]
+    assert sum(bool(PRIVATE.search(text)) for text in texts) == files_with_ids
+    assert copy.mismatches == []
+    assert pprof.decode(copy.read_bytes("pprof/node1-cpu.pb.gz") or b"", [pprof.CPU])
+    assert judge(copy)["headline"] == judge(Bundle.open(run))["headline"]
+
+
+def test_a_changed_run_gets_no_new_manifest(run: Path) -> None:
+    (run / "core").write_text("changed")
+    with pytest.raises(UsageError, match="core"):
+        export.write(Bundle.open(run), Path("sent"), b"key")
+
+
+def test_nothing_is_written_if_the_verdict_changes(
+    run: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(Pseudonyms, "replace", lambda *_: b"")
+    with pytest.raises(UsageError, match="--keep-ids"):
+        export.write(Bundle.open(run), Path("sent"), b"key")
+    assert not Path("sent").exists()

@@ -1,0 +1,70 @@
+"""Every command takes a directory, an archive, a run's id, an incident's name or latest."""
+
+from __future__ import annotations
+
+import tarfile
+from pathlib import Path
+
+import pytest
+from tests.support.incidents import copied, wktriage
+
+from wktriage.core import paths
+from wktriage.core.errors import UsageError
+from wktriage.experiment.runner import open_bundle
+from wktriage.incidents.run_names import run_path
+
+INCIDENT = "missing-two"  # a small one
+RUN = "20260102T000000Z-custom-0001"
+
+
+@pytest.fixture
+def runs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """The directory of a user with one run, an empty cache and no browser."""
+    copied("refused", tmp_path / "runs" / RUN)
+    monkeypatch.setattr(paths, "INSTALLED", True)
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr("click.launch", lambda _page: 0)
+    return tmp_path / "runs"
+
+
+def test_a_run_is_named_by_path_id_or_latest(runs: Path) -> None:
+    older = copied("refused", runs / "20260101T000000Z-custom-0001")
+    assert run_path("latest") == runs / RUN
+    assert run_path(older.name) == run_path(str(older)) == older
+
+
+@pytest.mark.parametrize("name", ["latest", "nothing", "no/thing", ""])
+def test_an_unknown_run_is_refused(name: str, tmp_path: Path) -> None:
+    with pytest.raises(UsageError):
+        run_path(name, tmp_path)
+
+
+@pytest.mark.usefixtures("runs")
+@pytest.mark.parametrize(
+    "command",
+    ["classify", "explain", "export --metrics", "open", "runs verify", "runs compare refused"],
+)
+def test_commands_take_incidents_and_archives_and_default_to_latest(command: str) -> None:
+    words = command.split()
+    assert wktriage(*words, INCIDENT) == wktriage(*words, run_path(INCIDENT))
+    assert wktriage(*words) == wktriage(*words, RUN)
+
+
+def test_the_control_of_an_experiment_may_be_an_archive(runs: Path) -> None:
+    assert (open_bundle(str(run_path(INCIDENT)), runs).root / "status.jsonl").is_file()
+
+
+def test_open_writes_only_into_ones_own_runs(runs: Path) -> None:
+    assert wktriage("open")[1].strip() == str(runs / RUN / "report.html")
+    foreign = copied(INCIDENT, runs.parent / "foreign")
+    page = Path(wktriage("open", foreign)[1].strip())
+    assert page.is_file()
+    assert not (foreign / "report.html").exists()
+
+
+def test_open_does_not_show_the_page_that_came_in_an_archive(runs: Path) -> None:
+    (runs / RUN / "report.html").write_text("<script>planted</script>")
+    with tarfile.open("sent.tar", "w") as archive:
+        archive.add(runs / RUN, RUN)
+    assert "planted" not in Path(wktriage("open", "sent.tar")[1].strip()).read_text()

@@ -1,0 +1,93 @@
+"""The modules that run on hosts: ports, boot, readiness."""
+
+from __future__ import annotations
+
+import socket
+import subprocess
+import sys
+from collections.abc import Iterator
+from importlib import import_module
+from pathlib import Path
+from types import ModuleType
+
+import pytest
+from tests.support.standin import serving
+
+ROOT = Path(__file__).resolve().parents[2]
+
+
+def module(name: str) -> ModuleType:
+    return import_module(f"ansible.modules.{name}")
+
+
+@pytest.fixture
+def listening() -> Iterator[int]:
+    with socket.socket() as server:
+        server.bind(("127.0.0.1", 0))
+        server.listen()
+        yield server.getsockname()[1]
+
+
+def test_a_name_that_means_nothing_is_told_and_a_closed_port_is_an_answer(listening: int) -> None:
+    with socket.socket() as free:
+        free.bind(("127.0.0.1", 0))
+        closed = free.getsockname()[1]
+    peers = [f"127.0.0.1:{listening}", f"127.0.0.1:{closed}", "node1.invalid:21013"]
+    assert list(module("wk_host_probe").unreached(peers)) == peers[2:]
+
+
+def test_disk_of_a_directory_that_is_not_there_yet(tmp_path: Path) -> None:
+    found = module("wk_host_probe").disk(str(tmp_path / "a" / "b"))
+    assert found["inspected"] == str(tmp_path)
+    assert 0 < found["free_bytes"] <= found["total_bytes"]
+    assert module("wk_host_probe").filesystem("/proc") == "proc"
+
+
+@pytest.mark.parametrize(("status", "said"), [(200, None), (503, '{"ready":false}')])
+def test_readiness_is_what_the_node_says(status: int, said: str | None) -> None:
+    with serving({"/readyz": (status, b'{"ready":false}')}) as node:
+        assert module("wk_ready").ask(node.url) == said
+    assert "refused" in module("wk_ready").ask(node.url)
+
+
+@pytest.mark.skipif(not Path("/proc/net/tcp").exists(), reason="only Linux tells who holds a port")
+def test_a_port_of_our_own_process_counts_as_free(tmp_path: Path) -> None:
+    probe = module("wk_host_probe")
+    code = (
+        "import socket; s = socket.socket(); s.bind(('127.0.0.1', 0)); s.listen();"
+        "print(s.getsockname()[1], flush=True); input()"
+    )
+    with subprocess.Popen(
+        [sys.executable, "-c", code],
+        cwd=tmp_path,
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+    ) as process:
+        assert process.stdout is not None
+        port = int(process.stdout.readline())
+        assert probe.taken(port, str(tmp_path / "other")).startswith(f"pid {process.pid} (")
+        assert probe.taken(port, str(tmp_path)) is None
+        process.kill()
+
+
+def test_a_refused_connection_is_not_ready(listening: int) -> None:
+    with socket.socket() as free:
+        free.bind(("127.0.0.1", 0))
+        port = free.getsockname()[1]
+    assert "refused" in module("wk_ready").ask(f"http://127.0.0.1:{port}")
+
+
+def test_a_taken_port_names_its_process(listening: int) -> None:
+    probe = module("wk_host_probe")
+    who = probe.taken(listening, "")
+    assert who is not None
+    if Path("/proc/net/tcp").exists():
+        assert who.startswith("pid ")
+
+
+def test_a_data_root_of_somebody_else_is_told(tmp_path: Path) -> None:
+    probe = module("wk_host_probe")
+    (tmp_path / "precious").touch()
+    assert "mode=clean will not empty it" in probe.data_root_problem(str(tmp_path), True)
+    assert probe.data_root_problem(str(tmp_path), False) is None
+    assert probe.data_root_problem(str(tmp_path / "new"), True) is None

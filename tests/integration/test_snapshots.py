@@ -1,0 +1,135 @@
+"""Named snapshots of a data root, and experiments on accumulated data that begin with one."""
+
+from __future__ import annotations
+
+import json
+import shutil
+from pathlib import Path
+from typing import Any
+
+import pytest
+from tests.integration.experimentlab import Lab, bundle
+from tests.integration.experimentlab import lab as lab
+from tests.integration.test_compose_stack import stack
+from tests.support.stackfakes import FakeDocker
+from tests.support.stackfakes import docker as docker
+
+from wktriage.core.errors import UsageError
+from wktriage.experiment.registration import TamperedError
+from wktriage.stack import data_root, drivers, snapshots
+
+NODES = ("node1", "node2")
+
+
+@pytest.fixture
+def data(tmp_path: Path) -> Path:
+    root = tmp_path / "data"
+    data_root.prepare(root, NODES, project="p")
+    (root / "node1" / "messages").mkdir()
+    (root / "node1" / "messages" / "1.log").write_bytes(b"one")
+    (root / "node2" / "raft.db").write_bytes(b"two")
+    (root / "node1" / "logs").mkdir()
+    (root / "node1" / "logs" / "app.log").write_text("not data")
+    return root
+
+
+def test_what_was_kept_is_put_back_and_nothing_else_is_there(data: Path) -> None:
+    kept = snapshots.take(data, NODES, "before")
+    (data / "node1" / "messages" / "1.log").write_bytes(b"changed")
+    (data / "node2" / "more").write_text("more")
+    assert snapshots.restore(data, NODES, "before", as_root=None) == kept
+    assert (kept["name"], kept["bytes"]) == ("before", 6)
+    assert (data / "node1" / "messages" / "1.log").read_bytes() == b"one"
+    assert not (data / "node2" / "more").exists()
+    assert data_root.has_marker(data)
+
+
+def test_a_name_that_is_taken_is_not_taken_anew(data: Path) -> None:
+    kept = snapshots.take(data, NODES, "before")
+    (data / "node2" / "more").write_text("more")
+    assert snapshots.take(data, NODES, "before") == kept
+
+
+def test_a_changed_snapshot_is_seen(data: Path) -> None:
+    snapshots.take(data, NODES, "before")
+    (snapshots.directory(data) / "before" / "node2" / "raft.db").write_bytes(b"owt")
+    with pytest.raises(UsageError, match="was changed after it was taken"):
+        snapshots.restore(data, NODES, "before", as_root=None)
+
+
+@pytest.mark.parametrize(
+    ("free", "largest", "says"),
+    [(snapshots.SPARE + 5, 99, "no space for"), (snapshots.SPARE * 9, 5, "are limited to")],
+)
+def test_what_does_not_fit_is_said_before_anything_is_copied(
+    data: Path, monkeypatch: pytest.MonkeyPatch, free: int, largest: int, says: str
+) -> None:
+    monkeypatch.setattr(shutil, "disk_usage", lambda of: shutil._ntuple_diskusage(9, 9, free))
+    monkeypatch.setattr(snapshots, "LARGEST", largest)
+    with pytest.raises(UsageError, match=says):
+        snapshots.take(data, NODES, "before")
+    assert not snapshots.directory(data).exists()
+
+
+def test_only_data_of_the_harness_is_touched(data: Path) -> None:
+    snapshots.take(data, NODES, "before")
+    (data / data_root.MARKER).unlink()
+    with pytest.raises(UsageError, match="will not empty"):
+        snapshots.restore(data, NODES, "before", as_root=None)
+    assert (data / "node2" / "raft.db").exists()
+
+
+def test_no_data_no_such_name_and_a_bad_name(data: Path) -> None:
+    with pytest.raises(UsageError, match="has no data"):
+        snapshots.take(data, ("node9",), "before")
+    with pytest.raises(UsageError, match="there are: none"):
+        snapshots.restore(data, NODES, "before", as_root=None)
+    with pytest.raises(UsageError, match="lower-case letters"):
+        snapshots.take(data, NODES, "../elsewhere")
+
+
+def test_a_stack_begins_with_the_snapshot_that_is_asked_for(data: Path, docker: FakeDocker) -> None:
+    kept = snapshots.take(data, NODES, "before")
+    (data / "node2" / "more").write_text("more")
+    facts = stack(docker, mode="accumulated", data_snapshot="before").create()
+    assert facts["data_snapshot"] == kept
+    assert facts["data_bytes_at_start"] == 6
+
+
+def test_every_run_of_an_experiment_on_old_data_begins_with_the_same(
+    lab: Lab, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    class Driver:
+        keeps_snapshots = True
+
+        def snapshot(self, request: Any, name: str) -> dict[str, Any]:
+            return {"name": name, "sha256": "s" * 64, "bytes": 9}
+
+        def recall(self, original: Any, inputs: Any) -> dict[str, Any]:
+            return {}
+
+    monkeypatch.setattr(drivers, "named", lambda name: Driver)
+    monkeypatch.setattr(Driver, "snapshot", classmethod(Driver.snapshot))
+    monkeypatch.setattr(Driver, "recall", classmethod(Driver.recall))
+    lab.inputs["mode"] = "accumulated"
+    lab.seen["control"] = {"achieved_rate_ratio": 0.5}
+    bundle(lab.root / "runs", "control", lab.inputs, data_bytes_at_start=9)
+    asked = {"control": "control", "proposal": "1"}
+    Driver.keeps_snapshots = False
+    with pytest.raises(UsageError, match="Use a stack that supports snapshots"):
+        lab.step("experiment", {}, **asked)
+    Driver.keeps_snapshots = True
+    last = lab.step("experiment", {}, **asked)
+    snapshot = lab.case().experiments[0].registration.snapshot
+    assert snapshot is not None
+    assert last["run"]["data_snapshot"] == snapshot.name
+    assert last["run"]["mode"] == "accumulated"
+    lab.run(last["run"])
+    with pytest.raises(TamperedError, match="the data at its start"):
+        lab.step("experiment", last, **asked)
+    kept = {"sha256": snapshot.sha256}
+    inputs = json.loads(
+        (lab.root / "runs" / last["run"]["bundle_id"] / "fingerprint.json").read_text()
+    )["inputs"]
+    bundle(lab.root / "runs", "restored", inputs, data_bytes_at_start=9, data_snapshot=kept)
+    assert lab.step("experiment", {**last, "run": {"bundle_id": "restored"}}, **asked)["run"]

@@ -1,0 +1,285 @@
+"""Kinds of mistakes that a diagnosis must not make: each as a kind, not as an incident."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from tests.support.signalfakes import NODES, SUCCESS, diagnose, element, run, signal_set
+
+from wktriage.core.errors import UnknownSignalError
+from wktriage.core.model import Signal, SignalSet, Tri
+from wktriage.diagnosis import breakdown, signals, symptom
+from wktriage.diagnosis.text import SentenceFormatter, show
+
+HALF = {"messages_sent": 6000, "achieved_rate_ratio": 0.5, "worst_achieved_rate_ratio": 0.4}
+FAILING = {"send_errors": 900, "send_error_ratio": 0.07}
+SLOW = {"send_server_latency_mean": 0.9, "send_server_latency_p99": 2.4}
+
+
+# -- symptom --------------------------------------------------------------------------------------
+
+
+def test_failures_dominate_only_when_they_are_most_of_the_symptom() -> None:
+    one = symptom.of(run(send_errors=1, **HALF), SUCCESS)
+    many = symptom.of(run(send_errors=2000, **HALF), SUCCESS)
+    assert (one.kind, many.kind) == ("capacity", "failed_sends")
+    alone = symptom.of(run(send_errors=1), SUCCESS)
+    assert (alone.kind, alone.dominant["capacity"]) == ("failed_sends", Tri.NO)
+    assert symptom.of(run(recv_errors=9, send_errors=1), SUCCESS).kind == "failed_receives"
+    assert symptom.of(run(), SUCCESS).kind == "none"
+    uncounted = symptom.of(run(send_errors=1, **(HALF | {"messages_sent": None})), SUCCESS)
+    assert (uncounted.kind, uncounted.dominant["capacity"]) == ("unknown", Tri.UNKNOWN)
+
+
+def test_timeouts_account_for_what_they_displaced() -> None:
+    # 600 failed of 12 000 held 128 places for 5 s each: so many could not be sent meanwhile.
+    shares = symptom.of(run(send_errors=600, **HALF), SUCCESS).shares
+    assert shares["displaced"] == pytest.approx(600 / 12000 * 5 * 200 / 128)
+    assert shares["failed_sends"] == pytest.approx(600 / 12000)
+    # Half of the offer came after the quorum was lost: a few senders wait out one timeout each.
+    lost = symptom.of(run(send_errors=120, unsent_beside_failures_ratio=0.44, **HALF), SUCCESS)
+    assert lost.shares["displaced"] == pytest.approx(0.44)
+    assert lost.kind == "failed_sends"
+
+
+# -- latency breakdown ----------------------------------------------------------------------------
+
+APPEND = {
+    "channel_create_mean": 0.0,
+    "dispatch_wait_mean": 0.1,
+    "append_mean": 0.6,
+    "append_pool_wait_mean": 0.4,
+    "local_store_mean": 0.1,
+    "quorum_wait_mean": 0.05,
+}
+
+
+def test_stages_sum_to_the_measured_cycle() -> None:
+    cycle = {"send_cycle_time": 1.2, "cycle_share_outside_servers": 0.33}
+    account = breakdown.of(run(send_server_latency_mean=0.8, **APPEND, **cycle)).cluster
+    assert account.whole == pytest.approx(1.2)
+    assert sum(s for s in account.stages.values() if s is not None) == pytest.approx(1.2)
+    assert account.stages["append_rest"] == pytest.approx(0.05)
+    assert account.stages["client"] == pytest.approx(0.4)
+    # A rest of something unknown is unknown.
+    less = {**APPEND, "local_store_mean": None}
+    assert (
+        breakdown.of(run(send_server_latency_mean=0.8, **less)).cluster.stages["append_rest"]
+        is None
+    )
+
+
+def test_the_slowest_stage_stays_first_if_the_baseline_was_slow_there_too() -> None:
+    shares = dict.fromkeys(breakdown.STAGES, 0.0) | {"route": 0.9, "own_store": "much"}
+    times = {"send_server_latency_mean": 1.0, "append_mean": 0.2, "append_pool_wait_mean": 0.0}
+    own = {"dispatch_wait_mean": 0.02, "local_store_mean": 0.18, "quorum_wait_mean": 0.01}
+    found = breakdown.of(run(channel_create_mean=0.0, **times, **own), shares)
+    assert found.slowest() == ["route", "own_store"]
+    assert "own_store" not in found.baseline
+
+
+# -- which cause ----------------------------------------------------------------------------------
+
+
+def test_a_run_is_healthy_only_with_all_of_its_evidence() -> None:
+    assert diagnose(run()).category == "healthy"
+    assert diagnose(run(last_error_seen=True)).category != "healthy"
+    assert diagnose(run(publication_coverage=0.6)).category != "healthy"
+    for name in ("send_errors", "recv_errors", "achieved_rate_ratio", "send_server_latency_p99"):
+        assert diagnose(run(**{name: None})).category == "insufficient_evidence", name
+
+
+FULL = HALF | SLOW | {"host_cpu_busy": 0.97}
+SLOW_DISK = {"storage_commit_mean": 0.048, "storage_device_share": 0.51, "commit_vs_push": 2.6}
+EARLY = {"send_errors": 90, "errors_early_share": 1.0}
+WORKING = {"node_exited": False, "node_standstill_ratio": 0, "node_cpu_cores": 0.3}
+
+
+@pytest.mark.parametrize(
+    ("changes", "node2", "expected"),
+    [
+        (FAILING, {"node_restarted": True}, "online_churn"),
+        ({"recv_errors": 9, "send_errors": 1, "send_error_ratio": 0.001}, {}, "delivery_path"),
+        ({"sim_ever_running": False, "nodes_expected": 3}, {}, "baseline_health"),
+        (
+            FAILING | {"mode_accumulated": True, "clean_twin_passed": True, "run_failed": True},
+            {},
+            "history_sensitive",
+        ),
+        (EARLY | {"tail_meets_offer": True}, {}, "cold_start"),
+        (EARLY | {"tail_meets_offer": False}, {}, "send_path"),
+        # An API that nobody reaches does not make a run fail.
+        ({}, WORKING | {"node_unreachable_ratio": 0.5, "node_unreachable_seconds": 30}, "healthy"),
+        # The client is blamed only for what it limits, and no server while it does.
+        ({"sim_cpu_of_limit": 1.0, "sim_throttled_ratio": 0.9}, {}, "healthy"),
+        (HALF | {"in_flight_limit_binds": True, "effect_pool_busy": 0.99}, {}, "client_bottleneck"),
+        (
+            HALF | {"sim_descriptors_used": 0.99, "send_errors": 5000, "sendack_errors": 0},
+            {},
+            "client_bottleneck client_sockets",
+        ),
+        # Times on a full host tell of the CPU: seen with one node's appends nine times as slow.
+        (FULL, {"append_vs_peers": 9, "storage_commit_vs_peers": 1.7}, "local_capacity host_cpu"),
+        # Seen with one health check of nine lost, while other programs used half of the CPU.
+        (FULL, WORKING | {"node_unreachable_ratio": 0.11}, "local_capacity host_cpu"),
+        (FULL, WORKING | {"node_frozen": True}, "local_capacity host_cpu"),
+        (FULL | SLOW_DISK, {}, "local_capacity host_cpu"),
+        (FULL | SLOW_DISK | {"storage_device_share": 0.9}, {}, "server_hot_path data_device"),
+        # A quota that came into force late was no limit.
+        (
+            FULL | {"host_ncpu": 2},
+            {"node_cpu_of_limit": 5.9, "node_cpu_limit_cores": 0.05, "node_throttled_ratio": 0.0},
+            "local_capacity host_cpu",
+        ),
+        (FAILING | {"host_cpu_busy": 0.99}, {"node_paused": True}, "send_path paused wk-node2"),
+        (
+            FULL | FAILING,
+            {"peers_reporting_failures": 2, "peer_reported_failure_share": 0.62},
+            "local_capacity host_cpu",
+        ),
+        (
+            FULL | FAILING,
+            {"peers_reporting_failures": 2, "peer_reported_failure_share": 0.95},
+            "send_path cluster_link wk-node2",
+        ),
+        # One that is throttled does not stall by itself.
+        (
+            FAILING,
+            {"node_frozen": True, "node_throttled_ratio": 1.0, "storage_commit_vs_peers": 16},
+            "send_path node_cpu wk-node2",
+        ),
+    ],
+)
+def test_category_cause_and_nodes(
+    changes: dict[str, Any], node2: dict[str, Any], expected: str
+) -> None:
+    said = diagnose(run({"wk-node2": node2}, **changes))
+    found = " ".join([said.category, element(said), *said.nodes])
+    assert found.startswith(expected)
+    assert " " not in expected or found == expected
+
+
+def test_a_full_host_fails_no_sends_while_they_are_fast() -> None:
+    busy = {"host_cpu_busy": 1.0} | FAILING
+    assert element(diagnose(run({}, **busy))) == ""
+    assert element(diagnose(run({}, **busy, **SLOW))) == "host_cpu"
+    lost = {"host_cpu_busy": 1.0, "recv_errors": 104, "recv_error_ratio": 0.5, "messages_sent": 104}
+    assert element(diagnose(run({}, **lost))) == "deliveries"
+
+
+def test_what_holds_for_every_node_names_none() -> None:
+    said = diagnose(run({node: {"node_exited": True} for node in NODES}, **FAILING))
+    assert (element(said), said.nodes) == ("exited", ())
+    # A host that one element burns is not at fault.
+    collecting = {node: {"node_gc_headroom": 0.016} for node in NODES}
+    assert element(diagnose(run(collecting, **FULL))) == "garbage_collector"
+
+
+def test_every_node_beyond_the_gap_is_named() -> None:
+    ratios = {"wk-node1": 0.01, "wk-node2": 100, "wk-node3": 105}
+    slow = {
+        n: {"storage_commit_mean": r / 500, "storage_commit_vs_peers": r} for n, r in ratios.items()
+    }
+    said = diagnose(run(slow, storage_commit_mean=0.1, commit_vs_push=20, **FAILING, **SLOW))
+    assert said.nodes == ("wk-node2", "wk-node3")
+
+
+def test_what_began_after_the_symptom_is_not_its_cause() -> None:
+    def cause(paused: str) -> str:
+        found = signal_set(
+            {k: v for k, v in signals_of(run(**FAILING)).items() if k != "send_errors"}
+        )
+        found.add(Signal("send_errors", "count", 900, since="2026-01-01T00:01:00.000Z"))
+        found.add(
+            Signal("node_paused", "bool", True, "wk-node2", since=paused, since_not_before=paused)
+        )
+        found.add(
+            Signal(
+                "activation_rejected",
+                "count",
+                9,
+                since="2026-01-01T00:00:50.000Z",
+                since_not_before="2026-01-01T00:00:50.000Z",
+            )
+        )
+        return element(diagnose(found))
+
+    assert cause("2026-01-01T00:00:58.000Z") == "paused"
+    assert cause("2026-01-01T00:01:40.000Z") == "channel_limit"
+
+
+def signals_of(found: SignalSet) -> dict[str, Any]:
+    return {s.name: s.value for s in found if s.node is None}
+
+
+def test_the_stage_is_named_where_no_cause_fits() -> None:
+    quick = APPEND | {"local_store_mean": 0.02, "quorum_wait_mean": 0.001}
+    said = diagnose(run(**HALF, **quick, **SLOW))
+    assert (element(said), said.category) == ("", "server_hot_path")
+    assert said.stage == "append_pool"
+
+
+# -- sentences ------------------------------------------------------------------------------------
+
+
+def test_evidence_is_text_and_never_a_template() -> None:
+    found = SignalSet(signals.catalogue())
+    found.add(Signal("sendack_error_class", "string", "{send_errors} {{ 7 * 7 }}\x1b[31m\nred"))
+    said = SentenceFormatter(found).format("class {sendack_error_class}")
+    assert said is not None
+    assert said.text == "class {send_errors} {{ 7 * 7 }} [31m red"
+
+
+def test_a_sentence_with_an_unknown_figure_is_not_said() -> None:
+    found = signal_set({"send_errors": 1, "recv_errors": 0, "push_errors": None})
+    assert [
+        SentenceFormatter(found).format(text) is None
+        for text in ("{send_errors:send} failed", "{recv_errors} failed", "{push_errors} failed")
+    ] == [False, True, True]
+    with pytest.raises(UnknownSignalError, match="did you mean 'send_errors'"):
+        SentenceFormatter(found).format("{send_erors}")
+
+
+def test_what_cannot_be_counted_leaves_it_open_what_dominates() -> None:
+    open_ = symptom.of(run(send_errors=1, **(HALF | {"messages_sent": None})), SUCCESS)
+    assert open_.kind == "unknown"
+    assert open_.dominant["capacity"] is Tri.UNKNOWN
+
+
+def test_receives_that_fail_more_than_sends_are_of_the_deliveries() -> None:
+    assert symptom.of(run(recv_errors=9, send_errors=1), SUCCESS).kind == "failed_receives"
+
+
+@pytest.mark.parametrize("gone", ["local_store_mean", "dispatch_wait_mean", "append_mean"])
+def test_a_rest_of_something_unknown_is_unknown(gone: str) -> None:
+    known = {name: value for name, value in APPEND.items() if name != gone}
+    stages = breakdown.of(run(send_server_latency_mean=0.8, **known)).cluster.stages
+    assert None in (stages["route"], stages["append_rest"])
+
+
+@pytest.mark.parametrize(
+    ("value", "unit", "text"),
+    [
+        (0.0123, "s", "12.3 ms"),
+        (2.5, "s", "2.5 s"),
+        (None, "s", "unknown"),
+        (True, "bool", "yes"),
+        (3e6, "bytes", "3 MB"),
+        (49.9912, "1/s", "49.99/s"),
+        (123456, "count", "123456"),
+    ],
+)
+def test_values_are_shown_with_their_unit(value: Any, unit: str, text: str) -> None:
+    assert show(value, unit) == text
+
+
+def test_a_figure_is_that_of_the_node_at_fault_which_shows_it_most() -> None:
+    nodes = {
+        n: {"node_throttled_ratio": share} for n, share in zip(NODES, (0.9, 0.4, 0.6), strict=True)
+    }
+    said = SentenceFormatter(signal_set({}, nodes), NODES[1:]).format(
+        "{nodes} {was} throttled {node_throttled_ratio}"
+    )
+    assert said is not None
+    assert said.text == "wk-node2 and wk-node3 were throttled 60 %"
