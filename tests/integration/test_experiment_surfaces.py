@@ -180,8 +180,9 @@ def test_a_run_is_asked_for_again_as_it_was(
 @pytest.mark.parametrize(
     ("inputs", "asked", "says"),
     [
-        ({"node_env": {"WK_T": "REDACTED"}}, {}, "the bundle hides, and no others: WK_T"),
-        ({}, {"node_env": {"WK_T": "t"}}, "it hides none"),
+        ({"node_env": {"WK_T": "REDACTED"}}, {}, "WK_T"),
+        ({"node_env": {"WK_PLUGIN_DIR": "plugins"}}, {}, "WK_PLUGIN_DIR"),
+        ({}, {"node_env": {"WK_T": "t"}}, "WK_T"),
         ({"workload": {}}, {}, "does not say which workload"),
         ({}, {"users": "5"}, "leave it out"),
     ],
@@ -192,6 +193,16 @@ def test_what_cannot_be_done_again_is_said(
     lab.inputs |= inputs
     with pytest.raises(UsageError, match=says):
         lab.step("reproduce", {}, **{"bundle": str(lab.control().root), **asked})
+
+
+def test_an_experiment_takes_no_unknown_setting_from_its_control(lab: Lab) -> None:
+    settings = {"WK_PLUGIN_DIR": "plugins"}
+    lab.inputs |= {"node_env": settings}
+    asked = {"control": str(lab.control().root), "proposal": "1"}
+    with pytest.raises(UsageError, match="WK_PLUGIN_DIR"):
+        lab.step("experiment", {}, **asked)
+    run = lab.step("experiment", {}, node_env=settings, **asked)["run"]
+    assert run["node_env"].items() >= settings.items()
 
 
 def test_a_run_done_again_is_compared_with_the_old_one(lab: Lab) -> None:

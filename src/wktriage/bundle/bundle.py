@@ -19,6 +19,7 @@ from wktriage.bundle.files import EXCERPT_CAP, EvidenceFiles
 from wktriage.bundle.readers import topology as topologies
 from wktriage.bundle.readers.jsonl import number
 from wktriage.core.budget import Budget
+from wktriage.core.commands import is_name
 from wktriage.core.errors import UsageError
 from wktriage.core.model import Citation, Value
 from wktriage.core.times import parse_time
@@ -147,8 +148,11 @@ class Bundle(EvidenceFiles):
 
     @cached_property
     def bundle_id(self) -> str:
-        """The id in the manifest; for a plain bundle, ``plain-`` and a hash of its files."""
-        if self.manifest is not None and isinstance(self.manifest.get("bundle_id"), str):
+        """The id in the manifest; if it has no valid one, ``plain-`` and a hash of the files.
+
+        It is safe in a command and as a file name.
+        """
+        if self.manifest is not None and is_name(self.manifest.get("bundle_id")):
             return str(self.manifest["bundle_id"])
         digest = hashlib.sha256()
         for rel in self.files:

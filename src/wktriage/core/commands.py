@@ -1,13 +1,23 @@
-"""The names of the commands, and how the user can call them from here."""
+"""Builds every command that is printed for the user to copy.
+
+A command may hold text from a bundle, and quoting it for the shell is not enough: Ansible splits
+``-e 'a=1 b=2'`` and evaluates templates, and a program takes ``-x`` for an option. So a value that
+could do any of that is never printed. A placeholder in capitals takes its place.
+"""
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import shlex
 import shutil
 import sys
+from collections.abc import Mapping
 from pathlib import Path
+from typing import Any
+
+from wktriage.core.terminal import visible
 
 SECTIONS = {
     "Find out what is wrong": ("triage", "watch", "classify"),
@@ -20,6 +30,55 @@ SECTIONS = {
 
 _NAMES = "|".join(name for names in SECTIONS.values() for name in names)
 _CALL = re.compile(rf"(?<![\w/.=-])wktriage(?= (?:{_NAMES})\b)")
+_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]{0,127}")
+_VALUE = re.compile(r"(?!-)[\w @%+=:,./~()*<>!^\[\]-]*")
+"""Text without quotes, escapes and template marks: the same in any shell, and to Ansible."""
+
+
+def is_name(text: object) -> bool:
+    """Return whether text can name a run, node, container or commit: no option, no path."""
+    return isinstance(text, str) and _NAME.fullmatch(text) is not None
+
+
+def name(text: object, placeholder: str) -> str:
+    """Return a name from evidence as an argument of :func:`line`, or else the placeholder."""
+    return str(text) if is_name(text) else placeholder
+
+
+def line(*words: str, **variables: object) -> str:
+    """Return a command: ``line("wktriage", "experiment", control=path, proposal=1)``.
+
+    ``words`` are our own or the user's; one from evidence must go through :func:`name`.
+    ``variables`` may be anything, and follow as by :func:`options`.
+    """
+    return " ".join(filter(None, [shlex.join(words), options(**variables)]))
+
+
+def options(**variables: object) -> str:
+    """Return one ``-e`` for each variable that is not None, which sets it and nothing else.
+
+    An unsafe value becomes the variable's name in capitals.
+    """
+    words = []
+    for variable, given in variables.items():
+        if given is not None:
+            value = _safe(given, variable.upper())
+            # Ansible splits name=value at spaces, but not JSON.
+            whole = isinstance(value, dict) or " " in str(value)
+            as_json = json.dumps({variable: value}, ensure_ascii=False, sort_keys=True)
+            words += ["-e", as_json if whole else f"{variable}={value}"]
+    return shlex.join(words)
+
+
+def _safe(value: object, placeholder: str) -> Any:
+    if isinstance(value, Mapping):
+        return {str(k): _safe(v, placeholder) for k, v in value.items() if is_name(str(k))}
+    if isinstance(value, int | float):
+        return value
+    if isinstance(value, Path) and str(value).startswith(("-", "~")):
+        value = value.absolute()
+    text = str(value)
+    return text if _VALUE.fullmatch(text) and visible(text) == text else placeholder
 
 
 def runnable(text: str) -> str:

@@ -13,6 +13,7 @@ import msgspec
 
 from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
+from wktriage.core import commands
 from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.core.model import Citation, SignalSet, Tri
 from wktriage.core.yaml_files import read_mapping
@@ -36,6 +37,7 @@ from wktriage.diagnosis.symptom import (
     SymptomKind,
 )
 from wktriage.diagnosis.text import Sentence, SentenceFormatter, clean, join, show
+from wktriage.request import knobs
 
 CITATIONS = 4
 """Citations of one reason: enough to check it, few enough to read."""
@@ -73,7 +75,8 @@ def _templates(part: str) -> Any:
     return read_mapping(Path(__file__).with_suffix(".yml"))[part]
 
 
-_CONTAINER = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]{0,127}\Z")
+_PLACE = re.compile(r"[\w./*()\[\]-]+(?::\d+| \([\w.-]*(?::\d+)?\))")
+_NOT_QUOTED = re.compile(r'[^\w :.,/=*()<>"…-]+')
 _LOG_TIMES = re.compile(r"^(?:[\w.-]+ +\| ?)?(?:\d{4}[-/]\d\d[-/]\d\d[T ][\d:.,]+Z?\s+)*")
 _STRUCTURED = re.compile(r"\.go:\d+ ([^{]+)(?:\{|$)")
 _COMPONENT = re.compile(r'"component": ?"([^"]+)"')
@@ -83,19 +86,48 @@ _SHORTEST_ERROR = 10
 _REFUSED_SETTING = re.compile(r"unknown config env:? \"?(WK_[A-Z0-9_]{1,80})")
 
 
-def undo(bundle: Bundle, nodes: Sequence[str]) -> dict[str, str]:
-    """Return the commands to unpause and start nodes.
+def step_words(bundle: Bundle, nodes: Sequence[str], place: str, error: str) -> dict[str, str]:
+    """Return what the sentences about the next step take from evidence.
 
-    Only container names are taken from evidence, never commands.
+    People copy commands from these sentences, so each word must have the form of what it stands
+    for. ``place`` is a line of code, ``error`` a logged text that the sentence puts in quotes.
     """
-    entries = {node.name: node.handle for node in bundle.topology.nodes}
-    handles = [handle for n in nodes if (handle := entries.get(n))]
-    if any(handle.kind == "process" for handle in handles):
-        return {"unpause": "kill -CONT PID", "start": "the command that started it before"}
-    names = [handle.name or "" for handle in handles]
-    if not names or not all(_CONTAINER.match(name) for name in names):
-        names = list(nodes)
-    return {word: f"docker {word} {' '.join(names)}" for word in ("unpause", "start")}
+    words = {
+        "place": place if _PLACE.fullmatch(place) else "the code that the report names",
+        "error": _NOT_QUOTED.sub("…", error),
+    }
+    if not all(map(commands.is_name, nodes)):
+        words["nodes"] = "the affected node" + "s" * (len(nodes) > 1)
+    recorded = {node.name: node.handle for node in bundle.topology.nodes}
+    handles = [recorded.get(node) for node in nodes]
+    if any(handle and handle.kind == "process" for handle in handles):
+        return words | {"unpause": "kill -CONT PID", "start": "the command that started it before"}
+    containers = [
+        commands.name((handle and handle.name) or node, "CONTAINER")
+        for node, handle in zip(nodes, handles, strict=True)
+    ]
+    return words | {
+        verb: commands.line("docker", verb, *containers or ["CONTAINER"])
+        for verb in ("unpause", "start")
+    }
+
+
+def step_of_baseline(
+    bundle: Bundle, diagnosis: Diagnosis, signal_set: SignalSet, nodes: Sequence[str]
+) -> str:
+    """Return what a person has to do about the failed baseline; "" if that is not known.
+
+    The bundle only chooses one of our own sentences.
+    """
+    hypothesis = knobs.hypotheses().get(of_baseline(bundle, diagnosis, "hypothesis"))
+    plan = hypothesis.experiment if hypothesis else None
+    if not isinstance(plan, knobs.StateChange) or plan.person is None:
+        return ""
+    cause = next((p for p in code_of_baseline(bundle, diagnosis) if p["is_cause"]), None)
+    place, error = (f"{cause['file']}:{cause['line']}", cause["error"]) if cause else ("", "")
+    words = step_words(bundle, nodes, place, error or "")
+    sentence = SentenceFormatter(signal_set, tuple(nodes), words).format(plan.person)
+    return sentence.text if sentence else ""
 
 
 def formatter_for(signal_set: SignalSet, state: State | None) -> SentenceFormatter:

@@ -6,24 +6,22 @@ experiment changes exactly one variable.
 
 from __future__ import annotations
 
-import json
-import re
-import shlex
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
 import msgspec
 
+from wktriage.core import commands
 from wktriage.core.durations import parse_rate
 from wktriage.core.model import SignalSet, Tri
 from wktriage.diagnosis import signals, typed_predicates
 from wktriage.diagnosis.document import Experiment, Hypothesis
 from wktriage.diagnosis.settings import Setting
 from wktriage.diagnosis.text import SentenceFormatter
-from wktriage.request import knobs, scenarios
-from wktriage.request.request import NODE_ENV
-from wktriage.request.workload import INTEGERS, KEYS
+from wktriage.request import knobs, node_settings, scenarios
+from wktriage.request import workload as workloads
+from wktriage.request.workload import INTEGERS
 
 UNEXPLAINED = "unexplained"
 SHIPPED = "shipped_setting"
@@ -47,7 +45,6 @@ ATTACHED = "attached"
 BASELINES = frozenset({"smoke-default", "accumulated-data"})
 """Scenarios with mixed traffic that are never split: no other scenario may run before them."""
 
-_PLAIN = re.compile(r"[A-Za-z0-9./]{1,32}\Z")
 CLEAN_DATA_ROOT = ".data-clean"
 CHECKOUT = "PATH"
 """Placeholder for the WuKongIM checkout in commands."""
@@ -183,14 +180,12 @@ def _terms(
             action, check = _format(formatter, plan.person), _check(str(plan.check), seen)
             terms |= {"by": "person", "action": action, "check": check}
         if plan.in_code and run.bundle and run.mode != ATTACHED and not run.replayed:
-            words = ["wktriage", "investigate", "-e", f"bundle={run.bundle}"]
-            terms["experiment"] = f"{shlex.join(words)} {stack_words(run)}"
+            terms["experiment"] = _on_stack(run, "investigate", bundle=run.bundle)
     elif not isinstance(plan, knobs.Recur) and (expect := unmet(entry.expect, seen)) is not None:
         terms |= {"expect": expect, "falsified_if": f"not ({expect})"}
         terms["knob"] = getattr(plan, "knob", experiment["variable"])
         if run.bundle and run.mode != ATTACHED:
-            words = ["wktriage", "experiment", "-e", f"control={run.bundle}", "-e", "proposal=1"]
-            terms["experiment"] = f"{shlex.join(words)} {stack_words(run)}"
+            terms["experiment"] = _on_stack(run, "experiment", control=run.bundle, proposal=1)
     return terms
 
 
@@ -206,11 +201,12 @@ def _holds(text: str, seen: SignalSet) -> Tri:
     return predicate.evaluate(seen).tri
 
 
-def stack_words(run: Run) -> str:
-    """Return the part of a command that the user must complete: the path of the code."""
+def _on_stack(run: Run, command: str, /, **variables: object) -> str:
+    """Return a command that ends with what the user must complete: the path of the code."""
     if run.from_checkout:
-        return f"-e wukongim_checkout={CHECKOUT}"
-    return f"-e wukongim_binary={CHECKOUT} -e wkbench_binary={CHECKOUT} -i INVENTORY"
+        return commands.line("wktriage", command, **variables, wukongim_checkout=CHECKOUT)
+    binaries = {"wukongim_binary": CHECKOUT, "wkbench_binary": CHECKOUT}
+    return commands.line("wktriage", command, **variables, **binaries) + " -i INVENTORY"
 
 
 def unmet(expect: str | None, seen: SignalSet | None) -> str | None:
@@ -234,19 +230,20 @@ def _experiment(entry: knobs.Hypothesis, run: Run, formatter: SentenceFormatter)
     plan, setting = entry.experiment, formatter.words["setting"]
     turned: tuple[str, str, Any, Any, str | None]
     before: Any
+    workload = workloads.valid(run.workload)
     match plan:
         case knobs.NoChange():
             turned = "none", plan.variable, plan.from_, plan.to, None
         case knobs.Recur():
             turned = "recur", RECUR, "as it was", "as it was", _command(run)
         case knobs.Unset():
-            before = run.node_env.get(setting, "set")
+            before = commands.name(run.node_env.get(setting), "set")
             turned = "config", setting, before, "not set", _command(run, unset=setting)
         case knobs.OwnWorkload():
             shipped = formatter.words["shipped"]
             own = int(shipped) if setting in INTEGERS else shipped
             command = _command(run, change={setting: own})
-            turned = "workload", setting, run.workload.get(setting), own, command
+            turned = "workload", setting, workload.get(setting), own, command
         case knobs.StateChange():
             command = _command(run, scenario=plan.scenario, mode=plan.mode, duration=plan.duration)
             turned = "state", _format(formatter, plan.variable), plan.from_, plan.to, command
@@ -254,11 +251,12 @@ def _experiment(entry: knobs.Hypothesis, run: Run, formatter: SentenceFormatter)
             knob = knobs.load()[plan.knob]
             # 0 means that the node chooses the value.
             before = run.node_env.get(knob.env, knob.default) or "not set"
+            before = commands.name(before, "set") if isinstance(before, str) else before
             command = _command(run, node_env={knob.env: str(plan.to)})
             turned = "config", knob.env, before, plan.to, command
         case knobs.WorkloadChange():
             knob = knobs.load()[plan.knob]
-            before = run.workload.get(knob.name, knob.default)
+            before = workload.get(knob.name, knob.default)
             after = _changed(before, plan, knob)
             turned = "workload", knob.name, before, after, _command(run, change={knob.name: after})
     return {
@@ -283,7 +281,7 @@ def _isolate(run: Run) -> dict[str, Any]:
     """Return an experiment that runs the parts of a mix one after the other."""
     isolates = run.definition.isolates if run.definition else ()
     person, group = _count(run.workload, "person_channels"), _count(run.workload, "group_channels")
-    if isolates:
+    if isolates and set(isolates) <= set(scenarios.names()):
         to = " first, then ".join(isolates)
         command = _command(run, scenario=isolates[0])
     else:
@@ -313,33 +311,30 @@ def _command(
     node_env: Mapping[str, str] | None = None,
     unset: str | None = None,
 ) -> str:
-    """Return the command that repeats a run with the given changes."""
+    """Return the command that repeats a run with the given changes, and its known settings."""
+    duration = duration or run.duration
     if run.mode == ATTACHED:
-        return f"wktriage triage -e duration={duration or run.duration} --attach CLUSTER"
+        return commands.line("wktriage", "triage", duration=duration) + " --attach CLUSTER"
     name = scenario or run.scenario
     workload: dict[str, Any] = {}
-    if change or (scenario is None and run.definition is None) or name == scenarios.CUSTOM:
+    if change or name not in scenarios.names() or name == scenarios.CUSTOM:
         # Only a custom scenario can have another workload, and it needs all values.
-        name, workload = scenarios.CUSTOM, {**run.workload, **(change or {})}
-    # Only plain values: they may come from evidence, and Ansible evaluates templates in extra vars.
-    plain = [f"{key}={workload[key]}" for key in KEYS if _PLAIN.match(str(workload.get(key, "")))]
-    extra = [f"scenario={name}", *plain, f"mode={mode or run.mode}"]
-    extra.append(f"duration={duration or run.duration}")
-    if mode == "clean" != run.mode:
+        name, workload = scenarios.CUSTOM, workloads.valid({**run.workload, **(change or {})})
+    kept = {k: v for k, v in run.node_env.items() if k != unset and node_settings.is_known(k, v)}
+    return _on_stack(
+        run,
+        "triage",
+        scenario=name,
+        **workload,
+        mode=mode or run.mode,
+        duration=duration,
         # A clean run deletes the data in its data root, and the old data is evidence.
-        extra.append(f"data_root={CLEAN_DATA_ROOT}")
-    if run.connect_rate is not None:
-        extra.append(f"connect_rate={run.connect_rate}")
-    if run.profiled == "none":
-        extra.append("profile_seconds=0")
-    elif run.profiled in ("onset", "during"):
-        extra.append(f"profile={run.profiled}")
-    kept = {k: v for k, v in run.node_env.items() if NODE_ENV.match(k) and _PLAIN.match(v)}
-    kept.pop(unset or "", None)
-    if environment := {**kept, **(node_env or {})}:
-        extra.append(json.dumps({"node_env": environment}, sort_keys=True))
-    words = ["wktriage", "triage", *(word for item in extra for word in ("-e", item))]
-    return f"{shlex.join(words)} {stack_words(run)}"
+        data_root=CLEAN_DATA_ROOT if mode == "clean" != run.mode else None,
+        connect_rate=run.connect_rate,
+        profile_seconds=0 if run.profiled == "none" else None,
+        profile=run.profiled if run.profiled in ("onset", "during") else None,
+        node_env={**kept, **(node_env or {})} or None,
+    )
 
 
 def _amount(value: Any) -> float | None:

@@ -43,6 +43,7 @@ from wktriage.diagnosis.evidence_summary import evidence_lines
 from wktriage.diagnosis.symptom import Symptom
 from wktriage.diagnosis.text import POSSIBLE, SentenceFormatter, clean, criteria
 from wktriage.request import scenarios
+from wktriage.request.request import NODE_ENV
 
 SCHEMA_VERSION: Final = 2
 _CITATION = frozenset(Citation("", "").as_dict())
@@ -85,11 +86,10 @@ class Reading:
     def formatter(self) -> SentenceFormatter:
         """Fills sentences about the cause."""
         formatter = explanation.formatter_for(self.signals, self.diagnosis.cause)
-        commands = explanation.undo(self.bundle, formatter.nodes)
-        words = {**formatter.words, **commands}
-        if place := self.diagnosis.code:
-            words |= {"place": named(place.frame), "error": place.error or ""}
-        return replace(formatter, words=words)
+        cause = self.diagnosis.code
+        place, error = (named(cause.frame), cause.error or "") if cause else ("", "")
+        words = explanation.step_words(self.bundle, formatter.nodes, place, error)
+        return replace(formatter, words={**formatter.words, **words})
 
     @property
     def hypothesis(self) -> str:
@@ -244,7 +244,7 @@ def judge(bundle: Bundle, healthy: Bundle | None = None) -> Verdict:
     hypothesis, experiment = next_experiment.propose(
         reading.hypothesis, run, reading.formatter, suspect, signal_set, isolate=reading.isolate
     )
-    if remedy := explanation.of_baseline(bundle, diagnosis, "next_step"):
+    if remedy := explanation.step_of_baseline(bundle, diagnosis, signal_set, nodes):
         experiment["action"] = remedy
     since, not_before = _since(reading)
     # A running cluster may have had its problem long before the window's first sample.
@@ -357,6 +357,7 @@ def _run(
     inputs = (bundle.shown_json("fingerprint.json") or {}).get("inputs")
     inputs = inputs if isinstance(inputs, dict) else {}
     env, rate = inputs.get("node_env"), inputs.get("connect_rate")
+    env = env if isinstance(env, dict) else {}
     attached = inputs.get("mode") == next_experiment.ATTACHED or bundle.single_file
     mode = "accumulated" if accumulated is True else "clean"
     return next_experiment.Run(
@@ -368,9 +369,9 @@ def _run(
         mode=next_experiment.ATTACHED if attached else mode,
         duration=max(duration, SHORTEST),
         purpose=clean(manifest.get("purpose", "target"), 40),
-        node_env={str(k): str(v) for k, v in env.items()} if isinstance(env, dict) else {},
+        node_env={k: str(v) for k, v in env.items() if NODE_ENV.match(k)},
         refused=explanation.refused_settings(signal_set),
-        bundle="" if attached else clean(bundle.bundle_id, 80),
+        bundle="" if attached else bundle.bundle_id,
         connect_rate=rate if type(rate) is int and rate > 0 else None,
         profiled=fingerprint.profiled(inputs.get("profiled")) or "after",
         # Binaries have no revision.

@@ -15,7 +15,9 @@ from wktriage.core.git import git_state
 from wktriage.core.json_files import read_object
 from wktriage.core.times import parse_time
 from wktriage.experiment import variables
+from wktriage.experiment.compare import fingerprint_of
 from wktriage.request import code as codes
+from wktriage.request import node_settings
 from wktriage.request.code import Code
 from wktriage.request.request import Request, StackHost, new_bundle_id
 from wktriage.run import planning
@@ -46,7 +48,7 @@ class Bench:
     """The inventory's driver and hosts, and the directory for default paths.
 
     ``stack`` has the extra vars for the stack, which all runs share. ``say`` prints a line of
-    progress.
+    progress. ``node_env`` is the user's, for the settings that are not taken from a bundle.
     """
 
     driver: str
@@ -55,6 +57,7 @@ class Bench:
     hosts: tuple[StackHost, ...] = ()
     stack: Mapping[str, Any] = field(default_factory=dict)
     say: Callable[[str], None] = lambda _: None
+    node_env: object = None
 
     @property
     def runs_dir(self) -> Path:
@@ -78,6 +81,10 @@ class Bench:
         can't do the run.
         """
         values = {**self.stack, **variables.request_of(inputs), "duration": duration}
+        if drivers.named(self.driver).applies_settings:
+            recorded = fingerprint_of(original)["inputs"].get("node_env")
+            settings = node_settings.for_run(recorded, values.pop("node_env", {}), self.node_env)
+            values |= {"node_env": settings} if settings else {}
         profiled = fingerprint.profiled(inputs.get("profiled"))
         if profiled == "none":
             values["profile_seconds"] = 0

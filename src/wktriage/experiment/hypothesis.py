@@ -6,6 +6,7 @@ import secrets
 from collections.abc import Mapping
 from typing import Any
 
+from wktriage.core import commands
 from wktriage.core.errors import UsageError
 from wktriage.core.times import utc_now
 from wktriage.diagnosis.document import Experiment, Hypothesis
@@ -119,8 +120,9 @@ def _commit(bench: Bench, ref: str, inputs: Mapping[str, Any]) -> str:
     if before is not None and codes.turned(inputs, code.commit)["image"] == code.image:
         return code.commit
     why = "was not built from a git ref" if before is None else "was built in another way"
+    ref = commands.name(before or inputs.get("git_revision"), "REF")
     raise UsageError(
         f"refused: The control {why}, so more than the code would differ. Run it again on its own "
-        f"commit, and use that run as the control: add -e code="
-        f"{before or inputs.get('git_revision') or '<ref>'} -e {codes.COMMAND}='…' to its command"
+        f"commit, and use that run as the control: add {commands.options(code=ref)} "
+        f"-e {codes.COMMAND}='…' to its command"
     )

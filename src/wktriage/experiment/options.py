@@ -72,7 +72,7 @@ NAMES = {
 }
 """Extra vars of each command, in addition to those of a run."""
 
-_REPEATING = {"experiment": ("duration",), "verify": (), "reproduce": ("node_env",)}
+_REPEATING = {"experiment": ("duration",), "verify": (), "reproduce": ()}
 """The programs that take their load from an earlier run, and what of it the user may change."""
 
 SETTINGS, WORKLOAD, CONFIGURATION = "settings", "workload", "configuration"
@@ -204,7 +204,8 @@ class Options(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
 def run_variables(program: str) -> list[str]:
     """Return the variables of a run that the user may set for a program."""
     if program in _REPEATING:
-        return [name for name in KNOWN if name not in LOAD or name in _REPEATING[program]]
+        allowed = ("node_env", *_REPEATING[program])
+        return [name for name in KNOWN if name not in LOAD or name in allowed]
     return [name for name in KNOWN if name != "code" or program == "investigate"]
 
 
@@ -229,7 +230,7 @@ def read(program: str, extra_vars: Mapping[str, Any], root: Path) -> Options:
         raise UsageError(f"{program} chooses the code itself: leave code out")
     if program in _REPEATING or "bundle" in chosen:
         for name in run:
-            if name in LOAD and name not in _REPEATING.get(program, ()):
+            if name in LOAD and name not in ("node_env", *_REPEATING.get(program, ())):
                 raise UsageError(f"{name} is taken from the original run: leave it out")
     cases = Path.cwd() / Path(chosen.get("cases_dir", root / "cases")).expanduser()
     try:

@@ -7,34 +7,21 @@ from typing import Any
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.errors import UsageError
-from wktriage.core.text import HIDDEN
 from wktriage.experiment.bench import Bench, window_of
 from wktriage.experiment.compare import fingerprint_of
-from wktriage.experiment.options import Options
 from wktriage.request import code as codes
 from wktriage.request.workload import KEYS
 
 
-def request_of(old: Bundle, options: Options, bench: Bench) -> dict[str, Any]:
+def request_of(old: Bundle, bench: Bench) -> dict[str, Any]:
     """Return the extra vars to repeat the run ``old`` on this stack.
 
-    Raises UsageError when the bundle lacks some, or when the user must give values that it hides.
+    Raises UsageError when the bundle lacks some, or when the user must give node settings.
     """
     inputs = dict(fingerprint_of(old)["inputs"])
     workload = inputs.get("workload")
     if not isinstance(workload, Mapping) or all(workload.get(key) is None for key in KEYS):
         raise UsageError("the bundle's fingerprint does not say which workload ran")
-    recorded = dict(inputs.get("node_env") or {})
-    given = options.run.get("node_env") or {}
-    if not isinstance(given, Mapping):
-        raise UsageError('node_env must be a mapping: -e \'{"node_env": {"WK_…": "…"}}\'')
-    hidden = {name for name, value in recorded.items() if HIDDEN in str(value)}
-    if set(given) != hidden:
-        raise UsageError(
-            "node_env has to give the values that the bundle hides, and no others: "
-            f"{', '.join(sorted(hidden)) or 'it hides none'} (best from an Ansible Vault)"
-        )
-    inputs["node_env"] = {**recorded, **given}
     if codes.built(inputs) is not None and codes.COMMAND not in bench.stack:
         # There is no command to build the ref, so run the stack's own code, which may differ.
         inputs["image"] = None

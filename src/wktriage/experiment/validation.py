@@ -10,6 +10,7 @@ from typing import Any
 
 from wktriage.bundle import fingerprint
 from wktriage.bundle.bundle import Bundle
+from wktriage.core import commands
 from wktriage.core.categories import ABSTAIN
 from wktriage.core.durations import parse_rate
 from wktriage.core.git import git_state
@@ -171,10 +172,10 @@ def differing(
 def other_code(then: Mapping[str, Any], now: Mapping[str, Any], checkout: str | None) -> str:
     """Describe how the code differs from the control's: revision, files, or only the image."""
     inputs = then["inputs"]
-    revision = str(inputs.get("git_revision"))[:12]
+    revision = commands.name(inputs.get("git_revision"), "REVISION")[:12]
     before = (then.get("derived") or {}).get("changed_files") or {}
     if inputs.get("git_revision") != now.get("git_revision"):
-        return f"git checkout {revision}" + (
+        return commands.line("git", "checkout", revision) + (
             f", with its changes of {_some(before)}" if before else ""
         )
     if inputs.get("git_diff_sha256") == now.get("git_diff_sha256"):

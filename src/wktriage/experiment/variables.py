@@ -107,7 +107,7 @@ def request_of(inputs: Mapping[str, Any]) -> dict[str, Any]:
     request = {"scenario": name, "mode": inputs.get("mode"), codes.CODE: codes.built(inputs)}
     if name == scenarios.CUSTOM:
         request |= {key: (inputs.get("workload") or {}).get(key) for key in KEYS}
-    request |= {"node_env": dict(inputs.get("node_env") or {}) or None}
+    request |= {"node_env": inputs.get("node_env") or None}
     request |= {CONNECT_RATE: inputs.get(CONNECT_RATE) or SIMULATOR_RATE}
     return {name: value for name, value in request.items() if value is not None}
 

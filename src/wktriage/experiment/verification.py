@@ -309,6 +309,7 @@ def step(case: Case, options: Options, bench: Bench, _left: float) -> Due | Answ
     # smoke-default comes first, since it is the baseline of the others.
     planned = {name: bench.named({**shared, "scenario": name}) for name in ALWAYS}
     if _proven(case):
+        inputs["node_env"] = original.get("node_env")
         improved = _by_cost(case, (base, fix), inputs, options, bench)
         planned[target] = original
     else:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import multiprocessing
-import shlex
 import shutil
 import signal
 import sys
@@ -19,8 +18,7 @@ from ansible.plugins import loader
 from ansible.plugins.action import ActionBase
 
 from wktriage.bundle.redaction import redact_text
-from wktriage.core import cleanup
-from wktriage.core.commands import runnable
+from wktriage.core import cleanup, commands
 from wktriage.core.errors import TriageError
 from wktriage.core.garbage import collect_rarely
 from wktriage.core.json_files import write_object
@@ -138,7 +136,7 @@ class TriageAction(ActionBase):  # type: ignore[misc]
     def say(self, line: str) -> None:
         """Print a line at once, below the heading of its phase."""
         self.show_live("")  # clear the name of the task
-        self._display.display(f"        {visible(runnable(line))}")
+        self._display.display(f"        {visible(commands.runnable(line))}")
 
     def show_live(self, text: str) -> None:
         """Show a text on the terminal's last line until the next output; an empty one clears it."""
@@ -210,7 +208,7 @@ def stack_options(typed: Mapping[str, Any]) -> dict[str, str]:
         elif name == "inventory" or values == [constants.DEFAULT_BECOME_METHOD]:
             continue
         if values:
-            options[name] = " ".join(shlex.join([option, value]) for value in values)
+            options[name] = " ".join(commands.line(option, value) for value in values)
     names = (*sorted(PLACES), *HOST_SETTINGS, CODE, "port_offset", "cases_dir")
     variables = {name: typed.get(name) for name in names}
     variables[COMMAND] = variables[COMMAND] and "YOUR_BUILD_COMMAND"

@@ -2,17 +2,15 @@
 
 from __future__ import annotations
 
-import json
 import os
 import re
-import shlex
 import textwrap
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
 from wktriage.bundle.redaction import redact_text
-from wktriage.core.commands import runnable
+from wktriage.core.commands import options, runnable
 from wktriage.core.paths import runs_dir
 from wktriage.core.terminal import visible
 from wktriage.diagnosis.document import Verdict
@@ -106,16 +104,7 @@ def labelled(rows: Iterable[Sequence[str | None]], width: int = 100) -> list[str
 
 def variable_options(**variables: object) -> dict[str, str]:
     """Return the ``-e`` option of each variable that has a value, quoted for a shell."""
-    return {
-        name: "-e "
-        + shlex.quote(
-            json.dumps({name: value}, default=str)
-            if isinstance(value, Mapping)
-            else f"{name}={value}"
-        )
-        for name, value in variables.items()
-        if value
-    }
+    return {name: options(**{name: value}) for name, value in variables.items() if value}
 
 
 def checkout_options(verdict: Verdict, checkout: Path | str | None) -> dict[str, str] | None:
@@ -134,7 +123,7 @@ def command_lines(
     directory or archive that was judged.
     """
     elsewhere = run is not None and run.absolute() != runs_dir() / verdict["bundle"]
-    step = verdict_text.next_step(verdict, stack, str(run) if elsewhere else None)
+    step = verdict_text.next_step(verdict, stack, run if elsewhere else None)
     if step.command is None:
         return []
     lines = [_NEXT, _to_copy(step.command)]
@@ -146,8 +135,8 @@ def command_lines(
 def extension_lines(rows: Iterable[Sequence[str]], stack: Mapping[str, str]) -> list[str]:
     """Return the whole command for more runs, if the outcome of an experiment proposes them."""
     proposed = _EXTEND.search(" ".join(text for _, text in rows))
-    options = [option for name, option in stack.items() if name != "code"]
-    return [_NEXT, _to_copy(" ".join([proposed[0], *options]))] if proposed else []
+    kept = [option for name, option in stack.items() if name != "code"]
+    return [_NEXT, _to_copy(" ".join([proposed[0], *kept]))] if proposed else []
 
 
 def _to_copy(command: str) -> str:

@@ -60,7 +60,7 @@ def take(
     if program == "investigate" and asked.case is not None:
         earlier = Case.load(Path(asked.cases_dir), asked.case).document.request
         asked = asked.after(earlier.asked)
-    bench = replace(bench, stack=asked.stack)
+    bench = replace(bench, stack=asked.stack, node_env=asked.run.get("node_env"))
     if program == "reproduce":
         return _reproduce(asked, bench, last, dry=dry)
     if dry:
@@ -157,7 +157,7 @@ def _reproduce(
     with opened(Path(original)) as directory:
         old = Bundle.open(directory)
         if not last:
-            values = reproduce.request_of(old, asked, bench)
+            values = reproduce.request_of(old, bench)
             # Show only the names of the nodes' variables, since values may be secrets.
             chosen = {**values, "node_env": ", ".join(values.get("node_env", {})) or "none"}
             shown = ", ".join(f"{k}={v}" for k, v in chosen.items() if k not in bench.stack)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
@@ -61,7 +62,9 @@ def _pairs(option: str) -> dict[str, Any]:
     name, text = name.strip(), text.strip()
     if not equals or not name.isidentifier():
         raise UsageError(f"-e {option!r}: must be key=value, a JSON mapping, or @file")
-    if name not in TEXTS and "_raw_params" not in (pairs := parse_kv(option)):
+    # The sender of a bundle chooses its name, which may look like more variables.
+    whole = name in TEXTS or os.path.lexists(os.path.expanduser(text))  # noqa: PTH111 (never raises)
+    if not whole and "_raw_params" not in (pairs := parse_kv(option)):
         return dict(pairs)
     # Ansible would split a text or path at its spaces.
     return {name: unquote(text)}

@@ -6,10 +6,11 @@ They quote evidence, so callers must escape them.
 from __future__ import annotations
 
 import re
-import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from pathlib import Path
 
+from wktriage.core import commands
 from wktriage.core.model import Value
 from wktriage.diagnosis.document import CodeLocation, Verdict
 from wktriage.diagnosis.text import clean, confidence_word, show
@@ -40,6 +41,10 @@ NOTES = {
     "--attach CLUSTER": "CLUSTER is its Compose project, or the API URLs of its nodes.",
     "YOUR_BUILD_COMMAND": "Put your build command in again: it may contain a secret.",
     "wukongim_binary=PATH": "PATH is a binary (wukongim, wkbench), INVENTORY names your hosts.",
+    **dict.fromkeys(
+        ("control=CONTROL", "bundle=BUNDLE"),
+        "The path of this run is not safe in a command: rename it, and put it in.",
+    ),
     "mode=accumulated": "This uses the existing data: add -e data_root=DIR if it is elsewhere.",
 }
 """Explanations for parts of a command."""
@@ -148,7 +153,7 @@ def since(verdict: Verdict) -> str:
 
 
 def next_step(
-    verdict: Verdict, stack: Mapping[str, str] | None = None, run: str | None = None
+    verdict: Verdict, stack: Mapping[str, str] | None = None, run: Path | None = None
 ) -> NextStep:
     """Return the next step; none for a healthy run.
 
@@ -168,10 +173,23 @@ def next_step(
     # An experiment takes the code from its control.
     experiment = _completed(step["experiment"] or "", stack, without="code")
     for option in ("control", "bundle") if run else ():
-        by_id = shlex.quote(f"{option}={verdict['bundle']}")
-        experiment = experiment.replace(by_id, shlex.quote(f"{option}={run}"))
-    notes = [note for word, note in NOTES.items() if word in command]
+        by_id = commands.options(**{option: verdict["bundle"]})
+        experiment = experiment.replace(by_id, commands.options(**{option: run}))
+    notes = [note for word, note in NOTES.items() if word in f"{command} {experiment}"]
+    if left_out := _left_out(verdict, command):
+        notes.append(
+            f"The run also had {left_out}. Only known knobs are taken from a bundle: "
+            "add the settings that you trust to node_env."
+        )
     return NextStep(change, command or None, " ".join(notes), experiment or None)
+
+
+def _left_out(verdict: Verdict, command: str) -> str:
+    """Name the run's node settings that the command neither has nor removes on purpose."""
+    tested = verdict["next_experiment"]["variable"]
+    names = [s["name"] for s in verdict["settings"] if s["kind"] == "config"]
+    missing = [name for name in names if name != tested and f'"{name}' not in command]
+    return ", ".join(_first(missing, NODES_SHOWN, "more setting")) if command else ""
 
 
 def _completed(command: str, stack: Mapping[str, str] | None, *, without: str) -> str:
@@ -186,10 +204,9 @@ def _completed(command: str, stack: Mapping[str, str] | None, *, without: str) -
 def profile_command(verdict: Verdict) -> str:
     """Return the command to view the CPU profiles of all nodes; empty if there are none."""
     profiled = signal(verdict, "node_gc_cpu_share")
-    run = verdict["bundle"]
-    if profiled is None or re.fullmatch(r"[\w-]+", run, re.ASCII) is None:
-        return ""
-    return f"go tool pprof -http=: runs/{run}/pprof/node*-cpu.pb.gz"
+    folder = f"runs/{commands.name(verdict['bundle'], 'RUN')}/pprof"
+    command = commands.line("go", "tool", "pprof", "-http=:", folder)
+    return "" if profiled is None else f"{command}/node*-cpu.pb.gz"
 
 
 def _condition(text: str) -> str:

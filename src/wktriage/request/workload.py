@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping
+from contextlib import suppress
 from typing import TYPE_CHECKING, Annotated, Any, Literal, NamedTuple
 
 import msgspec
@@ -133,6 +134,15 @@ def check(workload: Mapping[str, Any]) -> None:
     # A group needs a sender and a recipient.
     if group > 0 and members < 2:
         raise UsageError(f"group_members={members}: a group needs at least 2")
+
+
+def valid(recorded: Mapping[str, Any]) -> dict[str, Any]:
+    """Return those values of a bundle's workload that the user may set and that have their type."""
+    values = {}
+    for name in KEYS:
+        with suppress(msgspec.ValidationError):
+            values[name] = msgspec.convert(recorded.get(name), _type(TABLE[name]), strict=False)
+    return values
 
 
 def offered(workload: Mapping[str, Any]) -> float:

@@ -239,7 +239,7 @@ def in_short(bundle: Path, verdict: Verdict) -> dict[str, Any]:
         "category": verdict["category"],
         "healthy": verdict["category"] == HEALTHY,
         "headline": verdict["headline"],
-        "next_step": verdict["next_experiment"]["action"],
+        "hypothesis": verdict["hypothesis"]["id"],
         "component": verdict["component"],
         "nodes": verdict["nodes"],
     }

@@ -141,6 +141,9 @@ class Driver(ABC):
     runs_baselines = True
     """Whether a missing baseline can be run. A replay uses the recorded one, if any."""
 
+    applies_settings = True
+    """Whether ``node_env`` reaches a server. A replay only compares it with its recording."""
+
     keeps_snapshots = False
     """Whether :meth:`snapshot` can save the data, so that several runs can start from it."""
 

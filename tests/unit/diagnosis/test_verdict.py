@@ -91,13 +91,13 @@ def test_experiment_changes_exactly_one_variable(
 
 
 def test_command_keeps_what_the_run_was_and_nothing_that_ansible_would_template() -> None:
-    env = {"WK_DELIVERY_ENABLE": "false", "WK_X": "{{ lookup('pipe', 'id') }}", "HOME": "x"}
+    env = {"WK_CLUSTER_MAX_CHANNELS": "40", "WK_X": "{{ lookup('pipe', 'id') }}", "HOME": "x"}
     run = next_experiment.Run(
         "person-hotpath", WORKLOAD | {"group_channels": 0}, "clean", 60, "target", env, 100
     )
     _, experiment = next_experiment.propose("data_device", run, FORMATTER)
     assert "-e connect_rate=100 " in experiment["command"]
-    assert '{"node_env": {"WK_DELIVERY_ENABLE": "false"}}' in experiment["command"]
+    assert '{"node_env": {"WK_CLUSTER_MAX_CHANNELS": "40"}}' in experiment["command"]
     assert "profile_seconds" not in experiment["command"]
     assert "-e wukongim_checkout=PATH" in experiment["command"]
     # Seen on a real cluster: the command of a run without profiles took some, a second change.
@@ -224,7 +224,7 @@ def write_bundle(root: Path, **baseline: Any) -> Path:
 
 
 def test_failed_baseline_is_the_verdict_with_its_own_words(tmp_path: Path) -> None:
-    told = {"headline": "The host is {{ full }}.", "next_step": "Stop what else runs."}
+    told = {"headline": "The host is {{ full }}.", "hypothesis": "unpause"}
     where = {"category": "send_path", "component": "slot_raft", "nodes": ["wk-node2"]}
     verdict = verdict_of(
         write_bundle(tmp_path / "b", bundle_id="earlier-run", healthy=False, **where, **told)
@@ -234,7 +234,7 @@ def test_failed_baseline_is_the_verdict_with_its_own_words(tmp_path: Path) -> No
     assert "earlier-run" in " ".join(r["text"] for r in verdict["reasons"])
     assert "baseline_failed" in [s["id"] for s in verdict["hard_stops"]]
     assert verdict["headline"].endswith(told["headline"])
-    assert verdict["next_experiment"]["action"] == told["next_step"]
+    assert "docker unpause wk-node2" in (verdict["next_experiment"]["action"] or "")
 
 
 def test_hypotheses_expect_numbers_and_never_a_lower_load() -> None:

@@ -51,7 +51,7 @@ def test_the_command_of_the_next_step_is_one_line_that_can_be_run_here(
     (_, command, *notes) = console.command_lines(
         verdict, console.checkout_options(verdict, "/src/my WuKongIM")
     )
-    assert "-e 'wukongim_checkout=/src/my WuKongIM'" in command
+    assert """-e '{"wukongim_checkout": "/src/my WuKongIM"}'""" in command
     assert not [note for note in notes if "PATH" in note]
 
 

@@ -46,6 +46,7 @@ class ReplayDriver(Driver):
 
     name = "replay"
     runs_baselines = False
+    applies_settings = False
 
     def check_request(self, asked: Asked) -> Request:
         """Return the recording's request. Raises UsageError if it doesn't match this request."""
