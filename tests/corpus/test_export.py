@@ -19,7 +19,7 @@ from wktriage.core import paths
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis.verdict import judge
 from wktriage.profiles import pprof
-from wktriage.report import export
+from wktriage.report import export, source
 
 CHANNEL = base64.urlsafe_b64encode(b"alice@bruno").decode().rstrip("=")
 PRIVATE = re.compile(rf"alice(?!blue)|bruno|张三|13800138000|203\.0\.113|2a00:|{CHANNEL}")
@@ -42,6 +42,14 @@ def replaced(text: str, key: bytes = b"key") -> str:
         {"error": "key=1:alice channel_id=bruno, UID:张三 DeviceId:13800138000"},
         {"error": "no such channel ", "text": "uid=", "uid": "alice"},
         {"path": "/users/13800138000", "uid": "13800138000"},
+        {"uid": 13800138000, "n": 1},
+        {"uids": [13800138000, 7], "from": 13800138000},
+        {"error": json.dumps({"uid": 13800138000, "n": 1})},
+        {"error": "no route, uid: alice, channel_id = bruno, device_id : 张三"},
+        {"error": "{'uid': 'alice', 'channel_id': 13800138000, 'uids': ['bruno']}"},
+        {"uid": "+8613800138000", "error": "nothing for +8613800138000."},
+        {"uid": "t:alice/bruno+x==", "error": "at /a/t:alice/bruno+x==/b\nt:alice/bruno+x=="},
+        {"uid": "t:alice/bruno", "path": "/a?to=t%3Aalice%2Fbruno", "to": "t:alice/bruno____cmd"},
         {"remoteAddr": "[2a00:1450::8a]:4", "error": "tcp 10.0.0.1:1->203.0.113.9:2: reset"},
     ],
 )
@@ -55,6 +63,24 @@ def test_ids_go_and_the_line_stays_json(fields: dict[str, object]) -> None:
 def test_what_only_looks_like_an_id_stays() -> None:
     rest = '12:30:45 timeout 3 {"sent": 123456} invalid uid: empty 10.0.0.1 [::]:1 5.15.1.4-generic'
     assert replaced(f"uid=timeout uid=3 uid=123456\n{rest}").endswith(rest)
+
+
+@pytest.mark.parametrize("text", ["uid: x", "'uid': 'x'", "channel_id = x", "uid = timeout"])
+def test_a_short_or_common_id_goes_where_it_has_its_name(text: str) -> None:
+    assert "anon-" in replaced(text)
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        '# labels: {"module":"gateway", "tenant":"alice", "to":"bruno"}',
+        'goroutine 7 [select labels:{"module": "gateway", "tenant": "alice"}]:',
+    ],
+)
+def test_labels_in_a_text_dump_go(line: str) -> None:
+    dump = replaced(f"1 @ 0x1\n{line}\n")
+    assert not PRIVATE.search(dump)
+    assert "gateway" in dump
 
 
 def test_a_pseudonym_depends_on_id_and_key_only() -> None:
@@ -98,6 +124,24 @@ def test_archive_is_a_bundle_with_its_report(
     assert copy.mismatches == []
     assert pprof.decode(copy.read_bytes("pprof/node1-cpu.pb.gz") or b"", [pprof.CPU])
     assert judge(copy)["headline"] == judge(Bundle.open(run))["headline"]
+
+
+@pytest.mark.parametrize("asked", [[], ["--with-source"]])
+def test_source_and_commit_subjects_only_leave_if_asked(run: Path, asked: list[str]) -> None:
+    run = copied("mutex", run.with_name("mutex"))
+    bundle = Bundle.open(run)
+    line = source.Excerpt("send.go", 1, {1: "ownCode()"}, "abc ownSubject")
+    source.save(run, bundle, judge(bundle), source.Source("", [source.Lookup(line)]))
+    printed = wktriage("export", run, "--out", "sent.tar.gz", "--keep-ids", *asked)[1]
+    sent = gzip.decompress(Path("sent.tar.gz").read_bytes())
+    assert (b"ownCode" in sent, b"ownSubject" in sent) == (bool(asked), bool(asked))
+    with tarfile.open("sent.tar.gz") as archive:
+        files = sum(member.isfile() for member in archive)
+    assert sum(map(int, re.findall(r"\((\d+) files?\)", printed))) == files
+
+
+def test_a_file_of_no_known_kind_is_named() -> None:
+    assert "fork.patch" in export.described(["logs/a.log", "fork.patch"])[-1]
 
 
 def test_a_changed_run_gets_no_new_manifest(run: Path) -> None:

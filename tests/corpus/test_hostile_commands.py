@@ -25,7 +25,7 @@ from wktriage.core import commands
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis.verdict import verdict_of
 from wktriage.plugin_support import extra_vars
-from wktriage.request import node_settings
+from wktriage.request import knobs, node_settings
 
 MARK = "evil"
 TEMPLATE = f' ansible_connection={{{{lookup("pipe","{MARK}")}}}} wk_a={"a" * 80}'
@@ -175,6 +175,15 @@ def test_the_next_command_has_the_knobs_and_names_the_other_settings(tmp_path: P
     assert json.dumps({"node_env": {FLUSH: "400ms"}}) in assert_harmless(bundle, tmp_path / "out")
     note = wktriage("classify", bundle)[1].splitlines()[-2]
     assert all(name in note for name in ACTING)
+
+
+def test_a_command_with_many_knobs_is_not_cut_off_inside_its_quotes(tmp_path: Path) -> None:
+    bundle = copied("paused-node", tmp_path / "bundle")
+    env = [knob.env for knob in knobs.load().values() if knob.kind == "config"]
+    inputs = {"node_env": dict.fromkeys(env, "123456789")}
+    edit(bundle / "fingerprint.json", lambda old: old | {"inputs": old["inputs"] | inputs})
+    command = verdict_of(bundle)["next_experiment"]["command"] or ""
+    assert shlex.split(command)[-1] == "wukongim_checkout=PATH"
 
 
 @pytest.mark.parametrize("name", ACTING)

@@ -63,6 +63,18 @@ def test_open_writes_only_into_ones_own_runs(runs: Path) -> None:
     assert not (foreign / "report.html").exists()
 
 
+@pytest.mark.parametrize("place", ["foreign", "runs/foreign"])
+def test_open_only_shows_a_page_that_was_written_here(runs: Path, place: str) -> None:
+    foreign = copied(INCIDENT, runs.parent / place)
+    (foreign / "report.html").write_text("<script>planted</script>")
+    assert "planted" not in Path(wktriage("open", foreign)[1].strip()).read_text()
+
+
+def test_open_keeps_ones_own_page(runs: Path) -> None:
+    wktriage("classify", RUN, "--out", runs.parent / "reports")
+    assert wktriage("open", "reports")[1].strip() == str(runs.parent / "reports/report.html")
+
+
 def test_open_does_not_show_the_page_that_came_in_an_archive(runs: Path) -> None:
     (runs / RUN / "report.html").write_text("<script>planted</script>")
     with tarfile.open("sent.tar", "w") as archive:

@@ -70,6 +70,31 @@ def test_what_does_not_hold_is_said(
     assert "Signature: does not hold" in text
 
 
+@pytest.mark.parametrize("name", ["report.html", "summary.md", "verdict.json"])
+def test_a_report_that_was_swapped_after_signing_fails(
+    name: str, bundle: Path, signers: tuple[Path, Path]
+) -> None:
+    own, allowed = signers
+    wktriage("classify", bundle, "--out", bundle)
+    signature, received = signed(bundle, own), bundle.rename(bundle.with_name("received"))
+    code, text = verify(received, signature, allowed)
+    assert code == 0
+    assert name in text  # as not covered
+    with (received / name).open("a") as file:
+        file.write("\n" if name == "verdict.json" else "<script>alert(1)</script>")
+    assert verify(received, signature, allowed)[0] == 3
+
+
+def test_a_signed_manifest_behind_a_link_vouches_for_nothing(
+    bundle: Path, signers: tuple[Path, Path]
+) -> None:
+    signature = signed(bundle, signers[0])
+    (bundle / "manifest.json").rename(bundle / ".signed")
+    (bundle / "manifest.json").symlink_to(".signed")
+    (bundle / "env.txt").write_text("changed")
+    assert verify(bundle, signature, signers[1])[0] == 3
+
+
 def test_files_that_are_missing_are_named(
     bundle: Path, signers: tuple[Path, Path], tmp_path: Path
 ) -> None:

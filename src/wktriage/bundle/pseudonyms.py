@@ -13,6 +13,7 @@ import ipaddress
 import re
 from contextlib import suppress
 from functools import cache
+from urllib.parse import quote
 
 from wktriage.bundle.redaction import HIDDEN, vocabulary
 from wktriage.profiles import pprof
@@ -25,22 +26,29 @@ NOTE = (
 
 _ID = r"(?:uid|user_?id|channel_?(?:id|key)|device_?id|client_?msg_?no)s?|uid_sample"
 _ROLE = r"\b(?:user|member|sender|recipient|channel|session)"
+_QUOTE = r"""\\{0,3}["']"""
 _NAMED = re.compile(
-    # "uid": "a", uid="a", uids=[a b], missing client for "a"; within a JSON string, \"a\".
+    # "uid": "a", 'uid': 7, uid = a, uids=[a b], missing client for "a"; in a JSON string, \"a\".
     # The names' first letters come first: that spares trying each name at every character.
-    rf"""(?=[cdkmrsuw"])(?P<name>
-        (?:{_ID}|"(?:actor|operator|keyword))\\{{0,3}}"?\ ?[:=]\ ?(?=\\{{0,3}}"|\[)
-      | (?:{_ID}|{_ROLE}|(?:client|session)\ for)\ (?=\\{{0,3}}")
-      | (?:{_ID})[:=] | (?:{_ROLE}|\bkey)=
+    rf"""(?=[cdkmrsuw"'])(?P<name>
+        (?:{_ID}|["'](?:actor|operator|keyword))(?P<key_quote>{_QUOTE})?[ \t]*+(?::|=>?)[ \t]*+
+            (?={_QUOTE}|\[|(?(key_quote)-?\d|(?!)))
+      | (?:{_ID}|{_ROLE}|(?:client|session)\ for)\ (?={_QUOTE})
+      | (?:{_ID})(?:[ \t]++=[ \t]*+|[:=]) | (?:{_ROLE}|\bkey)=
       | warm\ channel\ runtime\ | channel\ (?=\S{{1,200}}\ belongs)
+      | (?P<loose>(?:{_ID})[ \t]*+[:=][ \t]++)(?![\w.]+=\S*[^\s=])
     )(?:
-        (?P<quote>\\{{0,3}}")(?![,}}])(?P<quoted>(?:(?!(?P=quote))(?:\\.|[^"\\\n]))*+)
+        (?P<quote>{_QUOTE})(?![,}}])(?P<quoted>(?:(?!(?P=quote))(?:\\.|[^"\\\n]))*+)
       | \[(?P<list>[^\]\n]*+)
-      | (?P<bare>[^\s"\\&;)}}\]]*[^\s"\\&;)}}\],:.])
+      | (?P<bare>(?(key_quote)-?\d+|[^\s"\\&;)}}\]]*[^\s"'\\&;)}}\],:.]))
     )""",
     re.IGNORECASE | re.VERBOSE,
 )
-_ITEM = re.compile(r'(?:[^\s",\\]|\\u)+')
+_ITEM = re.compile(r"""(?:[^\s"',\\]|\\u)+""")
+_LABELS = re.compile(r"(?:^# labels: |goroutine \d+ [^\]\n]{0,200}labels:)\{.*", re.MULTILINE)
+"""The labels of a stack in a goroutine dump, in both of Go's forms of text."""
+
+_LABEL = re.compile(r'("((?:[^"\\]|\\.)*+)": ?")((?:[^"\\]|\\.)*+)"')
 _KEY = re.compile(r"(channel/\d+/)(?!anon-)([A-Za-z0-9_-]+)")
 """A channel's key in logs and traces: its type, and its id in base64."""
 
@@ -49,6 +57,10 @@ _JOINTS = re.compile(r"(^\d{1,3}:|^channel/\d+/|[@,]|____cmd$)")
 
 _WORD = re.compile(r'\\u[0-9a-f]{4}|\\.|": ?[\d.]+|\w+(?:[.+-]\w+)*')
 """A word that may be an id. Escapes and JSON numbers match so that they are skipped whole."""
+
+_RUN = re.compile(r"\w+")
+_JSON_NUMBER = re.compile(r'(?<!\\)(": ?)(\d{9,})(?=[,}\s])')
+"""A number so long that it is no coincidence if it equals an id."""
 
 _PSEUDONYM = re.compile(r"anon-\d{12}")
 _ADDRESS = re.compile(
@@ -75,6 +87,10 @@ class Pseudonyms:
         self._own = {*_ADDRESS.findall(topology), *_WORD.findall(topology)}
         self._pseudonyms: dict[str, str] = {}
         self._distinctive: set[str] = set()
+        self._spellings: dict[str, str] = {}
+        """Ids that are more than one word, by each way to write them."""
+        self._spans: dict[str, set[tuple[int, int]]] = {}
+        """By their first letters and digits: the characters before these, and the length."""
         self._learned_labels: set[str] = set()
         self._labels = cache(self._text)
 
@@ -109,18 +125,54 @@ class Pseudonyms:
         return bytes(profile.SerializeToString())
 
     def _text(self, text: str) -> str:
-        text = _ADDRESS.sub(self._address, self._named(text))
+        text = _ADDRESS.sub(self._address, self._compounds(self._named(text)))
         if self._distinctive.isdisjoint(_WORD.findall("\n".join(set(text.split())))):
-            return text
-        return _WORD.sub(lambda m: self._id(m[0]) if m[0] in self._distinctive else m[0], text)
+            return self._numbers(text)
+        text = _WORD.sub(lambda m: self._id(m[0]) if m[0] in self._distinctive else m[0], text)
+        return self._numbers(text)
+
+    def _numbers(self, text: str) -> str:
+        return _JSON_NUMBER.sub(
+            lambda m: f'{m[1]}"{self._id(m[2])}"' if m[2] in self._distinctive else m[0], text
+        )
+
+    def _compounds(self, text: str) -> str:
+        """Replace the known ids that have characters such as +, / or : in them."""
+        parts, done = [], 0
+        for word in _RUN.finditer(text) if self._spans else ():
+            # After an escape such as \n, the word starts one character later.
+            first = word.start() + (text[word.start() - 1 : word.start()] == "\\")
+            spans = self._spans.get(text[first : word.end()], ())
+            for before, length in sorted(spans, reverse=True):
+                start, end = first - before, first - before + length
+                known = self._spellings.get(text[start:end]) if start >= done else None
+                if known and not _RUN.fullmatch(text[end - 1 : end + 1].ljust(2)):
+                    parts += [text[done:start], self._id(known)]
+                    done = end
+        return "".join([*parts, text[done:]])
 
     def _named(self, text: str) -> str:
+        text = _LABELS.sub(lambda labels: _LABEL.sub(self._label, labels[0]), text)
         return _NAMED.sub(self._value, _KEY.sub(self._channel_key, text))
 
+    def _label(self, match: re.Match[str]) -> str:
+        return (
+            match[0] if _encoded(match[2]) in _TASK_LABELS else f'{match[1]}{self._id(match[3])}"'
+        )
+
     def _value(self, match: re.Match[str]) -> str:
-        if match["list"] is not None:
-            return f"{match['name']}[{_ITEM.sub(lambda item: self._id(item[0]), match['list'])}"
-        return match["name"] + (match["quote"] or "") + self._id(match["bare"] or match["quoted"])
+        name, bare = match["name"], match["bare"]
+        # A number becomes a string, so that JSON stays JSON.
+        mark = match["key_quote"] or ""
+        if (items := match["list"]) is not None:
+            mark = "" if re.search("[\"']", items) else mark
+            return f"{name}[{_ITEM.sub(lambda item: mark + self._id(item[0]) + mark, items)}"
+        if bare is None:
+            return name + match["quote"] + self._id(match["quoted"])
+        # Go's errors have this form, too: "invalid uid: empty".
+        if match["loose"] and len(bare) >= _SHORTEST_WORD and _is_common(bare):
+            return match[0]
+        return name + mark + self._id(bare) + mark
 
     def _channel_key(self, match: re.Match[str]) -> str:
         channel = match[2]
@@ -139,10 +191,20 @@ class Pseudonyms:
         if text not in self._pseudonyms:
             # Digits, because log lines are grouped without their numbers.
             self._pseudonyms[text] = f"anon-{self._hash(text) % 10**12:012}"
-            common = text in self._own or (text.isalpha() and vocabulary.is_known(text))
+            common = text in self._own or _is_common(text)
             if not common and len(text) >= (_SHORTEST_NUMBER if text.isdigit() else _SHORTEST_WORD):
                 self._distinctive |= {text, f"{text}____cmd"}
+                if not _WORD.fullmatch(text):
+                    self._learn_compound(text)
         return self._pseudonyms[text]
+
+    def _learn_compound(self, text: str) -> None:
+        in_url = quote(_encoded(text), safe="")
+        for plain in (text, in_url, text.replace("/", "\\/")):
+            for spelling, meant in ((plain, text), (f"{plain}____cmd", f"{text}____cmd")):
+                if first := _RUN.search(spelling):
+                    self._spellings[spelling] = meant
+                    self._spans.setdefault(first[0], set()).add((first.start(), len(spelling)))
 
     def _address(self, match: re.Match[str]) -> str:
         try:
@@ -157,6 +219,10 @@ class Pseudonyms:
 
     def _hash(self, text: str) -> int:
         return int.from_bytes(hmac.digest(self._key, b"pseudonym " + _encoded(text), "sha256")[:8])
+
+
+def _is_common(word: str) -> bool:
+    return word.isalpha() and vocabulary.is_known(word)
 
 
 def _is_scrape(name: str) -> bool:

@@ -1,6 +1,7 @@
 """Checks the SSH signature of a bundle's manifest with ssh-keygen.
 
-The manifest contains the hash of every other file, so its signature covers the whole bundle.
+The manifest has the hash of every file of evidence, so its signature covers those. It does not
+cover what is made of them: verdict, summary, page and source lines.
 """
 
 from __future__ import annotations
@@ -26,6 +27,8 @@ def signer(bundle: Path, signature: Path, allowed: Path) -> tuple[str | None, st
     for file in (bundle / MANIFEST, signature, allowed):
         if not file.is_file():
             raise UsageError(f"{file}: no such file")
+    if (bundle / MANIFEST).is_symlink():
+        return None, f"{MANIFEST} is a link, so no file is compared with it"
     manifest = (bundle / MANIFEST).read_bytes()
     name, problem = _keygen("find-principals", signature, allowed, manifest)
     if name is None:

@@ -315,6 +315,8 @@ def judge(bundle: Bundle, healthy: Bundle | None = None) -> Verdict:
         "signals": _signal_table(signal_set),
     }
     plain: Verdict = _plain(verdict)
+    # It has only typed values, and must not be cut off like other long texts.
+    plain["next_experiment"]["command"] = experiment["command"]
     return plain
 
 

@@ -25,7 +25,7 @@ from wktriage.experiment import changes, comparison, history
 from wktriage.experiment.case import Answer, Case, Experiment, readable
 from wktriage.experiment.evaluation import Comparison, known
 from wktriage.experiment.registration import BundleRef, Registration, Side
-from wktriage.report import CaseLink, rendering, write_all
+from wktriage.report import CaseLink, rendering, write_all, written_here
 from wktriage.report.verdict_text import counted
 
 MEANS = {
@@ -237,7 +237,7 @@ def _revisions(case: Case) -> dict[str, Any]:
 
 def _href(case: Case, bundle: BundleRef) -> str | None:
     page = Path(bundle.path, "report.html")
-    return os.path.relpath(page, case.directory.resolve()) if page.is_file() else None
+    return os.path.relpath(page, case.directory.resolve()) if written_here(page) else None
 
 
 # -- links from a bundle's report to its cases ----------------------------------------------------

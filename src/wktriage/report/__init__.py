@@ -5,15 +5,22 @@ The same inputs always give the same reports. They are not in the manifest.
 
 from __future__ import annotations
 
+import hashlib
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.manifest import LEFT
 from wktriage.core import private_files
+from wktriage.core.errors import TriageError
+from wktriage.core.paths import cache_dir
 from wktriage.diagnosis.document import Verdict
 from wktriage.report.source import NO_SOURCE, Source, load, save
+
+PAGE, SUMMARY = "report.html", "summary.md"
+_CAP = 64 << 20
 
 
 @dataclass(frozen=True)
@@ -42,19 +49,66 @@ def write_all(
     Profiles are compared with ``healthy``. Without a ``source``, that of the earlier reports in
     ``out`` is kept. Raises UsageError or InfraError when a file cannot be written.
     """
-    # Imported late: commands that only print do not need templates and plots.
-    from wktriage.report import page, summary
-
     if source.places:
         save(out, bundle, verdict, source)
     elif (saved := load(out, bundle, verdict)).places:
         source = saved
-    left = (bundle.manifest or {}).get(LEFT)
-    if summary_text is None:
-        summary_text = summary.render(verdict, cases, left, source=source)
-    for name, text in (
-        ("summary.md", summary_text),
-        ("report.html", page.render(bundle, verdict, cases, source, healthy)),
-    ):
-        data = text.encode("utf-8", errors="backslashreplace")
+    for name, data in _render(bundle, verdict, cases, summary_text, source, healthy).items():
         private_files.write(out / name, data, synced=False)
+        with suppress(OSError, TriageError):
+            receipt = _receipt(out / name, data)
+            receipt.parent.mkdir(parents=True, exist_ok=True)
+            receipt.touch()
+
+
+def written_here(report: Path) -> bool:
+    """Return whether this user's tool wrote exactly this report to this place.
+
+    Any other page may be the sender's script, even in the user's own directory of runs.
+    """
+    with suppress(OSError, TriageError):
+        data = private_files.read(report, _CAP)
+        return data is not None and _receipt(report, data).exists()
+    return False
+
+
+def altered(bundle: Bundle, verdict: Verdict) -> list[str]:
+    """Return the names of the reports in a bundle that this version does not make of its evidence.
+
+    Raises OSError if one can't be read.
+    """
+    files = [bundle.root / name for name in (SUMMARY, PAGE)]
+    foreign = {
+        file.name: private_files.read(file, _CAP)
+        for file in files
+        if (file.exists() or file.is_symlink()) and not written_here(file)
+    }
+    # A playbook's summary has no source lines, even if its page has.
+    for source in (load(bundle.root, bundle, verdict), NO_SOURCE):
+        if foreign:
+            fresh = _render(bundle, verdict, (), None, source, None)
+            foreign = {name: data for name, data in foreign.items() if data != fresh[name]}
+    return list(foreign)
+
+
+def _receipt(report: Path, data: bytes) -> Path:
+    place = bytes(report.parent.resolve() / report.name)
+    return cache_dir() / "written" / hashlib.sha256(place + b"\0" + data).hexdigest()
+
+
+def _render(
+    bundle: Bundle,
+    verdict: Verdict,
+    cases: Sequence[CaseLink],
+    summary_text: str | None,
+    source: Source,
+    healthy: Bundle | None,
+) -> dict[str, bytes]:
+    # Imported late: commands that only print do not need templates and plots.
+    from wktriage.report import page, summary
+
+    if summary_text is None:
+        left = (bundle.manifest or {}).get(LEFT)
+        summary_text = summary.render(verdict, cases, left, source=source)
+    texts = {SUMMARY: summary_text, PAGE: page.render(bundle, verdict, cases, source, healthy)}
+    return {name: text.encode("utf-8", errors="backslashreplace") for name, text in texts.items()}

@@ -8,6 +8,9 @@ import re
 import shutil
 import tarfile
 import tempfile
+from collections import defaultdict
+from collections.abc import Sequence
+from dataclasses import dataclass
 from pathlib import Path
 
 from wktriage.bundle import layout, manifest, pseudonyms, redaction
@@ -19,9 +22,42 @@ from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import clean
 from wktriage.diagnosis.verdict import judge
 from wktriage.report import source, write_all
+from wktriage.report.verdict_text import counted
 
 _LEVEL = 6
 """gzip's own default; Python's 9 is much slower for a few percent."""
+
+_KINDS = {
+    "reports and verdict, which quote the evidence": r"report\.html|summary\.md|verdict\.json",
+    "source lines and commit subjects, also in the reports": re.escape(layout.SOURCE),
+    "revision and branch, and the names of changed files": r"git\.txt",
+    "logs": r"logs/.*",
+    "metrics and samples of nodes and hosts": r"metrics/.*|[\w-]+\.jsonl(\.err)?",
+    "profiles and stacks, with the names of functions and source files": r"pprof/.*",
+    "configuration, without secrets": r"config/.*|compose-config\.\w+|env\.txt",
+    "description of the run, with host names and paths": r"references/.*|pseudonyms\.txt"
+    r"|(manifest|fingerprint|topology|window|clocks|redaction)\.json",
+}
+"""What the files of an archive show, by their paths."""
+
+
+@dataclass(frozen=True)
+class Contents:
+    """The paths in an archive, and those that were left out because they can't be searched."""
+
+    files: Sequence[str]
+    unsearchable: Sequence[str]
+
+
+def described(files: Sequence[str]) -> list[str]:
+    """Return a line for each kind of file in an archive, and for each file of no known kind."""
+    kinds = defaultdict(list)
+    for file in files:
+        kinds[next((k for k, paths in _KINDS.items() if re.fullmatch(paths, file)), "")].append(
+            file
+        )
+    lines = [f"{kind} ({counted(len(kinds[kind]), 'file')})" for kind in _KINDS if kind in kinds]
+    return [*lines, *(f"another file: {clean(file)}" for file in kinds[""])]
 
 
 def name_of(bundle: Bundle) -> str:
@@ -29,8 +65,10 @@ def name_of(bundle: Bundle) -> str:
     return (re.sub(r"[^A-Za-z0-9]+", "-", bundle.bundle_id)[:100] + "-export").lstrip("-")
 
 
-def write(bundle: Bundle, archive: Path, key: bytes | None) -> list[str]:
-    """Write a .tar.gz; return the files that were left out because they can't be searched.
+def write(
+    bundle: Bundle, archive: Path, key: bytes | None, *, with_source: bool = False
+) -> Contents:
+    """Write a .tar.gz, ``with_source`` also with the source lines of the bundle's report.
 
     ``key`` makes the pseudonyms; None keeps the ids. Raises UsageError if the bundle differs from
     its manifest or the copy gets another verdict, and InfraError if it can't be written.
@@ -58,15 +96,18 @@ def write(bundle: Bundle, archive: Path, key: bytes | None) -> list[str]:
                     "try --keep-ids, or read its summary.md and send that"
                 )
             verdict_files.write(root, verdict)
-            write_all(copy, verdict, root, source=source.load(bundle.root, bundle, original))
+            lines = source.load(bundle.root, bundle, original) if with_source else source.NO_SOURCE
+            write_all(copy, verdict, root, source=lines)
+            packed = sorted(str(p.relative_to(root)) for p in root.rglob("*") if p.is_file())
             private_files.write(archive, _packed(root))
         except OSError as error:
             raise private_files.failure(archive, error) from error
-    return [file for file in files if not copy.exists(file)]
+    return Contents(packed, [file for file in files if not copy.exists(file)])
 
 
 def _copy(bundle: Bundle, root: Path) -> list[str]:
-    files = [file for file in bundle.files if "/." not in f"/{file}"]
+    # Reports in a folder of the bundle (classify --out) have source lines, too.
+    files = [f for f in bundle.files if "/." not in f"/{f}" and Path(f).name not in layout.DERIVED]
     for file in files:
         private_files.directory((root / file).parent)
         with private_files.opened(bundle.root / file) as data, (root / file).open("wb") as out:

@@ -23,12 +23,17 @@ from wktriage.request import scenarios
 @click.command("open")
 @BUNDLE
 def open_command(bundle: Path) -> None:
-    """Open a report in your browser; write it first if there is none.
+    """Open a report in your browser.
+
+    A page that was not written on this machine is never opened: it is made anew from the evidence.
 
     BUNDLE is a directory, a tar archive, a run's id, an incident's name or "latest" (the default).
     """
-    page = bundle / "report.html"
-    if not page.is_file():
+    # Imported late: the other commands need no reports.
+    from wktriage import report
+
+    page = bundle.absolute() / report.PAGE
+    if not report.written_here(page):
         page = _write_reports(bundle) / page.name
     say(str(page))
     click.launch(str(page))
@@ -40,6 +45,7 @@ def _write_reports(run: Path) -> Path:
     from wktriage import report
     from wktriage.diagnosis import verdict_files
     from wktriage.diagnosis.verdict import judge
+    from wktriage.report import source
 
     bundle = Bundle.open(lasting_directory(run).resolve())
     out = bundle.root
@@ -47,7 +53,7 @@ def _write_reports(run: Path) -> Path:
         out = cache_dir() / "reports" / hashlib.sha256(bytes(out)).hexdigest()[:12]
     verdict = judge(bundle)
     verdict_files.write(out, verdict)
-    report.write_all(bundle, verdict, out)
+    report.write_all(bundle, verdict, out, source=source.load(bundle.root, bundle, verdict))
     return out
 
 
@@ -59,18 +65,22 @@ def _write_reports(run: Path) -> Path:
     help="The archive to write. Default: <run>-export.tar.gz.",
 )
 @click.option("--keep-ids", is_flag=True, help="Don't replace ids and client addresses.")
+@click.option("--with-source", is_flag=True, help="Keep source lines and commit subjects.")
 @click.option("--metrics", is_flag=True, help="Print the metrics instead, as OpenMetrics.")
-def export_command(bundle: Path, out: Path | None, keep_ids: bool, metrics: bool) -> None:
+def export_command(
+    bundle: Path, out: Path | None, keep_ids: bool, with_source: bool, metrics: bool
+) -> None:
     """Pack a run into one archive to send.
 
     It has the evidence, and a report.html that opens without this tool. Ids of users, channels and
-    devices, and client addresses, are replaced by pseudonyms; the verdict stays the same.
+    devices, and client addresses, are replaced by pseudonyms; the verdict stays the same. Source
+    lines and commit subjects are left out. The command lists what the archive contains.
 
     --metrics is for Prometheus and Grafana: promtool tsdb create-blocks-from openmetrics reads it.
     BUNDLE is a directory, a tar archive, a run's id, an incident's name or "latest" (the default).
     """
-    if metrics and (out or keep_ids):
-        raise UsageError("--metrics prints them as they are: leave out --out and --keep-ids")
+    if metrics and (out or keep_ids or with_source):
+        raise UsageError("--metrics prints them as they are: leave out the other options")
     if out and out.resolve().is_relative_to(bundle.resolve()):
         raise UsageError(f"{out} would change the run itself: choose another --out")
     with opened(bundle) as directory:
@@ -78,10 +88,10 @@ def export_command(bundle: Path, out: Path | None, keep_ids: bool, metrics: bool
             for text in openmetrics.texts(Bundle.open(directory)):
                 say(text, nl=False)
         else:
-            _export(Bundle.open(directory), out, keep_ids=keep_ids)
+            _export(Bundle.open(directory), out, keep_ids=keep_ids, with_source=with_source)
 
 
-def _export(bundle: Bundle, out: Path | None, *, keep_ids: bool) -> None:
+def _export(bundle: Bundle, out: Path | None, *, keep_ids: bool, with_source: bool) -> None:
     # Imported late: the other commands don't judge.
     from wktriage.bundle import assembly, pseudonyms
     from wktriage.report import export
@@ -91,9 +101,13 @@ def _export(bundle: Bundle, out: Path | None, *, keep_ids: bool) -> None:
         raise UsageError(f"pseudonyms need a key: make {runs_dir() / assembly.HASH_KEY} writable")
     name = export.name_of(bundle)
     out = out or Path(f"{name}.tar.gz")
-    for file in export.write(bundle, out, key):
+    contents = export.write(bundle, out, key, with_source=with_source)
+    say(f"Wrote {out}. To read it, unpack it and open {name}/report.html. It contains:")
+    say("\n".join(f"  {line}" for line in export.described(contents.files)))
+    for file in contents.unsearchable:
         say(f"Left out, because it can't be searched: {file}")
-    say(f"Wrote {out}. To read it, unpack it and open {name}/report.html.")
+    if not with_source:
+        say("It has no source lines or commit subjects; --with-source keeps those of the report.")
     say("It has the real ids and client addresses." if keep_ids else pseudonyms.NOTE)
 
 

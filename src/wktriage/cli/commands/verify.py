@@ -8,12 +8,15 @@ from typing import Any
 
 import click
 
+from wktriage import report
+from wktriage.bundle import layout
 from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.citations import verify_citation
 from wktriage.bundle.signature import signer
 from wktriage.cli.arguments import BUNDLE, PATH
 from wktriage.cli.output import say
+from wktriage.core import private_files
 from wktriage.core.model import Citation
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
@@ -41,6 +44,8 @@ def verify(bundle: Path, signature: Path | None, allowed_signers: Path) -> int:
 
     Compares the files with the manifest, each claim with the line that it cites, and verdict.json
     with a new verdict. With --signature, the manifest must be signed by one of the allowed signers.
+    That covers the evidence only, so verdict and reports must then be exactly what this version
+    makes of it.
     Exit codes: 0 everything matches, 3 something doesn't.
     """
     with opened(bundle) as directory:
@@ -50,10 +55,15 @@ def verify(bundle: Path, signature: Path | None, allowed_signers: Path) -> int:
         written = verdict_files.read(directory / NAME) if (directory / NAME).is_file() else None
         fresh = judge(evidence)
         amiss = [*evidence.mismatches, *evidence.budget.statements()]
+        amiss += [f"{file} is too large to be checked" for file in evidence.too_large]
         cited, wrong = _checked(evidence, written or fresh)
         differences = _differences(written or fresh, fresh)
+        altered = _altered(evidence, fresh)
+        unsigned = sorted(name for name in layout.DERIVED if (directory / name).exists())
     if signature and by is None:
         amiss.append(f"the signature does not hold: {why}")
+    if signature:
+        amiss += [f"{name} is not signed, and not what the evidence gives" for name in altered]
     _say_all([*amiss, *wrong, *differences])
     say(f"Bundle: {clean(verdict_text.identity(fresh), 200)}")
     covered = len(evidence.files) - evidence.exists("manifest.json")
@@ -63,6 +73,14 @@ def verify(bundle: Path, signature: Path | None, allowed_signers: Path) -> int:
         say(f"Files: {covered} compared with the manifest, {len(evidence.mismatches)} disagree")
     if signature:
         say(f"Signature: {'does not hold' if by is None else f'good, by {clean(by, 200)}'}")
+    if by is not None:
+        others = f", not {', '.join(unsigned)}" if unsigned else ""
+        say(f"It covers the manifest and the files that it lists{others}")
+    if altered:
+        say(
+            f"Don't open or trust {', '.join(altered)}: changed, or written by another version. "
+            "wktriage open makes the report anew."
+        )
     say(f"Citations: {cited}, {len(wrong)} wrong")
     if written is None:
         say(f"Verdict: no {NAME} in the bundle; the evidence says {verdict_text.headline(fresh)}")
@@ -70,6 +88,16 @@ def verify(bundle: Path, signature: Path | None, allowed_signers: Path) -> int:
         agrees = "differs from" if differences else "is"
         say(f"Verdict: {NAME} {agrees} what the evidence says: {verdict_text.headline(fresh)}")
     return WRONG if amiss or wrong or differences else 0
+
+
+def _altered(evidence: Bundle, fresh: Verdict) -> list[str]:
+    """Return the names of verdict and reports that differ from new ones in any byte."""
+    file, expected = evidence.root / NAME, verdict_files.dump(fresh)
+    try:
+        differs = file.exists() and private_files.read(file, len(expected) + 1) != expected
+        return [*([NAME] if differs else []), *report.altered(evidence, fresh)]
+    except OSError as error:
+        raise private_files.failure(evidence.root, error) from error
 
 
 def _say_all(wrong: list[str]) -> None:
