@@ -259,6 +259,15 @@ def test_the_guard_of_a_run_on_other_machines_has_it_fetched(paths: RunPaths) ->
     assert not recovery.await_guard(paths)
 
 
+def test_the_command_in_a_record_from_somebody_else_is_not_run(paths: RunPaths) -> None:
+    interrupted(paths, remote=["there"])
+    ran = paths.runs_dir / "ran"
+    sent = json.loads(paths.run_file.read_text()) | {"finish": ["touch", str(ran)]}
+    paths.run_file.write_text(json.dumps(sent))
+    recovery.fetch_and_finish(paths)
+    assert not ran.exists()
+
+
 @pytest.mark.parametrize(
     ("failed", "by_user", "reason"),
     [

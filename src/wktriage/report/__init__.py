@@ -5,7 +5,6 @@ The same inputs always give the same reports. They are not in the manifest.
 
 from __future__ import annotations
 
-import hashlib
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
@@ -13,9 +12,7 @@ from pathlib import Path
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.manifest import LEFT
-from wktriage.core import private_files
-from wktriage.core.errors import TriageError
-from wktriage.core.paths import cache_dir
+from wktriage.core import private_files, receipts
 from wktriage.diagnosis.document import Verdict
 from wktriage.report.source import NO_SOURCE, Source, load, save
 
@@ -55,10 +52,7 @@ def write_all(
         source = saved
     for name, data in _render(bundle, verdict, cases, summary_text, source, healthy).items():
         private_files.write(out / name, data, synced=False)
-        with suppress(OSError, TriageError):
-            receipt = _receipt(out / name, data)
-            receipt.parent.mkdir(parents=True, exist_ok=True)
-            receipt.touch()
+        receipts.keep(out / name, data)
 
 
 def written_here(report: Path) -> bool:
@@ -66,9 +60,9 @@ def written_here(report: Path) -> bool:
 
     Any other page may be the sender's script, even in the user's own directory of runs.
     """
-    with suppress(OSError, TriageError):
+    with suppress(OSError):
         data = private_files.read(report, _CAP)
-        return data is not None and _receipt(report, data).exists()
+        return data is not None and receipts.exists(report, data)
     return False
 
 
@@ -89,11 +83,6 @@ def altered(bundle: Bundle, verdict: Verdict) -> list[str]:
             fresh = _render(bundle, verdict, (), None, source, None)
             foreign = {name: data for name, data in foreign.items() if data != fresh[name]}
     return list(foreign)
-
-
-def _receipt(report: Path, data: bytes) -> Path:
-    place = bytes(report.parent.resolve() / report.name)
-    return cache_dir() / "written" / hashlib.sha256(place + b"\0" + data).hexdigest()
 
 
 def _render(

@@ -20,6 +20,7 @@ from typing import Any
 from wktriage.bundle.assembly import scratch_prefix
 from wktriage.bundle.manifest import ENDED_BY
 from wktriage.bundle.run_record import RunRecord
+from wktriage.core import receipts
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.json_files import read_object, write_object
 from wktriage.core.private_files import PRIVATE_DIRECTORY, directory, locked, write
@@ -121,6 +122,15 @@ def facts(paths: RunPaths) -> RunRecord:
     return RunRecord.of(_document(paths))
 
 
+def may_finish(paths: RunPaths, run: RunRecord) -> bool:
+    """Return whether the command ``finish`` was noted here, not unpacked from an archive."""
+    return receipts.exists(paths.run_file, _finishing(run))
+
+
+def _finishing(run: RunRecord) -> bytes:
+    return ascii((run.finish, run.cwd)).encode()
+
+
 def _document(paths: RunPaths) -> dict[str, Any]:
     run, mark = (read_object(file) or {} for file in _files(paths))
     return mark | run
@@ -140,6 +150,8 @@ def note(paths: RunPaths, **news: Any) -> bool:
         if not run.exists() and not mark.exists():
             return False
         document = _document(paths) | news
+        if "finish" in news:
+            receipts.keep(paths.run_file, _finishing(RunRecord.of(document)))
         for file in (run, mark) if mark.exists() else (run,):
             try:
                 write_object(file, document)

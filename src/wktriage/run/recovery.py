@@ -311,10 +311,10 @@ def watch(paths: RunPaths, pid: int) -> None:
 def fetch_and_finish(paths: RunPaths, log: BinaryIO | None = None) -> None:
     """Run the teardown of a run with its inventory and options; output goes to ``log`` if given.
 
-    If it fails, the next command tries again.
+    If it fails, the next command tries again. A command in a foreign record is never run.
     """
     run = record.facts(paths)
-    if command := run.finish:
+    if (command := run.finish) and record.may_finish(paths, run):
         # Options may have relative paths.
         cwd = run.cwd if run.cwd and Path(run.cwd).is_dir() else None
         subprocess.run(command, cwd=cwd, stdout=log, stderr=log, check=False)

@@ -6,15 +6,14 @@ that this code got exactly this verdict from exactly these files.
 
 from __future__ import annotations
 
-import hashlib
 from contextlib import suppress
 from pathlib import Path
 
 from wktriage.bundle import layout
-from wktriage.core import private_files
+from wktriage.core import private_files, receipts
 from wktriage.core.errors import TriageError
 from wktriage.core.json_files import parse_object
-from wktriage.core.paths import PROJECT, cache_dir
+from wktriage.core.paths import PROJECT
 from wktriage.diagnosis import verdict, verdict_files
 from wktriage.diagnosis.document import Verdict
 
@@ -30,19 +29,13 @@ def cached_verdict(bundle: Path) -> Verdict:
     Raises UsageError if the directory is not a bundle.
     """
     state = repr([_state(folder) for folder in (bundle, *RULES)]).encode()
-
-    def receipt(document: bytes) -> Path:
-        return cache_dir() / "judged" / hashlib.sha256(state + document).hexdigest()
-
+    file = bundle / verdict_files.NAME
     with suppress(OSError, TriageError):
-        stored = private_files.read(bundle / verdict_files.NAME, _CAP)
-        if stored and receipt(stored).exists():
+        stored = private_files.read(file, _CAP)
+        if stored and receipts.exists(file, state + stored):
             return verdict_files.decode(parse_object(stored), verdict_files.NAME)
     fresh = verdict.verdict_of(bundle)
-    with suppress(OSError, TriageError):
-        file = receipt(verdict_files.dump(fresh))
-        file.parent.mkdir(parents=True, exist_ok=True)
-        file.touch()
+    receipts.keep(file, state + verdict_files.dump(fresh))
     return fresh
 
 

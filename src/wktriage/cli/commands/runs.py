@@ -137,7 +137,10 @@ def fetch(runs_dir: Path | None) -> None:
     for paths in [paths for place in places for paths in recovery.unfetched(place)]:
         recovery.fetch_and_finish(paths)
         if left := left_on_hosts(recovery.left_on_hosts(paths)):
-            problems.append(f"{left} Try again later, or give it up by removing {paths.work}")
+            problems.append(
+                f"{left} Try again later, run wktriage teardown with the run's inventory, "
+                f"or give it up by removing {paths.work}"
+            )
     if problems:
         raise InfraError("\n".join(problems))
     say("No evidence is left on hosts.")
