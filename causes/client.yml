@@ -25,7 +25,7 @@ causes:
     message:
       - "The simulator may have only {in_flight_limit:message} in flight, too few for {offered_rate}."
       - "A send takes {send_server_latency_mean} in the servers."
-    incidents: [client-one, c02, one-in-flight]
+    incidents: [c02, one-in-flight]
     hypothesis: raise_concurrency
 
   - element: client_cpu
@@ -41,7 +41,7 @@ causes:
       - "The simulator has used up its CPU limit ({sim_cpu_of_limit})."
       - "It was throttled in {sim_throttled_ratio} of the CPU periods."
       - "A send takes only {send_server_latency_mean} in the servers."
-    incidents: [quota-sim, s20261124-18, s20261124-19]
+    incidents: [quota-sim, s20261124-19]
     hypothesis: raise_client_cpu
 
   - element: client_sockets

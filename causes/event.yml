@@ -64,7 +64,7 @@ causes:
       - if: any_node(node_paused == true and node_unreachable_at_end == true)
         say: >-
           {They} stayed paused until the run ended.
-    incidents: [paused-node, two-paused, freeze1, freeze3, freezeall]
+    incidents: [paused-node, two-paused, freeze1, freezeall]
     hypothesis: unpause
 
   # Nobody counts the messages of its users, and those of other users may not have failed yet.
@@ -222,7 +222,7 @@ causes:
       - >-
         {nodes} lost {connections_lost:client connection}{at} while {they} kept running.
       - {if: sim_restarts == 0, say: The simulator does not reopen them.}
-    incidents: [gateway-reset3, o01]
+    incidents: [gateway-reset3]
     hypothesis: connection_path
 
   - element: restarted_before

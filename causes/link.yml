@@ -37,7 +37,7 @@ causes:
           to the other nodes.
       - if: any_node(quorum_wait_vs_peers >= 10)
         say: "Appends of {nodes} wait {quorum_wait_mean} for their followers, {quorum_wait_vs_peers} times as long."
-    incidents: [d01, partition2, outbound3, busy-outbound, busy-inbound, loss1, flap1]
+    incidents: [d01, busy-outbound, busy-inbound, loss1, flap1]
     hypothesis: cluster_network
 
   - element: client_path

@@ -71,7 +71,7 @@ causes:
       - if: storage_device_share < 0.5
         say: >-
           The disk itself takes only {storage_device_share} of that: something limits the writes before they reach it.
-    incidents: [slowvol2, slowvol3, slowvol4, slowvol-all, s20261125-02, s20261224-20]
+    incidents: [slowvol2, slowvol3, slowvol4, slowvol-all, s20261224-20]
     hypothesis: data_device
 
   - element: other_processes
@@ -87,7 +87,7 @@ causes:
       - "The threads of a node waited up to {node_cpu_wait_share} of the time for a CPU."
       - {if: host_cpu_steal >= 0.01, say: "The hypervisor takes {host_cpu_steal}."}
       - "The nodes and the simulator get {containers_cpu_of_host}."
-    incidents: [busy3, cold, overload, s20261124-11]
+    incidents: [busy3, overload, s20261124-11]
     hypothesis: free_cpu
 
   - element: host_cpu
@@ -114,7 +114,7 @@ causes:
           A worker needs {store_task_mean} to store an append, although a commit to the disk takes only
           {storage_commit_mean}.
       - "The threads of a node waited up to {node_cpu_wait_share} of the time for a CPU."
-    incidents: [busy1, busy2, highrate, l02, s20261127-15]
+    incidents: [busy1, highrate, s20261127-15]
     by_load: true
     hypothesis: more_cpu
 

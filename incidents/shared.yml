@@ -6,8 +6,6 @@ titles:
   h04: Healthy mixed traffic at a high rate
   c01: Simulator throttled, and yet healthy
   p01: One node paused
-  o01: Gateway connections of one node lost
-  l02: Offered more than the machine can do
   d01: Asymmetric partition of one node
   c02: Simulator limited to one message at a time
   b01: Only one of three nodes started

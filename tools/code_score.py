@@ -1,6 +1,8 @@
 """Measures how often a verdict names the right function.
 
-    python -m tools.code_score measurements/planted-3    # or another folder in there
+    python -m tools.code_score FOLDER    # with labels.jsonl, and BUNDLE.tar.xz for each label
+
+measurements/code_score.md has its results, and says how to get those recordings from git.
 
 A label's ``functions`` have the defect, or were changed by its fix; a label without any must not
 accuse code. For comparison, the table has what ``go tool pprof -top`` puts first: the function

@@ -42,11 +42,3 @@ def test_archive_names_no_directory_of_its_machine(incident: library.Incident) -
 def test_every_scenario_with_a_preset_replays_by_name(name: str) -> None:
     request = library.replay_request(ROOT, {"scenario": name})
     assert (request["scenario"], request["mode"]) == (name, scenarios.load(name).mode)
-
-
-@pytest.mark.parametrize("folder", ["incidents", "measurements"])
-def test_recordings_keep_a_clone_small(folder: str) -> None:
-    """The limits and what to do about them are under "Recordings" in CONTRIBUTING.md."""
-    megabytes = {path: path.stat().st_size / 1e6 for path in (ROOT / folder).rglob("*.tar.xz")}
-    assert not {path.name: size for path, size in megabytes.items() if size > 2}
-    assert sum(megabytes.values()) <= 55

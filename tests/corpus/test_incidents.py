@@ -121,7 +121,8 @@ def test_a_full_host_is_only_a_possible_cause_of_failed_sends() -> None:
 
 def test_damaged_evidence_is_never_a_confident_lie() -> None:
     source = random.Random(7)
-    trials = list(robustness.trials(SHARED[1::4]))
+    sources = [CASES[name] for name in ("h04", "highrate", "q03", "busy1", "slow-july")]
+    trials = list(robustness.trials(sources))
     drops = [t for t in trials if t.damage == "drop" and t.file not in robustness.DECIDING]
     chosen = [*source.sample(trials, 6), *source.sample(drops, 6)]
     findings = list(robustness.run(sorted(chosen, key=lambda t: t.case.name), 7))
