@@ -23,9 +23,6 @@
   tasks:
     - name: Do both runs
       ansible.builtin.include_role:
-        name: wukongim.triage.triage
+        name: wukongim.triage.pair
       vars:
-        triage_extra_vars: "{{ first }}"
-        triage_beside: "{{ first | combine(second) }}"
-        triage_purpose: comparison
-        triage_fail_on: never
+        pair_extra_vars: ["{{ first }}", "{{ first | combine(second) }}"]

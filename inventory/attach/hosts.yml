@@ -9,5 +9,3 @@ wk_stack:
       ansible_remote_tmp: /tmp # its user may have no home
   vars:
     stack_driver: attach
-    # A node that does not answer is evidence here, and not waited for.
-    run_ready_seconds: 0

@@ -86,10 +86,11 @@
 
     - name: Run the scenario on two stacks at once
       ansible.builtin.include_role:
-        name: wukongim.triage.run
+        name: wukongim.triage.pair
+        tasks_from: run
       vars:
-        run_request: "{{ wk_request }}"
-        run_beside: "{{ wk_request | combine(beside) }}"
+        pair_requests: ["{{ wk_request }}", "{{ wk_request | combine(beside) }}"]
+        pair_purpose: target
 
     - name: The clean run removed the old data
       ansible.builtin.assert:

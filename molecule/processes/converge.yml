@@ -78,7 +78,6 @@
         - {state: identified, changed: false, check: true}
         - {state: created, changed: true, check: true}
         - {state: started, changed: true, check: true}
-        - {state: loaded, changed: true, check: true}
       loop_control: &wanted
         loop_var: wanted
         label: "{{ wanted.state }}"
@@ -106,7 +105,7 @@
         - {state: started, changed: true}
         - {state: started, changed: false}
         - {state: started, changed: false, check: true}
-        - {state: loaded, changed: true, check: true}
+        - {state: loaded, changed: true, check: true, role: workload}
         - {state: loaded, changed: true, role: workload}
         - {state: loaded, changed: false, role: workload}
         - {state: absent, changed: true, check: true}

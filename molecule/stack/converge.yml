@@ -24,7 +24,6 @@
         - {state: identified, changed: false, check: true}
         - {state: created, changed: true, check: true}
         - {state: started, changed: true, check: true}
-        - {state: loaded, changed: false, check: true}
       loop_control: &wanted
         loop_var: wanted
         label: "{{ wanted.state }}"
@@ -51,7 +50,6 @@
         - {state: started, changed: true}
         - {state: started, changed: false}
         - {state: started, changed: false, check: true}
-        - {state: loaded, changed: false}
-        - {state: loaded, changed: false}
+        - {state: loaded, changed: false, role: workload}
         - {state: absent, changed: true, check: true}
       loop_control: *wanted

@@ -15,15 +15,21 @@
     name: wukongim.triage.triage
   vars:
     triage_extra_vars: "{{ experiment_step.run }}"
-    triage_beside: "{{ experiment_step.beside | default({}) }}"
     triage_purpose: "{{ experiment_step.purpose | default('target') }}"
     triage_fail_on: never
+  when: experiment_step.beside | default({}) is falsy
+
+- name: Do two runs side by side
+  ansible.builtin.include_role:
+    name: wukongim.triage.pair
+  vars:
+    pair_extra_vars: ["{{ experiment_step.run }}", "{{ experiment_step.beside }}"]
+    pair_purpose: "{{ experiment_step.purpose }}"
+  when: experiment_step.beside | default({}) is truthy
 
 - name: Stop an experiment without a healthy baseline
   ansible.builtin.fail:
-    msg: "{{ experiment_refusals[0] }}. The same command continues once it is healthy."
-  vars:
-    experiment_refusals: "{{ triage_runs | map(attribute='refused') | select }}"
+    msg: "{{ baseline_found.msg }}. The same command continues once it is healthy."
   when:
     - experiment_step.purpose | default('') in ['experiment', 'comparison']
-    - experiment_refusals | length > 0
+    - preflight_checked.needs_baseline and baseline_found.refused

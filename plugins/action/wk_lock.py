@@ -21,7 +21,7 @@ from wktriage.core.errors import InfraError
 from wktriage.core.json_files import parse_object
 from wktriage.core.times import utc_now
 from wktriage.plugin_support.action_base import REQUEST, TriageAction
-from wktriage.run.record import LOCK_LOST, interrupted, process_start
+from wktriage.run.record import LOCK_LOST, interrupted, note, process_start
 
 RENEW_SECONDS = 10
 """The host gives up on the controller after four missed renewals."""
@@ -64,7 +64,9 @@ class ActionModule(TriageAction):
         }
         names = {"id": shlex.quote(holder["id"]), "file": shlex.quote(files[0])}
         if arguments["state"] == "kept":
-            return {"changed": False, "lost": self._lost(WHOSE.format(**names))}
+            if lost := self._lost(WHOSE.format(**names)):
+                note(self.paths, ended_early=lost)
+            return {"changed": False, "lost": lost}
         result: dict[str, Any] = self._execute_module(
             module_args={"request": request.as_dict(), "holder": holder, "files": files},
             task_vars=task_vars,

@@ -11,7 +11,7 @@ from ansible.plugins.action.normal import ActionModule as NormalAction
 from wktriage.plugin_support.action_base import enter_task
 
 
-class ActionModule(NormalAction):  # type: ignore[misc]
+class ActionModule(NormalAction):
     def run(self, tmp: Any = None, task_vars: Any = None) -> Any:
         enter_task()
         return super().run(tmp, task_vars)

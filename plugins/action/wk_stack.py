@@ -51,14 +51,15 @@ class ActionModule(TriageAction):
         )
         if state == "placed":
             return {"changed": False, "placement": driver.place(request, site)}
+        if state == "recorded":
+            process, config = arguments["process"], arguments["config"]
+            if not self.dry:
+                site.config(process).parent.mkdir(parents=True, exist_ok=True)
+                private_files.write(site.config(process), config.encode())
+            return {"changed": False, "process": process, "config": config}
         if self.dry:
             return {"changed": state == "created"}
         site.work_dir.mkdir(parents=True, exist_ok=True)
-        if state == "recorded":
-            copy = site.config(arguments["process"])
-            copy.parent.mkdir(exist_ok=True)
-            private_files.write(copy, arguments["config"].encode())
-            return {"changed": False}
         create = state == "created"
         stack = driver.create(request, site) if create else driver.identify(request, site)
         stack["cannot_tell"] = list(driver.cannot_tell)

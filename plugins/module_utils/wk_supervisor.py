@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import contextlib
 import fcntl
+import hashlib
 import json
 import os
 import shutil
@@ -229,6 +230,19 @@ def processes(top: str) -> list[Process]:
     names = sorted(os.listdir(top)) if os.path.isdir(top) else []
     found = [Process(os.path.join(top, name)) for name in names]
     return [process for process in found if os.path.isfile(process.path("process.json"))]
+
+
+def check_programs(ours: list[Process]) -> None:
+    """Raise ProcessError if a program is no longer the one whose sha256 is in the fingerprint."""
+    for program, sha256 in {(s["argv"][0], s["sha256"]) for s in map(Process.spec, ours)}:
+        if sha256 is None:
+            continue
+        digest = hashlib.sha256()
+        with open(program, "rb") as source:
+            for piece in iter(lambda: source.read(1 << 20), b""):
+                digest.update(piece)
+        if digest.hexdigest() != sha256:
+            raise ProcessError("%s has changed since it was checked: start the run again" % program)
 
 
 def remove(top: str) -> bool:

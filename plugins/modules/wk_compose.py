@@ -85,10 +85,9 @@ def created(module: AnsibleModule) -> dict[str, Any]:
 def started(module: AnsibleModule) -> dict[str, Any]:
     """Start containers with one command, as a single node gives up after 30 s."""
     params = module.params
-    projects = list(filter(None, (params["project"], params["beside"])))
-    if module.check_mode and not all(map(wk_docker.containers, projects)):
+    if module.check_mode and not wk_docker.containers(params["project"]):
         return {"changed": True}
-    containers = [each for name in projects for each in containers_of(name, params["services"])]
+    containers = containers_of(params["project"], params["services"])
     idle = [each["Id"] for each in containers if not each["State"]["Running"]]
     if idle and not module.check_mode:
         wk_docker.run(["start", *idle])
@@ -139,7 +138,6 @@ def main() -> None:
         argument_spec={
             "state": {"type": "str", "required": True, "choices": list(states)},
             "project": {"type": "str", "required": True},
-            "beside": {"type": "str"},
             "directory": {"type": "path"},
             "files": {"type": "list", "elements": "str"},
             "services": {"type": "list", "elements": "str"},

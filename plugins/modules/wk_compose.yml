@@ -19,9 +19,6 @@ DOCUMENTATION:
       description: Name of the Compose project.
       type: str
       required: true
-    beside:
-      description: A second project, whose containers are started at the same time.
-      type: str
     directory:
       description: The stack's directory on the host.
       type: path

@@ -24,8 +24,8 @@ def binaries_of(top: str) -> str:
     return os.path.join(os.path.dirname(os.path.abspath(top)), BINARIES)
 
 
-def create(top: str, processes: list[dict[str, Any]]) -> None:
-    """Replace an earlier stack with a supervisor for these processes, without starting them."""
+def create(top: str, processes: list[dict[str, Any]], files: dict[str, str]) -> None:
+    """Replace an earlier stack with a supervisor and these files, without starting anything."""
     copied = binaries_of(top)
     if os.path.lexists(copied):
         wk_supervisor.check_ours(copied)
@@ -41,21 +41,19 @@ def create(top: str, processes: list[dict[str, Any]]) -> None:
         os.mkdir(process.directory)
         # The environment may contain secrets.
         wk_supervisor.write(process.path("process.json"), json.dumps(entry), 0o600)
+    for path, text in files.items():
+        wk_supervisor.write(path, text, 0o600)
     loader: Any = wk_supervisor.__loader__
     program = loader.get_source(wk_supervisor.__name__)
     wk_supervisor.write(os.path.join(top, wk_supervisor.PROGRAM), program)
 
 
-def start(module: AnsibleModule, tops: list[str], names: list[str]) -> bool:
-    """Start processes of these stacks; return whether any was started. Raises ProcessError."""
-    named = (Process(os.path.join(top, name)) for top in tops for name in names)
+def start(top: str, names: list[str], check_mode: bool) -> bool:
+    """Start those of these processes that don't run; return whether there were any."""
+    named = (Process(os.path.join(top, name)) for name in names)
     idle = [process for process in named if not process.alive()]
-    if not module.check_mode:
-        for program, sha256 in {(s["argv"][0], s["sha256"]) for s in map(Process.spec, idle)}:
-            if sha256 is not None and sha256 != module.sha256(program):
-                raise wk_supervisor.ProcessError(
-                    "%s has changed since it was checked: start the run again" % program
-                )
+    if not check_mode:
+        wk_supervisor.check_programs(idle)
         for process in idle:
             process.start()
     return bool(idle)
@@ -78,8 +76,8 @@ def main() -> None:
     spec = {
         "state": dict(text, choices=["identified", "created", "started", "absent"]),
         "directory": path,
-        "beside": {"type": "path"},
         "processes": {"type": "list", "elements": "dict", "default": []},
+        "configs": {"type": "dict", "default": {}},
         "programs": {"type": "list", "elements": "path", "default": []},
         "forget_binaries": {"type": "bool", "default": False},
         "names": {"type": "list", "elements": "str", "default": []},
@@ -88,19 +86,25 @@ def main() -> None:
     asked = module.params
     state, top = asked["state"], asked["directory"]
     changed = state == "created"
+    files = {
+        os.path.join(top, entry["name"], entry["config_file"]): asked["configs"][entry["name"]]
+        for entry in asked["processes"]
+    }
     try:
         programs = {path: module.sha256(path) for path in asked["programs"]}
         if state == "started":
-            changed = start(module, list(filter(None, (top, asked["beside"]))), asked["names"])
+            changed = start(top, asked["names"], module.check_mode)
         elif state == "absent":
             changed = absent(top, asked["forget_binaries"], module.check_mode)
         elif changed and not module.check_mode:
-            create(top, asked["processes"])
+            create(top, asked["processes"], files)
     except wk_supervisor.ProcessError as exc:
         module.fail_json(msg=str(exc))
     except (OSError, shutil.Error) as exc:
         module.fail_json(msg="%s: %s" % (top, exc))
-    module.exit_json(changed=changed, report={"programs": programs, "python": sys.executable})
+    diff = [{"before": "", "after": text, "after_header": path} for path, text in files.items()]
+    report = {"programs": programs, "python": sys.executable}
+    module.exit_json(changed=changed, diff=diff, report=report)
 
 
 if __name__ == "__main__":

@@ -10,7 +10,7 @@ DOCUMENTATION:
     state:
       description:
         - C(identified) reports the sha256 of C(programs) and changes nothing.
-        - C(created) installs the supervisor without starting anything. It first
+        - C(created) installs the supervisor and the configuration files without starting anything. It first
           stops and removes an earlier stack.
         - C(started) starts the named processes. C(absent) stops and removes them, but keeps data.
       type: str
@@ -20,15 +20,17 @@ DOCUMENTATION:
       description: The stack's directory on the host.
       type: path
       required: true
-    beside:
-      description: The directory of a second stack, whose processes are started at the same time.
-      type: path
     processes:
       description:
-        - The processes to create, each with C(name), C(argv), C(sha256) of its program, C(env) and C(stop_seconds).
+        - The processes to create, each with C(name), C(argv), C(config_file), C(sha256) of its program, C(env) and
+          C(stop_seconds).
       type: list
       elements: dict
       default: []
+    configs:
+      description: The text of each process's C(config_file), by the name of the process.
+      type: dict
+      default: {}
     programs:
       description: Binaries that are already on the host.
       type: list

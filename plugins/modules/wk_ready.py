@@ -5,11 +5,12 @@
 
 from __future__ import annotations
 
+import http.client
 import time
-import urllib.error
+from contextlib import closing
+from urllib.parse import urlsplit
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible.module_utils.urls import open_url
 
 PAUSE = 0.25
 # /readyz does a write probe on every slot and may take 5 s.
@@ -18,13 +19,16 @@ ANSWER_SECONDS = 6
 
 def ask(url: str) -> str | None:
     """Return None if the node is ready, else the reason from its answer."""
+    # Not Ansible's open_url: importing it takes longer than all the rest of this module.
     try:
-        with open_url(url + "/readyz", timeout=ANSWER_SECONDS, use_proxy=False):
-            return None
-    except urllib.error.HTTPError as exc:
-        reason: str = exc.read(300).decode("utf-8", "replace")
-        return reason or "HTTP %d" % exc.code
-    except (OSError, ValueError) as exc:
+        with closing(
+            http.client.HTTPConnection(urlsplit(url).netloc, timeout=ANSWER_SECONDS)
+        ) as node:
+            node.request("GET", "/readyz")
+            answer = node.getresponse()
+            reason = answer.read(300).decode("utf-8", "replace")
+        return None if answer.status == 200 else reason or "HTTP %d" % answer.status
+    except (OSError, ValueError, http.client.HTTPException) as exc:
         return str(exc)[:300]
 
 

@@ -15,7 +15,7 @@ DOCUMENTATION:
     state:
       description:
         - V(placed) returns the variables for the hosts' tasks and templates.
-        - V(recorded) keeps a copy of the configuration of a process, for fingerprint and bundle.
+        - V(recorded) keeps a copy of the configuration of a process, for fingerprint and bundle, and returns it.
         - V(identified) writes C(stack.json). V(created) writes C(topology.json), too, and restores a snapshot of data.
       type: str
       required: true

@@ -36,7 +36,7 @@ def test_a_driver_has_its_task_files(name: str) -> None:
     driver = drivers.named(name)
     assert driver.name == name
     tasks = ROOT / "roles" / "stack" / "tasks"
-    states = ("absent", "identified", "created", "started", "loaded")
+    states = ("absent", "identified", "created", "started")
     whole = all((tasks / name / f"{state}.yml").is_file() for state in states)
     assert (tasks / f"{name}.yml").is_file() != whole
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+from graphlib import TopologicalSorter
 from pathlib import Path
 
 import pytest
@@ -22,6 +24,16 @@ def test_no_included_tasks_are_called_like_a_playbook() -> None:
 def test_no_role_is_used_without_checking_its_arguments() -> None:
     files = [*PLAYBOOKS.rglob("*.yml"), *ROOT.glob("roles/*/tasks/**/*.yml")]
     assert [file for file in files if "rolespec_validate" in file.read_text()] == []
+
+
+def test_no_role_leads_back_to_itself() -> None:
+    uses: dict[str, set[str]] = {role.name: set() for role in (ROOT / "roles").iterdir()}
+    for role, used in uses.items():
+        for file in ROOT.glob(f"roles/{role}/tasks/**/*.yml"):
+            used.update(re.findall(r"name: wukongim\.triage\.(\w+)", file.read_text()))
+    assert uses["run"] == {"stack", "workload", "evidence"}
+    assert uses["stack"] == uses["workload"] == set()
+    TopologicalSorter(uses).prepare()  # raises for a cycle
 
 
 EXPERIMENT = """

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 import yaml
 from ansible.module_utils import wk_docker, wk_lease
-from ansible.modules import wk_compose, wk_data
+from ansible.modules import wk_compose, wk_data, wk_simulator
 from msgspec import convert
 from msgspec.structs import replace
 from tests.support.stackfakes import FakeDocker, ansible_module, asks, make_checkout, render
@@ -34,7 +34,6 @@ class Stack:
 
     def module(self, *services: str, check_mode: bool = False) -> Any:
         params = self.request.as_dict() | self.plan | {"files": [], "services": services}
-        params["beside"] = None
         params["nodes"] = [name.removeprefix("wk-") for name in self.nodes]
         return ansible_module(check_mode, **params)
 
@@ -49,8 +48,8 @@ class Stack:
         return DRIVER.create(self.request, site)
 
     def preset(self) -> str:
-        variables = {"workload_request": self.request, "workload_plan": self.plan}
-        return render("workload", "compose/dev-sim.yaml.j2", **variables)
+        variables = {"stack_request": self.request, "stack_plan": self.plan}
+        return render("stack", "compose/dev-sim.yaml.j2", **variables)
 
     def override(self) -> dict[str, Any]:
         variables = {"stack_request": self.request, "stack_plan": self.plan}
@@ -110,7 +109,9 @@ def test_all_nodes_start_in_one_command_and_only_once(docker: FakeDocker, nodes:
 
 def test_the_simulators_of_two_stacks_start_in_one_command(docker: FakeDocker) -> None:
     simulators = [docker.add("wk-sim", project) for project in ("one", "other")]
-    wk_compose.started(ansible_module(project="one", beside="other", services=["wk-sim"]))
+    handles = [{"kind": "container", "id": each} for each in simulators]
+    for check_mode, changed in ((True, True), (False, True), (False, False)):
+        assert wk_simulator.start(handles, 0, check_mode) is changed
     assert [c[1:] for c in docker.commands if c[0] == "start"] == [simulators]
 
 

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 import yaml
 from tests.integration.test_host_modules import module as host_module
-from tests.support.stackfakes import ansible_module, render
+from tests.support.stackfakes import render
 
 from wktriage.core import schemas
 from wktriage.core.errors import InfraError, UsageError
@@ -74,8 +74,8 @@ def recorded(request: Request, work: Path, **given: Any) -> Site:
     for node in plan["nodes"]:
         text = render("stack", "processes/node.toml.j2", stack_plan=plan, stack_node=node)
         site.config(node["name"]).write_text(text)
-    variables = {"workload_plan": plan, "workload_request": request}
-    site.config("wk-sim").write_text(render("workload", "processes/dev-sim.yaml.j2", **variables))
+    variables = {"stack_plan": plan, "stack_request": request}
+    site.config("wk-sim").write_text(render("stack", "processes/dev-sim.yaml.j2", **variables))
     return site
 
 
@@ -345,29 +345,36 @@ def test_processes_are_made_started_and_removed(tmp_path: Path, request_here: Re
     plan = DRIVER.place(request_here, Site(tmp_path))
     top, ours = plan["directory"], plan["processes"]["localhost"]
     assert plan["copies"] == {}
-    module.create(top, ours)
-    assert (Path(top) / "wk-node1" / "process.json").stat().st_mode & 0o077 == 0
-    assert module.start(ansible_module(check_mode=True), [top], ["wk-node1"])
-    assert module.start(ansible_module(), [top], ["wk-node1"])
-    assert not module.start(ansible_module(), [top], ["wk-node1"])
+    config = Path(top) / "wk-node1" / "wukongim.toml"
+    module.create(top, ours, {str(config): "id = 1"})
+    assert config.read_text() == "id = 1"
+    for file in (config, config.with_name("process.json")):
+        assert file.stat().st_mode & 0o077 == 0
+    assert module.start(top, ["wk-node1"], check_mode=True)
+    assert module.start(top, ["wk-node1"], check_mode=False)
+    assert not module.start(top, ["wk-node1"], check_mode=False)
     # Created anew: what was left is stopped first.
-    module.create(top, ours)
+    module.create(top, ours, {})
     Path(ours[0]["argv"][0]).write_text("#!/bin/sh\n# another\n")
     with pytest.raises(module.wk_supervisor.ProcessError, match="has changed since"):
-        module.start(ansible_module(), [top], ["wk-node1"])
+        module.start(top, ["wk-node1"], check_mode=False)
     assert DRIVER.remove("wktriage", tmp_path / "runs")
     assert not DRIVER.remove("wktriage", tmp_path / "runs")
     assert not (tmp_path / "runs").exists()
 
 
-def test_two_stacks_start_in_one_call(tmp_path: Path, request_here: Request) -> None:
+def test_the_simulators_of_two_stacks_start_in_one_call(
+    tmp_path: Path, request_here: Request
+) -> None:
     module = host_module("wk_processes")
     plan = DRIVER.place(request_here, Site(tmp_path))
     tops = [plan["directory"], str(tmp_path / "other")]
     for top in tops:
-        module.create(top, plan["processes"]["localhost"])
+        module.create(top, plan["processes"]["localhost"], {})
     try:
-        assert module.start(ansible_module(), tops, ["wk-sim"])
+        handles = [{"kind": "process", "pid_file": f"{top}/wk-sim/pid"} for top in tops]
+        for check_mode, changed in ((True, True), (False, True), (False, False)):
+            assert host_module("wk_simulator").start(handles, 0, check_mode) is changed
         assert all(module.Process(f"{top}/wk-sim").alive() for top in tops)
     finally:
         module.wk_supervisor.remove(tops[1])
@@ -382,10 +389,10 @@ def test_what_is_copied_stays_for_the_next_run_and_goes_when_it_is_torn_down(
     copied = Path(top).parent / ".binaries"
     copied.mkdir(parents=True)
     with pytest.raises(module.wk_supervisor.ProcessError, match="only what wktriage made"):
-        module.create(top, ours)
+        module.create(top, ours, {})
     shutil.rmtree(tmp_path / "runs")
     ours[0]["argv"][0] = str(copied / "0e5b" / "wukongim")
-    module.create(top, ours)
+    module.create(top, ours, {})
     (copied / "0e5b" / "wukongim").touch()
     assert module.absent(top, forget_binaries=False, check_mode=False)
     assert module.absent(top, forget_binaries=True, check_mode=True)

@@ -4,6 +4,7 @@
 - name: Forget the last result, since a state without tasks has none
   ansible.builtin.set_fact:
     stack_result: {changed: false}
+    workload_result: {changed: false}
 
 - name: "State {{ wanted.state }}"
   ansible.builtin.include_role:
@@ -17,6 +18,6 @@
 
 - name: Look whether it says rightly that something changed
   ansible.builtin.assert:
-    that: stack_result.changed == wanted.changed
-    fail_msg: "{{ wanted.state }}: changed is {{ stack_result.changed }}"
+    that: (stack_result.changed or workload_result.changed) == wanted.changed
+    fail_msg: "{{ wanted.state }}: got {{ stack_result }} and {{ workload_result }}"
     quiet: true

@@ -6,14 +6,10 @@ argument_specs:
       - Triage, baseline, experiments and the fault lab all run through this role. The bundle is
         there whatever happens after the stack was created, and says what is missing.
     options:
-      run_request:
+      run_request: &request
         type: dict
         required: true
         description: The checked request, with the id of the bundle.
-      run_beside:
-        type: dict
-        default: {}
-        description: The request of a second run at the same time, with its own project, data root and ports.
       run_purpose:
         type: str
         default: target
@@ -22,7 +18,15 @@ argument_specs:
         type: str
         default: "{{ wk_boot_id | default('') }}"
         description: Names the boot of the hosts.
-      run_ready_seconds:
-        type: int
-        default: 60
-        description: Seconds to wait for the nodes before the simulator starts anyway.
+  failed:
+    short_description: Only note why an open run failed, in a rescue
+    options:
+      run_request: *request
+  stop:
+    short_description: Only fetch the evidence of an open run and take down its stack
+    options:
+      run_request: *request
+  pack:
+    short_description: Only make the bundle of a stopped run
+    options:
+      run_request: *request

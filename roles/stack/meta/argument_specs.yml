@@ -9,20 +9,16 @@ argument_specs:
       stack_state:
         type: str
         required: true
-        choices: [absent, identified, created, started, loaded]
+        choices: [absent, identified, created, started]
         description:
           - C(absent), stopped and removed, data kept.
           - C(identified), its image or binaries are there and known.
           - C(created), everything exists on the data that the mode asks for, and nothing runs.
-          - C(started), all nodes run. C(loaded), the simulator runs too.
+          - C(started), all nodes run. Role C(workload) starts the simulator.
       stack_request:
         type: dict
         required: true
         description: The checked request.
-      stack_beside:
-        type: dict
-        default: {}
-        description: The request of a second stack, whose simulator starts at the same time (C(loaded)).
       stack_work_dir:
         type: path
         default: ""
@@ -43,6 +39,10 @@ argument_specs:
         description: >-
           Driver processes, your own template in place of C(templates/processes/node.toml.j2). Containers use the
           checkout's configuration.
+      stack_preset_template:
+        type: str
+        default: ""
+        description: Your own template for the simulator, in place of C(templates/DRIVER/dev-sim.yaml.j2).
       stack_replay_dir:
         type: path
         default: "{{ stack_request.host_dir }}/.replay/{{ stack_request.project }}"

@@ -1,8 +1,9 @@
 ---
-# From plan.yml, which every state that needs them runs first: a play may alternate between stacks.
+# From plan.yml, which every state that needs them runs first.
 stack_plan: "{{ stack_placed.placement }}"
 stack_nodes_here: "{{ stack_plan.nodes | selectattr('host', 'eq', inventory_hostname) }}"
 
 stack_directory: "{{ stack_request.host_dir }}/.{{ stack_request.driver }}/{{ stack_request.project }}"
 stack_node_source: "{{ stack_node_template or 'processes/node.toml.j2' }}"
-stack_own_templates: "{{ [stack_override_template, workload_preset_template | default('')] | select }}"
+stack_preset_source: "{{ stack_preset_template or stack_request.driver ~ '/dev-sim.yaml.j2' }}"
+stack_own_templates: "{{ [stack_override_template, stack_preset_template] | select }}"

@@ -15,12 +15,6 @@ argument_specs:
         description: >-
           What to run, by the names that C(-e) takes (C(scenario), C(duration), ...), instead of what
           was typed.
-      triage_beside:
-        type: dict
-        default: {}
-        description: >-
-          The same for a second run at the same time. It needs its own C(stack_project), C(data_root) and
-          C(port_offset).
       triage_purpose:
         type: str
         default: "{{ 'lab' if lab_fault is defined else 'target' }}"

@@ -7,33 +7,32 @@
     - report_summary_template | default('') is truthy
     - report_summary_template | expanduser is not file
 
-- name: Prepare the run
-  ansible.builtin.include_tasks: prepare.yml
-  loop: "{{ [triage_extra_vars] + [triage_beside] | select | list }}"
-  loop_control:
-    loop_var: triage_options
-    index_var: triage_position
-    label: "{{ triage_position + 1 }}"
-  tags: [preflight]
+- name: Check the request and the hosts
+  ansible.builtin.import_role:
+    name: wukongim.triage.preflight
+  vars:
+    preflight_extra_vars: "{{ triage_extra_vars }}"
+    preflight_purpose: "{{ triage_purpose }}"
+
+- name: Ask for a healthy baseline
+  ansible.builtin.include_role:
+    name: wukongim.triage.baseline
+  vars:
+    baseline_request: "{{ wk_request }}"
+  when: preflight_checked.needs_baseline
 
 - name: Run the scenario
   ansible.builtin.include_role:
     name: wukongim.triage.run
   vars:
-    triage_allowed: "{{ triage_runs | rejectattr('refused') | map(attribute='request') }}"
-    run_request: "{{ triage_allowed[0] }}"
-    run_beside: "{{ triage_allowed[1] | default({}) }}"
+    run_request: "{{ wk_request }}"
     run_purpose: "{{ triage_purpose }}"
-  when: triage_allowed | length > 0
+  when: not (preflight_checked.needs_baseline and baseline_found.refused)
 
 - name: Judge the bundle and write the reports
   ansible.builtin.include_role:
     name: wukongim.triage.report
   vars:
-    report_bundle: "{{ triage_run.request.runs_dir }}/{{ triage_run.request.bundle_id }}"
-    report_fail_on: "{{ triage_fail_on | default(triage_run.request.fail_on) }}"
-  loop: "{{ triage_runs }}"
-  loop_control:
-    loop_var: triage_run
-    label: "{{ triage_run.request.bundle_id }}"
+    report_bundle: "{{ wk_request.runs_dir }}/{{ wk_request.bundle_id }}"
+    report_fail_on: "{{ triage_fail_on | default(wk_request.fail_on) }}"
   when: triage_judge

@@ -10,10 +10,6 @@ argument_specs:
         type: dict
         required: true
         description: The checked request.
-      workload_beside: &beside
-        type: dict
-        default: {}
-        description: The request of a second stack whose nodes are ready. Its simulator starts at the same time.
       workload_ready_seconds: &ready_seconds
         type: int
         default: 60
@@ -28,24 +24,3 @@ argument_specs:
       workload_request: *request
       workload_ready_seconds: *ready_seconds
       workload_work_dir: *work_dir
-  start:
-    short_description: Only start the simulator
-    options:
-      workload_request: *request
-      workload_beside: *beside
-      workload_work_dir: *work_dir
-  preset:
-    short_description: Write the simulator's configuration
-    description:
-      - Role C(stack) calls this when it creates a stack, so that nothing is left to do when the load must start.
-    options:
-      workload_request: *request
-      workload_work_dir: *work_dir
-      workload_plan:
-        type: dict
-        required: true
-        description: Where nodes and simulator are, as role C(stack) planned it.
-      workload_preset_template:
-        type: str
-        default: ""
-        description: Your own template in place of C(templates/DRIVER/dev-sim.yaml.j2). Set it for the whole play.

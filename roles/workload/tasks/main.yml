@@ -2,5 +2,6 @@
 - name: Wait for the nodes
   ansible.builtin.import_tasks: ready.yml
 
-- name: Start the simulator
-  ansible.builtin.import_tasks: start.yml
+- name: Start the load
+  ansible.builtin.include_tasks: start.yml
+  when: workload_to_start and inventory_hostname == workload_topology.sim.host

@@ -1,9 +1,7 @@
 ---
 - name: Start the simulator
-  ansible.builtin.import_role:
-    name: wukongim.triage.stack
-  vars:
-    stack_state: loaded
-    stack_request: "{{ workload_request }}"
-    stack_beside: "{{ workload_beside }}"
-    stack_work_dir: "{{ workload_work_dir }}"
+  wukongim.triage.wk_simulator:
+    handles: ["{{ workload_topology.sim.handle }}"]
+    # The collector measures the nodes without load first, if that was asked for.
+    delay: "{{ workload_request.idle_seconds and workload_request.idle_seconds + 1 }}"
+  register: workload_result

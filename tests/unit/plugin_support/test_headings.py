@@ -7,7 +7,7 @@ import pytest
 from wktriage.plugin_support.headings import heading
 
 
-@pytest.mark.parametrize("state", ["created", "started", "loaded", "absent"])
+@pytest.mark.parametrize("state", ["created", "started", "absent"])
 def test_an_attached_cluster_is_not_said_to_start_or_stop(state: str) -> None:
     assert heading(["stack", "run"], state, nodes=3, attached=False)
     assert heading(["stack", "run"], state, nodes=3, attached=True) is None

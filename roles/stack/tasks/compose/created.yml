@@ -37,14 +37,20 @@
     state: directory
     mode: "0755"
 
-- name: Configure the simulator
-  ansible.builtin.import_role:
-    name: wukongim.triage.workload
-    tasks_from: preset
-  vars:
-    workload_request: "{{ stack_request }}"
-    workload_plan: "{{ stack_plan }}"
-    workload_work_dir: "{{ stack_work_dir }}"
+- name: Write the simulator's preset
+  ansible.builtin.template:
+    src: "{{ stack_preset_source }}"
+    dest: "{{ stack_plan.sim.directory }}/dev-sim.yaml"
+    mode: "0644" # for the container's user; the stack's directory is private
+  diff: "{{ ansible_diff_mode and not stack_plan.sim.has_secrets }}"
+
+- name: Keep the preset for the bundle
+  wukongim.triage.wk_stack:
+    state: recorded
+    request: "{{ stack_request }}"
+    work_dir: "{{ stack_work_dir }}"
+    process: "{{ stack_plan.sim.name }}"
+    config: "{{ lookup('ansible.builtin.template', stack_preset_source) }}"
 
 - name: Create the containers
   wukongim.triage.wk_compose:

@@ -2,14 +2,16 @@
 - name: Plan the stack
   ansible.builtin.import_tasks: ../plan.yml
 
-- name: Record the configuration
-  ansible.builtin.import_tasks: record.yml
+- name: Render the templates
+  ansible.builtin.import_tasks: render.yml
 
-- name: Replace an earlier stack with a new supervisor
+# Not a `template` task for each file: that is two module calls a file, half of all in a run.
+- name: Replace an earlier stack with a new supervisor and the configuration files
   wukongim.triage.wk_processes:
     state: created
     directory: "{{ stack_directory }}"
     processes: "{{ stack_plan.processes[inventory_hostname] }}"
+    configs: "{{ stack_rendered.results | items2dict(key_name='process', value_name='config') }}"
     programs: "{{ stack_plan.on_hosts }}"
   register: stack_processes
   when: inventory_hostname in stack_plan.processes
@@ -27,25 +29,6 @@
     loop_var: stack_copy
     label: "{{ stack_copy.dest }}"
   diff: false
-
-- name: Write the nodes' configuration
-  ansible.builtin.template:
-    src: "{{ stack_node_source }}"
-    dest: "{{ stack_node.directory }}/wukongim.toml"
-    mode: "0600"
-  loop: "{{ stack_nodes_here }}"
-  loop_control:
-    loop_var: stack_node
-    label: "{{ stack_node.name }}"
-
-- name: Configure the simulator
-  ansible.builtin.import_role:
-    name: wukongim.triage.workload
-    tasks_from: preset
-  vars:
-    workload_request: "{{ stack_request }}"
-    workload_plan: "{{ stack_plan }}"
-    workload_work_dir: "{{ stack_work_dir }}"
 
 - name: Export the topology
   wukongim.triage.wk_stack:

@@ -2,8 +2,8 @@
 - name: Plan the stack
   ansible.builtin.import_tasks: ../plan.yml
 
-- name: Record the configuration
-  ansible.builtin.import_tasks: record.yml
+- name: Render the templates
+  ansible.builtin.import_tasks: render.yml
 
 - name: Check the binaries that are on the hosts already
   wukongim.triage.wk_processes:

@@ -326,7 +326,7 @@ def _write_topology(request: Request, site: Site, containers: Mapping[str, Conta
     try:
         status = dict(yaml.safe_load(site.config(SIM_SERVICE).read_text("utf-8"))).get("status")
     except (TypeError, ValueError, yaml.YAMLError) as exc:
-        raise UsageError("workload_preset_template must make a mapping in YAML") from exc
+        raise UsageError("stack_preset_template must make a mapping in YAML") from exc
     url = _url(containers[SIM_SERVICE], port_of((status or {}).get("listen"), 19091))
     sim = containers[SIM_SERVICE].as_sim(host, url)
     write_topology(request, site, nodes, sim, request.data_root)

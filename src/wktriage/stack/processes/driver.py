@@ -182,10 +182,11 @@ class ProcessesDriver(Driver):
         copies: dict[str, list[dict[str, str]]] = {}
         for place in own.places:
             if place.id is None:
-                name, env = "wkbench", site.sim_env
-                arguments = ["dev-sim", "--config", "dev-sim.yaml"]
+                name, env, config = "wkbench", site.sim_env, "dev-sim.yaml"
+                arguments = ["dev-sim", "--config", config]
             else:
-                name, env, arguments = "wukongim", request.node_env, ["-config", "wukongim.toml"]
+                name, env, config = "wukongim", request.node_env, "wukongim.toml"
+                arguments = ["-config", config]
             program = own.programs[name]
             file = program.file
             if program.sha256 is not None and place.host not in own.local:
@@ -198,6 +199,7 @@ class ProcessesDriver(Driver):
                 {
                     "name": place.name,
                     "argv": [file, *arguments],
+                    "config_file": config,
                     "sha256": program.sha256,
                     "env": dict(env),
                     "stop_seconds": STOP_SECONDS,

@@ -3,8 +3,8 @@
   ansible.builtin.import_role:
     name: wukongim.triage.preflight
   vars:
-    preflight_extra_vars: "{{ triage_options }}"
-    preflight_purpose: "{{ triage_purpose }}"
+    preflight_extra_vars: "{{ pair_side }}"
+    preflight_purpose: "{{ pair_purpose }}"
 
 - name: Ask for a healthy baseline
   ansible.builtin.include_role:
@@ -13,9 +13,11 @@
     baseline_request: "{{ wk_request }}"
   when: preflight_checked.needs_baseline
 
-- name: Keep the request, and why it must not start
+- name: Stop without one
+  ansible.builtin.include_tasks: refused.yml
+  when: preflight_checked.needs_baseline and baseline_found.refused
+
+- name: Keep the request
   ansible.builtin.set_fact:
-    triage_runs: >-
-      {{ (triage_runs if triage_position else [])
-         + [{'request': wk_request, 'refused': baseline_found.msg if preflight_checked.needs_baseline else ''}] }}
+    pair_requests: "{{ (pair_requests if pair_position else []) + [wk_request] }}"
   run_once: true

@@ -1,0 +1,2 @@
+---
+pair_purpose: comparison

@@ -1,0 +1,110 @@
+---
+# The steps of role run. Each is done for both stacks before the next, so that they are equally old
+# and their windows coincide.
+- name: Open the runs
+  wukongim.triage.wk_run:
+    state: opened
+    request: "{{ pair_request }}"
+    purpose: "{{ pair_purpose }}"
+    boot_id: "{{ wk_boot_id | default('') }}"
+    secrets_file: "{{ evidence_secrets_file | default('') }}"
+  register: pair_opened
+  run_once: true
+  loop: "{{ pair_requests }}"
+  loop_control: &each
+    loop_var: pair_request
+    label: "{{ pair_request.bundle_id }}"
+
+- name: Run the scenarios, and keep their evidence whatever fails
+  ignore_unreachable: true
+  block:
+    - name: Start everything and watch the runs
+      any_errors_fatal: true
+      block:
+        - name: Create the stacks
+          ansible.builtin.include_role:
+            name: wukongim.triage.stack
+          vars:
+            stack_state: created
+            stack_request: "{{ pair_request }}"
+          loop: "{{ pair_requests }}"
+          loop_control: *each
+
+        - name: Start the collectors
+          ansible.builtin.include_role:
+            name: wukongim.triage.evidence
+            tasks_from: start
+          vars:
+            evidence_request: "{{ pair_request }}"
+          loop: "{{ pair_requests }}"
+          loop_control: *each
+
+        - name: Start the nodes
+          ansible.builtin.include_role:
+            name: wukongim.triage.stack
+          vars:
+            stack_state: started
+            stack_request: "{{ pair_request }}"
+          loop: "{{ pair_requests }}"
+          loop_control: *each
+
+        - name: Wait for the nodes
+          ansible.builtin.include_role:
+            name: wukongim.triage.workload
+            tasks_from: ready
+          vars:
+            workload_request: "{{ pair_request }}"
+          loop: "{{ pair_requests }}"
+          loop_control: *each
+
+        - name: Start the load
+          ansible.builtin.include_tasks: start.yml
+          when:
+            - not ansible_check_mode
+            # A recording has started its load already.
+            - pair_stacks[0].data_root is not none
+            - inventory_hostname == pair_stacks[0].sim.host
+
+        - name: Watch the runs
+          ansible.builtin.include_role:
+            name: wukongim.triage.evidence
+            tasks_from: follow
+          vars:
+            evidence_request: "{{ pair_request }}"
+          loop: "{{ pair_requests }}"
+          loop_control: *each
+  rescue:
+    - name: Note the failure
+      ansible.builtin.include_role:
+        name: wukongim.triage.run
+        tasks_from: failed
+      vars:
+        run_request: "{{ pair_request }}"
+      loop: "{{ pair_requests }}"
+      loop_control: *each
+  always:
+    - name: Fetch the evidence and take down the stacks
+      ansible.builtin.include_role:
+        name: wukongim.triage.run
+        tasks_from: stop
+      vars:
+        run_request: "{{ pair_request }}"
+      loop: "{{ pair_requests }}"
+      loop_control: *each
+
+    - name: Make the bundles
+      ansible.builtin.include_role:
+        name: wukongim.triage.run
+        tasks_from: pack
+      vars:
+        run_request: "{{ pair_request }}"
+      loop: "{{ pair_requests }}"
+      loop_control: *each
+
+    - name: Close the runs
+      wukongim.triage.wk_run:
+        state: closed
+        request: "{{ pair_request }}"
+      run_once: true
+      loop: "{{ pair_requests }}"
+      loop_control: *each

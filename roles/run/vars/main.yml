@@ -1,2 +1,0 @@
----
-run_requests: "{{ [run_request, run_beside] | select }}"
