@@ -101,7 +101,7 @@ def pytest_report_header() -> str:
     return f"host programs run under {shown.stdout.strip()}: {oldest_python()}"
 
 
-LONGEST = ("test_replay_experiment", "[remote]", "test_wheel", "[processes]", "[compose]")
+LONGEST = ("test_replay_experiment", "[remote]", "test_install", "[processes]", "[compose]")
 """Tests that take minutes. Each begins at once, on a worker of its own."""
 
 

@@ -6,7 +6,7 @@ import json
 from pathlib import Path
 
 import pytest
-from tests.programs import run
+from tests.support.programs import run
 
 
 @pytest.mark.slow
