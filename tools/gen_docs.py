@@ -17,6 +17,7 @@ from typing import Any
 import click
 import yaml
 
+from wktriage.bundle import clocks, collected, fingerprint, manifest, redaction
 from wktriage.core import topology
 from wktriage.core.categories import MEANINGS
 from wktriage.core.declarations import schema
@@ -24,6 +25,7 @@ from wktriage.diagnosis import causes
 from wktriage.diagnosis.document import Verdict
 from wktriage.incidents import labels, library
 from wktriage.request import knobs, scenarios, workload
+from wktriage.run import collector
 
 ROOT = Path(__file__).resolve().parent.parent
 SAMPLE = re.compile(r"(<!-- sample: (.+) -->\n)(?:.*\n)*?(<!-- end of sample -->)")
@@ -223,7 +225,7 @@ def command_page() -> str:
 
 
 def schema_files() -> dict[Path, str]:
-    """Return the schemas of the data files, generated from their Python types."""
+    """Return the schemas of the data files and of bundles, generated from their Python types."""
     kinds: dict[str, tuple[Any, str]] = {
         "scenario": (scenarios.Scenario, "scenarios/<name>.yml"),
         "cause": (causes.CauseFile, "causes/<kind>.yml"),
@@ -236,7 +238,17 @@ def schema_files() -> dict[Path, str]:
         "label": (labels.Label, "A row of incidents/**/labels.jsonl"),
         "topology": (topology.Topology, "topology.json of a run and of a bundle"),
         "workload": (workload.Document, "config/workload.json of a bundle"),
+        "manifest": (manifest.Manifest, "manifest.json"),
+        "fingerprint": (fingerprint.Fingerprint, "fingerprint.json"),
+        "clocks": (clocks.Clocks, "clocks.json"),
+        "redaction": (redaction.Redactions, "redaction.json"),
+        "window": (collected.Window, "window.json"),
+        "collectors": (collected.Report, "collectors.json of a collector"),
+        "collector_spec": (collector.Spec, "spec.json of a collector"),
     }
+    for file, row in collected.ROWS.items():
+        name = re.sub(r"\B([A-Z])", r"_\1", row.__name__).lower()
+        kinds[name] = (row, f"A row of {file}")
     folder = Path("schemas")
     return {
         folder / f"{name}.schema.json": json.dumps(schema(kind, title), indent=2) + "\n"

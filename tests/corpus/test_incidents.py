@@ -11,11 +11,13 @@ from tests.corpus.test_findings import EXPLAINED
 from tests.support.incidents import copied, recorded
 from tools import code_score, robustness, score
 
-from wktriage.bundle import manifest
+from wktriage.bundle import clocks, collected, fingerprint, manifest, redaction
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.citations import verify_citation
 from wktriage.bundle.redaction import redact_tree
 from wktriage.cli.commands.verify import citations
+from wktriage.core.declarations import problem
+from wktriage.core.json_files import read_object
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import LIKELY
 from wktriage.diagnosis.verdict import verdict_of
@@ -32,6 +34,13 @@ KINDS = {(case.label, case.components): case.name for case in OWN if case.name !
 PLAIN = [*KINDS.values(), "freeze1"]
 #: WuKongIM's script records neither other programs on the host nor a quota that is set later.
 BEYOND_PLAIN = ("s20261124-11", "quotaall")
+DOCUMENTS = {
+    "manifest.json": manifest.Manifest,
+    "fingerprint.json": fingerprint.Fingerprint,
+    "window.json": collected.Window,
+    "clocks.json": clocks.Clocks,
+    "redaction.json": redaction.Redactions,
+}
 
 
 @functools.cache
@@ -68,6 +77,17 @@ def test_verdict_is_right_cited_and_proposes_a_command(name: str) -> None:
         assert accused == []
     assert all(reason["citations"] for reason in verdict["reasons"])
     assert (verdict["next_experiment"]["command"] is None) == (verdict["category"] == "healthy")
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_recorded_files_are_of_their_types(name: str) -> None:
+    root = recorded(name)
+    for file, kind in DOCUMENTS.items():
+        if (root / file).exists():
+            assert problem(read_object(root / file), kind) is None, file
+    for file in collected.ROWS:
+        if (root / file).exists():
+            assert collected.check_rows(root / file) is None, file
 
 
 @pytest.mark.parametrize("name", PLAIN)

@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 from tests.support import hostileplants as plants
+from tests.support import schemas
 from tests.support.incidents import recorded, wktriage
 
-from wktriage.core import schemas
 from wktriage.core.errors import UsageError
 from wktriage.profiles import dumps, pprof
 from wktriage.profiles.stacks import MODULE, frame

@@ -16,8 +16,8 @@ from tests.support.programs import ROOT, run
 from tests.support.stackfakes import make_checkout
 from tests.support.standin import Simulator, node_answers, serving
 
+from wktriage.bundle import collected
 from wktriage.bundle.bundle import Bundle
-from wktriage.core import schemas
 from wktriage.core.times import parse_time
 from wktriage.run import planning
 from wktriage.run.record import RunPaths
@@ -101,9 +101,9 @@ def test_role_makes_a_bundle_of_hosts_of_which_one_fails_and_one_has_a_wrong_clo
     window = json.loads((bundle / "window.json").read_text())
     assert window["valid"] is True
     assert {c["host"] for c in window["collector"]} == {"first", "second", "ahead"}
-    for name, row_schema in schemas.ROW_SCHEMAS.items():
+    for name in collected.ROWS:
         if (bundle / name).exists():
-            assert schemas.check_rows(bundle / name, row_schema) is None, name
+            assert collected.check_rows(bundle / name) is None, name
     (lost,) = [row for row in document["collectors"] if row["host"] == "broken"]
     assert lost["status"] == "failed"
     assert "/absent/python3" in lost["error"]

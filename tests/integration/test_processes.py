@@ -13,9 +13,10 @@ from typing import Any
 import pytest
 import yaml
 from tests.integration.test_host_modules import module as host_module
+from tests.support import schemas
 from tests.support.stackfakes import render
+from tests.support import schemas
 
-from wktriage.core import schemas
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.request.request import Request, StackHost, from_dict
 from wktriage.stack import drivers

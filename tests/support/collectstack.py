@@ -12,13 +12,14 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
+from tests.support import schemas
 from tests.support.bundlefakes import topology
 from tests.support.hostprograms import oldest_python
 from tests.support.standin import Simulator, StandIn, node_answers, serving
 
 from wkcollect import command
 from wkcollect.collector import Collector
-from wktriage.core import schemas, zipapps
+from wktriage.core import zipapps
 from wktriage.core.times import parse_time
 
 

@@ -16,16 +16,14 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-import msgspec
-
 from wkcollect.evidence import Evidence
 from wktriage.bundle import clocks as host_clocks
-from wktriage.bundle import fingerprint, host_evidence, layout, manifest, redaction
+from wktriage.bundle import collected, fingerprint, host_evidence, layout, manifest, redaction
 from wktriage.bundle.host_evidence import HostEvidence
 from wktriage.bundle.run_record import Checkout, RunRecord
-from wktriage.core import private_files, schemas
+from wktriage.core import private_files
 from wktriage.core import topology as topologies
-from wktriage.core.declarations import convert
+from wktriage.core.declarations import checked, convert
 from wktriage.core.errors import TriageError, UsageError
 from wktriage.core.json_files import object_text, read_object, write_object
 from wktriage.core.times import utc_now
@@ -47,7 +45,7 @@ def assemble(
     secrets: Iterable[str] = (),
     interrupted: str | None = None,
     left_on_hosts: Sequence[Mapping[str, Any]] = (),
-) -> dict[str, Any]:
+) -> manifest.Manifest:
     """Write the bundle of a run and return its manifest.
 
     ``tars`` maps each host to its collector's archive; a host without one is recorded as failed.
@@ -58,7 +56,7 @@ def assemble(
     be written again, with what has arrived since.
 
     Raises UsageError when the bundle exists already, InfraError for an invalid topology, and
-    SchemaError when a generated document is invalid.
+    TriageError when a generated document is invalid.
     """
     earlier = read_object(bundle_dir / layout.MANIFEST) or {}
     if (bundle_dir / layout.MANIFEST).exists() and not earlier.get(manifest.LEFT):
@@ -133,7 +131,7 @@ def _fill(
     clocks: Path | None,
     redactor: redaction.Redactor,
     interrupted: str | None,
-) -> dict[str, Any]:
+) -> manifest.Manifest:
     """Write everything but the manifest to ``stage``, and return the manifest."""
     host_evidence.merge(hosts, stage)
     window = host_evidence.merged_window(stage, hosts, _why_no_window(run, hosts, topology.lead))
@@ -152,8 +150,8 @@ def _fill(
     own.document("redaction", redaction.redact_tree(stage, redactor=redactor))
     broken = {
         name: problem
-        for name, schema in schemas.ROW_SCHEMAS.items()
-        if (stage / name).is_file() and (problem := schemas.check_rows(stage / name, schema))
+        for name in layout.ROWS
+        if (stage / name).is_file() and (problem := collected.check_rows(stage / name))
     }
     collectors = [row for host in hosts for row in host_evidence.collector_rows(host, broken)]
     collectors += own.rows()
@@ -244,7 +242,7 @@ class ControllerFiles(Evidence):
         for node in topology.nodes:
             self.copy("config", f"config/node{node.id}.toml", configs.get(node.name))
         self.copy("config", "config/dev-sim.yaml", run.sim_config)
-        self.document("topology", msgspec.json.decode(msgspec.json.encode(topology)))
+        self.document("topology", topology.as_dict())
         for name, source in sorted(references.items()):
             if not re.fullmatch(r"[a-z][a-z0-9-]*", name):
                 raise UsageError(
@@ -254,8 +252,7 @@ class ControllerFiles(Evidence):
             self.copy("references", f"references/{name}.json", source)
 
     def document(self, name: str, document: Mapping[str, Any]) -> None:
-        """Write ``name``.json after checking it against its schema."""
-        schemas.validate(name, document)
+        """Write ``name``.json."""
         self.add_file(name, f"{name}.json", object_text(document).encode())
         self.tally(name).settle("ok")
 
@@ -263,7 +260,9 @@ class ControllerFiles(Evidence):
         """Write clocks.json if ``folder`` has readings; partial if a clock was set in the run."""
         document = host_clocks.document(folder)
         if document is not None:
-            self.document("clocks", document)
+            self.document(
+                "clocks", checked(document, host_clocks.Clocks, "clocks.json", TriageError)
+            )
             if text := host_clocks.moved(document):
                 self.tally("clocks").settle("partial", text)
 

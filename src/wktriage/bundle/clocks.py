@@ -2,28 +2,53 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
+from typing import Final, Literal, TypedDict
 
+from wktriage.core.declarations import Amount, Timestamp
 from wktriage.core.json_files import read_object
 from wktriage.core.times import parse_time
 
-SCHEMA_VERSION = 1
+SCHEMA_VERSION: Final = 1
 SUFFIX = ".clock.json"
 """Suffix of the file with one host's clock readings."""
 
 DRIFT = 200e-6
 """Largest normal drift between two clocks, in seconds per second: twice that of quartz clocks."""
 
-Reading = Mapping[str, Any]
-"""``offset_s`` (seconds ahead of the controller), ``uncertainty_s`` (error of the offset), ``at``
-(time of the reading by the controller's clock, ISO 8601 UTC)."""
+
+class Reading(TypedDict):
+    """The seconds that a host's clock was ahead of the controller's, at a time by the latter."""
+
+    offset_s: float
+    uncertainty_s: Amount
+    at: Timestamp
 
 
-def document(folder: Path) -> dict[str, Any] | None:
+class HostClock(TypedDict):
+    """A host's clock before and after the run.
+
+    The times of its rows were moved back by corrected_s. It was set by step_s in between; null is
+    unknown.
+    """
+
+    host: str
+    before: Reading | None
+    after: Reading | None
+    corrected_s: float
+    step_s: float | None
+
+
+class Clocks(TypedDict):
+    """How far the hosts' clocks were from the controller's."""
+
+    schema_version: Literal[1]
+    hosts: list[HostClock]
+
+
+def document(folder: Path) -> Clocks | None:
     """Build clocks.json from the readings in ``folder``; None when there are none."""
-    hosts = []
+    hosts: list[HostClock] = []
     for file in sorted(folder.glob(f"*{SUFFIX}")):
         readings = read_object(file) or {}
         before, after = readings.get("before"), readings.get("after")
@@ -61,7 +86,7 @@ def step(before: Reading | None, after: Reading | None) -> float | None:
     return round(change, 6) if abs(change) > explained else 0.0
 
 
-def moved(clocks: Mapping[str, Any]) -> str | None:
+def moved(clocks: Clocks) -> str | None:
     """Return a sentence about clocks that were adjusted during the run, or None."""
     texts = [
         f"the clock of {host['host']} was set {abs(host['step_s']):.3f} s "

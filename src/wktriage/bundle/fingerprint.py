@@ -11,18 +11,73 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 from statistics import fmean
-from typing import Any
+from typing import Any, Literal, NotRequired, TypedDict
 
 from wktriage.bundle.files import EvidenceFiles
 from wktriage.bundle.readers import host_cpu, usage
 from wktriage.bundle.readers.jsonl import exact_sum, rows
 from wktriage.bundle.redaction import Redactor
 from wktriage.bundle.run_record import RunRecord
+from wktriage.core.declarations import Amount, Count, checked
+from wktriage.core.errors import TriageError
 from wktriage.core.times import parse_time
 from wktriage.core.topology import Topology
 from wktriage.request.workload import KEYS
 
 SCHEMA_VERSION = 1
+
+
+class Inputs(TypedDict):
+    """What the user chose. Older bundles have a boolean for profiled."""
+
+    scenario: str | None
+    workload: dict[str, Any]
+    node_env: dict[str, Any]
+    node_config_sha256: str | None
+    mode: str | None
+    image: str | None
+    git_revision: str | None
+    git_diff_sha256: str | None
+    driver: str
+    hosts: list[str]
+    connect_rate: float | None
+    profiled: Literal["onset", "during", "after", "none"] | bool | None
+
+
+class Derived(TypedDict):
+    """What follows from the inputs.
+
+    binaries has the SHA-256 of the programs that ran, the same on every driver. changed_files has
+    that of the files that differ from the revision, null if one was removed.
+    """
+
+    image_digest: str | None
+    binaries: NotRequired[dict[str, str]]
+    changed_files: NotRequired[dict[str, str | None]]
+
+
+class Observed(TypedDict):
+    """What was found on the hosts."""
+
+    data_bytes_at_start: Count | None
+    data_snapshot: NotRequired[dict[str, Any]]
+    disk_free_bytes: Count | None
+    foreign_cpu: Amount | None
+    kernel: str | None
+    cpu_model: str | None
+    ncpu: Count | None
+    boot_id: str | None
+    hosts: NotRequired[dict[str, Any]]
+
+
+class Fingerprint(TypedDict):
+    """The inputs and conditions of a run. Its scenario is as in scenario.schema.json, if known."""
+
+    schema_version: Literal[1]
+    inputs: Inputs
+    derived: Derived
+    observed: Observed
+    scenario: NotRequired[dict[str, Any] | None]
 
 
 def build(
@@ -31,8 +86,8 @@ def build(
     bundle_dir: Path,
     host_facts: Mapping[str, Mapping[str, Any]],
     recorded: Mapping[str, Any] | None = None,
-) -> dict[str, Any]:
-    """Return the fingerprint of a run.
+) -> Fingerprint:
+    """Return the fingerprint of a run. Raises TriageError if it is invalid.
 
     ``run`` is run.json, ``host_facts`` are the facts from each host's collector (the lead first).
     ``recorded`` is the fingerprint of a replayed incident; its observed values are kept, because
@@ -60,13 +115,14 @@ def build(
         "binaries": run.binaries or ((recorded or {}).get("derived") or {}).get("binaries"),
         "changed_files": run.git.changed if run.git else None,
     }
-    return {
+    document = {
         "schema_version": SCHEMA_VERSION,
         "inputs": inputs_of(run, topology.driver, [node.host for node in topology.nodes]),
         "derived": {k: v for k, v in derived.items() if v or k == "image_digest"},
         "observed": observed,
         "scenario": (recorded or {}).get("scenario") or run.definition,
     }
+    return checked(document, Fingerprint, "fingerprint.json", TriageError)
 
 
 def inputs_of(run: RunRecord, driver: str, hosts: Iterable[str]) -> dict[str, Any]:

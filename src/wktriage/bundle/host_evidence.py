@@ -14,9 +14,11 @@ from wkcollect.clock import Clock
 from wkcollect.window import Window
 from wkreplay.archive import Limits, unpack
 from wkreplay.errors import ReplayError
-from wktriage.bundle import layout
+from wktriage.bundle import collected, layout
 from wktriage.bundle.readers.jsonl import ROW_TIME, number
-from wktriage.core import private_files, schemas
+from wktriage.core import private_files
+from wktriage.core.declarations import checked, problem
+from wktriage.core.errors import TriageError
 from wktriage.core.json_files import read_object
 from wktriage.core.times import iso
 
@@ -93,7 +95,7 @@ def read(
         return evidence
     evidence.state = read_object(root / STATE) or {}
     report = read_object(root / REPORT) or {}
-    if schemas.problem("collectors", report) is None:
+    if problem(report, collected.Report) is None:
         evidence.report = report
     evidence.lead = bool((evidence.report or evidence.state).get("lead", lead))
     if refused:
@@ -110,7 +112,7 @@ def read(
 def collector_rows(host: HostEvidence, broken: Mapping[str, str]) -> list[dict[str, Any]]:
     """Return the manifest's rows for a host's collectors, with the names of their files.
 
-    ``broken`` maps each JSON-lines file with invalid rows to the first schema error.
+    ``broken`` maps each JSON-lines file with invalid rows to the first error.
     """
     entries = host.report.get("collectors") or []
     if not entries:
@@ -162,15 +164,15 @@ def merge(hosts: Sequence[HostEvidence], stage: Path) -> None:
                 (host.evidence / name).replace(target)
 
 
-def merged_window(stage: Path, hosts: Sequence[HostEvidence], why: str | None) -> dict[str, Any]:
+def merged_window(stage: Path, hosts: Sequence[HostEvidence], why: str | None) -> collected.Window:
     """Return the run's window.json, with the collectors of all hosts.
 
     If it is missing or invalid, return an invalid window with the reason ``why``. Raises
-    SchemaError.
+    TriageError.
     """
     lead = next((h for h in hosts if h.lead), None)
     recorded = read_object(stage / WINDOW) if lead else None
-    if recorded is None or schemas.problem("window", recorded) is not None:
+    if recorded is None or problem(recorded, collected.Window) is not None:
         asked = number(lead.state.get("window_seconds")) if lead else None
         document = window_document(asked, why or "no window was recorded") | {"interrupted": why}
     else:
@@ -178,10 +180,9 @@ def merged_window(stage: Path, hosts: Sequence[HostEvidence], why: str | None) -
     for host in hosts:
         # The lead's own file was moved to the stage, so this adds only the others.
         own = read_object(host.evidence / WINDOW)
-        if own is not None and schemas.problem("window", own) is None:
+        if own is not None and problem(own, collected.Window) is None:
             document["collector"] += own["collector"]
-    schemas.validate("window", document)
-    return document
+    return checked(document, collected.Window, WINDOW, TriageError)
 
 
 def window_document(

@@ -11,7 +11,8 @@ from contextlib import suppress
 from pathlib import Path
 
 from wkreplay.archive import DEPTH_CAP
-from wktriage.core import private_files, schemas
+from wktriage.bundle import collected
+from wktriage.core import private_files
 
 MANIFEST = "manifest.json"
 SOURCE = "source.json"
@@ -22,7 +23,7 @@ DERIVED = frozenset(
 )
 """Files that are generated from the evidence, and are not evidence themselves."""
 
-ROWS = tuple(schemas.ROW_SCHEMAS)
+ROWS = tuple(collected.ROWS)
 """The JSON-lines files, each ordered by time."""
 
 CONTROLLER = "controller"

@@ -5,10 +5,15 @@ from __future__ import annotations
 import hashlib
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import Annotated, Any, Final, Literal, NotRequired, TypedDict
 
+from msgspec import Meta
+
+from wktriage.bundle.collected import Status
 from wktriage.bundle.layout import MANIFEST, walk
-from wktriage.core import private_files, schemas
+from wktriage.core import private_files
+from wktriage.core.declarations import Amount, Count, Timestamp, checked
+from wktriage.core.errors import TriageError
 from wktriage.core.json_files import read_object, write_object
 
 SCHEMA_VERSION = 1
@@ -18,9 +23,55 @@ ENDED_BY = {
     "controller": "the controller ended before the run did",
 }
 """Start of ``interrupted`` for runs that did not end with a failed task."""
-LEFT = "left_on_hosts"
+LEFT: Final = "left_on_hosts"
 """Key of the list of hosts that still have evidence of the run."""
 _BLOCK = 1 << 20
+
+
+class File(TypedDict):
+    """A file of evidence."""
+
+    path: Annotated[str, Meta(min_length=1)]
+    bytes: Count
+    sha256: Annotated[str, Meta(pattern="^[0-9a-f]{64}$")]
+
+
+class Collector(TypedDict):
+    """How one kind of evidence was collected on a host, with the size and number of its files."""
+
+    name: str
+    host: str
+    status: Status
+    duration_s: Amount | None
+    bytes: Count | None
+    files: Count | None
+    error: str | None
+
+
+class LeftOnHost(TypedDict):
+    """A host that still has evidence of the run. If it was fetched, only its removal failed."""
+
+    host: str
+    directory: str
+    fetched: bool
+
+
+class Manifest(TypedDict):
+    """What a bundle is, what each collector did, and the hash of every file."""
+
+    schema_version: Literal[1]
+    bundle_id: Annotated[str, Meta(min_length=1)]
+    created: Timestamp
+    scenario: str | None
+    mode: str | None
+    driver: Literal["attach", "compose", "processes", "replay"]
+    purpose: str
+    replay_of: str | None
+    complete: bool
+    interrupted: str | None
+    collectors: list[Collector]
+    files: list[File]
+    left_on_hosts: NotRequired[list[LeftOnHost]]
 
 
 def sha256(path: Path, stop: Callable[[], bool] = lambda: False) -> str:
@@ -36,15 +87,15 @@ def sha256(path: Path, stop: Callable[[], bool] = lambda: False) -> str:
 
 def build(
     root: Path, identity: Mapping[str, Any], collectors: Sequence[Mapping[str, Any]]
-) -> dict[str, Any]:
+) -> Manifest:
     """Return the manifest of the files under ``root``.
 
     ``identity`` has bundle_id, created, scenario, mode, driver, purpose, replay_of, complete and
     interrupted; ``collectors`` have name, host, status, duration_s, error and ``files`` (paths, of
-    which the manifest gets number and size). Raises SchemaError.
+    which the manifest gets number and size). Raises TriageError if it is invalid.
     """
     files = _entries(root)
-    sizes = {str(f["path"]): f["bytes"] for f in files}
+    sizes = {f["path"]: f["bytes"] for f in files}
     document = {
         "schema_version": SCHEMA_VERSION,
         **identity,
@@ -58,8 +109,7 @@ def build(
         ],
         "files": files,
     }
-    schemas.validate("manifest", document)
-    return document
+    return checked(document, Manifest, MANIFEST, TriageError)
 
 
 def reseal(root: Path) -> None:
@@ -71,7 +121,7 @@ def reseal(root: Path) -> None:
     write_object(root / MANIFEST, document)
 
 
-def _entries(root: Path) -> list[dict[str, Any]]:
+def _entries(root: Path) -> list[File]:
     """Return the evidence files: all but the manifest, generated files and hidden ones."""
     return [
         {"path": rel, "bytes": size, "sha256": sha256(root / rel)}

@@ -14,11 +14,10 @@ from pathlib import Path
 from statistics import median
 from typing import Any, NamedTuple
 
-from wktriage.bundle import prometheus_targets
+from wktriage.bundle import collected, prometheus_targets
 from wktriage.bundle.layout import PROMETHEUS
 from wktriage.bundle.prometheus_api import Prometheus, Series
 from wktriage.bundle.prometheus_targets import Target
-from wktriage.core import schemas
 from wktriage.core.errors import UsageError
 from wktriage.core.times import iso
 from wktriage.core.topology import Node, api_node
@@ -200,7 +199,8 @@ def _rows(
     server: Prometheus, file: str, fields: Mapping[str, str], start: float, end: float
 ) -> list[dict[str, Any]]:
     """Return a row for each instance and time; ``fields`` maps each column to its query."""
-    empty = dict.fromkeys(schemas.load(schemas.ROW_SCHEMAS[file])["required"])
+    kind = collected.ROWS[file]
+    empty = {name: None for name in kind.__annotations__ if name in kind.__required_keys__}
     rows: dict[tuple[float, str], dict[str, Any]] = {}
     for field, expression in fields.items():
         for series in server.ask(expression, end, start=start, step=max(5.0, (end - start) / 500)):

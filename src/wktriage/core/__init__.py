@@ -1,1 +1,1 @@
-"""Shared foundations: model, errors, schemas, times, files."""
+"""Shared foundations: model, errors, declarations, times, files."""

@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any, TypeVar, cast
+from typing import TYPE_CHECKING, Annotated, Any, TypeVar, cast, is_typeddict
 
 import msgspec
 from msgspec import Meta
@@ -30,6 +30,11 @@ T = TypeVar("T")
 
 Purpose = Annotated[str, Meta(min_length=10)]
 """A sentence that a person reads."""
+
+Count = Annotated[int, Meta(ge=0)]
+Amount = Annotated[float, Meta(ge=0)]
+Positive = Annotated[float, Meta(gt=0)]
+Timestamp = Annotated[str, Meta(pattern=r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$")]
 
 PredicateTree = Annotated[
     dict[str, Any],
@@ -48,6 +53,7 @@ _TYPES = {
     "array": "a list",
     "null": "nothing",
 }
+_PROBLEM_CHARS = 400
 _LIMITS = {"minimum": ">=", "exclusiveMinimum": ">", "maximum": "<=", "exclusiveMaximum": "<"}
 
 
@@ -94,9 +100,25 @@ def checked(raw: object, kind: type[T], where: str, error: type[TriageError] = U
     Converting would drop unknown keys and turn 1 into 1.0, so the document would be written
     differently than it was read.
     """
-    if convert(raw, kind, where, error) != raw and (why := _explained(raw, kind)):
+    if why := problem(raw, kind):
         raise error(f"{where}: {why}")
     return cast("T", raw)
+
+
+def problem(raw: object, kind: type[Any]) -> str | None:
+    """Return where and why a parsed document, which may be hostile, is not a ``kind``; or None."""
+    try:
+        try:
+            converted = msgspec.convert(raw, kind)
+        except (msgspec.ValidationError, ValueError) as exc:
+            why = _explained(raw, kind) or str(exc).replace("`", "")
+        else:
+            # A TypedDict drops unknown keys without an error.
+            dropped = isinstance(converted, dict) and converted != raw
+            why = (_explained(raw, kind) or "") if dropped else ""
+    except RecursionError:
+        return "nested too deep"
+    return why[:_PROBLEM_CHARS] or None
 
 
 def salvage(raw: object, kind: type[T]) -> T:
@@ -116,8 +138,10 @@ def salvage(raw: object, kind: type[T]) -> T:
 def schema(kind: type[Any], title: str) -> dict[str, Any]:
     """Return the JSON schema of a declaration."""
     (generated,), components = msgspec.json.schema_components([kind], ref_template="#/$defs/{name}")
+    # A struct says itself whether it allows unknown keys; no TypedDict does.
+    closed = is_typeddict(kind)
     for component in components.values():
-        if "properties" in component:
+        if closed and "properties" in component:
             component.setdefault("additionalProperties", False)
         if "description" in component:
             component["description"] = " ".join(component["description"].split())

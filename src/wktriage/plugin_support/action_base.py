@@ -8,7 +8,6 @@ import signal
 import sys
 from abc import abstractmethod
 from collections.abc import Mapping
-from importlib import import_module
 from pathlib import Path
 from typing import Any, ClassVar
 
@@ -69,7 +68,6 @@ REQUEST: dict[str, Any] = {"type": "dict", "required": True}
 
 def _import_for_tasks() -> None:
     """Import once what each task would import again: Ansible forks a process for each."""
-    import_module("jsonschema")
     # Asking for one imports all that are built in.
     loader.filter_loader.get("bool")
     loader.test_loader.get("truthy")

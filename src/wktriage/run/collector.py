@@ -10,15 +10,17 @@ import re
 import time
 from collections.abc import Callable, Mapping
 from pathlib import Path
-from typing import Any
+from typing import Annotated, Any, Literal, NotRequired, TypedDict
+
+from msgspec import Meta
 
 from wktriage.bundle.clocks import Reading, correction
 from wktriage.bundle.host_evidence import LIMITS
-from wktriage.core import schemas
+from wktriage.core.declarations import Amount, Positive, Timestamp, checked
 from wktriage.core.errors import InfraError
 from wktriage.core.json_files import parse_object
 from wktriage.core.times import iso, utc_now
-from wktriage.core.topology import Topology
+from wktriage.core.topology import Topology, Url
 from wktriage.request.request import Request
 from wktriage.run.planning import ready_timeout
 
@@ -55,6 +57,45 @@ GOOD_SECONDS = 0.05
 """Sufficient accuracy of a host's clock offset in seconds, given one sample per second."""
 
 
+class WindowSpec(TypedDict):
+    """The window to measure."""
+
+    seconds: Positive
+
+
+class Spec(TypedDict):
+    """What the collector of one host is asked to do. Times are in seconds.
+
+    status_url is null where other clients than the simulator load the cluster. This host's clock is
+    clock_ahead_s ahead of the controller's, by which all hosts take their first sample at begin_at.
+    """
+
+    schema_version: Literal[1]
+    run_id: Annotated[str, Meta(min_length=1)]
+    out_dir: Annotated[str, Meta(pattern="^/")]
+    host: str
+    lead: bool
+    nodes: list[Any]
+    sim: dict[str, Any] | None
+    status_url: Url | None
+    window: WindowSpec
+    project: NotRequired[str | None]
+    stack_started_at: NotRequired[Timestamp | None]
+    interval: NotRequired[Annotated[float, Meta(ge=0.1)]]
+    series_interval: NotRequired[Annotated[float, Meta(ge=1)]]
+    slow_interval: NotRequired[Positive]
+    idle_seconds: NotRequired[Amount]
+    ready_timeout: NotRequired[Amount]
+    settle: NotRequired[Amount]
+    profile: NotRequired[Literal["after", "during", "onset", "none"]]
+    profile_seconds: NotRequired[Amount]
+    docker_socket: NotRequired[str]
+    disk_paths: NotRequired[list[str]]
+    hide_proc: NotRequired[bool]
+    clock_ahead_s: NotRequired[float]
+    begin_at: NotRequired[float | None]
+
+
 def directory(request: Request, host: str) -> str:
     """Return the collector's directory on a host. Inventory hosts may share a machine."""
     return directory_in(request.host_dir, request.bundle_id, host)
@@ -72,11 +113,11 @@ def spec(
     host: str,
     clock: Reading | None,
     settings: Mapping[str, Any],
-) -> dict[str, Any]:
+) -> Spec:
     """Return the collector's specification (spec.json) for a host.
 
     ``settings`` has the user's settings from role evidence, and ``begin_at``, the controller's time
-    (epoch seconds) at which all hosts take their first sample. Raises SchemaError for invalid ones.
+    (epoch seconds) at which all hosts take their first sample. Raises UsageError for invalid ones.
     """
     lead, begin_at = topology.lead == host, settings.get("begin_at")
     document = {
@@ -105,8 +146,7 @@ def spec(
         "clock_ahead_s": correction(clock),
         "begin_at": float(begin_at) if begin_at else None,
     }
-    schemas.validate("collector_spec", document)
-    return document
+    return checked(document, Spec, "the settings of the collector")
 
 
 def deadline_seconds(document: Mapping[str, Any]) -> float:
@@ -132,7 +172,7 @@ def read_clock(ask: Callable[[], str]) -> Reading:
         except ValueError:
             message = f"the host's clock cannot be read: it printed {printed[:80]!r}"
             raise InfraError(message) from None
-        readings.append({"offset_s": offset, "uncertainty_s": way, "at": iso(middle)})
+        readings.append({"offset_s": offset, "uncertainty_s": way, "at": str(iso(middle))})
         if way <= GOOD_SECONDS:
             break
     return min(readings, key=lambda reading: float(reading["uncertainty_s"]))

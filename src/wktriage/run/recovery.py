@@ -53,7 +53,7 @@ HUNG_SECONDS = 60.0
 
 def make_bundle(
     paths: RunPaths, *, secrets: Iterable[str] = (), interrupted: str | None = None
-) -> dict[str, Any]:
+) -> manifest.Manifest:
     """Create the bundle of a run from the evidence of its hosts; return its manifest.
 
     Collectors on this machine that are still running are stopped first. ``secrets`` are hidden in

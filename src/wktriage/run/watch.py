@@ -247,7 +247,7 @@ class Watch:
 
     def _reset(self) -> None:
         """Create all that depends on the clock."""
-        self._run = Run(self._spec | {"stack_started_at": iso(time.time())})
+        self._run = Run({**self._spec, "stack_started_at": iso(time.time())})
         self._ring = Ring(self._home / "ring", self._ring_bytes, self._take)
         self._run.evidence = self._ring
         self._scrapes: dict[str, tuple[float, Scrape]] = {}

@@ -18,7 +18,7 @@ from tests.support.standin import serving
 from wkcollect import limits, profiles
 from wkcollect.clock import Clock
 from wkcollect.window import Window
-from wktriage.core import schemas
+from wktriage.bundle import collected
 
 
 def test_a_run_collects_what_the_bundle_needs(stack: Stack) -> None:
@@ -51,7 +51,7 @@ def test_a_run_collects_what_the_bundle_needs(stack: Stack) -> None:
     cadence = window["cadence"]
     assert cadence["taken"] + cadence["missed"] == cadence["due"] == 40
     for name in ("status.jsonl", "health.jsonl", "cluster.jsonl", "resources.jsonl", "host.jsonl"):
-        assert schemas.check_rows(stack.evidence / name, schemas.ROW_SCHEMAS[name]) is None, name
+        assert collected.check_rows(stack.evidence / name) is None, name
     for name in (
         "metrics/node{}.prom",
         "metrics/node{}-before.prom",
@@ -184,7 +184,7 @@ def test_answers_that_are_no_json_or_huge_are_errors_not_crashes(stack: Stack) -
     stack.front.answers["/status"] = lambda full: next(answers, None) or stack.sim(full)
     assert stack.run()["valid"] is True
     assert len([r for r in stack.rows("status.jsonl") if "error" in r]) == 5
-    assert schemas.check_rows(stack.evidence / "status.jsonl", "status_row") is None
+    assert collected.check_rows(stack.evidence / "status.jsonl") is None
 
 
 def test_without_proc_and_engine_usage_is_unknown_not_zero(stack: Stack) -> None:

@@ -10,9 +10,9 @@ import subprocess
 from contextlib import suppress
 
 import pytest
+from tests.support import schemas
 from tests.support.collectstack import Detached, Stack, until
 
-from wktriage.core import schemas
 from wktriage.run.record import process_start
 
 

@@ -16,7 +16,7 @@ from wkcollect.clock import Cadence, first_slot
 from wkcollect.http import Unanswered, get
 from wkcollect.kernel import KernelCounters, Proc, device_of, disk_counters
 from wkcollect.usage import CpuUsers
-from wktriage.core import schemas
+from wktriage.bundle import collected
 
 
 @pytest.mark.parametrize("head", [b"", b"HTTP/1.1 200 OK\r\nX: ", b"HTTP/1.1 200 OK\r\n\r\n"])
@@ -162,7 +162,7 @@ def test_counters_of_a_container_by_version_of_control_groups(
     counters = KernelCounters(fake_host(tmp_path, cgroup, files)).sample(7, "ab12") or {}
     assert counters.items() >= counted.items()
     assert "io_pressure_us" not in counters
-    row = schemas.load("resource_row")["properties"]["kernel"]["properties"]
+    row = collected.KernelCounters.__annotations__
     assert counters.keys() <= row.keys()
 
 

@@ -8,11 +8,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from tests.support import schemas
 from tests.support.bundlefakes import Run, host_row, packed
 
 from wktriage.bundle import assembly
 from wktriage.bundle.bundle import Bundle
-from wktriage.core import schemas
 from wktriage.core.errors import UsageError
 
 

@@ -9,11 +9,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from tests.support import schemas
 from tests.support.bundlefakes import Run
 
 from wkcollect.clock import Clock, parse_iso
 from wktriage.bundle import clocks as documents
-from wktriage.core import schemas
 from wktriage.core.errors import InfraError
 from wktriage.run import collector
 

@@ -21,13 +21,13 @@ from urllib.parse import quote
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
+from tests.support import schemas
 from tests.support.secretcases import LOOKALIKES, SECRETS, Case, profile, read
 
 from wktriage.bundle import redaction
 from wktriage.bundle.redaction import Redactor
 from wktriage.bundle.redaction.configuration import redact
 from wktriage.bundle.redaction.vocabulary import WORDS
-from wktriage.core import schemas
 
 
 def redacted(case: Case, root: Path) -> tuple[bytes, int]:

@@ -9,10 +9,10 @@ from dataclasses import dataclass, field
 from functools import cache, lru_cache
 from typing import TypeVar
 
+from wktriage.bundle.collected import KernelCounters
 from wktriage.bundle.files import EvidenceFiles
 from wktriage.bundle.readers import container_stats
 from wktriage.bundle.readers.jsonl import Row, number, rows
-from wktriage.core import schemas
 
 T = TypeVar("T")
 SIM = "wk-sim"
@@ -184,9 +184,8 @@ def _of(kind: type[T], row: Row, column: str) -> T | None:
 
 @cache
 def _counter_names() -> dict[str, str]:
-    """Return the counter names in the schema. Others are ignored: they could fill the memory."""
-    row = schemas.load("resource_row")["properties"]
-    return {name: name for name in row["kernel"]["properties"]}
+    """Return the names of known counters. Others are ignored: they could fill the memory."""
+    return {name: name for name in KernelCounters.__annotations__}
 
 
 def _counters(row: Row) -> dict[str, float]:
@@ -194,6 +193,6 @@ def _counters(row: Row) -> dict[str, float]:
     values = _of(dict, row, "kernel") or {}
     engine = {name: row.data.get(column) for column, name in _ENGINE_COUNTERS.items()}
     values = {**values, **{name: value for name, value in engine.items() if value is not None}}
-    # Use the schema's strings for the names, so that they are in memory only once.
+    # Use the type's strings for the names, so that they are in memory only once.
     known = ((_counter_names().get(k), number(v)) for k, v in values.items())
     return {name: value for name, value in known if name is not None and value is not None}

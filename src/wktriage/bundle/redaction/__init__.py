@@ -15,12 +15,15 @@ from collections.abc import Mapping
 from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
-from typing import Any
+from typing import Annotated, Final, Literal, TypedDict
+
+from msgspec import Meta
 
 from wktriage.bundle import layout
 from wktriage.bundle.redaction import configuration, detection, vocabulary
 from wktriage.bundle.redaction.configuration import is_configuration
 from wktriage.bundle.redaction.redactor import NUMERALS, SERIES, Redactor
+from wktriage.core.declarations import Count
 from wktriage.core.text import HIDDEN
 from wktriage.profiles import pprof
 
@@ -34,7 +37,7 @@ __all__ = [
     "redact_tree",
 ]
 
-SCHEMA_VERSION = 1
+SCHEMA_VERSION: Final = 1
 FILE_CAP = 256 << 20
 """Largest file that is redacted, in bytes; larger ones are left out of the bundle."""
 
@@ -49,6 +52,31 @@ RULES = {
 _ENDS = re.compile(rb"(?<=[^\\]\n)|(?<=\n)(?=\{)")
 _BLOCK = 32
 _BASE64_LINE = re.compile(rb"[A-Za-z0-9+/=]{1,80}\s*")
+
+
+class Rule(TypedDict):
+    """A reason to hide something."""
+
+    id: str
+    text: str
+
+
+class Redacted(TypedDict):
+    """How many secrets a rule hid in a file."""
+
+    file: str
+    rule: str
+    count: Annotated[int, Meta(ge=1)]
+
+
+class Redactions(TypedDict):
+    """Which rule hid how many secrets in which file; never the secret."""
+
+    schema_version: Literal[1]
+    files_scanned: Count
+    secrets_known: Count
+    rules: list[Rule]
+    redactions: list[Redacted]
 
 
 @lru_cache(maxsize=4096)
@@ -74,7 +102,7 @@ def learn(name: str, text: str, redactor: Redactor) -> None:
         configuration.redact(name, text, redactor)
 
 
-def redact_tree(root: Path, redactor: Redactor | None = None) -> dict[str, Any]:
+def redact_tree(root: Path, redactor: Redactor | None = None) -> Redactions:
     """Redact every file under ``root`` in place; return the document for redaction.json.
 
     Configuration files are read first, and their secrets redacted in all files.
@@ -83,7 +111,7 @@ def redact_tree(root: Path, redactor: Redactor | None = None) -> dict[str, Any]:
     redactor = redactor or Redactor()
     for name in filter(is_configuration, files):
         learn(name, _decoded(files[name].read_bytes()), redactor)
-    redactions = []
+    redactions: list[Redacted] = []
     for number, (name, path) in enumerate(files.items()):
         redactor.counts.clear()
         if redactor.text(path.name) != path.name:
