@@ -15,7 +15,6 @@ import yaml
 from tests.integration.test_host_modules import module as host_module
 from tests.support import schemas
 from tests.support.stackfakes import render
-from tests.support import schemas
 
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.request.request import Request, StackHost, from_dict
