@@ -29,6 +29,9 @@ class Facts(TypedDict, total=False):
     cpu_model: str | None
     ncpu: Count | None
     boot_id: str | None
+    machine: str | None
+    mem_total_bytes: Count | None
+    python: str | None
 
 
 class Tally(TypedDict):
