@@ -13,6 +13,7 @@ import os
 import re
 import shutil
 import subprocess
+import tempfile
 from collections import Counter
 from collections.abc import Generator
 from contextlib import suppress
@@ -45,6 +46,8 @@ hypothesis.settings.load_profile("any_machine")
 os.environ["PYTHONPATH"] = os.pathsep.join(
     filter(None, (str(sshhosts.STARTUP.parent), os.environ.get("PYTHONPATH")))
 )
+# Ansible polls while it waits for a task, which costs 1 % of a core at 0.01.
+os.environ["ANSIBLE_INTERNAL_POLL_INTERVAL"] = "0.03"
 
 # Lets tests import plugins without Ansible's collection loader.
 for package, folder in (
@@ -93,6 +96,15 @@ NEEDS = {
     "browser": (),
     "hosts": (),
 }
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    """Let all playbooks of this run, on any worker, share their packed modules."""
+    if not hasattr(config, "workerinput"):
+        shared = tempfile.TemporaryDirectory(prefix="wktriage-packed-")
+        config.add_cleanup(shared.cleanup)
+        os.environ["PACKED_MODULES"] = shared.name
+        os.environ["ANSIBLE_CALLBACK_PLUGINS"] = str(Path(__file__).parent / "support/callbacks")
 
 
 def pytest_report_header() -> str:

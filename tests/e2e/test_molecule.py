@@ -45,8 +45,6 @@ def test_scenario(scenario: str, tmp_path: Path) -> None:
         "PATH": f"{tools}{os.pathsep}{os.environ['PATH']}",
         "MOLECULE_COMMAND_BORDERS": "0",
         "MOLECULE_EPHEMERAL_DIRECTORY": str(tmp_path / "molecule"),
-        # Ansible polls while it waits for a task, which costs 1 % of a core at 0.01.
-        "ANSIBLE_INTERNAL_POLL_INTERVAL": "0.03",
         "NO_COLOR": "1",
     }
 

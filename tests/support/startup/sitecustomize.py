@@ -7,6 +7,7 @@ Python 3.8, standard library only.
 """
 
 import _imp
+import atexit
 import gc
 import marshal
 import os
@@ -58,5 +59,7 @@ if __name__ == "sitecustomize":
     if sys.version_info < (3, 15):
         _compile = vars(zipimport)["_compile_source"]
         vars(zipimport)["_compile_source"] = _cached
-    gc.set_threshold(50_000)
+    # These programs live for seconds. At their end Python would look for cycles in all they imported.
+    gc.disable()
+    atexit.register(gc.freeze)
     _run_hidden_one()

@@ -81,7 +81,11 @@ class Scrape:
 
     def points(self, family: str, **labels: str | Sequence[str]) -> list[Point]:
         """Return the series of a family whose labels match (one value, or any of several)."""
-        return [p for p in self.families.get(family, ()) if _matches(p.labels, labels)]
+        points = list(self.families.get(family, ()))
+        for key, value in labels.items():
+            wanted = (value,) if isinstance(value, str) else value
+            points = [point for point in points if point.labels.get(key, "") in wanted]
+        return points
 
     def first(self, family: str, **labels: str | Sequence[str]) -> Point | None:
         """Return the first matching series."""
@@ -200,14 +204,6 @@ def _unescaped(label: str) -> str:
     if "\\" not in label:
         return label
     return re.sub(r"\\(.)", lambda m: "\n" if m[1] == "n" else m[1], label)
-
-
-def _matches(have: Mapping[str, str], want: Mapping[str, str | Sequence[str]]) -> bool:
-    for key, value in want.items():
-        actual = have.get(key, "")
-        if actual != value if isinstance(value, str) else actual not in value:
-            return False
-    return True
 
 
 @dataclass(frozen=True)
