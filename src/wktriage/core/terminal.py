@@ -39,7 +39,7 @@ def visible(text: str) -> str:
 
 def blanked(text: str) -> str:
     """Return the text with a space for every unsafe character."""
-    return "".join(" " if drives(c) else c for c in text)
+    return re.sub(r"[^ -~]", lambda m: " " if drives(m[0]) else m[0], text)
 
 
 def json_visible(text: str) -> str:

@@ -59,7 +59,7 @@ if __name__ == "sitecustomize":
     if sys.version_info < (3, 15):
         _compile = vars(zipimport)["_compile_source"]
         vars(zipimport)["_compile_source"] = _cached
-    # These programs live for seconds. At their end Python would look for cycles in all they imported.
+    # These programs live for seconds, and need no search for cycles, not even when they end.
     gc.disable()
     atexit.register(gc.freeze)
     _run_hidden_one()

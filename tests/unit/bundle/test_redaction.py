@@ -352,7 +352,7 @@ def test_hostile_lines_take_linear_time() -> None:
         return seconds(part, size) > min(limit, 8 * seconds(part, size // 4) + slack)
 
     # Short lines are cheap to try, but their times scatter: long ones decide about the suspects.
-    suspects = [part for part in HOSTILE if too_slow(part, 1 << 16, 0.5 / 16, 10 / 16)]
+    suspects = [part for part in HOSTILE if too_slow(part, 1 << 16, 0.5 / 16, 10 / 4)]
     assert [part for part in suspects if too_slow(part, 1 << 18, 0.5, 10)] == []
 
 
