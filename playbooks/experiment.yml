@@ -7,7 +7,7 @@
   hosts: wk_stack
   gather_facts: false
   vars:
-    experiment_program: experiment
+    search_name: experiment
   tasks:
-    - name: Do the runs that are due
-      ansible.builtin.include_tasks: tasks/runs.yml
+    - name: Do the trials that are due
+      ansible.builtin.include_tasks: tasks/trials.yml

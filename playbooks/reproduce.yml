@@ -4,8 +4,20 @@
 - name: Reproduce
   hosts: wk_stack
   gather_facts: false
-  vars:
-    experiment_program: reproduce
   tasks:
-    - name: Do the runs that are due
-      ansible.builtin.include_tasks: tasks/runs.yml
+    - name: Read the request from the bundle
+      wukongim.triage.wk_reproduce:
+      register: reproduction
+      run_once: true
+
+    - name: Do that run
+      ansible.builtin.include_role:
+        name: wukongim.triage.triage
+      vars:
+        triage_extra_vars: "{{ reproduction.run }}"
+        triage_fail_on: never
+
+    - name: Compare both runs
+      wukongim.triage.wk_reproduce:
+        last: "{{ reproduction }}"
+      run_once: true

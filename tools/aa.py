@@ -22,16 +22,17 @@ from pathlib import Path
 from statistics import mean, stdev, variance
 
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.comparability import fingerprint_of
 from wktriage.bundle.readers.jsonl import number
+from wktriage.case.document import LIMITS
+from wktriage.case.registration import ALPHA, MinEffect
 from wktriage.core.errors import TriageError
 from wktriage.core.model import SignalSet
 from wktriage.core.times import iso
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.text import show
-from wktriage.experiment import changes, statistics
-from wktriage.experiment.compare import fingerprint_of
-from wktriage.experiment.evaluation import compare
-from wktriage.experiment.registration import ALPHA, MinEffect
+from wktriage.trials.decisions import ranks
+from wktriage.trials.decisions.evaluation import compare
 
 SIGNALS = ("achieved_rate_ratio", "sent_rate", "sendack_mean")
 FALSE_ALLOWED = 0.05
@@ -112,7 +113,7 @@ def variances(bundles: Sequence[Path], parts: int) -> Iterator[str]:
     runs = [list(split(Bundle.open(path), parts)) for path in bundles]
     yield f"| {len(runs)} runs, each in {parts} parts | within a run | between runs |"
     yield "| --- | --- | --- |"
-    for name in changes.DECIDING:
+    for name in LIMITS:
         values = [[number(part.value(name)) or 0.0 for part in run] for run in runs]
         middle = mean(mean(run) for run in values)
         within = mean(variance(run) for run in values)
@@ -148,7 +149,7 @@ def print_rates(name: str, values: Sequence[float], asked: argparse.Namespace) -
         print(f"{name}: {len(values)} runs, one comparison takes {2 * asked.repeats}")
         return True
     size, draw = MinEffect.parse(asked.min_effect), random.Random(0)
-    alpha = statistics.next_level(ALPHA, ())
+    alpha = ranks.next_level(ALPHA, ())
 
     def differ(factor: float) -> float:
         found = 0

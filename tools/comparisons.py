@@ -23,8 +23,10 @@ from pathlib import Path
 from statistics import fmean
 from typing import Any
 
+from wktriage.case import store
+from wktriage.case.document import LIMITS
 from wktriage.diagnosis import signals
-from wktriage.experiment import case, changes, comparison
+from wktriage.report import case_text
 
 Pairs = Sequence[Sequence[Mapping[str, float]]]
 """The values of base and head in each pair of runs."""
@@ -37,15 +39,16 @@ def measure(label: str, options: Sequence[str]) -> dict[str, Any]:
         began = time.monotonic()
         subprocess.run([*command, "-e", f"cases_dir={cases}"], check=False)
         seconds = time.monotonic() - began
-        (compared,) = case.readable(Path(cases))[0].document.comparisons
+        document = store.readable(Path(cases))[0].document
+    (compared,) = document.comparisons
     return {
         "label": label,
         "seconds": round(seconds),
         "outcome": compared.result.outcome,
         "why": compared.result.why,
-        "functions": comparison.findings(compared),
-        "method": comparison.method(compared),
-        "pairs": [[run.values for run in pair] for pair in zip(*compared.sides, strict=False)],
+        "functions": compared.findings,
+        "method": case_text.method(document, compared),
+        "pairs": [[run.values for run in pair] for pair in document.series(compared.series).pairs],
     }
 
 
@@ -78,7 +81,7 @@ def _by_signal(
         return
     yield f"\n| {title} |" + "".join(f" {label} ({len(of)} pairs) |" for label, of in pairs.items())
     yield "| --- |" + " --- |" * len(pairs)
-    for name in changes.DECIDING:
+    for name in LIMITS:
         ratios = (
             [
                 math.log(head[name] / base[name])

@@ -137,7 +137,7 @@ def signal_page() -> str:
 
 def cause_page() -> str:
     """Return the page of causes: when each holds, and the category that it leads to."""
-    text = f"# Causes\n\n{NOTE}\nThey are checked in this order, and the first that holds wins. "
+    text = f"# Causes\n\n{NOTE}\nThey are tried in this order. A line of code can come first. "
     text += "Those of the last kind, `wait`, are checked along the slowest stages of a message.\n"
     entries = [(cause.kind, cause.entry) for cause in causes.load().values()]
     for kind in dict.fromkeys(kind for kind, _ in entries):

@@ -6,16 +6,17 @@
 hard_stops:
   diagnosis.hard_stops: ["*"]
   run.baseline: [gate, needed, find_baseline, earlier_runs, missed_closely, _identity, _is_recent]
-  experiment.validation: [refusals, without_baseline, differing, other_inputs, _isolated_first, _has_run]
-  experiment.compare: [other_class, measured_mode]
-  experiment.runner: [check_inputs]
-  experiment.verification: [semantics_problem, _unnamed]
+  trials.designs.validation: [refusals, without_baseline, other_inputs, _isolated_first, _has_run]
+  bundle.comparability: [other_class, measured_mode, differing]
+  trials.engine: [check_inputs]
+  case.eligibility: [semantics_problem, _unnamed]
 
 others:
   diagnosis.eligibility: ["*"]
-  experiment.evaluation: ["*"]
-  experiment.statistics: ["*"]
-  experiment.validation: ["*"]
+  trials.decisions.evaluation: ["*"]
+  trials.decisions.ranks: ["*"]
+  trials.decisions.sequential: ["*"]
+  trials.designs.validation: ["*"]
 
 # The changed lines that no test notices, and why that is fine.
 survivors:

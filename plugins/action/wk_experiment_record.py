@@ -7,10 +7,10 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+from wktriage.case.store import Case
 from wktriage.core.paths import work_dir
-from wktriage.experiment import case_view, finding
-from wktriage.experiment.case import Case
 from wktriage.plugin_support.action_base import TriageAction
+from wktriage.report import case_page, finding
 
 
 class ActionModule(TriageAction):
@@ -25,7 +25,7 @@ class ActionModule(TriageAction):
         case = Case.load(cases, arguments["case"])
         before, after = finding.record(case, Path(arguments["checkout"]), dry=self.dry)
         if not self.dry:
-            case_view.write(case)
+            case_page.write(case)
             self.say(f"Recorded: {case.document.finding}")
         # Only shown with --diff.
         return {"changed": before != after, "diff": {"before": before, "after": after}}

@@ -14,10 +14,9 @@ from wktriage.core import private_files
 from wktriage.core.categories import HEALTHY
 from wktriage.core.paths import runs_dir
 from wktriage.diagnosis import verdict_files
-from wktriage.experiment import case_view
 from wktriage.incidents.run_names import run_path
 from wktriage.plugin_support.action_base import TriageAction
-from wktriage.report import source
+from wktriage.report import case_page, source
 from wktriage.report.verdict_text import headline
 
 NAMES = ("verdict.json", "summary.md", "report.html")
@@ -52,7 +51,7 @@ class ActionModule(TriageAction):
         }
         if self.dry:
             return result
-        cases = case_view.links(path, ours) if out == path else []
+        cases = case_page.links(path, ours) if out == path else []
         checkout = Path(arguments["checkout"]) if arguments["checkout"] else None
         with opened(path) as directory:
             bundle = Bundle.open(directory)

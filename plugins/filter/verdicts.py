@@ -16,9 +16,8 @@ from wktriage.bundle.manifest import LEFT
 from wktriage.core import paths
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
-from wktriage.experiment import case_view
 from wktriage.incidents.run_names import run_path
-from wktriage.report import source
+from wktriage.report import case_page, source
 from wktriage.report.summary import render
 from wktriage.run.verdicts import cached_verdict
 
@@ -41,7 +40,7 @@ def summary(
     if run:
         runs = paths.runs_dir(runs_dir)
         path = run_path(run, runs)
-        cases = case_view.links(path, runs) if link_cases else []
+        cases = case_page.links(path, runs) if link_cases else []
         with opened(path) as directory:
             bundle = Bundle.open(directory)
             left = (bundle.manifest or {}).get(LEFT)

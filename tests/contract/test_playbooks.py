@@ -7,7 +7,11 @@ from graphlib import TopologicalSorter
 from pathlib import Path
 
 import pytest
+import yaml
 from tests.support.programs import ROOT, run
+
+from wktriage import searches
+from wktriage.core.commands import SEARCHES
 
 PLAYBOOKS = Path(__file__).resolve().parents[2] / "playbooks"
 
@@ -36,7 +40,18 @@ def test_no_role_leads_back_to_itself() -> None:
     TopologicalSorter(uses).prepare()  # raises for a cycle
 
 
-EXPERIMENT = """
+@pytest.mark.parametrize("name", SEARCHES)
+def test_a_search_is_its_module_and_its_playbook(name: str) -> None:
+    search = searches.named(name)
+    (play,) = yaml.safe_load((PLAYBOOKS / search.PLAYBOOK).read_text())
+    assert play["vars"] == {"search_name": name}
+    shared = [*ROOT.glob("src/wktriage/trials/**/*.py"), *ROOT.glob("plugins/action/*.py")]
+    shared += [*ROOT.glob("src/wktriage/plugin_support/*.py"), *PLAYBOOKS.glob("tasks/*.yml")]
+    branch = re.compile(rf"""(name|program) +(==|!=|in) +[(\[]?["']{name}["']""")
+    assert [file for file in shared if branch.search(file.read_text())] == []
+
+
+SEARCH = """
 from ansible.plugins.action import ActionBase
 class ActionModule(ActionBase):
     _requires_connection = False
@@ -46,14 +61,15 @@ class ActionModule(ActionBase):
             depth += 1
         with open(task_vars["depths"], "a") as file:
             print(depth, file=file)
-        return {"number": number, "run": {"scenario": "custom"} if number < 52 else {}}
+        run = {"scenario": "custom"} if number < 52 else {}
+        return {"number": number, "run": run, "beside": {}, "purpose": "target"}
 """
 
 
 @pytest.mark.slow
 def test_the_loop_over_runs_does_not_nest_deeper_with_each_run(tmp_path: Path) -> None:
     collection = tmp_path / "ansible_collections" / "wukongim" / "triage"
-    stand_ins = {"plugins/action/wk_experiment.py": EXPERIMENT, "roles/triage/tasks/main.yml": "[]"}
+    stand_ins = {"plugins/action/wk_search.py": SEARCH, "roles/triage/tasks/main.yml": "[]"}
     for name, text in stand_ins.items():
         (collection / name).parent.mkdir(parents=True)
         (collection / name).write_text(text)

@@ -10,8 +10,8 @@ from tests.support.incidents import copied, wktriage
 
 from wktriage.core import paths
 from wktriage.core.errors import UsageError
-from wktriage.experiment.runner import open_bundle
 from wktriage.incidents.run_names import run_path
+from wktriage.trials.designs.experiment import open_bundle
 
 INCIDENT = "missing-two"  # a small one
 RUN = "20260102T000000Z-custom-0001"

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from tests.support.programs import replay
 
-from wktriage.experiment.case import Case
+from wktriage.case.store import Case
 
 pytestmark = pytest.mark.slow
 
@@ -31,7 +31,7 @@ def test_a_setting_is_found_guilty_by_taking_it_away(tmp_path: Path) -> None:
     assert "Verdict:" not in done.stdout
     (name,) = (p.name for p in (tmp_path / "cases").iterdir() if not p.name.startswith("."))
     case = Case.load(tmp_path / "cases", name)
-    first, repeated = case.document.runs
+    first, repeated = (trial.runs[0] for trial in case.document.steps)
     assert first.category == repeated.category == "send_path"
     assert case.document.answer is not None
     assert case.document.answer.outcome == "nothing_left"
@@ -39,7 +39,7 @@ def test_a_setting_is_found_guilty_by_taking_it_away(tmp_path: Path) -> None:
 
     (experiment,) = case.experiments
     assert experiment.registration.variable.before == "400ms"
-    assert len(experiment.runs) == 4
+    assert len(case.document.series("experiment/1").runs) == 4
     assert experiment.judged is not None
     assert (experiment.outcome, experiment.judged.more_pairs) == ("inconclusive", 2)
     assert (experiment.judged.held.control, experiment.judged.held.treatment) == ((0, 0), (1, 1))

@@ -26,8 +26,8 @@ from wkcollect import command
 from wkcollect.evidence import write_atomic
 from wkreplay.files import write_object
 from wktriage.bundle.bundle import Bundle
+from wktriage.case.registration import BundleRef
 from wktriage.core.errors import InfraError, UsageError
-from wktriage.experiment.registration import BundleRef
 from wktriage.run import collector, record, recovery
 from wktriage.run.record import BY_USER, CONTROLLER_GONE, RunPaths
 

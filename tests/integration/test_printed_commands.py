@@ -20,24 +20,29 @@ from tests.support.repositories import commit, git
 from tests.support.stackfakes import make_checkout
 from tests.support.verdictfakes import verdict_with
 
+from wktriage import searches
 from wktriage.cli import playbooks
 from wktriage.cli.ansible import Outcome
 from wktriage.core import paths
+from wktriage.core.commands import SEARCHES
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis.document import Verdict
-from wktriage.experiment import options, runner
-from wktriage.experiment.bench import Bench
 from wktriage.incidents.run_names import run_path
 from wktriage.plugin_support import console, extra_vars, inventories
 from wktriage.plugin_support.action_base import stack_options
 from wktriage.request.request import StackHost, check_names
+from wktriage.run import reproduce
+from wktriage.run.bench import Bench
 from wktriage.stack import drivers
+from wktriage.trials.designs.experiment import validated
 
 RUN = "20260102T000000Z-custom-0001"
 IN_SKILL = [code for code in typed(SKILL.read_text("utf-8")) if code.startswith("wktriage ")]
 BUILDING = ("bisect", "regress", "history", "verify")
 
 Requests = list[dict[str, Any]]
+OPTIONS = {Path(s.PLAYBOOK).stem: s.OPTIONS for s in map(searches.named, SEARCHES)}
+OPTIONS["reproduce"] = reproduce.Options
 
 
 @pytest.fixture
@@ -50,8 +55,8 @@ def requests(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Requests:
         pairs = list(zip(words[::2], words[1::2], strict=True))
         values = extra_vars.read(word for flag, word in pairs if flag in ("-e", "--extra-vars"))
         accepted.append(values)
-        if (program := Path(playbook).stem) in options.NAMES:
-            values = options.read(program, values, tmp_path).run
+        if (program := Path(playbook).stem) in OPTIONS:
+            values = OPTIONS[program].read(values).run
             assert program not in BUILDING or values["stack_build_command"]
         check_names(values)
         drivers.check_request(
@@ -122,10 +127,10 @@ def test_the_commands_after_a_colleagues_archive(
     archive = shutil.copy(run_path("commitwin"), tmp_path / "from Li.tar.xz")
     run_printed(wktriage("classify", archive, "--wukongim-checkout", checkout)[1].splitlines())
     _triage, experiment = requests
-    asked = options.read("experiment", experiment, tmp_path)
+    asked = OPTIONS["experiment"].read(experiment)
     # The control is found. This checkout is not at its commit, which the refusal names.
     with pytest.raises(UsageError, match="b249d3a6"):
-        runner.validated(asked, Bench("compose", True, tmp_path, stack=asked.stack))
+        validated(asked, Bench("compose", True, tmp_path, stack=asked.stack))
 
 
 def options_of(monkeypatch: pytest.MonkeyPatch, inventory: str, **given: Any) -> dict[str, str]:

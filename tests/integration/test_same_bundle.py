@@ -13,11 +13,12 @@ from tests.support.bundlefakes import Run, packed
 
 from wktriage.bundle import fingerprint, layout
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.comparability import at
 from wktriage.bundle.run_record import RunRecord
-from wktriage.experiment.compare import at, compare
 from wktriage.request import scenarios
 from wktriage.request.request import StackHost
 from wktriage.run import planning
+from wktriage.run.differences import compare
 from wktriage.stack import drivers
 from wktriage.stack.processes.driver import Layout
 

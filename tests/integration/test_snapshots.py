@@ -8,14 +8,15 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from tests.integration.experimentlab import Lab, bundle
-from tests.integration.experimentlab import lab as lab
 from tests.integration.test_compose_stack import stack
+from tests.support.experimentlab import Lab, bundle
+from tests.support.experimentlab import lab as lab
+from tests.support.repositories import commit
 from tests.support.stackfakes import FakeDocker
 from tests.support.stackfakes import docker as docker
 
+from wktriage.case.registration import TamperedError
 from wktriage.core.errors import UsageError
-from wktriage.experiment.registration import TamperedError
 from wktriage.stack import data_root, drivers, snapshots
 
 NODES = ("node1", "node2")
@@ -100,7 +101,7 @@ def test_every_run_of_an_experiment_on_old_data_begins_with_the_same(
     lab: Lab, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     class Driver:
-        keeps_snapshots = True
+        keeps_snapshots = applies_settings = True
 
         def snapshot(self, request: Any, name: str) -> dict[str, Any]:
             return {"name": name, "sha256": "s" * 64, "bytes": 9}
@@ -133,3 +134,21 @@ def test_every_run_of_an_experiment_on_old_data_begins_with_the_same(
     )["inputs"]
     bundle(lab.root / "runs", "restored", inputs, data_bytes_at_start=9, data_snapshot=kept)
     assert lab.step("experiment", {**last, "run": {"bundle_id": "restored"}}, **asked)["run"]
+
+
+def test_both_commits_of_a_comparison_on_old_data_begin_with_the_same(
+    lab: Lab, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    driver = drivers.named("compose")
+    kept = {"name": "old", "sha256": "s" * 64, "bytes": 9}
+    monkeypatch.setattr(type(driver), "snapshot", lambda *_: kept)
+    for tag in ("base", "head"):
+        commit(lab.root / "checkout", tag, a_go=tag)
+    asked = {"wukongim_checkout": str(lab.root / "checkout"), "stack_build_command": "make"}
+    asked |= {"base": "base", "mode": "accumulated"}
+    last = lab.step("regress", {}, **asked)
+    assert (last["run"]["data_snapshot"], last["beside"]) == ("old", {})
+    lab.shows = lambda run: {"achieved_rate_ratio": 1.0}
+    lab.run(last["run"])
+    with pytest.raises(TamperedError, match="the data at its start"):
+        lab.step("regress", last, **asked)

@@ -11,7 +11,7 @@ from typing import Any
 from unittest import mock
 
 from msgspec.structs import replace
-from tests.integration.experimentlab import StandIn
+from tests.support.experimentlab import StandIn
 from tests.support.verdictfakes import verdict_with
 
 from wktriage.diagnosis.document import Verdict

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import json
 import os
+import pkgutil
 import re
 import shlex
 import shutil
@@ -22,13 +23,19 @@ from wktriage.core.terminal import visible
 SECTIONS = {
     "Find out what is wrong": ("triage", "watch", "classify"),
     "Read and share a result": ("open", "explain", "export", "runs"),
-    "Prove the cause, and the fix": ("experiment", "investigate", "verify-fix", "case"),
-    "Compare revisions": ("regress", "bisect", "history"),
+    "Prove the cause, and the fix": ("case",),
+    "Compare revisions": (),
     "Prepare and clean up": ("check", "scenarios", "incidents", "teardown"),
 }
-"""The commands under their headings in ``wktriage --help``."""
+"""The commands under their headings in ``wktriage --help``. A search names its own heading."""
 
-_NAMES = "|".join(name for names in SECTIONS.values() for name in names)
+SEARCHES = [
+    module.name.replace("_", "-")
+    for module in pkgutil.iter_modules([str(Path(__file__).parents[1] / "searches")])
+]
+"""The commands of the modules in ``searches``, which take too long to import at every start."""
+
+_NAMES = "|".join(name for names in (*SECTIONS.values(), SEARCHES) for name in names)
 _CALL = re.compile(rf"(?<![\w/.=-])wktriage(?= (?:{_NAMES})\b)")
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]{0,127}")
 _VALUE = re.compile(r"(?!-)[\w @%+=:,./~()*<>!^\[\]-]*")

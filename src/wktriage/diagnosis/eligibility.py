@@ -47,7 +47,7 @@ _OPEN = {
         "No run of the target scenario, smoke-default and sampled-correctness is planned."
     ),
 }
-"""Conditions that can't be checked in a bundle: ``experiment/verification.py`` does that later."""
+"""Conditions that can't be checked in a bundle: ``case/eligibility.py`` does that later."""
 
 
 def assess(

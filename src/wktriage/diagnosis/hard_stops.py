@@ -1,7 +1,7 @@
 """The hard stops that a verdict states: what must not be done after this run.
 
 Those that refuse a run or an experiment are in ``run/baseline.py`` and
-``experiment/validation.py``.
+``trials/designs/validation.py``.
 """
 
 from __future__ import annotations

@@ -40,6 +40,7 @@ from wktriage.diagnosis.code.location import WAITS, Location, named
 from wktriage.diagnosis.document import Measurement, Verdict
 from wktriage.diagnosis.drilldown import Diagnosis
 from wktriage.diagnosis.evidence_summary import evidence_lines
+from wktriage.diagnosis.signals.hosts import FULL
 from wktriage.diagnosis.symptom import Symptom
 from wktriage.diagnosis.text import POSSIBLE, SentenceFormatter, clean, criteria
 from wktriage.request import scenarios
@@ -62,8 +63,6 @@ CONFIDENCE |= {"code": 0.9, "link": 0.9, "start": 0.85, "wait": 0.85}
 CONFIDENCE_UNEXPLAINED, CONFIDENCE_ON_FULL_HOST, MIN_CONFIDENCE = 0.4, 0.8, 0.05
 CONFIDENCE_IF_CONTESTED = 0.7
 """If the evidence fits both a line of code and a slow disk, link or host."""
-FULL = 0.9
-"""From this CPU usage of the host on, times say little about a single node."""
 PART = 0.1
 """From this share of the latency on, a stage is part of the symptom."""
 

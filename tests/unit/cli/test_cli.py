@@ -12,11 +12,11 @@ import pytest
 from tests.support.incidents import wktriage
 from tests.support.verdictfakes import verdict_with
 
+from wktriage import searches
 from wktriage.cli import main, playbooks
 from wktriage.cli.ansible import Outcome
-from wktriage.core.commands import SECTIONS
+from wktriage.core.commands import SEARCHES, SECTIONS
 from wktriage.core.errors import UsageError
-from wktriage.experiment import options as programs
 from wktriage.plugin_support import extra_vars, inventories
 
 BUILD = "docker build --build-arg mode=release ."
@@ -64,7 +64,7 @@ def test_doctor_is_understood() -> None:
 
 
 def test_the_help_has_every_command_under_one_heading() -> None:
-    listed = [name for names in SECTIONS.values() for name in names]
+    listed = [name for names in (*SECTIONS.values(), SEARCHES) for name in names]
     assert sorted(listed) == sorted(main.group.commands)
     lines = wktriage("--help")[1].splitlines()
     assert set(listed) <= {line.split()[0] for line in lines if line}
@@ -83,13 +83,12 @@ def variables(monkeypatch: pytest.MonkeyPatch) -> dict[str, Any]:
     return seen
 
 
-@pytest.mark.parametrize("program", sorted(programs.NAMES.keys() - {"reproduce"}))
-def test_what_a_program_declares_is_an_option_with_help(program: str) -> None:
-    name = program.replace("verify", "verify-fix")
+@pytest.mark.parametrize("name", SEARCHES)
+def test_what_a_search_declares_is_an_option_with_help(name: str) -> None:
     command = main.group.get_command(click.Context(main.group), name)
     assert command is not None
     explained = {p.name for p in command.params if isinstance(p, click.Option) and p.help}
-    assert explained >= set(programs.NAMES[program])
+    assert explained >= set(searches.named(name).OPTIONS.__struct_fields__) - {"run"}
 
 
 @pytest.mark.parametrize(

@@ -10,18 +10,17 @@ from functools import partial
 from typing import Any
 
 import pytest
-from tests.integration.experimentlab import INPUTS, VERDICT, Lab, bundle, changed, refusals
-from tests.integration.experimentlab import lab as lab
 from tests.support import baselinefakes, signalfakes
+from tests.support.experimentlab import INPUTS, VERDICT, Lab, bundle, changed, refusals
+from tests.support.experimentlab import lab as lab
 
+from wktriage.bundle.bundle import Bundle
+from wktriage.case import eligibility as case_eligibility
+from wktriage.case.registration import TamperedError
 from wktriage.core.model import Citation, Signal
 from wktriage.diagnosis import eligibility, hard_stops
 from wktriage.diagnosis.signals.window import NO_TWIN
-from wktriage.experiment import compare, runner, verification
-from wktriage.experiment.bench import Bench
-from wktriage.experiment.case import Case
-from wktriage.experiment.options import Options
-from wktriage.experiment.registration import Side, TamperedError
+from wktriage.run import differences
 
 RUN = {"category": "send_path", "scenario": "custom", "client_limited": False, "isolate": False}
 Stopped = Callable[..., bool]
@@ -52,42 +51,41 @@ def gate_closed(lab: Lab, **case: Any) -> bool:
     return gate.refused or gate.run_next
 
 
-def registered(lab: Lab, **control: Any) -> tuple[Case, Bench]:
-    """Register the experiment that the verdict proposes; its first run is the control's."""
-    lab.control(**control)
-    options = Options(control="control", proposal=1, seed=0, cases_dir=str(lab.root / "cases"))
-    case, _ = runner.register(options, lab.bench)
-    assert case.experiments[0].sides() == [Side.CONTROL]
-    return case, lab.bench
+ASKED = {"control": "control", "proposal": 1, "seed": 0}
+"""The experiment that the verdict proposes; its runs are control, treatment, and so on."""
+
+
+def step_after(lab: Lab, last: dict[str, Any], run: Bundle) -> dict[str, Any]:
+    """Take the next step of the experiment, as if its last run had made this bundle."""
+    return lab.step("experiment", {**last, "run": {"bundle_id": run.bundle_id}}, **ASKED)
 
 
 def experiment_ends(lab: Lab, control: Sequence[str] = (), run: Sequence[str] = ()) -> bool:
-    case, bench = registered(lab, hard_stops=[{"id": name, "text": name} for name in control])
-    lab.control("first", hard_stops=[{"id": name, "text": name} for name in run])
-    runner.take(case, 1, [runner.finished("first", "", bench)], bench)
-    return runner.next_run(case, 1, bench) is None
+    lab.control(hard_stops=[{"id": name, "text": name} for name in control])
+    first = lab.control("first", hard_stops=[{"id": name, "text": name} for name in run])
+    return not step_after(lab, lab.step("experiment", {}, **ASKED), first)["run"]
 
 
 def run_rejected(lab: Lab, *, treatment: bool = False, inputs: Any = INPUTS, **facts: Any) -> bool:
-    case, bench = registered(lab)
+    lab.control()
+    last = lab.step("experiment", {}, **ASKED)
     if treatment:
-        runner.take(case, 1, [runner.finished(lab.control("first").bundle_id, "", bench)], bench)
-    bundle(bench.runs_dir, "run", inputs, **facts)
+        last = step_after(lab, last, lab.control("first"))
     try:
-        runner.take(case, 1, [runner.finished("run", "", bench)], bench)
+        step_after(lab, last, bundle(lab.root / "runs", "run", inputs, **facts))
     except TamperedError:
         return True
     return False
 
 
 def not_compared(lab: Lab, data: Sequence[int | None], mode: str | None = "clean") -> bool:
-    lab.monkeypatch.setattr(compare, "judge", lab.judge)
+    lab.monkeypatch.setattr(differences, "judge", lab.judge)
     lab.seen |= {"0": {"sent_rate": 10}, "1": {"sent_rate": 20}}
     inputs = {**INPUTS, "mode": mode}
     runs = (
         bundle(lab.root, str(n), inputs, data_bytes_at_start=size) for n, size in enumerate(data)
     )
-    compared = compare.compare(*runs)
+    compared = differences.compare(*runs)
     assert bool(compared.refused) != bool(compared.numbers)
     return bool(compared.refused)
 
@@ -103,12 +101,13 @@ def no_server_part_named(_lab: Lab, category: str) -> bool:
 
 def code_change_refused(lab: Lab, **verdict: Any) -> bool:
     lab.verdict = {**VERDICT, "category": "send_path", "component": "gateway"}
-    case, _ = registered(lab, **verdict)
-    return not verification.eligible(case, {})[0].met
+    lab.control(**verdict)
+    lab.step("experiment", {}, **ASKED)
+    return not case_eligibility.eligible(lab.case(), {})[0].met
 
 
 def fix_rejected(_lab: Lab, line: str, file: str = "pkg/a.go") -> bool:
-    problem = verification.semantics_problem(f"--- a/{file}\n+++ b/{file}\n{line}\n")
+    problem = case_eligibility.semantics_problem(f"--- a/{file}\n+++ b/{file}\n{line}\n")
     assert problem is None or (problem.startswith(file) and "+" not in problem)
     return problem is not None
 
@@ -348,4 +347,4 @@ def test_a_failure_on_old_data_asks_for_a_clean_run(
 
 
 def test_text_before_the_first_file_of_a_diff_is_no_code() -> None:
-    assert verification.semantics_problem("+1 for standalone\n") is None
+    assert case_eligibility.semantics_problem("+1 for standalone\n") is None

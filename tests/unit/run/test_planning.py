@@ -8,9 +8,9 @@ import pytest
 from msgspec.structs import replace
 from tests.support.stackfakes import make_checkout
 
-from wktriage.experiment.variables import request_of
 from wktriage.request.request import Request, new_bundle_id
 from wktriage.run import planning
+from wktriage.run.bench import request_of
 from wktriage.stack.drivers import check_request
 
 

@@ -7,14 +7,14 @@ from typing import cast
 
 import click
 
-from wktriage.core.commands import SECTIONS
+from wktriage.core.commands import SEARCHES, SECTIONS
 
 MODULES = {
     "case": "case",
-    "experiment": "bisect experiment history investigate regress verify-fix",
     "incidents": "incidents",
     "judge": "classify explain",
     "runs": "runs",
+    "search": " ".join(SEARCHES),
     "show": "export open scenarios",
     "triage": "check teardown triage",
     "watch": "watch",
@@ -35,7 +35,8 @@ class Commands(click.Group):
         entry = cast("click.Command | str | None", self.commands.get(name))
         if not isinstance(entry, str):
             return entry
-        found = vars(import_module(f"{__name__}.{entry}")).values()
+        module = import_module(f"{__name__}.{entry}")
+        found = [module.command_of(name)] if name in SEARCHES else vars(module).values()
         return next(c for c in found if isinstance(c, click.Command) and c.name == name)
 
 
@@ -44,8 +45,11 @@ class Sections(Commands):
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """Write the commands under their headings."""
+        from wktriage import searches
+
         width = max(map(len, self.commands))
-        for heading, names in SECTIONS.items():
+        for heading, others in SECTIONS.items():
+            names = [*(n for n in SEARCHES if heading == searches.named(n).SECTION), *others]
             rows = [
                 (name.ljust(width), command.get_short_help_str(formatter.width))
                 for name in names

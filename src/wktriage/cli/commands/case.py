@@ -25,8 +25,8 @@ def case() -> None:
 @JSON
 def list_command(cases_dir: Path, as_json: bool) -> None:
     """List the cases, newest first."""
-    from wktriage.experiment.case import Case, cases
-    from wktriage.experiment.case_view import status
+    from wktriage.case.store import Case, cases
+    from wktriage.report.case_text import status
 
     rows = []
     for name, found in cases(cases_dir):
@@ -55,18 +55,18 @@ def list_command(cases_dir: Path, as_json: bool) -> None:
 @JSON
 def show_command(case_id: str, cases_dir: Path, as_json: bool) -> None:
     """Show a case, and update its case.html and case.md."""
-    from wktriage.experiment import case_view
-    from wktriage.experiment.case import Case
+    from wktriage.case.store import Case
+    from wktriage.report import case_page, case_text
 
     opened = Case.load(cases_dir, case_id)
     document = opened.document
     if as_json:
         say(json.dumps(msgspec.to_builtins(document), indent=2, sort_keys=True, ensure_ascii=False))
         return
-    page = case_view.write(opened)
+    page = case_page.write(opened)
     width = shutil.get_terminal_size((100, 24)).columns
-    parts = [case_view.answer_lines(opened)]
-    parts += [case_view.experiment_lines(opened, n + 1) for n in range(len(opened.experiments))]
+    parts = [case_text.answer_lines(opened)]
+    parts += [case_text.experiment_lines(opened, n + 1) for n in range(len(opened.experiments))]
     for lines in parts:
         say("\n".join(console.labelled(lines, width)) + "\n")
     for condition in document.eligibility:
@@ -96,14 +96,15 @@ def eligible_command(
     worktree, and must fail.
     Exit codes: 0 eligible, 3 not.
     """
-    from wktriage.experiment import case_view, verification
-    from wktriage.experiment.case import Case
+    from wktriage.case import eligibility
+    from wktriage.case.store import Case
     from wktriage.plugin_support.extra_vars import read
+    from wktriage.report import case_page
     from wktriage.request.request import given
 
     opened = Case.load(cases_dir, case_id)
-    conditions = verification.eligible(opened, read(extra) | given(options))
-    case_view.write(opened)
+    conditions = eligibility.eligible(opened, read(extra) | given(options))
+    case_page.write(opened)
     unmet = next((condition.text for condition in conditions if not condition.met), None)
     say(f"code change needed: {'yes' if unmet is None else f'no. {unmet}'}")
     for condition in conditions:

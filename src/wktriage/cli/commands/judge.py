@@ -141,8 +141,7 @@ def _past(
     """Create the bundle of a past window, with the good window as its baseline."""
     from wktriage.bundle import foreign
     from wktriage.bundle.prometheus_api import Prometheus
-    from wktriage.experiment import compare
-    from wktriage.run import baseline
+    from wktriage.run import baseline, differences
 
     server = Prometheus.checked(url, selector, os.environ)
     end = time.time() if end is None else end
@@ -154,9 +153,9 @@ def _past(
     # The user says that this window was good.
     reference = baseline.reference(before.root, judge(before)) | {"healthy": True}
     bundle = foreign.past(server, runs_dir, start, end, reference)
-    changed = compare.compare(before, Bundle.open(bundle))
+    changed = differences.compare(before, Bundle.open(bundle))
     named = {"one": "the good window", "other": "the bad one", "inputs": ()}
-    say("\n".join([*compare.lines(msgspec.structs.replace(changed, **named)), ""]), err=True)
+    say("\n".join([*differences.lines(msgspec.structs.replace(changed, **named)), ""]), err=True)
     return bundle
 
 
@@ -170,10 +169,10 @@ def _write(
 ) -> None:
     # Imported late: without reports, templates and plots are not needed.
     from wktriage import report
-    from wktriage.experiment import case_view
+    from wktriage.report import case_page
 
     verdict_files.write(where, verdict)
-    cases = case_view.links(where, runs_dir) if where.resolve() == bundle.root.resolve() else []
+    cases = case_page.links(where, runs_dir) if where.resolve() == bundle.root.resolve() else []
     report.write_all(bundle, verdict, where, cases, source=code, healthy=healthy)
 
 

@@ -32,7 +32,7 @@ _RUNS = click.option(
 @click.group(
     "runs",
     cls=Commands,
-    commands={"verify": "verify", "reproduce": "experiment"},
+    commands={"verify": "verify", "reproduce": "search"},
     invoke_without_command=True,
 )
 @_RUNS
@@ -50,10 +50,10 @@ def runs(
     """
     if context.invoked_subcommand is not None:
         return
-    from wktriage.experiment import run_index
+    from wktriage.run import index
 
     places = runs_dirs() if runs_dir is None else [runs_dir]
-    rows = [row for place in places for row in run_index.runs(place)]
+    rows = [row for place in places for row in index.runs(place)]
     rows.sort(key=lambda row: row.created, reverse=True)
     for name, value in only.items():
         rows = [row for row in rows if value is None or getattr(row, name) == value]
@@ -87,10 +87,10 @@ def prune_command(
 
     Runs are kept if a case uses them, or if they are the baseline of a kept run.
     """
-    from wktriage.experiment import run_index
+    from wktriage.run import index
 
     where = runs_dir or work_dir() / "runs"
-    plan = run_index.plan_prune(where, cases_dir, keep)
+    plan = index.plan_prune(where, cases_dir, keep)
     for path in [*(where / row.id for row in plan.removed), *(b.path for b in plan.builds)]:
         if not dry_run:
             _remove(path)
@@ -158,12 +158,12 @@ def compare(one: str, other: str, runs_dir: Path | None, as_json: bool) -> int:
     for B). Runs that can't be compared are refused with exit code 2, for example one on empty and
     one on old data.
     """
-    from wktriage.experiment import compare as comparing
+    from wktriage.run import differences
 
     with opened(run_path(one, runs_dir)) as first, opened(run_path(other, runs_dir)) as second:
-        comparison = comparing.compare(Bundle.open(first), Bundle.open(second))
+        comparison = differences.compare(Bundle.open(first), Bundle.open(second))
     if as_json:
         say(msgspec.json.format(msgspec.json.encode(comparison), indent=2).decode())
     else:
-        say("\n".join(comparing.lines(comparison)))
+        say("\n".join(differences.lines(comparison)))
     return 2 if comparison.refused else 0

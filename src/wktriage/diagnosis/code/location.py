@@ -10,6 +10,7 @@ from itertools import dropwhile
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import Citation, SignalSet
 from wktriage.diagnosis.document import CodeLocation, Kind
+from wktriage.diagnosis.signals.hosts import BUSY
 from wktriage.diagnosis.signals.plain import SLOW_S
 from wktriage.diagnosis.symptom import number
 from wktriage.profiles.stacks import Frame, Frames
@@ -24,8 +25,6 @@ EXPLAINS = 0.3
 """From this share of a message's time or of a node's CPU on, one place can be the cause. In a
 healthy server, the largest function has up to half of that."""
 
-BUSY = 0.8
-"""From this usage of the host on, work waits longer for one of two CPUs than it runs (M/M/2)."""
 
 _COMPONENTS = {
     "gateway": "gateway",

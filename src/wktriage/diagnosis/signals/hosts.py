@@ -30,6 +30,12 @@ from wktriage.diagnosis.signals.context import (
 from wktriage.diagnosis.signals.metrics import MCACHE_IN_USE, MCACHE_SYS, MOST_FILES, OPEN_FILES
 from wktriage.diagnosis.text import clean, join
 
+BUSY = 0.8
+"""From this usage of the host's CPU on, work waits longer for one of two CPUs than it runs (M/M/2).
+That also holds if the stack alone uses as much."""
+FULL = 0.9
+"""From this usage on, the host has no CPU left, and times say little about a single node."""
+
 COMPOSE_CAP = 1024 * 1024
 NO_CPU = "no CPU samples in the window"
 NO_HOST = "host.jsonl has no valid sample in the window"

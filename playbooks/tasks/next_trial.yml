@@ -1,0 +1,35 @@
+---
+- name: Find the trial that is due
+  wukongim.triage.wk_search:
+    name: "{{ search_name }}"
+    last: "{{ search_step | default({}) }}"
+  register: search_step
+  run_once: true
+
+- name: End when the search has its answer
+  ansible.builtin.meta: end_play
+  when: search_step.run | length == 0
+
+- name: Do that run
+  ansible.builtin.include_role:
+    name: wukongim.triage.triage
+  vars:
+    triage_extra_vars: "{{ search_step.run }}"
+    triage_purpose: "{{ search_step.purpose }}"
+    triage_fail_on: never
+  when: search_step.beside is falsy
+
+- name: Do two runs side by side
+  ansible.builtin.include_role:
+    name: wukongim.triage.pair
+  vars:
+    pair_extra_vars: ["{{ search_step.run }}", "{{ search_step.beside }}"]
+    pair_purpose: "{{ search_step.purpose }}"
+  when: search_step.beside is truthy
+
+- name: Stop a comparison without a healthy baseline
+  ansible.builtin.fail:
+    msg: "{{ baseline_found.msg }}. The same command continues once it is healthy."
+  when:
+    - search_step.purpose in ['experiment', 'comparison']
+    - preflight_checked.needs_baseline and baseline_found.refused

@@ -1,0 +1,77 @@
+"""Tells from their fingerprints in what two runs differ, and whether they can be compared."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from typing import Any
+
+from wktriage.bundle import fingerprint
+from wktriage.bundle.bundle import Bundle
+from wktriage.core.errors import UsageError
+
+CODE = frozenset({"image", "git_revision", "git_diff_sha256", "binaries"})
+
+
+def fingerprint_of(bundle: Bundle) -> Mapping[str, Any]:
+    """Return the fingerprint of a bundle. Raises UsageError if it is missing or damaged."""
+    document = bundle.shown_json("fingerprint.json")
+    if document is None or not isinstance(document.get("inputs"), dict):
+        raise UsageError(
+            f"{bundle.bundle_id} can't be compared: it has no usable fingerprint.json, which "
+            "says how the run was started"
+        )
+    return fingerprint.current(document)
+
+
+def measured_mode(document: Mapping[str, Any]) -> str | None:
+    """Return clean or accumulated, as measured at the start of the run; None if unknown.
+
+    For a cluster that was already running, it is attached.
+    """
+    total = (document.get("observed") or {}).get("data_bytes_at_start")
+    if isinstance(total, int) and not isinstance(total, bool):
+        return "accumulated" if total else "clean"
+    mode = document["inputs"].get("mode")
+    return mode if mode in ("clean", "accumulated", "attached") else None
+
+
+def at(inputs: Mapping[str, Any], path: str) -> Any:
+    """Return the value at a dotted path, or None."""
+    value: Any = inputs
+    for part in path.split("."):
+        value = value.get(part) if isinstance(value, Mapping) else None
+    return value
+
+
+def other_class(one: Mapping[str, Any], other: Mapping[str, Any]) -> dict[str, str]:
+    """Return why two runs are different classes of evidence, and the remedy, by reason code."""
+    found = {}
+    modes = measured_mode(one), measured_mode(other)
+    if None in modes or modes[0] != modes[1]:
+        found["mode"] = (
+            f"One ran on {modes[0] or 'unknown'} data, the other on {modes[1] or 'unknown'} data, "
+            "as measured at their start. Run both in the same mode."
+        )
+    profiled = {one["inputs"].get("profiled"), other["inputs"].get("profiled")}
+    if len(profiled) > 1 or None in profiled:
+        found["profiled"] = (
+            "CPU profiles slow the servers down, and these runs take them at different times. Run "
+            "both with the same profile and profile_seconds."
+        )
+    return found
+
+
+def differing(
+    paths: Collection[str], one: Mapping[str, Any], other: Mapping[str, Any]
+) -> list[str]:
+    """Return the variables behind the fingerprint inputs that differ.
+
+    Image, revision and changed files are one variable, ``code``. A changed workload also turns the
+    scenario's name into ``custom``; that is not a second variable. Mode and profiling are refused
+    separately.
+    """
+    left = [path for path in paths if path not in CODE and path not in ("mode", "profiled")]
+    renamed = "custom" in (one.get("scenario"), other.get("scenario"))
+    if renamed and any(path.startswith("workload.") for path in left):
+        left = [path for path in left if path != "scenario"]
+    return ["code", *left] if CODE.intersection(paths) else left

@@ -1,0 +1,365 @@
+"""The types of case.json.
+
+Every run of a case is in one of its ``trials``. Experiments, comparisons and the test of a place
+hold what was planned and what was decided, and find their trials by the id of their series.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from itertools import takewhile
+from statistics import fmean
+from typing import Any, Literal
+
+import msgspec
+
+from wktriage.case.registration import BundleRef, Registration, Side, Snapshot, Variable
+from wktriage.case.results import Effect, Evaluation, Outcome, known
+from wktriage.diagnosis import signals
+from wktriage.diagnosis.code.location import named
+from wktriage.diagnosis.document import CodeLocation
+from wktriage.diagnosis.text import show
+from wktriage.profiles.stacks import Frame
+
+VERSION = 2
+PLACE_SERIES = "place"
+
+LATENCY, DELIVERY = "send_server_latency_mean", "delivery_delay"
+LIMITS = {
+    "cost_cpu": 0.05,
+    "cost_allocations": 0.03,
+    "cost_allocated": 0.05,
+    "cost_calls": 0.05,
+    "cost_sent": 0.05,
+    LATENCY: 0.2,
+}
+"""The signals that decide a comparison, each with the change that "same" rules out: what a few
+pairs of runs can resolve (docs/measurements.md). A change counts from half of that on."""
+WEAK = (DELIVERY, "cost_written", "cost_commits", "cost_collections", "sent_rate")
+"""Shown, but they don't decide: deliveries differ by half between equal builds, batches grow on a
+busy machine, and the rate is the offered one. A side whose deliveries are late counts as failed."""
+
+
+class Run(msgspec.Struct, frozen=True):
+    """A finished run, with the category of its verdict.
+
+    ``failure`` says why it didn't carry its load, or didn't meet its trial's expectation.
+    ``measured`` is false if its evidence can't tell. ``values`` are signals, ``idle`` the costs per
+    second without load, ``stops`` the texts of hard stops by their ids.
+    """
+
+    bundle: BundleRef
+    category: str
+    failure: str | None = None
+    measured: bool = True
+    values: dict[str, float] = {}
+    idle: dict[str, float] = {}
+    stops: dict[str, str] = {}
+
+
+class Rules(msgspec.Struct, frozen=True, omit_defaults=True):
+    """What a trial declares before it runs, and the engine checks afterwards.
+
+    A control has the inputs of ``reference``; a treatment differs from them in ``variable`` alone.
+    Without a reference, the trial's own control is one. Every run starts with the data of
+    ``snapshot``. ``disturbed_if`` and ``expect`` are predicates over signals.
+    """
+
+    reference: BundleRef | None = None
+    variable: Variable | None = None
+    snapshot: Snapshot | None = None
+    disturbed_if: tuple[str, ...] = ()
+    expect: str | None = None
+
+
+class Trial(msgspec.Struct, frozen=True, omit_defaults=True):
+    """One run, or two side by side. Its id is its ``series`` with its ``number`` in that, from 1.
+
+    ``title`` is only for people. ``excluded`` says why it doesn't count; None if it does.
+    """
+
+    series: str
+    number: int
+    title: str
+    sides: tuple[Side, ...]
+    rules: Rules = Rules()
+    runs: tuple[Run, ...] = ()
+    excluded: str | None = None
+    disturbed: bool = False
+
+    @property
+    def by_side(self) -> list[tuple[Side, Run]]:
+        """Its runs with their sides, in the order in which they were started."""
+        return list(zip(self.sides, self.runs, strict=True))
+
+
+@dataclass(frozen=True)
+class Series:
+    """The trials that belong together, in the order in which they ran."""
+
+    trials: Sequence[Trial]
+
+    @property
+    def counted(self) -> list[Trial]:
+        """The trials that count."""
+        return [trial for trial in self.trials if trial.excluded is None]
+
+    @property
+    def runs(self) -> list[Run]:
+        """The runs that count."""
+        return [run for trial in self.counted for run in trial.runs]
+
+    @property
+    def pairs(self) -> list[tuple[Run, Run]]:
+        """Control and treatment of each finished pair."""
+        return list(zip(self.of(Side.CONTROL), self.of(Side.TREATMENT), strict=False))
+
+    @property
+    def disturbed_in_a_row(self) -> int:
+        """How many of the last trials were disturbed."""
+        return len(list(takewhile(lambda trial: trial.disturbed, reversed(self.trials))))
+
+    def of(self, side: Side) -> list[Run]:
+        """Return the runs of a side that count."""
+        return [run for trial in self.counted for its, run in trial.by_side if its is side]
+
+
+class Answer(msgspec.Struct, frozen=True):
+    """The result of a search: a code, the reason, possible next steps, and what else it found."""
+
+    outcome: str
+    why: str
+    next: tuple[str, ...] = ()
+    details: tuple[str, ...] = ()
+
+
+Direction = Literal["worse", "better", "same", "unclear"]
+MOVED: tuple[Direction, ...] = ("worse", "better")
+
+
+class SignalChange(msgspec.Struct, frozen=True):
+    """One signal of base and head, with its ``idle`` part and the functions behind a change."""
+
+    effect: Effect = msgspec.field(name="comparison")
+    change: Direction
+    idle: tuple[float | None, float | None] = (None, None)
+    functions: tuple[str, ...] = ()
+
+    @property
+    def signal(self) -> str:
+        """The signal's name."""
+        return self.effect.signal
+
+    @property
+    def title(self) -> str:
+        """The signal's name in a sentence."""
+        return signals.title(self.signal)
+
+    @property
+    def decides(self) -> bool:
+        """Whether it counts for the answer."""
+        return self.signal in LIMITS
+
+    @property
+    def means(self) -> list[str]:
+        """The values of base and head, with their unit."""
+        sides = map(known, (self.effect.control, self.effect.treatment))
+        return [self._shown(fmean(side) if side else None) for side in sides]
+
+    @property
+    def difference(self) -> str:
+        """The change in percent."""
+        return self.effect.amount(self.effect.shift)
+
+    @property
+    def interval(self) -> str:
+        """The confidence interval of the change."""
+        ends = self.effect.low, self.effect.high
+        return "unknown" if None in ends else " to ".join(map(self.effect.amount, ends))
+
+    @property
+    def idle_parts(self) -> str:
+        """The idle parts with their unit; empty if they were not measured."""
+        return ", ".join(map(self._shown, self.idle)) if any(self.idle) else ""
+
+    def _shown(self, value: float | None) -> str:
+        return show(value, signals.catalogue()[self.signal]["unit"])
+
+
+class Comparison(msgspec.Struct, frozen=True):
+    """Two commits, run ``together`` or in turn at a ``share`` of their scenario's load.
+
+    Base is the control, head the treatment. ``probes`` are the numbers of the trials whose load did
+    not fit the machine. ``learning`` means that the machine's scatter was not known yet.
+    """
+
+    base: str
+    head: str
+    together: bool
+    share: float
+    expect: str | None = None
+    snapshot: Snapshot | None = None
+    probes: tuple[int, ...] = ()
+    learning: bool = False
+    rows: tuple[SignalChange, ...] = ()
+    answer: Answer | None = None
+
+    @property
+    def series(self) -> str:
+        """The id of its trials' series."""
+        return comparison_series(self.base, self.head, self.expect)
+
+    @property
+    def result(self) -> Answer:
+        """Its answer, also before it has one."""
+        return self.answer or Answer("unclear", "The comparison has not finished.")
+
+    @property
+    def findings(self) -> tuple[str, ...]:
+        """A line for each signal whose change is traced to functions."""
+        return tuple(
+            f"{row.title}: {', '.join(row.functions)}" for row in self.rows if row.functions
+        )
+
+
+def comparison_series(base: str, head: str, expect: str | None = None) -> str:
+    """Return the id of the series that compares two commits, by costs or by an expectation."""
+    return "/".join(filter(None, ("commits", base, head, expect)))
+
+
+def experiment_series(number: int) -> str:
+    """Return the id of the series of a case's experiment, counted from 1."""
+    return f"experiment/{number}"
+
+
+class PlaceTest(msgspec.Struct, frozen=True):
+    """The test of a place in the code, registered before its first run.
+
+    With ``variable`` changed, each run must show the place with ``least_share`` or more.
+    ``settings`` may govern the place, so they have to be ruled out, too.
+    """
+
+    control: BundleRef
+    location: CodeLocation
+    variable: Variable
+    least_share: float
+    settings: tuple[str, ...]
+    registered_at: str
+    shares: tuple[float | None, ...] = ()
+    outcome: Outcome | None = None
+    why: str = ""
+
+    @property
+    def name(self) -> str:
+        """Function and line, for a sentence."""
+        place = self.location
+        return named(Frame(place["function"], place["file"], place["line"], own=True)).strip()
+
+    @property
+    def expectation(self) -> str:
+        """What is changed and expected, as a sentence."""
+        share = show(self.least_share, "share")
+        return f"With {self.variable}, {self.name} must keep a share of {share}."
+
+
+class Subject(msgspec.Struct, frozen=True, omit_defaults=True):
+    """What a case is about. A command with the same subject continues the case.
+
+    ``program`` is the search, ``build`` stands for the build command, ``run`` has the extra vars
+    that define a run, and ``asked`` all options of an investigation.
+    """
+
+    program: str = "experiment"
+    commits: tuple[str, str] = ("", "")
+    build: str = ""
+    schedule: str = ""
+    expect: str | None = None
+    run: dict[str, Any] = {}
+    asked: dict[str, Any] = {}
+
+
+class Experiment(msgspec.Struct, frozen=True):
+    """One experiment: its registration, and the registration's hash from before the first run.
+
+    ``repeats`` grows when the experiment is extended. ``stopped`` says why it ended early.
+    ``outcomes`` has an evaluation for each look at the results.
+    """
+
+    registration: Registration
+    sha256: str
+    repeats: int
+    stopped: str | None = None
+    outcomes: tuple[Evaluation, ...] = ()
+
+    @property
+    def judged(self) -> Evaluation | None:
+        """The evaluation of all runs; None while runs are left, or if the experiment stopped."""
+        last = self.outcomes[-1] if self.outcomes else None
+        complete = last is not None and len(last.held.treatment) >= self.repeats
+        return last if complete and not self.stopped else None
+
+    @property
+    def outcome(self) -> Outcome | None:
+        """Its outcome; None while it is under way, or if it stopped early."""
+        return self.judged.outcome if self.judged else None
+
+    @property
+    def answer(self) -> Answer:
+        """Its outcome with the reason, once no run is left."""
+        if self.judged is None:
+            return Answer("stopped", str(self.stopped))
+        return Answer(str(self.judged.outcome), self.judged.why)
+
+
+class Condition(msgspec.Struct, frozen=True):
+    """A condition for a code change; ``file`` is the evidence for it in the case."""
+
+    id: str
+    met: bool
+    text: str
+    file: str | None = None
+
+
+class CaseFile(msgspec.Struct, frozen=True):
+    """The contents of case.json."""
+
+    id: str
+    question: str
+    created_at: str
+    schema_version: int = VERSION
+    request: Subject = Subject()
+    trials: tuple[Trial, ...] = ()
+    experiments: tuple[Experiment, ...] = ()
+    place: PlaceTest | None = None
+    comparisons: tuple[Comparison, ...] = ()
+    answer: Answer | None = None
+    eligibility: tuple[Condition, ...] = ()
+    verification: Answer | None = None
+    finding: str | None = None
+
+    def series(self, name: str) -> Series:
+        """Return the trials of a series; there may be none yet."""
+        return Series([trial for trial in self.trials if trial.series == name])
+
+    @property
+    def steps(self) -> list[Trial]:
+        """The trials that vary nothing: single runs of a scenario."""
+        compared = {each.series for each in self.comparisons}
+        return [t for t in self.trials if t.rules.variable is None and t.series not in compared]
+
+    @property
+    def proven(self) -> PlaceTest | None:
+        """The test of a place in the code, if it supports that place."""
+        return self.place if self.place and self.place.outcome is Outcome.SUPPORTED else None
+
+    @property
+    def open_settings(self) -> list[str]:
+        """The settings that may govern the proven place, and that no experiment has refuted."""
+        refuted = [
+            each.registration.variable.fingerprint_input
+            for each in self.experiments
+            if each.outcome is Outcome.REFUTED
+        ]
+        settings = self.proven.settings if self.proven else ()
+        return [name for name in settings if f"node_env.{name}" not in refuted]

@@ -1,0 +1,224 @@
+"""A case: one question with its trials and answer, on disk in ``cases/<id>/``.
+
+::
+
+    case.json   the case itself; written atomically
+    evidence/   output of tests and builds, and other evidence
+
+Bundles are referred to by id and manifest hash; they and their verdicts never change.
+"""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+from typing import Any, TypeVar
+
+import msgspec
+
+from wktriage.case import version1
+from wktriage.case.document import VERSION, CaseFile, Comparison, Experiment, Subject, Trial
+from wktriage.case.registration import BundleRef, Registration, TamperedError
+from wktriage.core import private_files
+from wktriage.core.errors import TriageError, UsageError
+from wktriage.core.times import utc_now
+from wktriage.diagnosis import verdict_files
+from wktriage.diagnosis.document import Verdict
+
+T = TypeVar("T")
+NAME = "case.json"
+VERDICT = "verdict.json"
+
+_ID = re.compile(r"[a-z0-9][a-z0-9-]{0,62}\Z")
+
+
+class Case:
+    """A case on disk. Every change is written before the method returns."""
+
+    def __init__(self, directory: Path, document: CaseFile) -> None:
+        """Use :meth:`create` or :meth:`load`."""
+        self.directory = directory
+        self.document = document
+
+    @classmethod
+    def create(
+        cls, cases: Path, question: str, request: Subject, case_id: str | None = None
+    ) -> Case:
+        """Create a case. The default id is the date and the question. Raises UsageError."""
+        now = utc_now()
+        words = re.sub(r"[^a-z0-9]+", "-", question.lower())[:40].strip("-")
+        name = f"{now[:10].replace('-', '')}-{words or 'case'}"
+        free = (
+            n
+            for n in (name, *(f"{name}-{i}" for i in range(2, 1000)))
+            if n not in {path.name for path in cases.glob("*")}
+        )
+        case = cls(cases / (case_id or next(free)), CaseFile("", question, now, request=request))
+        if not _ID.match(case_id or "new"):
+            raise UsageError(f"case={case_id}: must be lower-case letters, digits and hyphens")
+        private_files.directory(case.directory)
+        case.save(id=case.directory.name)
+        return case
+
+    @classmethod
+    def load(cls, cases: Path, case_id: str) -> Case:
+        """Open a case. Raises UsageError if it can't be read, TamperedError if it was edited.
+
+        The hashes reveal edited registrations and bundles, but not a case forged as a whole.
+        """
+        path = cases / case_id / NAME
+        if not _ID.match(case_id) or not path.is_file():
+            known = ", ".join(sorted(p.parent.name for p in cases.glob(f"*/{NAME}"))) or "none"
+            raise UsageError(f"no case {case_id!r} in {cases}; there are: {known}")
+        try:
+            raw = msgspec.json.decode(path.read_bytes(), type=dict[str, Any])
+            version = raw.get("schema_version", 1)
+            document = msgspec.convert(version1.converted(raw) if version == 1 else raw, CaseFile)
+        except (OSError, msgspec.DecodeError, AttributeError, LookupError, TypeError) as exc:
+            raise UsageError(f"{path}: cannot be read: {exc}") from exc
+        if version not in (1, VERSION):
+            raise UsageError(f"{path} was written by a newer version of wktriage: update it")
+        if document.id != case_id:
+            raise TamperedError(f"{path} belongs to case {document.id}: restore the right file")
+        for number, experiment in enumerate(document.experiments, 1):
+            if experiment.registration.sha256() != experiment.sha256:
+                raise TamperedError(
+                    f"{path}: checksum mismatch: experiment {number} was edited after it was "
+                    "registered. Restore it, or register a new one"
+                )
+        return cls(path.parent, document)
+
+    @property
+    def id(self) -> str:
+        """Its id."""
+        return self.document.id
+
+    @property
+    def experiments(self) -> tuple[Experiment, ...]:
+        """Its experiments, in order."""
+        return self.document.experiments
+
+    def save(self, **changes: Any) -> None:
+        """Change fields of the document and write it."""
+        self.document = msgspec.structs.replace(self.document, **changes)
+        encoded = msgspec.json.format(msgspec.json.encode(self.document, order="sorted"), indent=2)
+        private_files.write(self.directory / NAME, encoded + b"\n")
+
+    def evidence(self, name: str) -> Path:
+        """Return the path of an evidence file, which may not exist."""
+        return self.directory / "evidence" / name
+
+    def keep(self, name: str, data: bytes) -> None:
+        """Write an evidence file. Raises UsageError if it or its directory is a link."""
+        private_files.directory(self.evidence(name).parent)
+        private_files.write(self.evidence(name), data)
+
+    def kept(self, name: str, kind: type[T]) -> T | None:
+        """Read a JSON evidence file; None if there is none. Raises UsageError if it is damaged."""
+        path = self.evidence(name)
+        try:
+            return msgspec.json.decode(path.read_bytes(), type=kind)
+        except FileNotFoundError:
+            return None
+        except (OSError, msgspec.DecodeError) as exc:
+            raise UsageError(f"{path}: cannot be read: {exc}") from exc
+
+    def register(self, registration: Registration) -> int:
+        """Add an experiment before its first run; return its number, from 1."""
+        experiment = Experiment(registration, registration.sha256(), registration.repeats)
+        self.save(experiments=(*self.experiments, experiment))
+        return len(self.experiments)
+
+    def change(self, number: int, experiment: Experiment) -> None:
+        """Replace an experiment, counted from 1, and write it."""
+        experiments = list(self.experiments)
+        experiments[number - 1] = experiment
+        self.save(experiments=tuple(experiments))
+
+    def extend(self, number: int, pairs: int) -> None:
+        """Plan more pairs of runs for an experiment, counted from 1."""
+        experiment = self.experiments[number - 1]
+        self.change(number, msgspec.structs.replace(experiment, repeats=experiment.repeats + pairs))
+
+    def amend(self, trial: Trial, **changes: Any) -> None:
+        """Change a recorded trial, for example to exclude it, and write it."""
+        changed = msgspec.structs.replace(trial, **changes)
+        self.save(trials=tuple(changed if each == trial else each for each in self.document.trials))
+
+    def compared(self, series: str) -> Comparison | None:
+        """Return the comparison with this series of trials, if it has begun."""
+        return next((each for each in self.document.comparisons if each.series == series), None)
+
+    def compare(self, comparison: Comparison) -> Comparison:
+        """Add a comparison, or replace the one with the same series; write and return it."""
+        by_series = {each.series: each for each in (*self.document.comparisons, comparison)}
+        self.save(comparisons=tuple(by_series.values()))
+        return comparison
+
+    def keep_verdict(self, verdict: Verdict) -> None:
+        """Keep the verdict on the run that the case is about."""
+        self.keep(VERDICT, verdict_files.dump(verdict))
+
+    @property
+    def verdict(self) -> Verdict:
+        """The verdict on the run that it is about. Raises UsageError without one."""
+        if not self.evidence(VERDICT).is_file():
+            raise UsageError(f"case {self.id} has no verdict: it has no experiment yet")
+        return verdict_files.read(self.evidence(VERDICT))
+
+    @property
+    def control(self) -> BundleRef:
+        """The run that its first test started from. Raises UsageError if there was none yet."""
+        if self.document.place is not None:
+            return self.document.place.control
+        if not self.experiments:
+            raise UsageError(f"case {self.id} has no experiment yet")
+        return self.experiments[0].registration.control
+
+    def bundles(self) -> list[BundleRef]:
+        """Return the bundles that the case refers to, each once; those of the last trial last."""
+        references = [each.registration.control for each in self.experiments]
+        references += [self.document.place.control] if self.document.place else []
+        references += [run.bundle for trial in self.document.trials for run in trial.runs]
+        newest_first = {reference.bundle_id: reference for reference in reversed(references)}
+        return list(reversed(newest_first.values()))
+
+
+def cases(directory: Path) -> list[tuple[str, Case | TriageError]]:
+    """Return all cases with their ids, newest first; last, the errors of unreadable ones."""
+    found: list[tuple[str, str, Case | TriageError]] = []
+    for path in directory.glob(f"*/{NAME}"):
+        name = path.parent.name
+        try:
+            case = Case.load(directory, name)
+            found.append((case.document.created_at, name, case))
+        except TriageError as exc:
+            found.append(("", name, exc))
+    return [(name, case) for _, name, case in sorted(found, key=lambda f: f[:2], reverse=True)]
+
+
+def readable(directory: Path) -> list[Case]:
+    """Return the cases that can be read, newest first."""
+    return [case for _, case in cases(directory) if isinstance(case, Case)]
+
+
+def find(directory: Path, case_id: str | None, request: Subject) -> Case | None:
+    """Return the case with this id or, without an id, the newest one for the same request."""
+    if case_id is not None:
+        return Case.load(directory, case_id) if (directory / case_id / NAME).exists() else None
+    return next((c for c in readable(directory) if c.document.request == request), None)
+
+
+def find_or_create(
+    directory: Path, case_id: str | None, request: Subject, question: str, *, dry: bool
+) -> Case | None:
+    """Return the case with this id or for the same request, or create one.
+
+    ``dry`` creates none. Raises UsageError when the case with this id is for another request.
+    """
+    case = find(directory, case_id, request)
+    if case is None:
+        return None if dry else Case.create(directory, question, request, case_id)
+    if case.document.request != request:
+        raise UsageError(f"case {case_id} belongs to another request: choose another id")
+    return case

@@ -1,0 +1,57 @@
+"""The command of each search, made from what the search declares; and ``runs reproduce``."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import click
+import msgspec
+
+from wktriage import searches
+from wktriage.cli.arguments import BUNDLE
+from wktriage.cli.playbooks import playbook_command, run_options, run_to_answer, variable_option
+from wktriage.request.options import RunOptions
+from wktriage.run.reproduce import Options
+
+
+def command_of(name: str) -> click.Command:
+    """Return the command of the search with this name."""
+    search = searches.named(name)
+
+    def run(**options: list[str]) -> int:
+        return run_to_answer(f"playbooks/{search.PLAYBOOK}", options)
+
+    run.__name__, run.__doc__ = name, search.__doc__
+    return playbook_command(*_options(search.OPTIONS))(run)
+
+
+def _options(declared: type[RunOptions]) -> list[click.Option]:
+    """Return the options that a search declares, followed by those of its runs."""
+    fields = msgspec.json.schema(declared)["$defs"][declared.__name__]["properties"]
+    own = []
+    for name in declared.names():
+        field = fields[name]
+        default = f" Default: {field['default']}." if field.get("default") else ""
+        own.append(
+            variable_option(
+                name,
+                help=field.get("description", "") + default,
+                type=click.Choice(field["enum"]) if "enum" in field else None,
+                is_flag=field.get("type") == "boolean" or None,
+            )
+        )
+    return [*own, *run_options(declared.run_names())]
+
+
+@playbook_command(*run_options(Options.run_names()))
+@BUNDLE
+def reproduce(bundle: Path, **options: list[str]) -> int:
+    """Repeat an earlier run, and compare both.
+
+    Load and settings are the same.
+    BUNDLE is a directory, a tar archive, a run's id, an incident's name or "latest" (the default).
+    Use -e and -i to say where and how the cluster runs.
+    Exit codes: 0 same verdict and cause, 3 a different one, 4 the runs can't be compared.
+    """
+    where = str(bundle.expanduser().absolute())
+    return run_to_answer("playbooks/reproduce.yml", options, bundle=where)

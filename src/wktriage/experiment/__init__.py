@@ -1,1 +1,0 @@
-"""Experiments that change one variable, and searches that are made of them."""

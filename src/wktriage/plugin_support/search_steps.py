@@ -1,0 +1,66 @@
+"""Takes the step of a search between two trials of a playbook."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping
+from typing import Any
+
+import msgspec
+
+from wktriage import searches
+from wktriage.bundle.bundle import Bundle
+from wktriage.case.document import Answer, Trial
+from wktriage.case.store import Case
+from wktriage.plugin_support.exit_codes import INCONCLUSIVE
+from wktriage.report import case_page
+from wktriage.run.bench import Bench
+from wktriage.trials import engine
+
+
+def take(
+    name: str, extra_vars: Mapping[str, Any], bench: Bench, last: Mapping[str, Any], *, dry: bool
+) -> dict[str, Any]:
+    """Return the runs of the next trial, or the answer, as the result of a task.
+
+    ``last`` is the result of the previous step, whose runs have finished; empty for the first step.
+    With ``dry``, only check the request and write nothing. Raises TriageError.
+    """
+    kind, began = searches.named(name), last.get("began") or time.time()
+    trial = msgspec.json.decode(str(last["trial"]), type=Trial) if last else None
+    search = kind(kind.OPTIONS.read(extra_vars), bench, trial, time.time() - began)
+    case = Case.load(search.options.cases, last["case"]) if last else search.begin(dry=dry)
+    if dry or case is None:
+        return {"changed": True, "run": {}}
+    say, stop = [], None
+    if trial is not None:
+        names = [values["bundle_id"] for values in (last["run"], last["beside"]) if values]
+        bundles = [Bundle.open(search.bench.runs_dir / bundle_id) for bundle_id in names]
+        trial = engine.record(case, trial, bundles, search.bench)
+        again = f"does not count and is repeated: {trial.excluded}"
+        say = [f"{each} {again if trial.excluded else 'is recorded'}" for each in names]
+        stop = engine.too_disturbed(case, trial)
+    found = stop or search.step(case)
+    case = Case.load(case.directory.parent, case.id)
+    search.keep(case, found if isinstance(found, Answer) else None)
+    page = case_page.write(case)
+    result = {"changed": True, "run": {}, "hides_verdicts": True, "say": say}
+    if isinstance(found, Answer):
+        code = kind.EXIT_CODES.get(found.outcome, INCONCLUSIVE)
+        return result | {
+            "outcome": found.outcome,
+            "outcome_lines": [list(line) for line in search.lines(case, found)],
+            "case_file": str(page),
+            "ending": {"exit_code": code, "message": found.why},
+        }
+    introduction = found.introduction if trial is None or trial.series != found.series else ()
+    trial, runs, progress = engine.schedule(case, found, search.bench)
+    return result | {
+        "case": case.id,
+        "began": began,
+        "trial": msgspec.json.encode(trial).decode(),
+        "purpose": found.purpose,
+        "run": runs[0],
+        "beside": runs[1] if runs[1:] else {},
+        "say": [*say, *introduction, progress],
+    }

@@ -1,0 +1,34 @@
+"""The base of the action plugins that say which runs a playbook does next."""
+
+from __future__ import annotations
+
+from abc import abstractmethod
+from typing import Any
+
+from wktriage.core.paths import work_dir
+from wktriage.plugin_support.action_base import TriageAction, known_variables
+from wktriage.plugin_support.extra_vars import typed_variables
+from wktriage.plugin_support.result_file import update_result
+from wktriage.run.bench import Bench
+
+
+class StepAction(TriageAction):
+    """Gives :meth:`step` the user's variables and the inventory's stack."""
+
+    def act(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
+        """Print the lines in the step's ``say``, and hand its ``ending`` to the command."""
+        typed = typed_variables(self._loader)
+        # Extra vars are not templated, since the name of a bundle may look like a template.
+        extra_vars = {**known_variables(self._templar, task_vars, typed), **typed}
+        bench = Bench(root=work_dir(), say=self.say, **self.site(task_vars))
+        result = self.step(arguments, extra_vars, bench)
+        for line in result.pop("say", ()):
+            self.say(line)
+        update_result(**result.pop("ending", {}))
+        return result
+
+    @abstractmethod
+    def step(
+        self, arguments: dict[str, Any], extra_vars: dict[str, Any], bench: Bench
+    ) -> dict[str, Any]:
+        """Return the task's result."""

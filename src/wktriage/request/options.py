@@ -1,0 +1,103 @@
+"""Reads the extra vars of a command that starts runs: those of a run, and its own options."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Collection, Mapping
+from typing import Any, ClassVar, Self
+
+import msgspec
+
+from wktriage.core.errors import UsageError
+from wktriage.core.suggestions import did_you_mean
+from wktriage.request.request import FOREIGN_PREFIXES, KNOWN
+from wktriage.request.workload import KEYS
+
+LOAD = (
+    "scenario",
+    "mode",
+    "duration",
+    "node_env",
+    "connect_rate",
+    "incident",
+    "code",
+    "bundle_id",
+    *KEYS,
+)
+"""Extra vars that define the run itself. The others describe the stack."""
+
+RECORDED = frozenset(LOAD) - {"node_env"}
+"""What a command takes from a run that it repeats. Some node settings must come from the user."""
+
+
+def described(text: str) -> msgspec.Meta:
+    """Annotate an option with its text in ``--help``."""
+    return msgspec.Meta(description=text)
+
+
+class RunOptions(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
+    """``run`` has the extra vars of a run. A subclass declares further options as its fields."""
+
+    FIXED: ClassVar[frozenset[str]] = frozenset()
+    """Variables of a run that the command sets itself."""
+
+    run: dict[str, Any] = {}
+
+    @classmethod
+    def names(cls) -> list[str]:
+        """Return its own options, those of the subclass first."""
+        return [
+            name
+            for kind in cls.__mro__
+            for name in vars(kind).get("__annotations__", ())
+            if name in cls.__struct_fields__ and name != "run"
+        ]
+
+    @classmethod
+    def run_names(cls) -> list[str]:
+        """Return the variables of a run that the user may set."""
+        return [name for name in KNOWN if name not in cls.FIXED]
+
+    @classmethod
+    def read(cls, extra_vars: Mapping[str, Any]) -> Self:
+        """Return the options. Raises UsageError for an unknown name or an invalid value."""
+        # Ansible passes its own subclasses of str and int: convert them to plain values.
+        plain = json.loads(json.dumps({k: v for k, v in extra_vars.items() if v not in (None, "")}))
+        own = cls.names()
+        for name in plain:
+            if name not in own and name not in KNOWN and not name.startswith(FOREIGN_PREFIXES):
+                raise UsageError(f"unknown extra var {name!r}{did_you_mean(name, [*own, *KNOWN])}")
+        chosen = {name: _text(plain[name]) for name in own if name in plain}
+        run = {name: value for name, value in plain.items() if name in KNOWN}
+        try:
+            options = msgspec.convert({**chosen, "run": run}, cls, strict=False)
+        except msgspec.ValidationError as exc:
+            what, _, name = str(exc).rstrip("`").partition(" - at `$.")
+            raise UsageError(f"{name}={chosen.get(name)}: {what[:1].lower()}{what[1:]}") from None
+        options.refuse(cls.FIXED)
+        return options
+
+    def refuse(self, fixed: Collection[str]) -> None:
+        """Raise UsageError if the user has set one of these variables of a run."""
+        if name := next((name for name in self.run if name in fixed), None):
+            raise UsageError(
+                f"this command chooses {name} itself, or takes it from the original run: "
+                "leave it out"
+            )
+
+    @property
+    def stack(self) -> dict[str, Any]:
+        """The extra vars for the stack, which all runs share."""
+        return {name: value for name, value in self.run.items() if name not in LOAD}
+
+    @property
+    def duration(self) -> int | None:
+        """The window that the user asked for, in seconds. Raises UsageError if it is invalid."""
+        given = self.run.get("duration")
+        if given is not None and not (str(given).isdecimal() and int(given) >= 5):
+            raise UsageError(f"duration={given}: must be a whole number of seconds, at least 5")
+        return None if given is None else int(given)
+
+
+def _text(value: Any) -> str:
+    return ",".join(map(str, value)) if isinstance(value, list) else str(value)

@@ -1,0 +1,153 @@
+"""The stack that runs are repeated and varied on, and the extra vars of such runs."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from wktriage.bundle import fingerprint
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.comparability import fingerprint_of
+from wktriage.bundle.run_record import RunRecord
+from wktriage.core.errors import UsageError
+from wktriage.core.git import git_state
+from wktriage.request import code as codes
+from wktriage.request import node_settings, scenarios
+from wktriage.request.code import Code
+from wktriage.request.options import RunOptions
+from wktriage.request.request import SIMULATOR_RATE, Request, StackHost, new_bundle_id
+from wktriage.request.workload import KEYS
+from wktriage.run import planning
+from wktriage.stack import builds, drivers
+
+CONNECT_RATE = "connect_rate"
+
+
+@dataclass(frozen=True)
+class Bench:
+    """The inventory's driver and hosts, and the directory for default paths.
+
+    ``stack`` has the extra vars for the stack, which all runs share. ``say`` prints a line of
+    progress. ``node_env`` is the user's, for the settings that are not taken from a bundle.
+    """
+
+    driver: str
+    benchmark_host: bool
+    root: Path
+    hosts: tuple[StackHost, ...] = ()
+    stack: Mapping[str, Any] = field(default_factory=dict)
+    say: Callable[[str], None] = lambda _: None
+    node_env: object = None
+
+    @property
+    def runs_dir(self) -> Path:
+        """The directory of bundles."""
+        return Path.cwd() / Path(str(self.stack.get("runs_dir", self.root / "runs"))).expanduser()
+
+    def with_options(self, options: RunOptions) -> Bench:
+        """Return this bench with the user's variables for the stack and the nodes."""
+        return replace(self, stack=options.stack, node_env=options.run.get("node_env"))
+
+    def check(self, values: Mapping[str, Any]) -> Request:
+        """Return the checked request of a run. Raises UsageError."""
+        return drivers.check_request(
+            values,
+            driver=self.driver,
+            benchmark_host=self.benchmark_host,
+            root=self.root,
+            hosts=self.hosts,
+        )
+
+    def request(self, original: Bundle, inputs: Mapping[str, Any], duration: int) -> dict[str, Any]:
+        """Return the extra vars of a run with these inputs and a window of ``duration`` seconds.
+
+        ``original`` is the run that it repeats or varies. Raises UsageError if this stack
+        can't do the run.
+        """
+        values = {**self.stack, **request_of(inputs), "duration": duration}
+        if drivers.named(self.driver).applies_settings:
+            recorded = fingerprint_of(original)["inputs"].get("node_env")
+            settings = node_settings.for_run(recorded, values.pop("node_env", {}), self.node_env)
+            values |= {"node_env": settings} if settings else {}
+        profiled = fingerprint.profiled(inputs.get("profiled"))
+        if profiled == "none":
+            values["profile_seconds"] = 0
+        elif profiled in ("onset", "during"):
+            values["profile"] = profiled
+        if codes.CODE not in values:
+            values |= drivers.named(self.driver).recall(original, inputs)
+        return values
+
+    def named(self, values: Mapping[str, Any]) -> dict[str, Any]:
+        """Add a new bundle id to the extra vars. An unhealthy verdict won't fail the play."""
+        scenario = values.get("scenario") or self.check(values).scenario
+        return {**values, "fail_on": "never", "bundle_id": new_bundle_id(str(scenario))}
+
+    def predict(self, values: Mapping[str, Any], control: Mapping[str, Any]) -> dict[str, Any]:
+        """Return the fingerprint inputs that a run with these extra vars will have.
+
+        Those that are only known after a build are taken from the control. Raises UsageError.
+        """
+        request = self.check(values)
+        document = planning.run_document(request, purpose="experiment", boot_id=None)
+        hosts = [host.name for host in self.hosts] or control.get("hosts") or ["localhost"]
+        predicted = fingerprint.inputs_of(RunRecord.of(document), request.driver, hosts)
+        for name in ("image", "git_revision", "git_diff_sha256", "node_config_sha256"):
+            predicted[name] = control.get(name)
+        if request.code is not None:
+            predicted |= request.code.inputs()
+        elif request.checkout is not None:
+            state = git_state(Path(request.checkout))
+            predicted |= {"git_revision": state.revision, "git_diff_sha256": state.diff_sha256}
+        return predicted
+
+    def code(self, ref: str) -> Code:
+        """Resolve a git ref and how to build it. Raises UsageError when that isn't possible."""
+        code = codes.of(self.stack, self.runs_dir, ref)
+        if code is None:
+            raise UsageError("no git ref given")
+        return code
+
+    def build(self, ref: str) -> tuple[str, bytes]:
+        """Build a git ref; return the file name for the build's output, and the output.
+
+        Raises BuildError.
+        """
+        build = builds.build(self.code(ref), drivers.named(self.driver), self.say)
+        return f"build-{build.code.commit[:12]}.txt", build.output
+
+
+def window_of(bundle: Bundle) -> int:
+    """Return the length of a run's window in seconds. Raises UsageError if it has none."""
+    asked = (bundle.read_json("window.json") or {}).get("asked_seconds")
+    if isinstance(asked, int | float) and asked >= 1:
+        return round(asked)
+    if bundle.window is None:
+        raise UsageError(f"{bundle.bundle_id} has no measured window: record it again")
+    return round(bundle.window[1] - bundle.window[0])
+
+
+def scenario_of(inputs: Mapping[str, Any]) -> str:
+    """Return the scenario of these inputs, or ``custom`` if their workload differs from it."""
+    name = str(inputs.get("scenario"))
+    if name not in scenarios.names() or name == scenarios.CUSTOM:
+        return scenarios.CUSTOM
+    own = msgspec.structs.asdict(scenarios.load(name).workload)
+    workload = inputs.get("workload") or {}
+    same = all(str(workload.get(key)) == str(own[key]) for key in KEYS)
+    return name if same else scenarios.CUSTOM
+
+
+def request_of(inputs: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the extra vars of a run with these fingerprint inputs."""
+    name = scenario_of(inputs)
+    request = {"scenario": name, "mode": inputs.get("mode"), codes.CODE: codes.built(inputs)}
+    if name == scenarios.CUSTOM:
+        request |= {key: (inputs.get("workload") or {}).get(key) for key in KEYS}
+    request |= {"node_env": inputs.get("node_env") or None}
+    request |= {CONNECT_RATE: inputs.get(CONNECT_RATE) or SIMULATOR_RATE}
+    return {name: value for name, value in request.items() if value is not None}

@@ -1,0 +1,87 @@
+"""Repeats the run of a bundle with the request from its fingerprint, and compares both."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from wktriage.bundle.archive import opened
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.comparability import fingerprint_of
+from wktriage.core import private_files
+from wktriage.core.errors import UsageError
+from wktriage.diagnosis import verdict_files
+from wktriage.incidents.run_names import LATEST, run_path
+from wktriage.request import code as codes
+from wktriage.request.options import RECORDED, RunOptions
+from wktriage.request.workload import KEYS
+from wktriage.run import differences
+from wktriage.run.bench import Bench, window_of
+
+
+class Options(RunOptions, frozen=True):
+    """``bundle`` is the run to repeat."""
+
+    FIXED = RECORDED
+
+    bundle: str = LATEST
+
+
+def step(
+    extra_vars: Mapping[str, Any], bench: Bench, last: Mapping[str, Any], *, dry: bool
+) -> dict[str, Any]:
+    """Return the run to do, as the result of a task. With that as ``last``, compare both runs.
+
+    Raises UsageError.
+    """
+    options = Options.read(extra_vars)
+    bench = bench.with_options(options)
+    # Looked up once: after the run, "latest" is another one.
+    original = last.get("original") or str(run_path(options.bundle, bench.runs_dir))
+    with opened(Path(original)) as directory:
+        old = Bundle.open(directory)
+        if not last:
+            values = bench.named(request_of(old, bench))
+            # Show only the names of the nodes' variables, since values may be secrets.
+            chosen = {**values, "node_env": ", ".join(values.get("node_env", {})) or "none"}
+            shown = ", ".join(f"{k}={v}" for k, v in chosen.items() if k not in bench.stack)
+            say = [f"repeating {old.bundle_id}", shown]
+            return {"changed": True, "run": values, "original": original, "say": say}
+        if dry:
+            return {"changed": True}
+        new = bench.runs_dir / last["run"]["bundle_id"]
+        compared = differences.compare(old, Bundle.open(new))
+    file = verdict_files.target(new, None, bench.runs_dir) / "reproduction.json"
+    private_files.write(file, msgspec.json.format(msgspec.json.encode(compared), indent=2))
+    outcome, code, message = "agree", 0, "both runs have the same verdict and cause"
+    if compared.refused:
+        outcome, code, message = "not_compared", 4, "the runs can't be compared"
+    elif not compared.agree:
+        outcome, code, message = "differ", 3, "the runs differ in verdict or cause"
+    return {
+        "changed": True,
+        "outcome": outcome,
+        "say": [*differences.lines(compared), message],
+        "ending": {"exit_code": code, "message": message},
+    }
+
+
+def request_of(old: Bundle, bench: Bench) -> dict[str, Any]:
+    """Return the extra vars to repeat the run ``old`` on this stack.
+
+    Raises UsageError when the bundle lacks some, or when the user must give node settings.
+    """
+    inputs = dict(fingerprint_of(old)["inputs"])
+    workload = inputs.get("workload")
+    if not isinstance(workload, Mapping) or all(workload.get(key) is None for key in KEYS):
+        raise UsageError("the bundle's fingerprint does not say which workload ran")
+    if codes.built(inputs) is not None and codes.COMMAND not in bench.stack:
+        # There is no command to build the ref, so run the stack's own code, which may differ.
+        inputs["image"] = None
+    values = bench.request(old, inputs, window_of(old))
+    # The bundle may come from somebody else, so its values are checked like user input.
+    bench.check(values)
+    return values

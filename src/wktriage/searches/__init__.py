@@ -1,0 +1,21 @@
+"""One module for each question. Its ``SEARCH`` is a subclass of ``trials.search.Search``.
+
+The module's name is that of its command, and what its playbook passes to ``wk_search``.
+"""
+
+from __future__ import annotations
+
+from importlib import import_module
+from typing import Any
+
+from wktriage.core.commands import SEARCHES
+from wktriage.core.errors import UsageError
+from wktriage.trials.search import Search
+
+
+def named(name: str) -> type[Search[Any]]:
+    """Return the search with this command. Raises UsageError if there is none."""
+    if name not in SEARCHES:
+        raise UsageError(f"no search {name!r}: there are {', '.join(SEARCHES)}")
+    search: type[Search[Any]] = import_module(f"{__name__}.{name.replace('-', '_')}").SEARCH
+    return search

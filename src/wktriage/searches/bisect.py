@@ -1,0 +1,196 @@
+"""Finds the commit that introduced a change, by binary search between a good and a bad one.
+
+The good commit is compared with the bad one first, then with one in between at each step. Commits
+that don't build or stay unclear are skipped. The good commit may be newer than the bad one.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from pathlib import Path
+from statistics import fmean
+from typing import Annotated
+
+from msgspec.structs import replace
+
+from wktriage.case.document import MOVED, Answer, Comparison, comparison_series
+from wktriage.case.registration import Side, parse
+from wktriage.case.results import Effect
+from wktriage.case.store import Case, find_or_create
+from wktriage.core import git
+from wktriage.core.errors import UsageError
+from wktriage.report import case_text
+from wktriage.request.options import described
+from wktriage.stack.builds import BuildError
+from wktriage.trials import changes
+from wktriage.trials.designs import commits
+from wktriage.trials.engine import Plan
+from wktriage.trials.search import Search
+
+SKIPPED = "skipped-"
+"""Prefix of files with the output of failed builds."""
+
+
+class Options(commits.Options, frozen=True):
+    """The options of ``bisect``."""
+
+    good: Annotated[str | None, described("A revision without the problem.")] = None
+    bad: Annotated[str | None, described("A revision with the problem.")] = None
+    expect: Annotated[str | None, described("What only a good run shows: 'send_errors == 0'.")] = (
+        None
+    )
+
+
+class Bisect(Search[Options]):
+    """Find the commit that caused a problem, or solved it.
+
+    Needs --good REF, --bad REF, --stack-build-command and --wukongim-checkout DIR. Either may
+    be the older one. Commits are compared by cost per message; or, with --expect and --scenario
+    NAME, by whether their runs meet that. Commits that don't build are skipped. If it is
+    interrupted, the same command continues.
+    Exit codes: 0 found, 2 refused, 3 the bad commit is as good as the good one, 4 undecided.
+    """
+
+    OPTIONS = Options
+    PLAYBOOK = "bisect.yml"
+    SECTION = "Compare revisions"
+    EXIT_CODES = {"named": 0, "like_good": 3}
+
+    def begin(self, *, dry: bool) -> Case | None:
+        options, expect = self.options, self.options.expect
+        if options.good is None or options.bad is None:
+            raise UsageError(
+                "give a good and a bad commit: -e good=<ref> -e bad=<ref>. Add -e expect=… with a "
+                "condition that only the good one meets; without it, their cost per message is "
+                "compared"
+            )
+        good, bad = self.bench.code(options.good), self.bench.code(options.bad)
+        if expect is not None:
+            parse(expect, "expect")
+        if not _between(Path(good.repository), good.commit, bad.commit):
+            raise UsageError(
+                f"no commit between {good.ref} and {bad.ref} changes code, or neither is an "
+                "ancestor of the other"
+            )
+        subject = options.subject("bisect", good.commit, bad.commit, expect=expect)
+        what = f"made {expect} differ" if expect else "changed the cost per message"
+        question = f"Which commit between {options.good} and {options.bad} {what}?"
+        return find_or_create(options.cases, options.case, subject, question, dry=dry)
+
+    def step(self, case: Case) -> Plan | Answer:
+        """Raises BuildError when the good or the bad commit doesn't build, and UsageError when the
+        good one doesn't meet the expectation.
+        """
+        options, bench = self.options, self.bench
+        good, bad = case.document.request.commits
+        between = _between(Path(bench.code(good).repository), good, bad)
+        _check_good(case, options.expect)
+        question = commits.Question(options.run, options.expect)
+        whole = commits.step(case, (good, bad), question, options, bench)
+        if isinstance(whole, Plan):
+            return whole
+        if (outcome := whole.result.outcome) not in MOVED:
+            return replace(whole.result, outcome="like_good" if outcome == "same" else "undecided")
+        if clearest := _clearest(case, whole):
+            question = commits.Question(options.run, signals=(clearest.signal,))
+        is_bad: dict[str, bool | None] = {}
+        while not isinstance(found := _narrowed(case, between, is_bad), Answer):
+            try:
+                compared = commits.step(case, (good, found), question, options, bench)
+            except BuildError as exc:
+                if exc.commit != found:
+                    raise
+                case.keep(f"{SKIPPED}{found}.txt", exc.output)
+                continue
+            if isinstance(compared, Plan):
+                return compared
+            is_bad[found] = _like_bad(case, compared, whole)
+        answer = replace(found, details=(whole.result.why, *whole.findings))
+        method, series = case_text.method(case.document, whole), case.document.series(whole.series)
+        changes.publish(case, answer, method, series.pairs, whole.rows, bench.runs_dir)
+        return answer
+
+
+def _check_good(case: Case, expect: str | None) -> None:
+    """Refuse after the good commit's first run, if that misses the expectation."""
+    counted = case.document.series(
+        comparison_series(*case.document.request.commits, expect)
+    ).counted
+    if expect and len(counted) == 1:
+        run = counted[0].runs[0]
+        if run.failure or not run.measured:
+            case.amend(counted[0], excluded="the good commit missed the expectation")
+            raise UsageError(
+                f"refused: The good commit does not meet {expect} ({run.failure or 'unknown'}). "
+                f"Choose another commit or another expectation. Its run is {run.bundle.path}"
+            )
+
+
+def _fails(case: Case, compared: Comparison, side: Side) -> bool:
+    """Return whether most runs of a side failed."""
+    return fmean(bool(run.failure) for run in case.document.series(compared.series).of(side)) > 0.5
+
+
+def _clearest(case: Case, whole: Comparison) -> Effect | None:
+    """Return the cost in which good and bad differ most clearly; None if one of them fails."""
+    if any(_fails(case, whole, side) for side in Side):
+        return None
+    moved = (row.effect for row in whole.rows if row.decides and row.change == whole.result.outcome)
+    return max(moved, key=lambda effect: abs(effect.shift or 0.0) / effect.min_effect, default=None)
+
+
+def _like_bad(case: Case, compared: Comparison, whole: Comparison) -> bool | None:
+    """Return whether a commit fails like the bad one, or has most of its change; None: unclear."""
+    if compared.result.outcome in ("not_measured", "flaky"):
+        return None
+    fails, clearest = _fails(case, compared, Side.TREATMENT), _clearest(case, whole)
+    if clearest is None:
+        return fails == _fails(case, whole, Side.TREATMENT)
+    own = next((row.effect for row in compared.rows if row.signal == clearest.signal), None)
+    if fails or own is None or own.low is None or own.high is None or not clearest.shift:
+        return None
+    if all(own.low <= shift <= own.high for shift in (0.0, clearest.shift)):
+        return None
+    return (own.shift or 0.0) / clearest.shift > 0.5
+
+
+def _narrowed(
+    case: Case, between: Mapping[str, str], is_bad: Mapping[str, bool | None]
+) -> str | Answer:
+    """Return the commit to try next, or the answer when none is left between good and bad.
+
+    ``is_bad`` has each commit that was tried: True if it behaves like the bad one, None if unclear.
+    """
+    names = list(between)
+    skipped = [path.stem for path in (case.directory / "evidence").glob(f"{SKIPPED}*.txt")]
+    like_good = max((names.index(c) for c, bad in is_bad.items() if bad is False), default=-1)
+    like_bad = min((names.index(c) for c, bad in is_bad.items() if bad), default=len(names) - 1)
+    places = range(like_good + 1, like_bad)
+    closed = {*is_bad, *(name.removeprefix(SKIPPED) for name in skipped)}
+    if left := [place for place in places if names[place] not in closed]:
+        middle = (like_good + like_bad) / 2
+        return names[min(left, key=lambda place: abs(place - middle))]
+    suspects = [between[name] for name in names[like_good + 1 : like_bad + 1]]
+    notes = tuple(f"build failed, skipped: evidence/{name}.txt" for name in sorted(skipped))
+    if len(suspects) == 1:
+        return Answer("named", f"It was {suspects[0]}.", notes)
+    why = f"It is one of {len(suspects)} commits that can't be told apart."
+    return Answer("undecided", why, (*suspects, *notes))
+
+
+def _between(repository: Path, good: str, bad: str) -> dict[str, str]:
+    """Return the commits after the good one, up to and including the bad one.
+
+    Each is mapped to the commit to blame if it is the first bad one: itself if the good commit is
+    older, else its successor. Empty when neither is an ancestor of the other.
+    """
+    if git.is_ancestor(repository, good, bad):
+        return {commit.hash: str(commit) for commit in git.commits(repository, good, bad)}
+    if not git.is_ancestor(repository, bad, good):
+        return {}
+    newer = git.commits(repository, bad, good)
+    older = [bad, *(commit.hash for commit in newer)]
+    return dict(reversed(list(zip(older, map(str, newer), strict=False))))
+
+
+SEARCH = Bisect

@@ -1,0 +1,74 @@
+"""Tests one hypothesis of the user's, or the one that a verdict proposes."""
+
+from __future__ import annotations
+
+from wktriage.case.document import Answer, experiment_series
+from wktriage.case.store import Case
+from wktriage.core.errors import UsageError
+from wktriage.report import case_page, case_text
+from wktriage.trials.designs import experiment
+from wktriage.trials.designs.hypothesis import Options
+from wktriage.trials.engine import Plan
+from wktriage.trials.search import Search
+
+
+class Experiment(Search[Options]):
+    """Test one change: run both sides several times.
+
+    Needs --control BUNDLE with --variable, --value and --expect, or with --proposal 1; or
+    --extend CASE. If it is interrupted, the same command continues.
+    Exit codes: 0 supported, 2 refused, 3 refuted, 4 inconclusive, 5 stopped early.
+    """
+
+    OPTIONS = Options
+    PLAYBOOK = "experiment.yml"
+    SECTION = "Prove the cause, and the fix"
+    EXIT_CODES = {"supported": 0, "refuted": 3, "stopped": 5, "disturbed": 5}
+
+    _number = 0
+    """Which of its case's experiments this command is about, from 1."""
+
+    def begin(self, *, dry: bool) -> Case | None:
+        """Raises BuildError, too, for code that can't be built."""
+        if self.options.extend is not None:
+            return None if dry else self._extended(self.options.extend)
+        if dry:
+            experiment.validated(self.options, self.bench)
+            return None
+        case, self._number = experiment.register(self.options, self.bench)
+        return case
+
+    def step(self, case: Case) -> Plan | Answer:
+        found = experiment.step(case, self._current(case), self.bench)
+        return found if isinstance(found, Plan) else found.answer
+
+    def keep(self, case: Case, answer: Answer | None) -> None:
+        """Each experiment has its own outcome. The control's report gets a link to the case."""
+        if answer is not None:
+            control = case.experiments[self._current(case) - 1].registration.control
+            case_page.link(case, control.open(self.bench.runs_dir).root, self.bench.runs_dir)
+
+    def lines(self, case: Case, answer: Answer) -> list[tuple[str, str]]:
+        return case_text.experiment_lines(case, self._current(case), answer)
+
+    def _current(self, case: Case) -> int:
+        numbers = {experiment_series(n): n for n in range(1, len(case.experiments) + 1)}
+        return numbers[self.last.series] if self.last else self._number
+
+    def _extended(self, case_id: str) -> Case:
+        case = Case.load(self.options.cases, case_id)
+        self._number = number = len(case.experiments)
+        last = case.experiments[-1] if number else None
+        if last is None or last.stopped:
+            raise UsageError(f"case {case_id} has no experiment to extend")
+        if (judged := last.judged) is not None:
+            if judged.outcome != "inconclusive":
+                raise UsageError(f"experiment {number} is {judged.outcome}: register a new one")
+            pairs = self.options.repeats or judged.more_pairs
+            if pairs is None:
+                raise UsageError("add -e repeats=<pairs>: it is unknown how many more are needed")
+            case.extend(number, pairs)
+        return case
+
+
+SEARCH = Experiment

@@ -1,0 +1,387 @@
+"""Finds the cause of a failure with a run, a repeat, and then one experiment after another.
+
+If the verdict names a place in the code, that is tested first. The next step depends only on the
+trials in the case.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from typing import Annotated, Any
+
+import msgspec
+from msgspec.structs import replace
+
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.comparability import fingerprint_of
+from wktriage.bundle.redaction import HIDDEN
+from wktriage.case import store
+from wktriage.case.document import Answer, Run, Subject
+from wktriage.case.registration import REPEATS
+from wktriage.case.store import Case
+from wktriage.core.categories import ABSTAIN, HEALTHY
+from wktriage.core.durations import parse_duration
+from wktriage.core.errors import UsageError
+from wktriage.core.suggestions import did_you_mean
+from wktriage.diagnosis.proposals import Part, Proposal, parts, proposals
+from wktriage.diagnosis.text import counted
+from wktriage.diagnosis.verdict import judge
+from wktriage.report import verdict_text
+from wktriage.request import knobs
+from wktriage.request.options import RECORDED, described
+from wktriage.run.bench import Bench, window_of
+from wktriage.trials import engine, search
+from wktriage.trials.designs import experiment, hypothesis, place
+from wktriage.trials.engine import Plan
+from wktriage.trials.search import Search
+
+FIRST, REPEAT = "first", "repeat"
+"""The series of the run that is investigated, and of the same run again."""
+SETTINGS, WORKLOAD, CONFIGURATION = "settings", "workload", "configuration"
+MAY_CHANGE = (SETTINGS, WORKLOAD, CONFIGURATION)
+"""What an investigation may change, in this order. ``settings`` resets settings to defaults."""
+BUDGET = "45m"
+LEAST = 0.03
+"""Causes that the verdict finds less likely than this are not tried."""
+GOES_ON = "budget"
+"""The outcome when the time is used up: the same command continues."""
+
+
+class Options(search.Options, frozen=True):
+    """The options of ``investigate``."""
+
+    bundle: Annotated[str | None, described("The run that shows the problem.")] = None
+    function: Annotated[str | None, described("A function of a healthy run to make cheaper.")] = (
+        None
+    )
+    budget: Annotated[str, described("How long it may take.")] = BUDGET
+    may_change: Annotated[str, described("Any of settings, workload, configuration.")] = (
+        f"{SETTINGS},{WORKLOAD}"
+    )
+    seed: hypothesis.Seed = None
+
+    @property
+    def seconds(self) -> float:
+        """The budget in seconds. Raises UsageError if it is not a valid duration."""
+        seconds = parse_duration(self.budget)
+        if seconds is None or not 60 <= seconds <= 86_400:
+            raise UsageError(f"budget={self.budget}: must be a time such as 45m, from 1m to 24h")
+        return seconds
+
+    @property
+    def changes(self) -> tuple[str, ...]:
+        """What may be changed. Raises UsageError for anything else."""
+        names = [name.strip() for name in self.may_change.split(",") if name.strip()]
+        for name in names:
+            if name not in MAY_CHANGE:
+                hint = did_you_mean(name, MAY_CHANGE)
+                raise UsageError(f"may_change={name}: must be of {', '.join(MAY_CHANGE)}{hint}")
+        return tuple(name for name in MAY_CHANGE if name in names)
+
+    def stored(self) -> dict[str, Any]:
+        """Return the options to keep in a case: without its id, the budget and secrets."""
+        kept = replace(self, run=self.public_run, budget=BUDGET, case=None, cases_dir=None)
+        document: dict[str, Any] = msgspec.to_builtins(kept)
+        return document
+
+    def after(self, earlier: Mapping[str, Any]) -> Options:
+        """Return the ``earlier`` options, from :meth:`stored`, updated with these.
+
+        Raises UsageError if one that was left out as a secret is not given again.
+        """
+        now: dict[str, Any] = msgspec.to_builtins(self)
+        run = {**earlier.get("run", {}), **self.run}
+        if hidden := [name for name, value in run.items() if HIDDEN in str(value)]:
+            raise UsageError(
+                f"give {' and '.join(hidden)} again with -e: a case stores nothing that may "
+                "contain a secret"
+            )
+        return msgspec.convert({**earlier, **now, "run": run}, Options)
+
+
+class Investigate(Search[Options]):
+    """Run experiments until the cause is confirmed.
+
+    Needs --scenario NAME, --bundle BUNDLE, or --case CASE to continue one. --budget 45m limits
+    the time, --may-change settings,workload,configuration what may be changed. If it is
+    interrupted, the same command continues.
+    Exit codes: 0 cause confirmed or healthy, 2 refused, 3 nothing left to try, 4 time used up or
+    undecided.
+    """
+
+    OPTIONS = Options
+    PLAYBOOK = "investigate.yml"
+    SECTION = "Prove the cause, and the fix"
+    EXIT_CODES = {"isolated": 0, "healthy": 0, "nothing_left": 3, "refuted": 3}
+
+    def __init__(self, options: Options, *rest: Any) -> None:
+        """Continue a case with its earlier options. Raises UsageError for invalid ones."""
+        if options.case is not None:
+            options = options.after(Case.load(options.cases, options.case).document.request.asked)
+        super().__init__(options, *rest)
+        self._left = options.seconds - self.elapsed
+        self._may_change = options.changes
+
+    def begin(self, *, dry: bool) -> Case | None:
+        options = self.options
+        if options.case is not None:
+            return Case.load(options.cases, options.case)
+        if options.bundle is None and not {"scenario", "incident"} & set(options.run):
+            raise UsageError(
+                "nothing to investigate: add -e scenario=<name>, -e bundle=<failed run>, or "
+                "-e case=<id> to continue"
+            )
+        subject = Subject("investigate", asked=options.stored())
+        found = store.find(options.cases, None, subject)
+        answer = found.document.answer if found else None
+        if found is not None and (answer is None or answer.outcome in (GOES_ON, engine.DISTURBED)):
+            return found
+        question = options.function and f"Is {options.function} worth a fix?"
+        if options.bundle is None:
+            self.bench.check(options.run)
+            question = question or f"Why does {_name(options)} fail?"
+            return None if dry else Case.create(options.cases, question, subject)
+        options.refuse(RECORDED - {"duration"})
+        bundle = experiment.open_bundle(options.bundle, self.bench.runs_dir)
+        verdict = judge(bundle)
+        place.suspect(verdict, options.function)
+        if dry:
+            return None
+        title = "the first run" if verdict["category"] == HEALTHY else "the run that failed"
+        case = Case.create(options.cases, question or f"Why did {bundle.bundle_id} fail?", subject)
+        engine.adopt(case, FIRST, title, bundle, verdict)
+        return case
+
+    def step(self, case: Case) -> Plan | Answer:
+        bench = self.bench
+        first, repeat = (_run(case, series) for series in (FIRST, REPEAT))
+        if first is None:
+            return Plan.single(FIRST, f"run {_name(self.options)}", self.options.run)
+        control = _control(case, bench)
+        if control and not repeat and (in_code := self._in_code(case, control, first)):
+            return self._in_time(case, control, in_code)
+        if first.category == HEALTHY:
+            hint = "To make one of its largest functions cheaper, add -e function=<name>."
+            return Answer(
+                "healthy", "The run is healthy: there is nothing to investigate.", (hint,)
+            )
+        if control is None:
+            then = verdict_text.next_step(judge(first.bundle.open(bench.runs_dir))).change
+            return Answer("unclassified", "The run has no measured window.", (then,))
+        if repeat is None:
+            window = _longer(control, self._window(control))
+            run = bench.request(control, fingerprint_of(control)["inputs"], window)
+            title = f"the same run again, for {window} s"
+            return self._in_time(case, control, Plan.single(REPEAT, title, run))
+        if repeat.category == HEALTHY and first.category == ABSTAIN:
+            return Answer("healthy", "The repeat could be classified, and it is healthy.")
+        if repeat.category == HEALTHY:
+            return Answer(
+                "not_again",
+                "The failure did not recur when the run was repeated, so experiments can't find "
+                "its cause.",
+                ("Repeat the run until it fails again, and start from that one.",),
+            )
+        if first.category == repeat.category == ABSTAIN:
+            return Answer("unclassified", "Neither the run nor its repeat could be classified.")
+        return self._in_time(case, control, self._experiment(case, control))
+
+    def _window(self, control: Bundle) -> int:
+        return self.options.duration or window_of(control)
+
+    def _seconds(self, case: Case, control: Bundle, trials: int = 1) -> float:
+        return trials * engine.trial_seconds(case, self.bench, self._window(control))
+
+    def _in_time(self, case: Case, control: Bundle, found: Plan | Answer) -> Plan | Answer:
+        seconds = self._seconds(case, control)
+        late = isinstance(found, Plan) and seconds > self._left
+        return _late(self._left, seconds) if late else found
+
+    def _in_code(self, case: Case, control: Bundle, first: Run) -> Plan | Answer | None:
+        """Test the place in the code that the verdict names; None if other causes must be tried."""
+        if case.document.place is None:
+            verdict = judge(control)
+            if location := place.suspect(verdict, self.options.function):
+                place.register(case, control, verdict, location, self.bench)
+        if case.document.place is None:
+            return None
+        test = place.step(case, case.document.place, self.bench)
+        if isinstance(test, Plan):
+            return test
+        if test.outcome != "supported":
+            return None if first.category != HEALTHY else Answer(str(test.outcome), test.why)
+        if case.document.open_settings:
+            following = self._experiment(case, control, only=test.settings)
+            if isinstance(following, Plan) or case.document.open_settings:
+                return following
+        then = (
+            f"Write a Go test or benchmark that fails because of {test.name}.",
+            f"wktriage case eligible {case.id} says what a code change still needs.",
+        )
+        return Answer("isolated", test.why, then)
+
+    def _experiment(self, case: Case, control: Bundle, only: Collection[str] = ()) -> Plan | Answer:
+        """Continue the last experiment, or start one for the next cause: any, or ``only`` these."""
+        repeats = self.options.repeats or REPEATS
+        while number := len(case.experiments):
+            last = experiment.step(case, number, self.bench)
+            if isinstance(last, Plan):
+                return last
+            if last.outcome == "supported":
+                cause = last.registration
+                return Answer("isolated", f"The cause is {cause.variable}. {cause.statement}")
+            pairs = last.judged.more_pairs if last.judged else None
+            # Don't extend it if the user asked for too few runs to decide anything.
+            if (
+                repeats < REPEATS
+                or not pairs
+                or self._seconds(case, control, 2 * pairs) > self._left
+            ):
+                break
+            case.extend(number, pairs)
+        return self._next_cause(case, control, only, repeats)
+
+    def _next_cause(
+        self, case: Case, control: Bundle, only: Collection[str], repeats: int
+    ) -> Plan | Answer:
+        undecided = [
+            f"{counted(each.judged.more_pairs, 'more pair')} of runs would decide experiment "
+            f"{number}: wktriage experiment -e extend={case.id}"
+            for number, each in enumerate(case.experiments, 1)
+            if each.judged and each.judged.more_pairs
+        ]
+        left_out = []
+        for kind, _, found in _candidates(control):
+            variable = None if isinstance(found, Part) else found.experiment["variable"]
+            if _tried(case, found) or (only and variable not in only):
+                continue
+            change = f"{found.name} alone" if isinstance(found, Part) else _change(found)
+            if kind not in self._may_change:
+                allowed = ",".join(n for n in MAY_CHANGE if n in self._may_change or n == kind)
+                left_out.append(f"{change}, with -e may_change={allowed}" if kind else change)
+                continue
+            try:
+                if isinstance(found, Part):
+                    inputs = dict(fingerprint_of(control)["inputs"])
+                    inputs |= {"workload": found.workload, "scenario": found.scenario}
+                    run = self.bench.request(control, inputs, self._window(control))
+                    return Plan.single(_part_series(found), change, run)
+                asked = _asked(found, self.options, case, control, repeats)
+                if (needed := self._seconds(case, control, 2 * repeats)) > self._left:
+                    experiment.validated(asked, self.bench)
+                    return _late(self._left, needed)
+                changed, number = experiment.register(asked, self.bench)
+            except UsageError as exc:
+                left_out.append(f"{change}: {exc}")
+                continue
+            # The same change may have been tested already, for another hypothesis.
+            if isinstance(plan := experiment.step(changed, number, self.bench), Plan):
+                return plan
+        why = "More runs are needed to decide." if undecided else "Nothing is left to try."
+        return Answer("nothing_left", why, (*undecided, *left_out))
+
+
+def _name(options: Options) -> str:
+    return str(options.run.get("scenario") or options.run["incident"])
+
+
+def _run(case: Case, series: str) -> Run | None:
+    return next(iter(case.document.series(series).runs), None)
+
+
+def _part_series(part: Part) -> str:
+    return f"part/{part.name}"
+
+
+def _tried(case: Case, candidate: Proposal | Part) -> bool:
+    if isinstance(candidate, Part):
+        return _run(case, _part_series(candidate)) is not None
+    return any(each.registration.cause == candidate.cause for each in case.experiments)
+
+
+def _candidates(control: Bundle) -> list[tuple[str | None, float, Proposal | Part]]:
+    """Return what to try as (kind, likelihood, change), in this order.
+
+    Kinds have the order of MAY_CHANGE, followed by None, which only a person can do. Within a kind,
+    the likeliest comes first. Isolating the parts of mixed traffic precedes other workload changes.
+    """
+    found: list[tuple[str | None, float, Proposal | Part]]
+    found = [(WORKLOAD, 1.0, part) for part in parts(control)]
+    for proposal in proposals(control):
+        proposed = proposal.experiment
+        if proposal.share < LEAST:
+            continue
+        if proposed["by"] == "person":
+            found.append((None, proposal.share, proposal))
+        elif proposed["knob"] is not None and proposed["expect"] is not None:
+            kind = WORKLOAD if proposed["kind"] == "workload" else CONFIGURATION
+            kind = SETTINGS if proposed["to"] == "not set" else kind
+            found.append((kind, proposal.share, proposal))
+    order = (*MAY_CHANGE, None)
+    return sorted(found, key=lambda item: (order.index(item[0]), -item[1]))
+
+
+def _asked(
+    proposal: Proposal, options: Options, case: Case, control: Bundle, repeats: int
+) -> hypothesis.Options:
+    return hypothesis.Options(
+        run=options.run,
+        case=case.id,
+        cases_dir=options.cases_dir,
+        repeats=repeats,
+        schedule=options.schedule,
+        foreign_load=options.foreign_load,
+        seed=options.seed,
+        control=str(control.root),
+        variable=proposal.experiment["knob"],
+        value=str(proposal.experiment["to"]),
+        expect=proposal.experiment["expect"],
+        cause=proposal.cause,
+        statement=proposal.hypothesis["statement"],
+        question=case.document.question,
+    )
+
+
+def _control(case: Case, bench: Bench) -> Bundle | None:
+    """Return the control for experiments: the last failed run of the case.
+
+    If that run never started because its baseline was unhealthy, return the baseline.
+    """
+    for trial in reversed(case.document.steps):
+        run = trial.runs[0]
+        if run.category in (HEALTHY, ABSTAIN) and trial.series != FIRST:
+            continue
+        bundle = run.bundle.open(bench.runs_dir)
+        if bundle.window is not None:
+            return bundle
+        baseline = bundle.read_json("references/baseline.json") or {}
+        name = baseline.get("bundle") or baseline.get("bundle_id")
+        if isinstance(name, str) and (bench.runs_dir / name).is_dir():
+            return Bundle.open(bench.runs_dir / name)
+    return None
+
+
+def _longer(control: Bundle, window: int) -> int:
+    """Return the longer window that the verdict proposes for an unclassified run, if any."""
+    name = judge(control)["hypothesis"]["id"]
+    plan = knobs.hypotheses()[name].experiment if name in knobs.hypotheses() else None
+    longer = plan.duration if isinstance(plan, knobs.StateChange) else None
+    return longer or window
+
+
+def _change(proposal: Proposal) -> str:
+    proposed: Mapping[str, Any] = proposal.experiment
+    if proposed["by"] == "person":
+        shown = proposed["check"]
+        return f"{proposed['expected_result']} To verify, check {shown} in the next run."
+    before = "not set" if proposed["from"] is None else proposed["from"]
+    return f"{proposed['variable']}: {before} -> {proposed['to']}"
+
+
+def _late(left: float, needed: float) -> Answer:
+    minutes, needs = max(0, round(left / 60)), max(1, round(needed / 60))
+    why = f"Out of time: {minutes} min left, but the next step takes {needs} min."
+    return Answer(GOES_ON, why, ("The same command continues from here.",))
+
+
+SEARCH = Investigate

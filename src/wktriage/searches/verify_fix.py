@@ -1,0 +1,188 @@
+"""Verifies a fix: its regression test, a comparison with the base, and three scenarios."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Annotated, Any
+
+import msgspec
+from msgspec.structs import replace
+
+from wktriage.bundle.comparability import fingerprint_of
+from wktriage.case import gotest
+from wktriage.case.document import Answer, Run
+from wktriage.case.eligibility import ALWAYS, BASE_TEST, CORRECTNESS, no_failure, semantics_problem
+from wktriage.case.gotest import Result, TestRun
+from wktriage.case.registration import Side, parse
+from wktriage.case.store import Case
+from wktriage.core import categories, git
+from wktriage.core.errors import UsageError
+from wktriage.diagnosis.code.location import LEAKS
+from wktriage.diagnosis.text import join
+from wktriage.request import code as codes
+from wktriage.request.options import RECORDED, described
+from wktriage.run.bench import window_of
+from wktriage.trials.designs import commits
+from wktriage.trials.engine import Plan
+from wktriage.trials.search import Search
+
+FIX_TEST = "regression-fix.json"
+VERIFIED = "verified"
+SETTLING = 10
+"""Seconds before the users of sampled-correctness connect. If they connect at once, unchanged
+WuKongIM can lose messages at the start (incidents coldsc1 and coldsc2). That would fail any fix."""
+UNUSABLE = ("local_capacity", categories.ABSTAIN)
+"""A full host or missing evidence is no result of the fix, so the next command runs that again."""
+
+
+class Options(commits.Options, frozen=True):
+    """The options of ``verify-fix``."""
+
+    FIXED = RECORDED
+
+    fix_ref: Annotated[
+        str | None, described("The revision with the fix. Default: the working tree.")
+    ] = None
+    base: Annotated[str | None, described("The revision without it. Default: the test's.")] = None
+    expect: Annotated[
+        str | None, described("What only runs with the fix show. Default: the experiment's.")
+    ] = None
+    because: Annotated[str, described("A text that the test's failure must contain.")] = ""
+
+
+class VerifyFix(Search[Options]):
+    """Check whether a fix solves the problem of a case.
+
+    Needs --case ID, --fix-ref REF, --stack-build-command and --wukongim-checkout DIR. The
+    regression test must pass with the fix, the scenario must improve by more than noise, and it,
+    smoke-default and sampled-correctness must be healthy. If it is interrupted, the same command
+    continues.
+    Exit codes: 0 verified, 2 refused, 3 not verified.
+    """
+
+    OPTIONS = Options
+    PLAYBOOK = "verify.yml"
+    SECTION = "Prove the cause, and the fix"
+    EXIT_CODES = {VERIFIED: 0, "not_verified": 3}
+
+    def begin(self, *, dry: bool) -> Case | None:
+        if self.options.case is None:
+            raise UsageError(
+                "give a case: -e case=<id>. The fix is -e fix_ref=<ref>, or the working tree"
+            )
+        if self.options.expect is not None:
+            parse(self.options.expect, "expect")
+        case = Case.load(self.options.cases, self.options.case)
+        _, _, fix = self._refs(case)
+        if dry:
+            return None
+        for scenario in (*ALWAYS, case.verdict["scenario"]["name"]):
+            for trial in case.document.series(_series(fix, scenario)).counted:
+                if trial.runs[0].category in UNUSABLE:
+                    case.amend(trial, excluded="it can't tell whether the fix is healthy")
+        return case
+
+    def step(self, case: Case) -> Plan | Answer:
+        """It ends with the first failure. Raises BuildError for a ref that doesn't build."""
+        before, base, fix = self._refs(case)
+        if problem := self._test(case, before, base, fix):
+            return _no(problem)
+        control = case.control.open(self.bench.runs_dir)
+        inputs = {**fingerprint_of(control)["inputs"], **self.bench.code(fix).inputs()}
+        target = self.bench.request(control, inputs, window_of(control))
+        if case.experiments and (snapshot := case.experiments[0].registration.snapshot):
+            target["data_snapshot"] = snapshot.name
+        improved = self._compare(case, (base, fix), target)
+        if isinstance(improved, Plan) or improved.outcome != VERIFIED:
+            return improved
+        shared = {**self.bench.stack, codes.CODE: fix, "connect_rate": inputs.get("connect_rate")}
+        # smoke-default comes first, since it is the baseline of the others.
+        planned = {name: {**shared, "scenario": name} for name in ALWAYS}
+        planned[case.verdict["scenario"]["name"]] = target
+        planned[CORRECTNESS].setdefault("idle_seconds", SETTLING)
+        for position, (scenario, values) in enumerate(planned.items(), 1):
+            runs = case.document.series(_series(fix, scenario)).runs
+            if not runs:
+                title = f"run {scenario} on {fix[:12]} ({position} of {len(planned)} scenarios)"
+                if idle := values.get("idle_seconds"):
+                    title += f", after {idle} s without load"
+                return Plan.single(_series(fix, scenario), title, values)
+            if runs[0].category != categories.HEALTHY:
+                return _unhealthy(runs[0])
+        return replace(improved, why=f"{improved.why} {join(planned)} are healthy with the fix.")
+
+    def keep(self, case: Case, answer: Answer | None) -> None:
+        """The case keeps the answer of its investigation, too."""
+        case.save(verification=answer)
+
+    def lines(self, case: Case, answer: Answer) -> list[tuple[str, str]]:
+        return [("fix", answer.outcome.replace("_", " ")), *super().lines(case, answer)[1:]]
+
+    def _refs(self, case: Case) -> tuple[TestRun, str, str]:
+        """Return the regression test on the base, and the commits of base and fix."""
+        before = case.kept(BASE_TEST, TestRun)
+        if before is None:
+            raise UsageError(
+                f"case {case.id}: no regression test has been run on the base yet. See wktriage "
+                "case eligible --help"
+            )
+        fix = self.bench.code(self.options.fix_ref or git.WORKING_TREE).commit
+        return before, self.bench.code(self.options.base or before.commit).commit, fix
+
+    def _test(self, case: Case, before: TestRun, base: str, fix: str) -> str | None:
+        """Return why test and diff don't prove the fix; None if they do."""
+        repository = Path(self.bench.code(fix).repository)
+        after = case.kept(FIX_TEST, TestRun)
+        wanted = fix, before.command, before.limit
+        if after is None or (after.commit, after.command, after.limit) != wanted:
+            after = gotest.run(repository, fix, before.command, None, before.limit)
+            case.keep(FIX_TEST, msgspec.json.encode(after))
+        if problem := no_failure(before, self.options.because):
+            return problem
+        if after.result is not Result.PASSED:
+            return f"The regression test on {after.ref[:12]}: {after.result}."
+        if missing := sorted(set(before.tests) - set(after.tests)):
+            return f"{missing[0]} failed before, and did not run on the fix."
+        diff = git.run(repository, "diff", base, fix).stdout
+        return semantics_problem(diff.decode("utf-8", "replace"))
+
+    def _compare(
+        self, case: Case, refs: tuple[str, str], target: Mapping[str, Any]
+    ) -> Plan | Answer:
+        """Compare base and fix by what the case has shown: a cost per message, or a failure."""
+        place, expect = case.document.proven, self.options.expect
+        if place is None and expect is None:
+            if not case.experiments:
+                return _no("No experiment supports the place in the code, or says what to expect.")
+            expect = case.experiments[0].registration.expected
+        own = () if expect else ("duration", "profile", "profile_seconds")
+        run = {name: value for name, value in target.items() if name not in own}
+        compared = commits.step(case, refs, commits.Question(run, expect), self.options, self.bench)
+        if isinstance(compared, Plan):
+            return compared
+        # A leak or a rare error costs nothing in a short window: the target has to show it.
+        cause = place.location["kind"] if place and place.location["is_cause"] else None
+        free = expect is None and cause in (*LEAKS, "error", "panic")
+        if compared.result.outcome not in (("better", "same") if free else ("better",)):
+            return _no(f"The fix is no improvement. {compared.result.why}")
+        fixed = case.document.series(compared.series).of(Side.TREATMENT)
+        if bad := [run for run in fixed if run.category not in (categories.HEALTHY, *UNUSABLE)]:
+            return _unhealthy(bad[0])
+        return Answer(VERIFIED, compared.result.why, details=compared.findings)
+
+
+def _series(fix: str, scenario: str) -> str:
+    return f"scenario/{fix}/{scenario}"
+
+
+def _unhealthy(run: Run) -> Answer:
+    why = run.failure or f"{run.category.replace('_', ' ')}."
+    return _no(f"{run.bundle.bundle_id} is not healthy with the fix: {why}")
+
+
+def _no(why: str) -> Answer:
+    return Answer("not_verified", why)
+
+
+SEARCH = VerifyFix

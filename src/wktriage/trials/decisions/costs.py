@@ -1,0 +1,149 @@
+"""Decides from pairs of runs whether head is worse than base, better, or the same.
+
+Equal builds are called worse or better in at most 5 %, and a change as large as its limit is called
+the same in at most 10 %, with every look and every signal counted. ``python -m tools.error_rates``
+simulates that.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from statistics import fmean
+from typing import Final
+
+from wktriage.case.document import LATENCY, LIMITS, MOVED, WEAK, Answer, Run, SignalChange
+from wktriage.case.results import Effect, known
+from wktriage.diagnosis.text import join, show
+from wktriage.trials.decisions import ranks, scatter, sequential
+from wktriage.trials.decisions.scatter import Scatter
+from wktriage.trials.decisions.sequential import Variance
+
+Pairs = Sequence[tuple[Run, Run]]
+"""The runs of base and head."""
+
+UNCLEAR: Final = "unclear"
+
+REQUIRED = ("cost_cpu", LATENCY)
+"""Without these, the answer is never "same". Some versions of the servers lack the others."""
+
+CHANGE_ALPHA = 0.05 / len(LIMITS)
+"""Any signal can report a change, so they share the 5 % (Bonferroni)."""
+SAME_ALPHA = 0.2
+"""Two-sided, so 10 % at the end that matters. "Same" needs all signals at once, which takes no
+correction (Berger 1982)."""
+WEAK_LIMIT = 0.1
+
+FAILURES = 3
+"""Pairs in which one side must fail alone. Equal builds that fail half of the time do that in
+2 of 64 comparisons, and at any other rate less often."""
+FISHER_ALPHA = 0.002
+"""The level of each later look at a side that fails most of the time: 2 % for ten of them."""
+
+
+def variances(pairs: Pairs) -> Scatter:
+    """Return the scatter of the deciding signals, in the pairs that carried their load."""
+    logs = {name: sequential.log_ratios(_values(name, _carried(pairs))) for name in LIMITS}
+    return {name: Variance.of(each) for name, each in logs.items() if each}
+
+
+def rows(pairs: Pairs, learned: Scatter) -> tuple[SignalChange, ...]:
+    """Compare the signals that at least one side has. ``learned`` is the machine's scatter.
+
+    What a failed run costs says little, so such pairs are only shown if there are no others.
+    """
+    earlier = scatter.widened(learned, variances(pairs))
+    shown = _carried(pairs) or pairs
+    return tuple(
+        _row(name, shown, earlier.get(name, sequential.UNKNOWN))
+        for name in (*LIMITS, *WEAK)
+        if any(name in run.values for pair in shown for run in pair) or (shown and name in REQUIRED)
+    )
+
+
+def answer(pairs: Pairs, compared: Sequence[SignalChange], deciding: Collection[str]) -> Answer:
+    """Return what the pairs say so far; with the outcome ``unclear``, more of them may decide.
+
+    ``compared`` comes from :func:`rows`. Without ``deciding`` signals, only failures count.
+    """
+    if run := next((run for pair in pairs for run in pair if not run.measured), None):
+        verdict = run.category.replace("_", " ")
+        why = f"{run.bundle.bundle_id} can't be used, its verdict is {verdict}."
+        return Answer("not_measured", why, ("Mend that, and start again with a new -e case=<id>.",))
+    carried = _carried(pairs)
+    if deciding and carried:
+        by_signals = _by_signals([row for row in compared if row.signal in deciding])
+    elif len(carried) >= FAILURES:
+        by_signals = Answer("same", "Both sides meet the expectation.")
+    else:
+        by_signals = Answer(UNCLEAR, "Too few runs have finished.")
+    if len(carried) == len(pairs):
+        return by_signals
+    return by_signals if by_signals.outcome == "worse" else _by_failures(pairs) or by_signals
+
+
+def _carried(pairs: Pairs) -> Pairs:
+    return [(base, head) for base, head in pairs if not base.failure and not head.failure]
+
+
+def _values(name: str, pairs: Pairs) -> list[tuple[float | None, float | None]]:
+    return [(base.values.get(name), head.values.get(name)) for base, head in pairs]
+
+
+def _row(name: str, pairs: Pairs, earlier: Variance) -> SignalChange:
+    values, limit = _values(name, pairs), LIMITS.get(name, WEAK_LIMIT)
+    base, head = zip(*values, strict=True)
+    idle = _idle(name, [run for run, _ in pairs]), _idle(name, [run for _, run in pairs])
+    logs = sequential.log_ratios(values)
+    if not logs:
+        return SignalChange(Effect(name, base, head, True, limit), UNCLEAR, idle)
+    shift, low, high = sequential.interval(logs, SAME_ALPHA, earlier)
+    effect = Effect(name, base, head, True, limit, shift=shift, low=low, high=high, paired=True)
+    _, low, high = sequential.interval(logs, CHANGE_ALPHA, earlier)
+    if (low or 0.0) * (high or 0.0) > 0 and abs(shift) >= limit / 2:
+        worse = (shift > 0) != (name == "sent_rate")
+        return SignalChange(effect, "worse" if worse else "better", idle)
+    return SignalChange(effect, "same" if effect.change() == "same" else UNCLEAR, idle)
+
+
+def _idle(name: str, runs: Sequence[Run]) -> float | None:
+    """Return the part of a cost per message that the nodes also have without any load."""
+    per_second = known([run.idle.get(name) for run in runs])
+    rates = known([run.values.get("sent_rate") or None for run in runs])
+    return fmean(per_second) / fmean(rates) if per_second and rates else None
+
+
+def _by_signals(deciding: Sequence[SignalChange]) -> Answer:
+    """A signal that got worse outweighs those that got better."""
+    changes = {row.change for row in deciding}
+    if changes == {"same"}:
+        limits = [f"{row.title} {show(row.effect.min_effect, 'share')}" for row in deciding]
+        return Answer("same", f"Any change is smaller than this: {', '.join(limits)}.")
+    outcome: str = next((change for change in MOVED if change in changes), UNCLEAR)
+    undecided = [row.effect for row in deciding if row.change == UNCLEAR]
+    if outcome == "better" and any(e.shift is None or e.shift >= e.min_effect for e in undecided):
+        outcome = UNCLEAR  # the gain may be paid for elsewhere
+    listed = join([f"{row.title} {row.difference}" for row in deciding if row.change == outcome])
+    if outcome == UNCLEAR:
+        return Answer(outcome, f"These may or may not be noise: {listed}.")
+    return Answer(outcome, f"Head is {outcome}: {listed}.")
+
+
+def _by_failures(pairs: Pairs) -> Answer | None:
+    """Return the answer if runs failed; None if only a few whole pairs did: that is the host."""
+    base, head = ([run.failure for run in side if run.failure] for side in zip(*pairs, strict=True))
+    both = sum(bool(one.failure and other.failure) for one, other in pairs)
+    if both > max(1, len(pairs) / 2):
+        return Answer("both_fail", f"Both sides fail. Head: {head[-1]}")
+    if len(base) == len(head) == both:
+        return None
+    lead = abs(len(head) - len(base))
+    chance = ranks.fisher((len(base), len(pairs)), (len(head), len(pairs)))
+    if lead == len(pairs) >= FAILURES or chance <= FISHER_ALPHA:
+        if len(head) > len(base):
+            return Answer("worse", f"Head fails where base does not: {head[-1]}")
+        return Answer("better", f"Head passes where base fails: {base[-1]}")
+    counts = f"{len(base)} of base and {len(head)} of head"
+    why = f"Some runs failed, {counts}: {(head or base)[-1]}"
+    if len(pairs) < FAILURES or lead > len(pairs) / 2:
+        return Answer(UNCLEAR, why)
+    return Answer("flaky", why, ("Triage a failed run, and start again with a new -e case=<id>.",))

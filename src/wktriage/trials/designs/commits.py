@@ -1,0 +1,225 @@
+"""Compares two commits pair by pair, until the answer is clear.
+
+Each pair has new clusters, since windows of one cluster are not independent.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Annotated, Any
+
+from msgspec.structs import replace
+
+from wktriage.case.document import (
+    LATENCY,
+    LIMITS,
+    Answer,
+    Comparison,
+    Rules,
+    Series,
+    comparison_series,
+)
+from wktriage.case.registration import DISTURBED, Side, Variable, exclusion_rule
+from wktriage.case.store import Case
+from wktriage.core.paths import cache_dir
+from wktriage.report import case_text
+from wktriage.request import code as codes
+from wktriage.request import scenarios, workload
+from wktriage.request.options import described
+from wktriage.request.request import MAX_PROFILE_SECONDS
+from wktriage.run import baseline
+from wktriage.run.bench import Bench
+from wktriage.trials import changes, duet, engine, search
+from wktriage.trials.decisions import costs, scatter
+from wktriage.trials.engine import Plan
+
+WINDOW = {"scenario": "smoke-default", "duration": 20, "mode": "clean"}
+PROFILE_SECONDS = 5
+"""The length of the CPU profile after a window, if the sides run in turn."""
+FEWEST_PAIRS, MOST_PAIRS = 2, 12
+"""Each side has been in both places after two pairs. Twelve decide half of the comparisons on a
+machine with twice our scatter (``python -m tools.error_rates``)."""
+MOST_PROBES = 2
+IDLE_SECONDS = 4
+"""How long the clusters of the first pair are measured without load."""
+
+
+class Options(search.Options, frozen=True):
+    """The options of a search that compares commits."""
+
+    FIXED = frozenset({codes.CODE})
+
+    scatter_dir: Annotated[
+        str | None, described("Where this machine keeps its scatter. Default: in the cache.")
+    ] = None
+
+
+@dataclass(frozen=True)
+class Question:
+    """What to compare commits by. ``run`` has the extra vars that both sides share.
+
+    With ``expect``, a predicate over signals, the whole load runs, and all that counts is which
+    runs meet it. Otherwise these ``signals`` decide. No fewer than ``fewest`` pairs are run.
+    """
+
+    run: Mapping[str, Any]
+    expect: str | None = None
+    signals: Collection[str] = tuple(LIMITS)
+    fewest: int = FEWEST_PAIRS
+
+    @property
+    def values(self) -> dict[str, Any]:
+        """The extra vars with the defaults of a comparison."""
+        return dict(self.run) if self.expect else {**WINDOW, **self.run}
+
+
+def step(
+    case: Case, commits: tuple[str, str], question: Question, options: Options, bench: Bench
+) -> Plan | Comparison:
+    """Return the next trial of a comparison of base and head, or the finished comparison.
+
+    Raises BuildError, and UsageError for runs that this stack can't do.
+    """
+    current = case.compared(comparison_series(*commits, question.expect))
+    current = current or _begin(case, commits, question, options, bench)
+    most = options.repeats or max(MOST_PAIRS, question.fewest)
+    series = case.document.series(current.series)
+    if current.answer and (current.answer.outcome != costs.UNCLEAR or len(series.pairs) >= most):
+        return current
+    if len(series.runs) % 2 == 0:
+        if len(case.document.comparisons) == 1 and question.expect is None:
+            current = _probed(case, current)
+        current = _decided(case, current, question, most, options, bench)
+    return current if current.answer else _plan(case, current, question, most, options, bench)
+
+
+def _begin(
+    case: Case, commits: tuple[str, str], question: Question, options: Options, bench: Bench
+) -> Comparison:
+    values = {**question.values, codes.CODE: commits[0]}
+    request = bench.check(values)
+    together = duet.possible(options.schedule, bench, request.mode)
+    # An expectation is about the scenario's whole load, and two such clusters may not fit.
+    together &= question.expect is None or options.schedule == "together"
+    for commit in commits:
+        case.keep(*bench.build(commit))
+    share, snapshot = 1.0, None
+    if together and question.expect is None:
+        # Costs per message depend on the load, so all comparisons of a case use the same.
+        earlier = (each.share for each in case.document.comparisons if each.together)
+        share = next(earlier, min(1.0, duet.FIRST_RATE / workload.offered(request.workload)))
+    if request.mode == "accumulated":
+        snapshot = engine.snapshot(values, f"case-{case.id}"[:63], bench)
+    return case.compare(Comparison(*commits, together, share, question.expect, snapshot))
+
+
+def _probed(case: Case, current: Comparison) -> Comparison:
+    """Take the first pair as a probe: if its load doesn't fit the machine, go on with another."""
+    counted = case.document.series(current.series).counted
+    if not current.together or len(counted) != 1 or len(current.probes) >= MOST_PROBES:
+        return current
+    (probe,) = counted
+    used = [run.values.get("containers_cpu_of_host") for run in probe.runs]
+    failures = sum(run.failure is not None for run in probe.runs)
+    # If only one side fails, that is a result, and less load would hide it.
+    if probe.number in current.probes or not all(used) or failures == 1:
+        return current
+    busy = max(run.values.get("host_cpu_busy", 1.0) for run in probe.runs)
+    share = duet.fitted(current.share, sum(filter(None, used)), busy)
+    if share == current.share:
+        return current
+    if share < current.share and not failures:
+        # Costs compare as well on a full host. Latency there is queueing, which hides a wait.
+        runs = (
+            replace(run, values={k: v for k, v in run.values.items() if k != LATENCY})
+            for run in probe.runs
+        )
+        case.amend(probe, runs=tuple(runs))
+    else:
+        case.amend(probe, excluded="its load did not fit the machine")
+    return case.compare(replace(current, share=share, probes=(*current.probes, probe.number)))
+
+
+def _decided(
+    case: Case, current: Comparison, question: Question, most: int, options: Options, bench: Bench
+) -> Comparison:
+    """Look at the pairs so far. There is a comment after each, in case of an interruption."""
+    pairs = case.document.series(current.series).pairs
+    learned: scatter.Scatter = {}
+    if pairs and question.expect is None:
+        root = Path(options.scatter_dir or cache_dir() / "scatter").expanduser()
+        setup = current.together, str(question.values["duration"])
+        first, rate = pairs[0][0].bundle, pairs[-1][0].values.get("offered_rate", 0.0)
+        memory = scatter.Memory.of(root, first.open(bench.runs_dir), rate, *setup)
+        learned, own = memory.recall(), costs.variances(pairs)
+        memory.remember(own)
+        current = replace(current, learning=not scatter.is_known(learned, own))
+    rows = costs.rows(pairs, learned)
+    answer = costs.answer(pairs, rows, () if question.expect else question.signals)
+    method = case_text.method(case.document, current)
+    if len(pairs) < most and (answer.outcome == costs.UNCLEAR or len(pairs) < question.fewest):
+        current = replace(current, answer=None)
+        changes.publish(case, current.result, method, (), rows, bench.runs_dir)
+        return case.compare(current)
+    if answer.outcome == costs.UNCLEAR:
+        more = f"Add -e repeats={2 * most} to continue."
+        answer = Answer(costs.UNCLEAR, f"{answer.why} {more}")
+    rows = changes.publish(case, answer, method, pairs, rows, bench.runs_dir)
+    return case.compare(replace(current, rows=rows, answer=answer))
+
+
+def _plan(
+    case: Case, current: Comparison, question: Question, most: int, options: Options, bench: Bench
+) -> Plan:
+    series = case.document.series(current.series)
+    request = bench.check({**question.values, codes.CODE: current.base})
+    load = workload.scaled(request.workload, current.share)
+    values = {**_profiling(current, request.duration), **question.values}
+    values["duration"] = request.duration
+    if current.share < 1:
+        values |= {**load, "scenario": scenarios.CUSTOM}
+    if current.together and not series.runs and case.document.comparisons.index(current) == 0:
+        values = {"idle_seconds": IDLE_SECONDS, **values}
+    commits = {Side.CONTROL: current.base, Side.TREATMENT: current.head}
+    sides = engine.next_sides(series, together=current.together)
+    title = (
+        f"{current.base[:12]} against {current.head[:12]}: pair {len(series.pairs) + 1} at "
+        f"{workload.offered(load):.3g} messages/s"
+    )
+    if current.learning:
+        title += " (more are needed until this machine's scatter is known)"
+    least, at_most = (
+        max(1, (2 * pairs - len(series.runs)) // len(sides)) for pairs in (question.fewest, most)
+    )
+    return Plan(
+        current.series,
+        title,
+        {side: {**values, codes.CODE: commits[side]} for side in sides},
+        _rules(current, series, options),
+        left=(min(least, at_most), at_most),
+        purpose=baseline.COMPARISON,
+    )
+
+
+def _profiling(current: Comparison, duration: int) -> dict[str, Any]:
+    """Return the extra vars that say when a run is profiled."""
+    if not current.together:
+        return {"profile_seconds": PROFILE_SECONDS}
+    # Go allocates a lot to write a profile. That must come after the window's last scrape.
+    seconds = min(duration + 1, MAX_PROFILE_SECONDS)
+    return {"profile": "during", "profile_seconds": seconds}
+
+
+def _rules(current: Comparison, series: Series, options: Options) -> Rules:
+    variable = None
+    if current.base != current.head:
+        variable = Variable(codes.CODE, "code", codes.CODE, current.base, current.head)
+    rules = Rules(None, variable, current.snapshot, DISTURBED, current.expect)
+    started = (run for run in series.of(Side.CONTROL) if run.category != engine.NEVER_RAN)
+    # Side by side, each pair has its own reference, and other programs disturb both alike.
+    if current.together or (first := next(started, None)) is None:
+        return rules
+    disturbed_if = exclusion_rule(first.values.get("foreign_cpu_of_host"), options.foreign_load)
+    return replace(rules, reference=first.bundle, disturbed_if=disturbed_if)

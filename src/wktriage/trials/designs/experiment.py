@@ -1,0 +1,242 @@
+"""An experiment: registers a hypothesis, plans the runs of both sides, and evaluates them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import islice
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from wktriage.bundle import fingerprint
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.comparability import fingerprint_of, measured_mode
+from wktriage.case import store
+from wktriage.case.document import Experiment, Rules, Series, Subject, experiment_series
+from wktriage.case.registration import Registration, Side, Snapshot, effects, parse
+from wktriage.case.results import Evaluation, Outcome
+from wktriage.case.store import VERDICT, Case
+from wktriage.core.errors import UsageError
+from wktriage.core.json_files import read_object
+from wktriage.core.model import SignalSet, Tri
+from wktriage.diagnosis import signals
+from wktriage.diagnosis.verdict import judge
+from wktriage.incidents.run_names import lasting_directory, run_path
+from wktriage.report import case_text
+from wktriage.run.bench import Bench, window_of
+from wktriage.trials import changes, engine, variables
+from wktriage.trials.decisions import costs
+from wktriage.trials.decisions.evaluation import evaluate
+from wktriage.trials.designs.hypothesis import Options, registration_of
+from wktriage.trials.designs.validation import Control, refusals
+from wktriage.trials.engine import Plan
+
+MOST_EQUAL_RUNS = 24
+"""Maximum number of earlier runs read to measure the host's noise; each takes a second."""
+
+
+def open_bundle(name: str, runs_dir: Path) -> Bundle:
+    """Open the run that a user named, in a place that a case can refer to. Raises UsageError."""
+    return Bundle.open(lasting_directory(run_path(name, runs_dir)))
+
+
+def validated(options: Options, bench: Bench) -> tuple[Case | None, Registration, int]:
+    """Check an experiment without writing anything.
+
+    Returns its case, its registration, and its number if it is registered already, else 0. Raises
+    UsageError with all reasons to refuse it.
+    """
+    if options.control is None:
+        raise UsageError(
+            "no control: add -e control=<bundle>, the run to start from, or -e extend=<case> to "
+            "continue an inconclusive experiment"
+        )
+    bundle = open_bundle(options.control, bench.runs_dir)
+    control = Control(bundle, judge(bundle), signals.compute(bundle))
+    registration = registration_of(options, bench, control)
+    case = _case_of(options, registration)
+    number = _registered(case, registration, options) if case is not None else 0
+    if number:
+        return case, registration, number
+    inputs = control.fingerprint["inputs"]
+    treatment, impossible = variables.applied(inputs, registration.variable), []
+    if registration.variable.kind != "code":  # its inputs are known after the build
+        try:
+            request = bench.request(bundle, treatment, registration.duration)
+            treatment = bench.predict(request, inputs)
+        except UsageError as exc:
+            impossible = [str(exc)]
+    found = refusals(control, registration, treatment, case, bench, code_only=options.code_only)
+    reasons = [*(f"refused ({name}): {why}" for name, why in found.items()), *impossible]
+    if reasons:
+        raise UsageError("\n".join(reasons))
+    return case, registration, 0
+
+
+def register(options: Options, bench: Bench) -> tuple[Case, int]:
+    """Find or register an experiment; return its case and number.
+
+    Raises UsageError like :func:`validated`, and BuildError for code that can't be built.
+    """
+    case, registration, number = validated(options, bench)
+    if case is not None and number:
+        return case, number
+    control = registration.control.open(bench.runs_dir)
+    built = []
+    if registration.variable.kind == "code":
+        built = [bench.build(str(registration.variable.before)), bench.build(options.value)]
+    registration = replace(registration, snapshot=_snapshot(control, bench))
+    if case is None:
+        case = Case.create(options.cases, registration.question, Subject(), options.case)
+    if not case.evidence(VERDICT).is_file():
+        case.keep_verdict(judge(control))
+    for name, output in built:
+        case.keep(name, output)
+    return case, case.register(registration)
+
+
+def step(case: Case, number: int, bench: Bench) -> Plan | Experiment:
+    """Return the next trial of an experiment, or the experiment once it has ended.
+
+    Raises TamperedError for a bundle that was replaced or edited.
+    """
+    experiment, series = case.experiments[number - 1], _series(case, number)
+    if experiment.stopped or experiment.judged:
+        return experiment
+    registration, done = experiment.registration, len(series.runs)
+    looked = len(experiment.outcomes[-1].held.treatment) if experiment.outcomes else 0
+    # Ranks and counts are only tested after the planned runs, ratios within pairs after each.
+    early = registration.together and all(effects(parse(registration.expected, "")))
+    if done > 2 * looked and (why := _stop(registration, series, bench)):
+        experiment = replace(experiment, stopped=why)
+    elif done >= 2 * experiment.repeats or (early and done > 2 * max(1, looked)):
+        result = _evaluation(experiment, series, bench)
+        clear = result.outcome is not Outcome.INCONCLUSIVE
+        repeats = done // 2 if clear else experiment.repeats
+        experiment = replace(experiment, outcomes=(*experiment.outcomes, result), repeats=repeats)
+    if experiment.stopped or experiment.judged:
+        method = f"{registration.variable}, run {registration.schedule}."
+        rows = costs.rows(series.pairs, {})
+        changes.publish(case, experiment.answer, method, series.pairs, rows, bench.runs_dir)
+    case.change(number, experiment)
+    return experiment if experiment.stopped or experiment.judged else _plan(case, number, bench)
+
+
+def _series(case: Case, number: int) -> Series:
+    return case.document.series(experiment_series(number))
+
+
+def _plan(case: Case, number: int, bench: Bench) -> Plan:
+    experiment, series = case.experiments[number - 1], _series(case, number)
+    registration = experiment.registration
+    control = registration.control.unchanged(bench.runs_dir)
+    inputs = {Side.CONTROL: fingerprint_of(control)["inputs"]}
+    inputs[Side.TREATMENT] = variables.applied(inputs[Side.CONTROL], registration.variable)
+    order = registration.order(experiment.repeats)
+    sides = engine.next_sides(series, together=registration.together, order=order)
+    done, total = len(series.counted), 2 * experiment.repeats // len(sides)
+    title = f"run {done + 1} of {total}"
+    if registration.together:
+        title = f"pair {done + 1} of at most {total}"
+    lines = case_text.experiment_lines(case, number)[1:]
+    return Plan(
+        experiment_series(number),
+        title,
+        {side: bench.request(control, inputs[side], registration.duration) for side in sides},
+        Rules(
+            registration.control,
+            registration.variable,
+            registration.snapshot,
+            registration.disturbed_if,
+        ),
+        left=(1 if registration.together else total - done, total - done),
+        purpose="experiment",
+        introduction=(f"case {case.id}, experiment {number}", *(text for _, text in lines)),
+    )
+
+
+def _stop(registration: Registration, series: Series, bench: Bench) -> str | None:
+    """Return why the last trial that counts ends the experiment; None if it doesn't."""
+    for run in series.counted[-1].runs:
+        for name, text in run.stops.items():
+            if name not in registration.stops:
+                return f"Hard stop: {text}"
+        if stop_if := registration.stop_if:
+            seen = signals.compute(run.bundle.open(bench.runs_dir))
+            if parse(stop_if, "stop_if").evaluate(seen).tri is Tri.YES:
+                return f"The stop condition holds: {stop_if}"
+    return None
+
+
+def _evaluation(experiment: Experiment, series: Series, bench: Bench) -> Evaluation:
+    control, treatment = (
+        [signals.compute(run.bundle.unchanged(bench.runs_dir)) for run in series.of(side)]
+        for side in (Side.CONTROL, Side.TREATMENT)
+    )
+    most = 0 if experiment.registration.together else MOST_EQUAL_RUNS
+    return evaluate(
+        experiment.registration,
+        control,
+        treatment,
+        spent=[look.level for look in experiment.outcomes],
+        equal_runs=list(islice(_equal_runs(experiment.registration, series, bench), most)),
+    )
+
+
+def _case_of(options: Options, registration: Registration) -> Case | None:
+    """Return the case that the options name, or else the newest one with the same control."""
+    if options.case is not None:
+        return store.find(options.cases, options.case, Subject())
+    for case in store.readable(options.cases):
+        controls = [each.registration.control.manifest_sha256 for each in case.experiments]
+        if registration.control.manifest_sha256 in controls:
+            return case
+    return None
+
+
+def _registered(case: Case, asked: Registration, options: Options) -> int:
+    """Return the number of the newest experiment with the same registration, or 0."""
+    names = ("variable", "expected", "min_effect", "duration", "attribution_only", "together")
+    for number, experiment in reversed(list(enumerate(case.experiments, 1))):
+        earlier = experiment.registration
+        same = (
+            all(getattr(earlier, name) == getattr(asked, name) for name in names)
+            and earlier.control.manifest_sha256 == asked.control.manifest_sha256
+            and options.repeats in (None, earlier.repeats, experiment.repeats)
+            and options.seed in (None, earlier.seed)
+        )
+        # An experiment that stopped early is registered again.
+        if same and not experiment.stopped:
+            return number
+    return 0
+
+
+def _snapshot(control: Bundle, bench: Bench) -> Snapshot | None:
+    """Save the data that every run starts with, if the control ran on accumulated data."""
+    document = fingerprint_of(control)
+    if measured_mode(document) != "accumulated":
+        return None
+    values = bench.request(control, document["inputs"], window_of(control))
+    return engine.snapshot(values, f"after-{control.bundle_id[:16].lower()}", bench)
+
+
+def _equal_runs(registration: Registration, series: Series, bench: Bench) -> Iterator[SignalSet]:
+    """Yield the signals of other runs with the control's inputs: their differences are noise."""
+    control = fingerprint_of(registration.control.open(bench.runs_dir))
+    own = {run.bundle.bundle_id for trial in series.trials for run in trial.runs}
+    own.add(registration.control.bundle_id)
+    for path in sorted(bench.runs_dir.glob("[!.]*/fingerprint.json"), reverse=True):
+        document = read_object(path) or {}
+        inputs = document.get("inputs")
+        if path.parent.name in own or not isinstance(inputs, dict):
+            continue
+        if fingerprint.current(document)["inputs"] != control["inputs"]:
+            continue
+        bundle = Bundle.open(path.parent)
+        purpose = (bundle.manifest or {}).get("purpose")
+        length = bundle.window[1] - bundle.window[0] if bundle.window else 0.0
+        alike = abs(length - registration.duration) <= 0.1 * registration.duration
+        if alike and purpose != "lab":
+            seen = signals.compute(bundle)
+            if engine.disturbance(registration.disturbed_if, seen) is None:
+                yield seen

@@ -1,0 +1,161 @@
+"""Builds the registration of an experiment, from the user's options or the verdict's proposal."""
+
+from __future__ import annotations
+
+import secrets
+from collections.abc import Mapping
+from typing import Annotated, Any
+
+from msgspec import Meta
+
+from wktriage.case.registration import (
+    DISTURBED,
+    REPEATS,
+    BundleRef,
+    MinEffect,
+    Registration,
+    Variable,
+    exclusion_rule,
+    parse,
+)
+from wktriage.core import commands
+from wktriage.core.errors import UsageError
+from wktriage.core.times import utc_now
+from wktriage.diagnosis.document import Experiment, Hypothesis
+from wktriage.diagnosis.next_experiment import SHIPPED
+from wktriage.diagnosis.symptom import number
+from wktriage.request import code as codes
+from wktriage.request.options import RECORDED, described
+from wktriage.run.bench import Bench, window_of
+from wktriage.trials import duet, search, variables
+from wktriage.trials.designs.validation import Control
+
+MIN_EFFECT = "10%"
+OWN = "-e variable=… -e value=… -e expect=… -e min_effect=…"
+
+
+Seed = Annotated[
+    Annotated[int, Meta(ge=0, lt=2**62)] | None, described("Seed for the order of runs.")
+]
+
+
+class Options(search.Options, frozen=True):
+    """What defines an experiment; docs/experiments.md explains it."""
+
+    FIXED = RECORDED - {"duration"}
+
+    control: Annotated[str | None, described("The run to start from.")] = None
+    proposal: Annotated[
+        Annotated[int, Meta(ge=1, le=1)] | None,
+        described("1 tests what the control's report proposes."),
+    ] = None
+    variable: Annotated[str | None, described("The knob or WK_ setting to change.")] = None
+    value: Annotated[str, described("Its new value; an empty one removes the setting.")] = ""
+    expect: Annotated[str | None, described("What a good run shows: 'send_errors == 0'.")] = None
+    min_effect: Annotated[str, described("The smallest effect that matters.")] = MIN_EFFECT
+    falsified_if: Annotated[str | None, described("What would refute the hypothesis.")] = None
+    stop_if: Annotated[str | None, described("What ends the experiment early.")] = None
+    statement: Annotated[str | None, described("The hypothesis in your words.")] = None
+    question: Annotated[str | None, described("The question of the case in your words.")] = None
+    cause: Annotated[str | None, described("The name of the cause that is tested.")] = None
+    seed: Seed = None
+    extend: Annotated[str | None, described("An inconclusive case to add runs to.")] = None
+    attribution_only: Annotated[bool, described("Allow a change that weakens durability.")] = False
+    code_only: Annotated[bool, described("Change code without trying configuration first.")] = False
+
+
+def registration_of(options: Options, bench: Bench, control: Control) -> Registration:
+    """Return the registration of the requested experiment.
+
+    Raises UsageError for invalid options, and for a proposal that only a person can carry out.
+    """
+    verdict, inputs = control.verdict, control.fingerprint["inputs"]
+    proposal = verdict["next_experiment"]
+    blamed = verdict["hypothesis"]
+    expected = options.expect
+    if options.proposal is not None:
+        variable = _proposed(proposal, inputs)
+        expected = expected or str(proposal["expect"])
+    elif options.variable is None or expected is None:
+        raise UsageError(
+            f"define an experiment with {OWN}, or take the one that the verdict proposes with "
+            "-e proposal=1"
+        )
+    else:
+        value = options.value
+        if options.variable == codes.CODE:
+            value = _commit(bench, value, inputs)
+        variable = variables.variable_of(options.variable, value, inputs)
+    falsified_if = options.falsified_if or f"not ({expected})"
+    conditions = {"expected": expected, "falsified_if": falsified_if, "stop_if": options.stop_if}
+    for name, text in conditions.items():
+        if text is not None:
+            parse(text, name)
+    cause = _cause(variable, blamed, proposal)
+    statement = blamed.get("statement") if cause == blamed.get("id") else None
+    scenario = verdict["scenario"]["name"]
+    category = verdict["category"].replace("_", " ")
+    together = duet.possible(options.schedule, bench, str(inputs.get("mode"))) and (
+        options.schedule == "together"
+        or duet.has_room(control.signals, str(verdict["component"]), variable)
+    )
+    return Registration(
+        question=options.question or f"Why did {scenario} come out as {category}?",
+        statement=options.statement or statement or f"{variable.knob} causes it.",
+        cause=options.cause or cause,
+        control=BundleRef.of(control.bundle),
+        variable=variable,
+        expected=expected,
+        falsified_if=falsified_if,
+        stop_if=options.stop_if,
+        min_effect=MinEffect.parse(options.min_effect),
+        registered_at=utc_now(),
+        seed=secrets.randbits(62) if options.seed is None else options.seed,
+        duration=options.duration or window_of(control.bundle),
+        repeats=options.repeats or REPEATS,
+        # Side by side, other programs disturb both alike.
+        disturbed_if=DISTURBED
+        if together
+        else exclusion_rule(number(control.signals, "foreign_cpu_of_host"), options.foreign_load),
+        together=together,
+        stops=tuple(stop["id"] for stop in verdict["hard_stops"]),
+        attribution_only=options.attribution_only,
+    )
+
+
+def _proposed(proposal: Experiment, inputs: Mapping[str, Any]) -> Variable:
+    name, expect = proposal.get("knob"), proposal.get("expect")
+    if isinstance(name, str) and isinstance(expect, str):
+        return variables.variable_of(name, proposal.get("to"), inputs)
+    if proposal.get("kind", "none") == "none":
+        raise UsageError(f"the verdict proposes no experiment; define your own with {OWN}")
+    by_hand = proposal.get("action") or f"set {proposal.get('variable')} to {proposal.get('to')}."
+    then = f" Then run: {proposal['command']}." if proposal.get("command") else ""
+    raise UsageError(
+        f"the verdict proposes a step that only you can take: {by_hand}{then} "
+        f"To run an experiment of your own, add {OWN}"
+    )
+
+
+def _cause(variable: Variable, blamed: Hypothesis, proposal: Experiment) -> str:
+    """Return the id of the hypothesis that this variable tests, or else the knob's name."""
+    names = (variable.knob, variable.fingerprint_input.removeprefix("node_env."))
+    away = blamed.get("id") == SHIPPED and variable.after is not None
+    if blamed.get("id") and proposal.get("knob") in names and not away:
+        return str(blamed["id"])
+    return variable.knob
+
+
+def _commit(bench: Bench, ref: str, inputs: Mapping[str, Any]) -> str:
+    """Return the commit of a ref. Raises UsageError if the control was built in another way."""
+    code = bench.code(ref)
+    before = codes.built(inputs)
+    if before is not None and codes.turned(inputs, code.commit)["image"] == code.image:
+        return code.commit
+    why = "was not built from a git ref" if before is None else "was built in another way"
+    ref = commands.name(before or inputs.get("git_revision"), "REF")
+    raise UsageError(
+        f"refused: The control {why}, so more than the code would differ. Run it again on its own "
+        f"commit, and use that run as the control: add {commands.options(code=ref)} "
+        f"-e {codes.COMMAND}='…' to its command"
+    )

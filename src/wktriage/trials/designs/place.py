@@ -1,0 +1,187 @@
+"""Tests a place in the code by running the same build at a light load.
+
+On a saturated cluster, innocent code shows up in profiles, because work piles up in front of it. A
+defect costs every message, so it is still there when nothing is saturated.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from msgspec.structs import replace
+
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.comparability import fingerprint_of
+from wktriage.case.document import PLACE_SERIES, PlaceTest, Rules, Run
+from wktriage.case.registration import DISTURBED, BundleRef, Side
+from wktriage.case.results import Outcome
+from wktriage.case.store import Case
+from wktriage.core import categories
+from wktriage.core.durations import parse_rate
+from wktriage.core.errors import UsageError
+from wktriage.core.times import utc_now
+from wktriage.diagnosis import code, signals
+from wktriage.diagnosis.code.location import WAITS
+from wktriage.diagnosis.document import CodeLocation, Kind, Verdict
+from wktriage.diagnosis.proposals import proposals
+from wktriage.diagnosis.signals.hosts import BUSY
+from wktriage.diagnosis.text import join, show
+from wktriage.profiles.stacks import Frame
+from wktriage.request import workload
+from wktriage.run import baseline
+from wktriage.run.bench import Bench, window_of
+from wktriage.trials import duet, variables
+from wktriage.trials.designs.validation import other_inputs, without_baseline
+from wktriage.trials.engine import Plan
+
+RUNS, SECONDS = 2, 30
+REMAINS = 1 / 3
+"""The part of its share that a place must keep. Idle work and the usual steps of a send weigh up to
+three times as much at a light load."""
+LEAST_SHARE = 0.05
+"""A function that the user names must have this share: no comparison could verify less."""
+SHOWN_BY: Mapping[Kind, tuple[Kind, ...]] = {
+    "heap_leak": ("heap",),
+    "goroutine_leak": WAITS,
+    "error": (),
+    "panic": (),
+}
+"""A healthy run has no places of these kinds. Places of the listed kinds (or of any kind) show that
+its evidence would have had them."""
+
+
+def suspect(verdict: Verdict, function: str | None) -> CodeLocation | None:
+    """Return the place to test: the verdict's cause, or the ``function`` that the user named.
+
+    Raises UsageError if the verdict doesn't list that function, or if it has another cause.
+    """
+    places = verdict["code_locations"]
+    stops = {stop["id"]: stop["text"] for stop in verdict["hard_stops"]}
+    first = [
+        stops[name] for name in ("client_is_the_limit", "isolate_before_mixed") if name in stops
+    ]
+    cause = next((place for place in places if place["is_cause"]), None)
+    if function is None or (cause and function in cause["function"]):
+        return None if first else cause
+    if verdict["category"] != categories.HEALTHY or first:
+        raise UsageError(
+            f"function={function} is not what made this run fail. Leave it out to investigate the "
+            "failure first, or start from a healthy run"
+        )
+    large = [p for p in places if p["share"] >= LEAST_SHARE and p["kind"] != "heap"]
+    named = [place for place in large if function in place["function"]]
+    if not named:
+        listed = ", ".join(dict.fromkeys(p["function"].rpartition("/")[2] for p in large))
+        raise UsageError(f"function={function}: this run's largest are {listed or 'not known'}")
+    return max(named, key=lambda place: place["share"])
+
+
+def register(
+    case: Case, control: Bundle, verdict: Verdict, place: CodeLocation, bench: Bench
+) -> None:
+    """Write the test into the case, before its first run.
+
+    Raises UsageError if the control had no healthy baseline, or if more than the rate would differ.
+    """
+    if why := without_baseline(control):
+        raise UsageError(f"refused (baseline): {why}")
+    inputs = fingerprint_of(control)["inputs"]
+    share = min(0.5, duet.FIRST_RATE / workload.offered(inputs["workload"]))
+    rate = (parse_rate(inputs["workload"]["rate"]) or 0.0) * share
+    variable = variables.variable_of("rate", f"{rate:.3g}/s", inputs)
+    request = bench.request(control, variables.applied(inputs, variable), SECONDS)
+    treatment, checkout = bench.predict(request, inputs), bench.stack.get("wukongim_checkout")
+    if why := other_inputs(fingerprint_of(control), variable, treatment, checkout):
+        raise UsageError(f"refused (inputs): {why}")
+    case.keep_verdict(verdict)
+    case.save(
+        place=PlaceTest(
+            control=BundleRef.of(control),
+            location=place,
+            variable=variable,
+            least_share=REMAINS * place["share"],
+            settings=_governing(control, str(verdict["component"])),
+            registered_at=utc_now(),
+        )
+    )
+
+
+def _governing(control: Bundle, component: str) -> tuple[str, ...]:
+    """Return the settings that may govern a place in this component.
+
+    They differ from the shipped ones or limit something in this run, and are not known to belong to
+    another component.
+    """
+    names = []
+    for experiment in (proposal.experiment for proposal in proposals(control)):
+        if experiment["kind"] == "config":
+            knob = variables.knob_of(experiment["variable"])
+            if knob is None or not knob.components or component in knob.components:
+                names.append(experiment["variable"])
+    return tuple(dict.fromkeys(names))
+
+
+def step(case: Case, test: PlaceTest, bench: Bench) -> Plan | PlaceTest:
+    """Return the next trial of a case's test, or the test with its outcome.
+
+    Raises TamperedError for a bundle that was replaced or edited.
+    """
+    if test.outcome is not None:
+        return test
+    runs = case.document.series(PLACE_SERIES).runs
+    if len(runs) >= RUNS:
+        shares = tuple(_share(test.location, run, bench) for run in runs)
+        case.save(place=(test := _evaluated(replace(test, shares=shares))))
+        return test
+    control = test.control.unchanged(bench.runs_dir)
+    inputs = variables.applied(fingerprint_of(control)["inputs"], test.variable)
+    return Plan(
+        PLACE_SERIES,
+        f"{test.expectation} Run {len(runs) + 1} of {RUNS}",
+        {Side.TREATMENT: bench.request(control, inputs, min(SECONDS, window_of(control)))},
+        Rules(test.control, test.variable, disturbed_if=DISTURBED),
+        left=(RUNS - len(runs), RUNS - len(runs)),
+        purpose=baseline.COMPARISON,
+    )
+
+
+def _share(place: CodeLocation, run: Run, bench: Bench) -> float | None:
+    # Without free CPU, goroutines queue up whatever the load is. Only a sleep is none of that.
+    queues = place["kind"] in set(WAITS) - {"sleep", "stuck"}
+    busy = run.values.get("host_cpu_busy", 1.0) >= BUSY
+    if run.category == categories.ABSTAIN or (queues and busy):
+        return None
+    return share_of(place, run.bundle.unchanged(bench.runs_dir))
+
+
+def share_of(place: CodeLocation, bundle: Bundle) -> float | None:
+    """Return the share of a place's function in another run; None if that lacks such profiles.
+
+    Waits count alike: where nobody queues for a lock any more, its holder still takes its time.
+    """
+    found = code.find(bundle, signals.compute(bundle))
+    kinds = WAITS if place["kind"] in WAITS else (place["kind"],)
+    function = Frame(place["function"], place["file"], place["line"], own=True).declaration
+    same = [
+        other.share
+        for other in found
+        if other.kind in kinds
+        and (other.frame.declaration, other.frame.file) == (function, place["file"])
+    ]
+    shown_by = SHOWN_BY.get(place["kind"], kinds)
+    measured = any(other.kind in shown_by or not shown_by for other in found)
+    return max(same, default=0.0) if measured else None
+
+
+def _evaluated(test: PlaceTest) -> PlaceTest:
+    kept = {None if share is None else share >= test.least_share for share in test.shares}
+    shares = join([show(share, "share") for share in test.shares])
+    seen = f"Its share was {show(test.location['share'], 'share')}; at the light load, {shares}."
+    if kept == {True}:
+        why = f"{test.name} costs every message, whatever the load. {seen}"
+        return replace(test, outcome=Outcome.SUPPORTED, why=why)
+    if kept == {False}:
+        why = f"{test.name} only stands out under load, so it may be a consequence. {seen}"
+        return replace(test, outcome=Outcome.REFUTED, why=why)
+    why = f"The runs disagree on {test.name}, lack evidence, or had a full host. {seen}"
+    return replace(test, outcome=Outcome.INCONCLUSIVE, why=why)

@@ -1,0 +1,82 @@
+"""Runs both sides of a comparison at the same time (duet benchmarking, Bulej et al. 2020).
+
+Whatever the machine does then affects both alike. That only works at a load that leaves it room.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any, Literal
+
+from wktriage.case.registration import Variable
+from wktriage.core.errors import UsageError
+from wktriage.core.model import SignalSet
+from wktriage.diagnosis.signals.hosts import BUSY, FULL
+from wktriage.diagnosis.symptom import number
+from wktriage.run.bench import Bench
+from wktriage.stack import drivers
+
+Schedule = Literal["auto", "together", "in-turn"]
+
+SUFFIX, PORT_OFFSET = "-beside", 1000
+"""What the second stack adds to the project name, the data root and the ports of the first."""
+
+FIRST_RATE = 50.0
+"""Messages per second of each side in the probe: two such clusters fit on two cores."""
+
+LEAST, AIM = 0.25, 0.55
+"""Shares of the host's CPU. If both stacks use less than LEAST, most of their cost is idle work.
+Until the host is full, less load gains little: on two cores, a third less took the
+stacks from 85 to 76 %."""
+
+SHARED = frozenset({"storage_commit", "host"})
+"""Components that both stacks would compete for."""
+
+
+def beside(bench: Bench, values: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the extra vars of a run, moved to the second stack. Raises UsageError."""
+    request = bench.check(values)
+    return {
+        **values,
+        "stack_project": f"{request.project}{SUFFIX}",
+        "data_root": f"{request.data_root}{SUFFIX}",
+        "keep_stack": False,
+        "port_offset": request.port_offset + PORT_OFFSET,
+    }
+
+
+def possible(schedule: Schedule, bench: Bench, mode: str) -> bool:
+    """Return whether two runs in this mode may run together.
+
+    Raises UsageError if they can't, although the user asked for it.
+    """
+    can = mode == "clean" and drivers.named(bench.driver).runs_baselines
+    if schedule == "together" and not can:
+        raise UsageError(
+            "schedule=together needs mode=clean and a cluster that is started for the run, not a "
+            "replay or an attached one: leave schedule out"
+        )
+    return can and schedule != "in-turn"
+
+
+def has_room(control: SignalSet, component: str, variable: Variable) -> bool:
+    """Return whether two runs like the control would leave each other alone.
+
+    A treatment that helps sends all that is offered, and one on the workload may send any amount.
+    """
+    used, sent = number(control, "containers_cpu_of_host"), number(control, "achieved_rate_ratio")
+    if used is None or not sent or component in SHARED or variable.kind == "workload":
+        return False
+    return 2 * used / min(1.0, sent) <= BUSY
+
+
+def fitted(share: float, used: float, busy: float) -> float:
+    """Return the share of a workload to go on with after a probe.
+
+    ``used`` is the share of the CPU that both stacks took, ``busy`` that of all programs. Stacks
+    that others starve use little, too, so the load only grows into CPU that was free. It only
+    shrinks if the stacks themselves fill the host, with what kernel and hypervisor do for them.
+    """
+    if busy > FULL and used > BUSY * busy:
+        return share * AIM / used
+    return min(1.0, share * AIM / max(used, busy)) if used < LEAST and busy < AIM else share

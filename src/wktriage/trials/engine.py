@@ -1,0 +1,242 @@
+"""Schedules trials, checks that only the declared input differs, and records them in their case.
+
+A trial is recorded when all its runs have finished. So after an interruption, a search finds the
+same trials as before, and plans the unfinished one again.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from itertools import cycle, islice
+from typing import Any
+
+from msgspec.structs import replace
+
+from wktriage.bundle import fingerprint
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.comparability import differing, fingerprint_of, other_class
+from wktriage.bundle.readers.jsonl import number
+from wktriage.case.document import LIMITS, WEAK, Answer, Rules, Run, Series, Trial
+from wktriage.case.registration import BundleRef, Side, Snapshot, TamperedError, Variable, parse
+from wktriage.case.store import Case
+from wktriage.core.categories import ABSTAIN, HEALTHY
+from wktriage.core.errors import UsageError
+from wktriage.core.json_files import read_object
+from wktriage.core.model import SignalSet, Tri
+from wktriage.core.times import parse_time
+from wktriage.diagnosis import signals
+from wktriage.diagnosis.document import Verdict
+from wktriage.diagnosis.signals.catalogue import sources
+from wktriage.diagnosis.signals.metrics import Metrics
+from wktriage.diagnosis.text import show
+from wktriage.run.bench import Bench
+from wktriage.run.verdicts import cached_verdict
+from wktriage.stack import drivers
+from wktriage.trials import duet
+
+ATTEMPTS = 3
+"""Attempts at a trial. If all of them are disturbed, the search stops."""
+
+ALTERNATING = (Side.CONTROL, Side.TREATMENT, Side.TREATMENT, Side.CONTROL)
+"""The sides swap places in every pair, so that a place or a steady drift affects both alike."""
+
+KEPT = (
+    *LIMITS,
+    *WEAK,
+    "offered_rate",
+    "host_cpu_busy",
+    "containers_cpu_of_host",
+    "foreign_cpu_of_host",
+)
+"""The signals that a case keeps of each run."""
+
+BETWEEN_SECONDS = 8
+"""Time between two trials, for preflight, verdict and report."""
+
+OVERHEAD = 60
+"""Estimated seconds that a trial takes beyond its window, until one has finished."""
+
+NEVER_RAN = "baseline_health"
+DISTURBED = "disturbed"
+"""The outcome of any search that used up its attempts."""
+
+
+@dataclass(frozen=True)
+class Plan:
+    """The next trial of a search: the extra vars of one run, or of two that run side by side.
+
+    ``left`` is how many trials its series still needs, at least and at most. ``purpose`` tells the
+    baseline gate who chose the load. ``introduction`` is printed when the series begins.
+    """
+
+    series: str
+    title: str
+    runs: Mapping[Side, Mapping[str, Any]]
+    rules: Rules = Rules()  # noqa: RUF009 (it is frozen)
+    left: tuple[int, int] = (1, 1)
+    purpose: str = "target"
+    introduction: Sequence[str] = ()
+
+    @classmethod
+    def single(cls, series: str, title: str, run: Mapping[str, Any]) -> Plan:
+        """Return the plan of a run that is compared with no other."""
+        return cls(series, title, {Side.CONTROL: run})
+
+
+def next_sides(
+    series: Series, *, together: bool, order: Iterable[Side] = ALTERNATING
+) -> list[Side]:
+    """Return the sides of a series' next trial. An excluded trial is repeated in its place."""
+    done = len(series.runs)
+    return list(islice(cycle(order), done, done + (2 if together else 1)))
+
+
+def schedule(case: Case, plan: Plan, bench: Bench) -> tuple[Trial, list[dict[str, Any]], str]:
+    """Return the trial of a plan, the extra vars of its runs, and a line of progress.
+
+    Raises UsageError if this stack can't do a run.
+    """
+    snapshot = {"data_snapshot": plan.rules.snapshot.name} if plan.rules.snapshot else {}
+    runs = [bench.named({**values, **snapshot}) for values in plan.runs.values()]
+    runs[1:] = [duet.beside(bench, values) for values in runs[1:]]
+    trial_number = len(case.document.series(plan.series).trials) + 1
+    trial = Trial(plan.series, trial_number, plan.title, tuple(plan.runs), plan.rules)
+    if plan.left[1] == 1:
+        return trial, runs, plan.title
+    seconds = trial_seconds(case, bench, bench.check(runs[0]).duration)
+    least, most = (max(1, round(count * seconds / 60)) for count in plan.left)
+    minutes = f"about {most}" if least == most else f"{least} to {most}"
+    return trial, runs, f"{plan.title}, {minutes} min left"
+
+
+def trial_seconds(case: Case, bench: Bench, duration: int) -> float:
+    """Estimate how long a trial takes, from the case's latest run or else from its window."""
+    for name in reversed([reference.bundle_id for reference in case.bundles()]):
+        manifest = read_object(bench.runs_dir / name / "manifest.json") or {}
+        began, ended = parse_time(name.partition("-")[0]), parse_time(manifest.get("created"))
+        if began is not None and ended is not None:
+            return ended - began + BETWEEN_SECONDS
+    return duration + OVERHEAD
+
+
+def record(case: Case, trial: Trial, bundles: Sequence[Bundle], bench: Bench) -> Trial:
+    """Check the finished runs of a trial, and add it to the case.
+
+    A disturbed run excludes its whole trial. Raises TamperedError when the inputs of a run are not
+    as declared.
+    """
+    rules = trial.rules
+    runs = [_finished(bundle, cached_verdict(bundle.root), rules.expect) for bundle in bundles]
+    # A cluster that never came up is a result. It has no window, and only some of its inputs.
+    started = {
+        side: bundle
+        for side, bundle, run in zip(trial.sides, bundles, runs, strict=True)
+        if run.category != NEVER_RAN
+    }
+    reference = started.get(Side.CONTROL)
+    if rules.reference is not None:
+        reference = rules.reference.open(bench.runs_dir)
+    for side, bundle in started.items():
+        if reference is not None and rules != Rules():
+            variable = rules.variable if side is Side.TREATMENT else None
+            check_inputs(reference, bundle, variable, rules.snapshot)
+    seen = (signals.compute(bundle) for bundle in started.values() if rules.disturbed_if)
+    why = next(filter(None, (disturbance(rules.disturbed_if, each) for each in seen)), None)
+    trial = replace(trial, runs=tuple(runs), excluded=why, disturbed=why is not None)
+    case.save(trials=(*case.document.trials, trial))
+    return trial
+
+
+def adopt(case: Case, series: str, title: str, bundle: Bundle, verdict: Verdict) -> None:
+    """Add a run from before the case as the first trial of a series. Raises UsageError."""
+    trial = Trial(series, 1, title, (Side.CONTROL,), runs=(_finished(bundle, verdict),))
+    case.save(trials=(*case.document.trials, trial))
+
+
+def too_disturbed(case: Case, trial: Trial) -> Answer | None:
+    """Return the answer if this trial used up its attempts. The next command gets as many again."""
+    if not trial.disturbed or case.document.series(trial.series).disturbed_in_a_row % ATTEMPTS:
+        return None
+    return Answer(
+        DISTURBED,
+        f"A run was disturbed {ATTEMPTS} times in a row. Last time: {trial.excluded}.",
+        ("Find out what else uses the machine. The same command continues from here.",),
+    )
+
+
+def _finished(bundle: Bundle, verdict: Verdict, expect: str | None = None) -> Run:
+    shown = {name: signal["value"] for name, signal in verdict["signals"].items()}
+    category = verdict["category"]
+    # Neither of these tells about the servers.
+    measured = category not in (ABSTAIN, "client_bottleneck")
+    # A build that drops deliveries is cheap. Latency on a full host is only compared.
+    failed = shown.get("run_failed") or category not in (HEALTHY, "local_capacity")
+    failure = verdict["headline"] if measured and failed else None
+    values = {name: number(shown.get(name)) for name in KEPT} if measured else {}
+    if expect is not None and category != ABSTAIN:
+        result = parse(expect, "expect").evaluate(signals.compute(bundle))
+        seen = ", ".join(f"{leaf.signal} was {show(leaf.value)}" for leaf in result.leaves)
+        measured, failure = result.tri is not Tri.UNKNOWN, seen if result.tri is Tri.NO else None
+    counters = (name for name in LIMITS if name.startswith("cost_"))
+    idle = {name: Metrics.of(bundle).idle_rate(sources()[name].family) for name in counters}
+    return Run(
+        BundleRef.of(bundle),
+        category,
+        failure=failure,
+        measured=measured,
+        values={name: value for name, value in values.items() if value is not None},
+        idle={name: rate for name, rate in idle.items() if rate},
+        stops={stop["id"]: stop["text"] for stop in verdict["hard_stops"]},
+    )
+
+
+def check_inputs(
+    reference: Bundle, run: Bundle, variable: Variable | None, snapshot: Snapshot | None = None
+) -> None:
+    """Raise TamperedError unless a run differs from the reference in this variable alone."""
+    then, now = fingerprint_of(reference), fingerprint_of(run)
+    paths = fingerprint.compare(then, now)
+    if fingerprint.same_binaries(then, now) is False:
+        paths.append("binaries")
+    wrong = {*differing(paths, then["inputs"], now["inputs"]), *other_class(then, now)}
+    if variable is not None:
+        wrong ^= {variable.fingerprint_input}
+        commits = then["inputs"].get("git_revision"), now["inputs"].get("git_revision")
+        if variable.kind == "code" and commits != (variable.before, variable.after):
+            wrong.add("the commit")
+    begun = (now.get("observed") or {}).get("data_snapshot") or {}
+    if snapshot is not None and begun.get("sha256") != snapshot.sha256:
+        wrong.add(f"the data at its start (snapshot {snapshot.name})")
+    if wrong:
+        raise TamperedError(
+            f"{run.bundle_id} can't be compared with {reference.bundle_id}: "
+            f"{', '.join(sorted(wrong))} is not as planned. Restore the stack as it was for that "
+            "run, and run the same command again"
+        )
+
+
+def disturbance(disturbed_if: Iterable[str], run: SignalSet) -> str | None:
+    """Return the first of these conditions that holds in a run, with its value; None if none."""
+    for text in disturbed_if:
+        result = parse(text, "exclusion rule").evaluate(run)
+        if result.tri is Tri.YES:
+            return f"disturbed: {text} (it was {result.leaves[0].value})"
+    return None
+
+
+def snapshot(values: Mapping[str, Any], name: str, bench: Bench) -> Snapshot:
+    """Save the stack's data, so that every run of a series on old data can start with the same.
+
+    ``values`` are the extra vars of such a run; a snapshot that they name is used as it is. Raises
+    UsageError if the stack can't keep one.
+    """
+    driver, values = drivers.named(bench.driver), dict(values)
+    if not driver.keeps_snapshots:
+        raise UsageError(
+            "refused: These runs need accumulated data, and this stack can't restore it before "
+            "each of them. Use a stack that supports snapshots, or clean runs."
+        )
+    name = str(values.pop("data_snapshot", None) or name)
+    kept = driver.snapshot(bench.check(values), name)
+    return Snapshot(str(kept["name"]), str(kept["sha256"]), int(kept["bytes"]))

@@ -1,0 +1,109 @@
+"""A search: its options, and a function from the trials so far to the next one or the answer."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Annotated, Any, ClassVar, Generic, Literal, TypeVar
+
+import msgspec
+from msgspec import Meta
+
+from wktriage.bundle.redaction import HIDDEN, Redactor
+from wktriage.case.document import Answer, Subject, Trial
+from wktriage.case.registration import FOREIGN_LOAD
+from wktriage.case.store import Case
+from wktriage.core.paths import work_dir
+from wktriage.report import case_text
+from wktriage.request import code as codes
+from wktriage.request.options import LOAD, RunOptions, described
+from wktriage.run.bench import Bench
+from wktriage.trials.duet import Schedule
+from wktriage.trials.engine import Plan
+
+Section = Literal["Prove the cause, and the fix", "Compare revisions"]
+
+
+class Options(RunOptions, frozen=True):
+    """The options of every search."""
+
+    case: Annotated[str | None, described("The case to continue.")] = None
+    cases_dir: Annotated[str | None, described("The directory of cases. Default: cases/.")] = None
+    repeats: Annotated[
+        Annotated[int, Meta(ge=1, le=100)] | None, described("Runs on each side.")
+    ] = None
+    schedule: Annotated[Schedule, described("Whether both sides run at the same time.")] = "auto"
+    foreign_load: Annotated[
+        float,
+        Meta(gt=0, lt=1),
+        described("Share of the CPU that other programs may use during a run in turn."),
+    ] = FOREIGN_LOAD
+
+    @property
+    def cases(self) -> Path:
+        """The directory of cases."""
+        return Path.cwd() / Path(self.cases_dir or work_dir() / "cases").expanduser()
+
+    @property
+    def public_run(self) -> dict[str, Any]:
+        """The extra vars of a run as a case may store them: without secrets."""
+        run = dict(self.run)
+        if codes.COMMAND in run:
+            run[codes.COMMAND] = f"{HIDDEN}-{codes.digest(str(run[codes.COMMAND]))}"
+        if "node_env" in run:
+            run["node_env"] = Redactor().settings(run["node_env"])
+        return run
+
+    def subject(self, search: str, base: str = "", head: str = "", **more: Any) -> Subject:
+        """Return what identifies a search over these commits, without secrets."""
+        run = {name: value for name, value in self.public_run.items() if name in LOAD}
+        build = codes.digest(str(self.run[codes.COMMAND]))
+        subject = Subject(search, (base, head), build, self.schedule, run=run)
+        return msgspec.structs.replace(subject, **more)
+
+
+OptionsT = TypeVar("OptionsT", bound=Options)
+
+
+class Search(ABC, Generic[OptionsT]):
+    """One question. The docstring of a subclass is the help of its command.
+
+    A new object is made for every step, so all that it knows of earlier steps is in the case, but
+    for ``last``, the trial that has just finished, and the ``elapsed`` seconds of this command.
+    """
+
+    OPTIONS: type[OptionsT]
+    PLAYBOOK: ClassVar[str]
+    SECTION: ClassVar[Section]
+    """Its heading in ``wktriage --help``."""
+    EXIT_CODES: ClassVar[Mapping[str, int]]
+    """By outcome. Any other is inconclusive (4)."""
+
+    def __init__(
+        self, options: OptionsT, bench: Bench, last: Trial | None = None, elapsed: float = 0.0
+    ) -> None:
+        """Give the bench the user's variables for the stack."""
+        self.options = options
+        self.bench = bench.with_options(options)
+        self.last = last
+        self.elapsed = elapsed
+
+    @abstractmethod
+    def begin(self, *, dry: bool) -> Case | None:
+        """Check the options, and find or create the case; ``dry`` writes nothing.
+
+        Raises UsageError.
+        """
+
+    @abstractmethod
+    def step(self, case: Case) -> Plan | Answer:
+        """Return the next trial, or the answer."""
+
+    def keep(self, case: Case, answer: Answer | None) -> None:
+        """Write the answer into the case; None while trials are due."""
+        case.save(answer=answer)
+
+    def lines(self, case: Case, answer: Answer) -> list[tuple[str, str]]:
+        """Return the result for the terminal, as pairs of label and text."""
+        return case_text.answer_lines(case, answer)

@@ -1,0 +1,111 @@
+"""Finds the variables of experiments by name, checks their values, and applies them to requests."""
+
+from __future__ import annotations
+
+import copy
+import re
+from collections.abc import Mapping
+from typing import Any
+
+from wktriage.bundle.redaction import HIDDEN, redact_text
+from wktriage.case.registration import Setting, Variable
+from wktriage.core.durations import parse_duration, parse_rate
+from wktriage.core.errors import UsageError
+from wktriage.core.suggestions import did_you_mean
+from wktriage.request import code as codes
+from wktriage.request import knobs
+from wktriage.request.request import NODE_ENV
+from wktriage.run.bench import CONNECT_RATE, scenario_of
+
+_SHIPPED = frozenset({"", "not set", "shipped", "default", "none", "unset"})
+"""Values that remove a node setting, so that its default applies."""
+
+
+def variable_of(name: str, value: Any, inputs: Mapping[str, Any]) -> Variable:
+    """Return the change of ``name`` from its value in the control's ``inputs`` to ``value``.
+
+    ``name`` is a knob or an environment variable of the nodes; the value of ``code`` is a commit.
+    Raises UsageError for an unknown name, a value out of range, and one that changes nothing.
+    """
+    knob = knob_of(name)
+    text = str(value).strip()
+    after: Setting = text
+    if knob is None and name == CONNECT_RATE:
+        after = _whole(name, text, 1, 100_000)
+        variable = Variable(name, "stack", name, inputs.get(name), after)
+    elif (knob is not None and knob.kind == "config") or (
+        knob is None and NODE_ENV.match(name) and not name.startswith(("WK_SIM_", "WK_BENCH_"))
+    ):
+        env = knob.env if knob is not None else name
+        if text.lower() in _SHIPPED:
+            after = None
+        elif knob is not None:
+            after = _checked(knob, text)
+        elif HIDDEN in redact_text(f"{env}={text}"):
+            raise UsageError(
+                f"the value of {env} contains a secret, and a case shows the value of its "
+                "variable: choose another value or variable"
+            )
+        before = (inputs.get("node_env") or {}).get(env)
+        variable = Variable(knob.name if knob else name, "config", f"node_env.{env}", before, after)
+    elif knob is None:
+        raise UsageError(
+            f"unknown variable {name!r}: must be a knob or a node setting (WK_…, GOMEMLIMIT, …)"
+            f"{did_you_mean(name, [*knobs.load(), CONNECT_RATE])}"
+        )
+    elif knob.kind == "code":
+        variable = Variable(knob.name, "code", "code", codes.built(inputs), text)
+    else:
+        checked = _checked(knob, text)
+        after = int(checked) if knob.type == "integer" else checked
+        before = (inputs.get("workload") or {}).get(knob.name)
+        variable = Variable(knob.name, "workload", f"workload.{knob.name}", before, after)
+    if variable.before == variable.after:
+        raise UsageError(f"{variable}: the control has that value already; choose another one")
+    return variable
+
+
+def knob_of(name: str) -> knobs.Knob | None:
+    """Return a knob by its name or by its variable in the nodes' environment."""
+    known = knobs.load()
+    return known.get(name) or next((knob for knob in known.values() if knob.env == name), None)
+
+
+def applied(inputs: Mapping[str, Any], variable: Variable) -> dict[str, Any]:
+    """Return a copy of the fingerprint inputs with the variable changed."""
+    changed: dict[str, Any] = copy.deepcopy(dict(inputs))
+    if variable.kind == "code":
+        return changed | codes.turned(changed, str(variable.after))
+    *parents, name = variable.fingerprint_input.split(".")
+    place = changed
+    for parent in parents:
+        place[parent] = place = dict(place.get(parent) or {})
+    place[name] = str(variable.after) if variable.kind == "config" else variable.after
+    if variable.after is None:
+        del place[name]
+    changed["scenario"] = scenario_of(changed)
+    return changed
+
+
+def _checked(knob: knobs.Knob, text: str) -> str:
+    if knob.type == "boolean":
+        return text.lower()
+    allowed = [str(value) for value in knob.allowed]
+    if allowed and text not in allowed:
+        raise UsageError(f"{knob.name}={text}: must be one of {', '.join(allowed)}")
+    low, high = knob.minimum, knob.maximum
+    if knob.type == "integer":
+        return str(_whole(knob.name, text, int(low or 0), int(high or 2**31)))
+    if knob.type in ("rate", "duration"):
+        number = parse_rate(text) if knob.type == "rate" else parse_duration(text)
+        if number is None or number < (low or 0) or (high is not None and number > high):
+            example = "0.25/s" if knob.type == "rate" else "500us, 1ms or 10s"
+            limits = f", from {low or 0:g}" + (f" to {high:g}" if high is not None else "")
+            raise UsageError(f"{knob.name}={text}: must be a {knob.type} such as {example}{limits}")
+    return text
+
+
+def _whole(name: str, text: str, low: int, high: int) -> int:
+    if not re.fullmatch(r"-?\d{1,12}", text) or not low <= int(text) <= high:
+        raise UsageError(f"{name}={text}: must be a whole number from {low} to {high}")
+    return int(text)

@@ -1,0 +1,249 @@
+"""From a failure or a line of code to its verified fix."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import pytest
+from tests.support.experimentlab import Lab, StandIn
+from tests.support.experimentlab import lab as lab
+from tests.support.repositories import commit
+from tests.support.searchfakes import (
+    COSTS,
+    USERS,
+    Repository,
+    proposal,
+)
+from tests.support.searchfakes import proposals as proposals
+from tests.support.searchfakes import repository as repository
+
+from wktriage.case import eligibility, gotest
+from wktriage.case.gotest import Result, TestRun
+from wktriage.core.errors import UsageError
+from wktriage.core.model import Citation
+from wktriage.diagnosis.proposals import Proposal
+from wktriage.report import finding
+from wktriage.stack.builds import BuildError
+from wktriage.trials.designs import place
+
+
+@pytest.fixture
+def fixed(lab: Lab, repository: Repository, monkeypatch: pytest.MonkeyPatch) -> dict[str, Any]:
+    """A case with an experiment and a failing test on the base; its fix is the last commit."""
+    lab.shows = lambda run: {"achieved_rate_ratio": 0.5}
+    lab.control()
+    lab.play("experiment", control="control", proposal="1")
+
+    def run(checkout: Path, ref: str, command: str, *_: Any) -> TestRun:
+        result = Result.PASSED if ref == repository.commits[-1] else Result.FAILED
+        return TestRun(command, ref, ref, result, ("x.T",), "queue holds 9, wanted 8\n")
+
+    monkeypatch.setattr(gotest, "run", run)
+    test = {"regression_test": "go test . -run T", "wukongim_checkout": str(repository.directory)}
+    eligibility.eligible(lab.case(), {**test, "base": repository.commits[0]})
+    lab.shows = lambda run: {
+        "achieved_rate_ratio": 0.5 if run.get("code") == repository.commits[0] else 0.97
+    }
+    return repository.asked(case=lab.case().document.id, fix_ref="main")
+
+
+def test_a_fix_is_verified_by_test_comparison_and_scenarios(
+    lab: Lab, fixed: dict[str, Any]
+) -> None:
+    before = len(lab.ran)
+    assert lab.play("verify-fix", most=4, **fixed)["run"]
+    ended = lab.play("verify-fix", **fixed)
+    assert (ended["outcome"], ended["ending"]["exit_code"]) == ("verified", 0)
+    assert [run["scenario"] for run in lab.ran[-3:]] == [*eligibility.ALWAYS, "custom"]
+    assert lab.ran[-2]["idle_seconds"] > 0
+    assert len(lab.ran) - before == 6 + 3 + 1
+
+
+def test_a_fix_that_changes_nothing_or_weakens_the_cluster_is_not_verified(
+    lab: Lab, fixed: dict[str, Any], repository: Repository
+) -> None:
+    lab.shows = lambda run: {"achieved_rate_ratio": 0.5 + len(lab.ran) / 10_000}
+    ended = lab.play("verify-fix", **fixed)
+    assert (ended["outcome"], ended["ending"]["exit_code"]) == ("not_verified", 3)
+    assert lab.case().document.comparisons[0].result.outcome == "both_fail"
+    shortcut = commit(repository.directory, "shortcut", code_go="if len(nodes) == 1 { return }\n")
+    repository.commits.append(shortcut)
+    assert "local-only branch" in lab.play("verify-fix", **fixed)["ending"]["message"]
+
+
+@pytest.mark.parametrize(
+    ("scenario", "shows"),
+    [
+        ("custom", {"send_errors": None}),
+        ("custom", {"send_errors": 1}),
+        ("custom", {"category": "server_hot_path"}),
+        ("smoke-default", {"category": "send_path"}),
+        ("sampled-correctness", {"category": "insufficient_evidence"}),
+    ],
+)
+def test_a_faster_fix_is_not_verified_unless_it_is_known_to_be_healthy(
+    lab: Lab, fixed: dict[str, Any], repository: Repository, scenario: str, shows: dict[str, Any]
+) -> None:
+    usual, affected = lab.shows, (scenario, repository.commits[-1])
+    lab.shows = lambda run: (
+        usual(run) | (shows if (run["scenario"], run["code"]) == affected else {})
+    )
+    assert lab.play("verify-fix", **fixed)["outcome"] == "not_verified"
+    measured = shows.get("send_errors", 0) is not None
+    assert (lab.case().document.comparisons[0].result.outcome == "better") is measured
+
+
+def test_only_a_scenario_without_a_result_is_run_again(lab: Lab, fixed: dict[str, Any]) -> None:
+    usual = lab.shows
+    full = {"category": "local_capacity"}
+    lab.shows = lambda run: usual(run) | (full if run["scenario"] == "sampled-correctness" else {})
+    assert lab.play("verify-fix", **fixed)["outcome"] == "not_verified"
+    lab.shows, before = usual, len(lab.ran)
+    assert lab.play("verify-fix", **fixed)["outcome"] == "verified"
+    assert [run["scenario"] for run in lab.ran[before:]] == ["sampled-correctness", "custom"]
+
+
+def test_a_fix_that_fails_its_test_or_its_build_is_not_run(
+    lab: Lab, fixed: dict[str, Any], repository: Repository
+) -> None:
+    assert (
+        lab.step("verify-fix", {}, **{**fixed, "fix_ref": "commit3"})["outcome"] == "not_verified"
+    )
+    lab.monkeypatch.setattr(StandIn, "unbuildable", (repository.commits[-1],))
+    with pytest.raises(BuildError):
+        lab.step("verify-fix", {}, **fixed)
+    other = TestRun("", "", "", Result.PASSED, ("x.Another",), "")
+    lab.monkeypatch.setattr(gotest, "run", lambda *_: other)
+    assert (
+        lab.step("verify-fix", {}, **{**fixed, "fix_ref": "commit4"})["outcome"] == "not_verified"
+    )
+
+
+# -- from a line of code to its fix ---------------------------------------------------------------
+
+PLACE = {
+    "kind": "lock",
+    "function": "example.org/message.(*App).send",
+    "file": "message/send.go",
+    "line": 488,
+    "share": 0.9,
+    "per_message": 2.1,
+    "nodes": [],
+    "callers": [],
+    "error": None,
+    "is_cause": True,
+    "text": "Sends wait for a lock.",
+    "citations": [Citation("pprof/node1-goroutine.txt", "0" * 64).as_dict()],
+}
+
+
+@pytest.fixture
+def eligible(lab: Lab, repository: Repository, proposals: list[Proposal]) -> Callable[..., bool]:
+    """Investigates a run whose verdict names a line; returns whether code may be changed then."""
+    proposals.clear()
+    lab.verdict |= {
+        "category": "server_hot_path",
+        "component": "gateway",
+        "code_locations": [PLACE],
+    }
+    lab.monkeypatch.setattr(place, "proposals", lambda control: proposals)
+
+    def run(checkout: Path, ref: str, command: str, *_: Any) -> TestRun:
+        result = Result.FAILED if ref == repository.commits[0] else Result.PASSED
+        return TestRun(command, ref, ref, result, ("x.T",), "took 2 s\n")
+
+    def investigated(
+        shares: Any = (0.4, 0.5), busy: float = 0.5, control: Any = (), **asked: Any
+    ) -> bool:
+        seen = iter(shares)
+        lab.monkeypatch.setattr(place, "share_of", lambda *_: next(seen))
+        lab.shows = lambda run: {"achieved_rate_ratio": 0.5, "host_cpu_busy": busy}
+        lab.control(**dict(control))
+        lab.play("investigate", bundle="control", **asked)
+        test = {"regression_test": "go test . -run T", "wukongim_checkout": "."}
+        test |= {"base": repository.commits[0], "semantics": "Only a lock is taken out."}
+        return all(condition.met for condition in eligibility.eligible(lab.case(), test))
+
+    lab.monkeypatch.setattr(gotest, "run", run)
+    return investigated
+
+
+@pytest.mark.parametrize(
+    ("shares", "busy", "outcome"),
+    [
+        ((0.4, 0.5), 0.5, "supported"),
+        ((0.1, 0.0), 0.5, "refuted"),
+        ((0.4, 0.1), 0.5, "inconclusive"),
+        ((0.4, None), 0.5, "inconclusive"),
+        ((0.4, 0.5), 1.0, "inconclusive"),
+    ],
+)
+def test_a_line_that_stays_at_a_place_may_be_changed(
+    lab: Lab, eligible: Callable[..., bool], shares: Any, busy: float, outcome: str
+) -> None:
+    assert eligible(shares, busy) is (outcome == "supported")
+    assert lab.case().document.place.outcome == outcome
+    assert [run["rate"] for run in lab.ran[:2]] == ["0.1/s"] * 2
+    assert (len(lab.ran) == 2) is (outcome == "supported")
+
+
+@pytest.mark.parametrize(
+    ("setting", "may_change", "allowed", "experiments"),
+    [
+        ("WK_GATEWAY_RUNTIME_ASYNC_SEND_WORKERS", "workload", False, 0),
+        ("WK_GATEWAY_RUNTIME_ASYNC_SEND_WORKERS", "workload,configuration", True, 1),
+        ("WK_CLUSTER_CHANNEL_RPC_WORKERS", "workload,configuration", True, 0),
+    ],
+)
+def test_only_a_setting_that_governs_the_line_is_ruled_out_first(
+    lab: Lab,
+    eligible: Callable[..., bool],
+    proposals: list[Proposal],
+    setting: str,
+    may_change: str,
+    allowed: bool,
+    experiments: int,
+) -> None:
+    proposals += [USERS, proposal(setting, 0.1, "config", to=512)]
+    assert (eligible(may_change=may_change), len(lab.case().experiments)) == (allowed, experiments)
+
+
+def test_a_line_is_not_tested_on_another_stack(lab: Lab, eligible: Callable[..., bool]) -> None:
+    lab.inputs["hosts"] = ["elsewhere"]
+    with pytest.raises(UsageError, match="hosts"):
+        eligible()
+    assert lab.ran == []
+
+
+@pytest.mark.parametrize("stop", ["client_is_the_limit", "isolate_before_mixed"])
+def test_a_line_does_not_get_past_a_hard_stop(stop: str) -> None:
+    verdict = {"code_locations": [PLACE], "hard_stops": [], "category": "server_hot_path"}
+    assert place.suspect(verdict, None) == PLACE
+    assert place.suspect({**verdict, "hard_stops": [{"id": stop, "text": "No."}]}, "send") is None
+    with pytest.raises(UsageError, match="function"):
+        place.suspect({**verdict, "code_locations": [{**PLACE, "is_cause": False}]}, "send")
+
+
+@pytest.mark.parametrize(
+    ("factor", "unhealthy", "outcome"),
+    [(0.8, None, "verified"), (1.0, None, "not_verified"), (0.8, "custom", "not_verified")],
+)
+def test_a_function_of_a_healthy_run_is_made_cheaper_and_recorded(
+    lab: Lab,
+    repository: Repository,
+    eligible: Callable[..., bool],
+    factor: float,
+    unhealthy: str | None,
+    outcome: str,
+) -> None:
+    assert eligible(control={"achieved_rate_ratio": 1.0}, function="send")
+    (repository.directory / "code.go").write_text("package x // fixed\n")
+    lab.shows = lambda run: {
+        **dict.fromkeys(COSTS, 1.0),
+        "cost_allocated": 1.0 if run["code"] in repository.commits else factor,
+        "achieved_rate_ratio": 0.5 if (run["scenario"], run["users"]) == (unhealthy, 1000) else 1.0,
+    }
+    assert lab.play("verify-fix", **repository.asked(case=lab.case().id))["outcome"] == outcome
+    assert "send.go:488" in finding.section_of(lab.case())
