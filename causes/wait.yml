@@ -99,7 +99,7 @@ causes:
     # From 80 % on, work waits longer for one of two CPUs than it runs (M/M/2). Storing an append takes 4 to 17 ms on a
     # host with free CPU: if it takes longer although the disk is fast, it waits for a CPU.
     when: >-
-      host_cpu_busy >= 0.9 or containers_cpu_of_host >= 0.85
+      host_cpu_busy >= 0.9 or containers_cpu_of_host >= 0.8
       or (host_cpu_busy >= 0.8 and store_task_mean >= 0.03)
       or (not known(host_cpu_busy) and push_rpc_latency_mean >= 0.04 and storage_commit_mean >= 0.01)
     category: {failed_sends: local_capacity, failed_receives: local_capacity, capacity: local_capacity}

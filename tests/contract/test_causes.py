@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shutil
 from pathlib import Path
 
@@ -11,7 +12,9 @@ from tests.support.signalfakes import diagnose, element, run
 from wktriage.bundle.redaction import redact_text
 from wktriage.core.categories import SERVERS
 from wktriage.core.errors import UsageError
+from wktriage.core.paths import PROJECT
 from wktriage.diagnosis import causes, next_experiment
+from wktriage.diagnosis.signals.hosts import BUSY, FULL
 
 HALF = {"achieved_rate_ratio": 0.5, "worst_achieved_rate_ratio": 0.5}
 SLOW = {"send_server_latency_mean": 0.6, "send_server_latency_p99": 2.0, "sends_slow_share": 0.7}
@@ -62,3 +65,10 @@ def test_redaction_leaves_the_advice_for_mixed_traffic_alone() -> None:
     run = next_experiment.Run("mixed-highrate", {}, "clean", 60)
     texts = next_experiment._isolate(run).values()
     assert [text for text in texts if redact_text(text) != text] == []
+
+
+def test_a_host_is_busy_or_full_from_the_same_usage_everywhere() -> None:
+    files = [*PROJECT.glob("causes/*.yml"), *PROJECT.glob("src/wktriage/diagnosis/*.yml")]
+    usage = re.compile(r"(?:host_cpu_busy|containers_cpu_of_host) [<>]=? ([\d.]*\d)")
+    limits = {float(limit) for file in files for limit in usage.findall(file.read_text())}
+    assert limits == {BUSY, FULL}

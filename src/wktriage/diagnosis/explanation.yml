@@ -17,7 +17,7 @@ ruled_out:
     if: sim_cpu_of_limit < 0.7
     say: "The simulator had capacity left: it used {sim_cpu_of_limit} of its CPU."
   - category: local_capacity
-    if: host_cpu_busy < 0.85
+    if: host_cpu_busy < 0.8
     say: "The host had CPU left: {host_cpu_busy} was in use."
   - category: server_hot_path
     if: send_server_latency_mean < 0.1
