@@ -8,8 +8,8 @@ from typing import Any
 import msgspec
 import pytest
 import yaml
-from tests.integration.test_processes import ask, binaries, here, recorded, remote, report
 from tests.support.bundlefakes import Run, packed
+from tests.support.processfakes import ask, binaries, here, recorded, remote, report
 
 from wktriage.bundle import fingerprint, layout
 from wktriage.bundle.bundle import Bundle

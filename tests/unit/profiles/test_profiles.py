@@ -1,0 +1,66 @@
+"""Go's profiles and dumps are read as Go wrote them."""
+
+from __future__ import annotations
+
+import gzip
+import tracemalloc
+from collections import Counter
+from pathlib import Path
+
+import pytest
+from tests.support import hostileplants as plants
+from tests.support.incidents import wktriage
+
+from wktriage.core.errors import UsageError
+from wktriage.profiles import dumps, pprof
+from wktriage.profiles.stacks import MODULE, frame
+
+FIXTURES = Path(__file__).parents[2] / "fixtures"
+
+
+def test_profile_is_decoded_as_go_tool_pprof_does() -> None:
+    data = gzip.decompress((FIXTURES / "signals/paused/pprof/node1-cpu.pb.gz").read_bytes())
+    profile, flat = pprof.decode(data, [pprof.CPU])[pprof.CPU], Counter()
+    for stack in profile.stacks:
+        flat[stack.frames[0].function] += stack.value
+    # What `go tool pprof -top` says of this file.
+    assert profile.total == 1_150_000_000
+    assert flat["internal/runtime/syscall/linux.Syscall6"] == 300_000_000
+    assert flat["runtime.futex"] == 110_000_000
+    assert profile.duration == pytest.approx(10.02, abs=0.01)
+    assert pprof.decode(data[: len(data) // 2], [pprof.CPU]) == {}
+
+
+def test_negative_values_of_a_delta_profile_stay_negative() -> None:
+    data = plants.profile(plants.field(2, plants.field(2, plants.varint(2**64 - 1))))
+    assert pprof.decode(data, [pprof.CPU])[pprof.CPU].total == -1
+
+
+def test_a_line_is_the_same_wherever_it_was_built_and_however_generics_are_printed() -> None:
+    pool = MODULE + "pkg/queue.(*Pool[{}]).run.func1"
+    dumped = frame(pool.format("..."), "/srv/pkg/wk/pkg/queue/pool.go", 7)
+    assert dumped == frame(pool.format("go.shape.[]a/b.T"), MODULE + "pkg/queue/pool.go", 7)
+    assert (dumped.file, dumped.name) == ("pkg/queue/pool.go", "queue.(*Pool[...]).run.func1")
+    assert dumped.declaration.endswith(").run")
+
+
+def test_a_dump_of_endless_different_stacks_takes_bounded_memory(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(dumps, "STACKS_CAP", 50)
+    entry = b"goroutine %d [select]:\nmain.f%d(0x1)\n\t/a.go:1 +0x1"
+    lines = (line for n in range(20_000) for line in (entry % (n, n)).splitlines())
+    tracemalloc.start()
+    profile = dumps.parse(enumerate(lines))
+    peak = tracemalloc.get_traced_memory()[1]
+    tracemalloc.stop()
+    assert (len(profile.stacks), peak < 3e6) == (50, True)
+
+
+@pytest.mark.parametrize(
+    "content", [b"", b"hello\n", b"\x1f\x8bcut", gzip.compress(b"\xff" * 9)], ids=len
+)
+def test_a_file_of_no_known_kind_is_refused(content: bytes, tmp_path: Path) -> None:
+    (tmp_path / "file").write_bytes(content)
+    with pytest.raises(UsageError):
+        wktriage("classify", tmp_path / "file")
