@@ -97,6 +97,12 @@ hypotheses:
     experiment: {kind: recur}
     expected_result: It fails again, in the same stage and on the same node.
     stop_condition: Stop after one more run. If it fails again, this is a new kind of problem.
+  unchecked:
+    statement: The run is healthy, but a check that was due could not be made.
+    falsification_test: Repeat the run so that every check can be made. It finds a problem.
+    experiment: {kind: recur}
+    expected_result: Every check is made, and the run is healthy.
+    stop_condition: Stop if the same evidence is missing again, and fix what the report says about it first.
   still_healthy:
     statement: This stack can handle this workload. Nothing needs to change.
     falsification_test: Repeat the run unchanged. It misses a criterion.

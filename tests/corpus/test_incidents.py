@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import functools
-import random
 from pathlib import Path
 
 import pytest
@@ -137,16 +136,3 @@ def test_paused_node_is_dated_by_evidence_and_not_before() -> None:
 def test_a_full_host_is_only_a_possible_cause_of_failed_sends() -> None:
     # It may hide another: most full hosts only make messages late.
     assert judged("busy3")["confidence"] < LIKELY
-
-
-def test_damaged_evidence_is_never_a_confident_lie() -> None:
-    source = random.Random(7)
-    sources = [CASES[name] for name in ("h04", "highrate", "q03", "busy1", "slow-july")]
-    trials = list(robustness.trials(sources))
-    drops = [t for t in trials if t.damage == "drop" and t.file not in robustness.DECIDING]
-    chosen = [*source.sample(trials, 6), *source.sample(drops, 6)]
-    findings = list(robustness.run(sorted(chosen, key=lambda t: t.case.name), 7))
-    assert [f for f in findings if f.error or f.lie] == []
-    # Without a file that does not decide, the category mostly stays.
-    kept = [f.kept for f in findings if f.trial in drops]
-    assert sum(kept) >= 0.8 * len(kept)

@@ -158,6 +158,7 @@ class Scenario:
 def gateway(sends: float, started: float = T0 - 9000) -> dict[str, float]:
     """Return the series of a node that has answered so many sends, each in 10 ms."""
     send = P + "gateway_frame_handle_duration_seconds"
+    wait = P + "gateway_async_send_dispatch_wait_duration_seconds"
     return {
         "process_start_time_seconds": started,
         f'{P}gateway_sendacks_total{{class="none"}}': sends,
@@ -165,6 +166,12 @@ def gateway(sends: float, started: float = T0 - 9000) -> dict[str, float]:
         f'{send}_bucket{{frame_type="SEND",le="+Inf"}}': sends,
         f'{send}_count{{frame_type="SEND"}}': sends,
         f'{send}_sum{{frame_type="SEND"}}': sends / 100,
+        f'{wait}_bucket{{le="+Inf"}}': 0,
+        f"{wait}_count": 0,
+        f"{wait}_sum": 0,
+        P + "gateway_connections_active": 5,
+        P + "delivery_recipient_worker_queue_depth": 0,
+        P + "delivery_ack_bindings": 0,
     }
 
 

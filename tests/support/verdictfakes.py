@@ -20,6 +20,7 @@ _BLANK: dict[str, Any] = {
     **{key: [] for key in ("mismatches", "nodes", "code_locations", "unknown", "hard_stops")},
     **{key: [] for key in ("walk", "causes", "settings", "inferred")},
     "evidence": {},
+    "missing_metrics": {},
     "signals": {},
     "reasons": [{"rule": "symptom", "text": "It is slow.", "citations": []}],
     "alternatives": [{"category": "healthy", "confidence": 0.1, "why_not": "It is slow."}],

@@ -25,6 +25,7 @@ from wktriage.core.model import Citation, Value
 from wktriage.core.times import parse_time
 
 _MARKS = ("status.jsonl", "manifest.json", "env.txt", "metrics", "docker-stats.jsonl", "logs")
+_NOT_RUN = ("skipped", "not_applicable")
 _DIGITS = re.compile(r"(\d{1,18})$")
 
 
@@ -114,6 +115,23 @@ class Bundle(EvidenceFiles):
                 amiss.append(f"{rel}: checksum mismatch, the file was changed")
         return [_short(text) for text in amiss]
 
+    @cached_property
+    def collected(self) -> dict[str, float]:
+        """The number of files by collector, for those that ran according to the manifest."""
+        ran = (c for c in self._entries("collectors") if c.get("status") not in _NOT_RUN)
+        files: dict[str, float] = {}
+        for collector in ran:
+            name = str(collector.get("name"))
+            files[name] = max(files.get(name, 0.0), number(collector.get("files")) or 0.0)
+        return files
+
+    @property
+    def expected_rows(self) -> list[str]:
+        """The JSON-lines files that were collected, or that WuKongIM's script writes."""
+        if not self.collected:
+            return ["status.jsonl", "docker-stats.jsonl"]
+        return [file for file in layout.ROWS if self.collected.get(file.removesuffix(".jsonl"))]
+
     def lost(self, silent: Container[str] = ()) -> float:
         """How much evidence is missing, from 0 to 3: the missing shares of rows, scrapes and logs.
 
@@ -121,15 +139,13 @@ class Bundle(EvidenceFiles):
         that WuKongIM's script writes. Files with a recorded reason (``.err``) are not counted,
         nor are the scrapes of ``silent`` nodes.
         """
-        collectors = self._entries("collectors")
-        collected = {str(c.get("name")): number(c.get("files")) or 0.0 for c in collectors}
-        rows = [f for f in layout.ROWS if collected.get(f.removesuffix(".jsonl"))]
+        collected = self.collected
         keys = [self.metrics_key(node) for node in self.nodes if node not in silent]
         ends = ("",) if self.scraped_once else ("", "-before")
         shares = [
             sum(not (self.exists(f) or self.exists(f"{f}.err")) for f in kind) / len(kind)
             for kind in (
-                rows if collected else ["status.jsonl", "docker-stats.jsonl"],
+                self.expected_rows,
                 [f"metrics/{key}{when}.prom" for key in keys for when in ends],
             )
             if kind

@@ -112,13 +112,25 @@ class EvidenceFiles:
         except OSError:
             return None
 
+    def tail(self, rel: str) -> bytes | None:
+        """Return the last LINE_CAP bytes of a file; None if it is missing or unreadable."""
+        if not self.exists(rel):
+            return None
+        try:
+            with private_files.opened(self.root / rel) as handle:
+                handle.seek(max(0, self.size(rel) - LINE_CAP))
+                return handle.read(LINE_CAP)
+        except OSError:
+            return None
+
     def sha256(self, rel: str) -> str:
         """Return the hex digest of a file; "" if it is missing or unreadable."""
         if not self.exists(rel):
             return ""
         try:
-            path, stop = self.root / rel, lambda: self.budget.late(rel)
-            return self.once(f"hash of {rel}", lambda: sha256(path, stop))
+            return self.once(
+                f"hash of {rel}", lambda: sha256(self.root / rel, lambda: self.budget.late(rel))
+            )
         except OSError:
             return ""
 

@@ -27,6 +27,18 @@ Kind = Literal[
     "error",
     "panic",
 ]
+Check = Literal[
+    "run",
+    "sends",
+    "deliveries",
+    "connections",
+    "goroutine_leaks",
+    "heap_leaks",
+    "metrics",
+    "profiles",
+    "samples",
+    "logs",
+]
 
 
 def one_of(*values: str) -> Meta:
@@ -83,9 +95,14 @@ class Alternative(TypedDict):
 
 
 class Unknown(TypedDict):
-    """Missing evidence that could have changed the verdict."""
+    """Missing evidence that could have changed the verdict: a signal, or a whole check.
 
-    signal: str
+    If a check was due, the run can't be healthy without it.
+    """
+
+    signal: str | None
+    check: Check | None
+    due: bool
     what: str
     why: str
 
@@ -283,6 +300,7 @@ class Verdict(TypedDict):
     reasons: Annotated[list[Reason], Meta(min_length=1)]
     alternatives: Annotated[list[Alternative], Meta(min_length=1)]
     unknown: list[Unknown]
+    missing_metrics: dict[str, list[str]]
     hard_stops: list[HardStop]
     hypothesis: Hypothesis
     next_experiment: Experiment

@@ -134,8 +134,13 @@ def find(
     signal_set: SignalSet,
     states: Sequence[State],
     locations: Sequence[Location] = (),
+    *,
+    all_checked: bool = True,
 ) -> Diagnosis:
-    """Return what explains a symptom. Causes (``states``) and code are in their order."""
+    """Return what explains a symptom. Causes (``states``) and code are in their order.
+
+    Without ``all_checked``, a check that was due could not be made, and the run is never healthy.
+    """
     holding = [s for s in states if s.tri is Tri.YES]
     descent = _Descent(symptom, breakdown, signal_set, holding)
     suspects = [place for place in locations if descent.explained_by(place)]
@@ -160,7 +165,7 @@ def find(
             return replace(descent.to_resource(state, ""), contested=contested)
     if firm:
         return descent.to_code(firm[0])
-    if symptom.kind == "none" and _evidence_is_whole(signal_set):
+    if symptom.kind == "none" and all_checked and _evidence_is_whole(signal_set):
         return Diagnosis(HEALTHY, "none")
     if symptom.kind not in UNEXPLAINED:
         return Diagnosis(ABSTAIN, "none")

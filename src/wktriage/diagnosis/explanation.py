@@ -11,7 +11,6 @@ from typing import Any
 
 import msgspec
 
-from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
 from wktriage.core import commands
 from wktriage.core.categories import ABSTAIN, HEALTHY
@@ -20,6 +19,7 @@ from wktriage.core.yaml_files import read_mapping
 from wktriage.diagnosis import causes, signals
 from wktriage.diagnosis.breakdown import Breakdown
 from wktriage.diagnosis.causes import Clause, State
+from wktriage.diagnosis.checks import Gap
 from wktriage.diagnosis.code.location import WAITS, Location, first_of
 from wktriage.diagnosis.document import (
     Alternative,
@@ -165,8 +165,19 @@ def message(state: State, signal_set: SignalSet) -> list[Sentence]:
     ]
 
 
+def unchecked(due: Sequence[Gap]) -> str:
+    """Return the headline of a run that only these checks keep from being healthy, else ""."""
+    if not due:
+        return ""
+    return f"No problem was seen, but this could not be checked: {'; '.join(g.what for g in due)}."
+
+
 def headline(
-    bundle: Bundle, diagnosis: Diagnosis, signal_set: SignalSet, locations: Sequence[Location]
+    bundle: Bundle,
+    diagnosis: Diagnosis,
+    signal_set: SignalSet,
+    locations: Sequence[Location],
+    gaps: Sequence[Gap],
 ) -> str:
     """Return what happened in one sentence; for a failed baseline, add its own headline."""
     if diagnosis.code is not None:
@@ -181,11 +192,11 @@ def headline(
         return f"{sentences} {of_baseline(bundle, diagnosis, 'headline')}".strip()
     if diagnosis.category == HEALTHY:
         if signal_set.value("delivery_delay") is None:
-            return "Sends meet all criteria. Deliveries were not measured."
+            return "Sends meet all criteria. The servers delivered nothing."
         if locations and locations[0].stands_out:
             return f"All criteria are met, but one place stands out: {locations[0].text}"
-        if not all(node.heaps and node.samples for node in profiles.read(bundle).values()):
-            return "All criteria are met. Leaks were not checked: profiles are missing or damaged."
+        if skipped := next((gap for gap in gaps if gap.check == "heap_leaks"), None):
+            return f"All criteria are met. Leaks were not checked: {skipped.why}."
         return "The run is healthy: all criteria are met."
     if not diagnosis.path:
         return "There is not enough evidence to decide."
@@ -211,6 +222,7 @@ def reasons(
     symptom: Symptom,
     missed: Sequence[Criterion],
     signal_set: SignalSet,
+    gaps: Sequence[Gap],
 ) -> list[Reason]:
     """Return the symptom and its cause with their citations.
 
@@ -220,7 +232,7 @@ def reasons(
     if state is None and diagnosis.category == HEALTHY:
         return [_healthy(signal_set)]
     if state is None and diagnosis.category == ABSTAIN and not diagnosis.path:
-        return [_undecided(bundle, signal_set)]
+        return [_undecided(bundle, signal_set, gaps)]
     gate = state is not None and state.cause.kind == "run"
     formatter = formatter_for(signal_set, state)
     symptom_sentences = (
@@ -341,12 +353,11 @@ def _unexplained(diagnosis: Diagnosis, signal_set: SignalSet) -> Reason:
     return _reason("unexplained", sentences)
 
 
-def _undecided(bundle: Bundle, signal_set: SignalSet) -> Reason:
+def _undecided(bundle: Bundle, signal_set: SignalSet, gaps: Sequence[Gap]) -> Reason:
     names = ("send_errors", "achieved_rate_ratio", "send_server_latency_mean", "workload_ran")
     missing = [signals.title(n) for n in names if signal_set.value(n) is None]
-    if unread := [n for n in signal_set.nodes if signal_set.value("sendack_errors", n) is None]:
-        missing.insert(0, f"the metrics of {join(unread)}")
-    text = f"There is not enough evidence to decide. Missing: {join(missing) or 'the cause'}."
+    missing[:0] = [gap.what for gap in gaps if gap.due]
+    text = f"There is not enough evidence to decide. Unknown: {'; '.join(missing) or 'the cause'}."
     known = tuple(c for n in names if (s := signal_set.get(n)) for c in s.citations[:1])
     if not known:
         readable = (rel for rel in bundle.files if bundle.sha256(rel))
@@ -495,7 +506,7 @@ def unknowns(
     """
     rows = _disturbances(signal_set)
     if diagnosis.category == HEALTHY and signal_set.value("delivery_delay") is None:
-        rows.append(_templates("deliveries_unseen"))
+        rows.append(_unknown(**_templates("deliveries_unseen")))
     cause = diagnosis.cause
     before = states[: states.index(cause)] if cause in states else states
     for state in before:
@@ -505,16 +516,20 @@ def unknowns(
         signal = signal_set.get(name) or next(iter(signal_set.per_node(name).values()), None)
         why = clean((signal.why_unknown if signal else None) or "it is not recorded", 200)
         what = state.cause.entry.title
-        rows.append({"signal": name, "what": what, "why": f"{why.rstrip('.')}."})
+        rows.append(_unknown(name, what, f"{why.rstrip('.')}."))
     if at_gateways:
-        others = [row for row in rows if not row["signal"].startswith(("sim_", "workload_"))]
+        others = [row for row in rows if not str(row["signal"]).startswith(("sim_", "workload_"))]
         by_reason: dict[str, Unknown] = {}
         for row in others:
             first = by_reason.setdefault(row["why"], row)
             if first is not row:
                 first["what"] += f", {row['what']}"
-        rows = [_templates("clients_unseen"), *by_reason.values()]
+        rows = [_unknown(**_templates("clients_unseen")), *by_reason.values()]
     return rows[:12]
+
+
+def _unknown(signal: str, what: str, why: str) -> Unknown:
+    return Unknown(signal=signal, check=None, due=False, what=what, why=why)
 
 
 def _disturbances(signal_set: SignalSet) -> list[Unknown]:
@@ -525,7 +540,7 @@ def _disturbances(signal_set: SignalSet) -> list[Unknown]:
         what, why = formatter.format(entry["what"]), formatter.format(entry["why"])
         if signal_set.value(entry["signal"]) not in (None, 0, "none") and what and why:
             text = what.text[:1].lower() + what.text[1:]
-            rows.append({"signal": entry["signal"], "what": text, "why": why.text})
+            rows.append(_unknown(entry["signal"], text, why.text))
     return rows
 
 

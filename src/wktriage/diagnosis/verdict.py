@@ -23,6 +23,7 @@ from wktriage.core.model import Citation, SignalSet, Tri
 from wktriage.core.times import parse_time
 from wktriage.diagnosis import (
     breakdown,
+    checks,
     code,
     drilldown,
     eligibility,
@@ -63,6 +64,8 @@ CONFIDENCE |= {"code": 0.9, "link": 0.9, "start": 0.85, "wait": 0.85}
 CONFIDENCE_UNEXPLAINED, CONFIDENCE_ON_FULL_HOST, MIN_CONFIDENCE = 0.4, 0.8, 0.05
 CONFIDENCE_IF_CONTESTED = 0.7
 """If the evidence fits both a line of code and a slow disk, link or host."""
+CONFIDENCE_IF_HIDDEN = 0.7
+"""If evidence is missing that could have shown another cause: possible, but not likely."""
 PART = 0.1
 """From this share of the latency on, a stage is part of the symptom."""
 
@@ -80,6 +83,7 @@ class Reading:
     diagnosis: Diagnosis
     run: next_experiment.Run
     locations: Sequence[Location]
+    gaps: Sequence[checks.Gap]
 
     @property
     def formatter(self) -> SentenceFormatter:
@@ -102,8 +106,16 @@ class Reading:
             return diagnosis.cause.cause.entry.hypothesis
         if diagnosis.category == HEALTHY:
             return "still_healthy"
+        if self.unchecked:
+            return "unchecked"
         stage = diagnosis.stage if diagnosis.category != ABSTAIN else ""
         return _OF_OPEN_STAGES.get(stage, next_experiment.UNEXPLAINED)
+
+    @property
+    def unchecked(self) -> list[checks.Gap]:
+        """The checks that were due and not made, if nothing else speaks against a healthy run."""
+        undecided = self.diagnosis.category == ABSTAIN and self.diagnosis.cause is None
+        return [gap for gap in self.gaps if gap.due and undecided and self.symptom.kind == "none"]
 
     @cached_property
     def confidence(self) -> float:
@@ -126,7 +138,24 @@ class Reading:
             confidence = min(confidence, POSSIBLE)
         if self.diagnosis.contested:
             confidence = min(confidence, CONFIDENCE_IF_CONTESTED)
-        return round(max(MIN_CONFIDENCE, confidence * (1 - self._damage)), 2)
+        confidence *= 1 - self._damage
+        if self._may_hide_a_cause:
+            confidence = min(confidence, CONFIDENCE_IF_HIDDEN)
+        return round(max(MIN_CONFIDENCE, confidence), 2)
+
+    @property
+    def _may_hide_a_cause(self) -> bool:
+        """Whether evidence is missing that could have shown a cause which comes before this one."""
+        kind, cause = self.diagnosis.kind, self.diagnosis.cause
+        # A leak is only ever the cause of a run without a symptom.
+        doubts = {gap.check for gap in self.gaps if gap.may_hide} - {"heap_leaks"}
+        never_ran = kind == "run" or self.signals.value("sim_ever_running") is False
+        if never_ran or self.diagnosis.category == HEALTHY:
+            return "run" in doubts
+        # Only another event comes before a recorded one, and no profile or other metric shows that.
+        if kind == "event" and cause is not None and not cause.cause.entry.inferred:
+            return bool(doubts & {"run", "connections", "samples", "logs"})
+        return bool(doubts)
 
     @property
     def _may_hide_a_defect(self) -> bool:
@@ -213,12 +242,18 @@ def read(bundle: Bundle, healthy: Bundle | None = None) -> Reading:
     if healthy is not None:
         places = code.beside(places, _usual_places(healthy))
         bundle.inferred.append(f"code: compared with the healthy run {healthy.bundle_id}")
-    diagnosis = drilldown.find(user_impact, times, signal_set, states, places)
+    gaps = checks.gaps(bundle, signal_set)
+    all_checked = not any(gap.due for gap in gaps)
+    diagnosis = drilldown.find(
+        user_impact, times, signal_set, states, places, all_checked=all_checked
+    )
     places = code.listed(
         places, diagnosis.code, waits_first=bool(diagnosis.stage and not diagnosis.kind)
     )
     run = _run(bundle, signal_set, scenario)
-    return Reading(bundle, signal_set, scenario, user_impact, times, states, diagnosis, run, places)
+    return Reading(
+        bundle, signal_set, scenario, user_impact, times, states, diagnosis, run, places, gaps
+    )
 
 
 def _usual_places(healthy: Bundle) -> list[Location]:
@@ -263,7 +298,8 @@ def judge(bundle: Bundle, healthy: Bundle | None = None) -> Verdict:
         "mismatches": _first_of(bundle.mismatches),
         "driver": bundle.driver,
         "replay_of": bundle.replay_of,
-        "headline": explanation.headline(bundle, diagnosis, signal_set, reading.locations),
+        "headline": explanation.unchecked(reading.unchecked)
+        or explanation.headline(bundle, diagnosis, signal_set, reading.locations, reading.gaps),
         "category": category,
         "component": component,
         "confidence": confidence,
@@ -272,16 +308,22 @@ def judge(bundle: Bundle, healthy: Bundle | None = None) -> Verdict:
         "since_not_before": not_before,
         "code_locations": places,
         "reasons": [
-            *explanation.reasons(bundle, diagnosis, reading.symptom, missed, signal_set),
+            *explanation.reasons(
+                bundle, diagnosis, reading.symptom, missed, signal_set, reading.gaps
+            ),
             *explanation.worth_a_look(diagnosis, reading.locations),
             *explanation.growing(signal_set),
         ],
         "alternatives": explanation.alternatives(
             diagnosis, reading.symptom.kind, signal_set, confidence
         ),
-        "unknown": explanation.unknowns(
-            diagnosis, reading.states, signal_set, at_gateways=reading.symptom.at_gateways
-        ),
+        "unknown": [
+            *(gap.as_dict() for gap in reading.gaps),
+            *explanation.unknowns(
+                diagnosis, reading.states, signal_set, at_gateways=reading.symptom.at_gateways
+            ),
+        ],
+        "missing_metrics": checks.missing_metrics(bundle),
         "hard_stops": hard_stops.of(
             signal_set,
             category=category,

@@ -15,6 +15,7 @@ from wktriage.core.model import Value
 from wktriage.diagnosis.document import CodeLocation, Verdict
 from wktriage.diagnosis.text import clean, confidence_word, show
 
+FAMILIES_SHOWN = 4
 NODES_SHOWN, REASONS_SHOWN, MISMATCHES_SHOWN, DIGEST_SHOWN = 6, 3, 5, 16
 IMPACTS = {
     "failed": ("failed_sends",),
@@ -265,10 +266,24 @@ def rows(verdict: Verdict, source: Sequence[tuple[str, str]] = ()) -> list[tuple
             "code",
             None if healthy else f"change needed: {fix['code_change_needed']}. {fix['reason']}",
         ),
+        *(("not checked", text) for text in unchecked(verdict)),
+        ("no metrics", missing_metrics(verdict)),
         ("unknown", f"{counted(missing, 'thing')}, listed in the report" if missing else None),
         ("bundle", identity(verdict)),
     ]
     return [(label, text) for label, text in lines if text]
+
+
+def unchecked(verdict: Verdict) -> list[str]:
+    """Return the checks that were due and could not be made, if the run is inconclusive."""
+    due = [f"{row['what']}: {row['why']}" for row in verdict["unknown"] if row["due"]]
+    return due if verdict["category"] == "insufficient_evidence" else []
+
+
+def missing_metrics(verdict: Verdict) -> str:
+    """Name the first few metric families that the servers don't export; "" if there are none."""
+    names = ", ".join(_first(list(verdict["missing_metrics"]), FAMILIES_SHOWN, "more metric"))
+    return names and f"this server does not export {names}; what they measure is unknown"
 
 
 def identity(verdict: Verdict) -> str:

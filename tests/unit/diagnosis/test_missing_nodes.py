@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 from tests.support import signalfakes
 from tests.support.recorded import NODES, T0, Scenario, at, gateway
+from tests.support.verdictfakes import verdict_with
 
 from wktriage.diagnosis.verdict import judge
 from wktriage.report.verdict_text import IMPACTS, impact
@@ -30,6 +31,8 @@ def attached(root: Path, down: Mapping[str, range], **started: float) -> Scenari
         scrape=scrape,
         files={
             "env.txt": "SCENARIO=attached\n",
+            "manifest.json": {},
+            "config/workload.json": {},
             "fingerprint.json": {"inputs": {"mode": "attached"}},
         },
         without=("status.jsonl", "resources.jsonl"),
@@ -90,7 +93,7 @@ def test_every_restart_of_a_crash_loop_is_counted(tmp_path: Path) -> None:
 
 def test_messages_that_were_never_sent_are_not_added_to_lost_ones() -> None:
     shares = {"failed_receives": 0.02, "not_sent": 0.16}
-    lost, unsent = impact({"symptom": {"shares": shares}}).split(", ")
+    lost, unsent = impact(verdict_with(symptom={"shares": shares})).split(", ")
     assert (lost.split()[0], unsent.split()[0]) == ("2", "16")
     assert "not_sent" in IMPACTS[unsent.partition("% ")[2]]
 

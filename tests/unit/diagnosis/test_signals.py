@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from tests.support.recorded import NODES, T0, P, Scenario, at, exposition
+from tests.support.recorded import NODES, T0, P, Scenario, at, exposition, gateway
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.citations import verify_citation
@@ -341,7 +341,17 @@ CASES: dict[str, tuple[dict[str, Any], dict[str, Any]]] = {
         {"host_ncpu": 64, "containers_cpu_of_host": 0.8 / 64, "host_cpu_busy": None},
     ),
     "a missing scrape is unknown, not zero": (
-        {"scrape": lambda n, w: None if (n, w) == ("wk-node2", "after") else {}},
+        {"scrape": lambda n, w: None if (n, w) == ("wk-node2", "after") else gateway(5)},
+        {"sendack_errors": [0, None, 0]},
+    ),
+    "a counter is zero before its first event, and unknown if it is absent after that": (
+        {
+            "scrape": lambda n, w: {
+                "wk-node1": {P + "gateway_connections_active": 5},
+                "wk-node2": {k: v for k, v in gateway(5).items() if "sendacks" not in k},
+                "wk-node3": gateway(5),
+            }[n]
+        },
         {"sendack_errors": [0, None, 0]},
     ),
     "the node that loses packets": (

@@ -59,6 +59,11 @@ def _least(growth: float, load: Load) -> float:
     return 10 * growth if load.is_slow else growth
 
 
+def span(samples: Sequence[Source]) -> float:
+    """Return the seconds from the first sample to the last."""
+    return samples[-1].profile.time - samples[0].profile.time if samples else 0.0
+
+
 def rises(values: Sequence[float]) -> bool:
     """Return whether evenly spaced values rise all the time, without levelling off."""
     if len(values) < PARTS:
@@ -76,7 +81,7 @@ def _goroutines(bundle: Bundle, nodes: list[str], load: Load, seconds: float) ->
     ways: dict[Frame, Frames] = {}
     for node in nodes:
         samples, counts = of[node].samples, dict[Frame, list[float]]()
-        if not samples or samples[-1].profile.time - samples[0].profile.time < SHORTEST:
+        if span(samples) < SHORTEST:
             continue
         for position, sample in enumerate(samples):
             for stack in sample.profile.stacks:

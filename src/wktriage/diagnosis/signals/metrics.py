@@ -12,6 +12,7 @@ from wktriage.bundle.readers import prom
 from wktriage.bundle.readers.prom import Histogram, Point, Scrape
 from wktriage.core.durations import parse_duration
 from wktriage.core.model import Citation
+from wktriage.diagnosis.signals import families
 from wktriage.diagnosis.signals.catalogue import sources
 
 if TYPE_CHECKING:
@@ -21,6 +22,7 @@ P = "wukongim_"
 
 CPU, GOROUTINES = "process_cpu_seconds_total", "go_goroutines"
 HEAP = "go_memstats_heap_inuse_bytes"
+STARTED = "process_start_time_seconds"
 COLLECTIONS = "go_gc_duration_seconds"
 OPEN_FILES, MOST_FILES = "process_open_fds", "process_max_fds"
 DISK, QUEUES = P + "storage_pebble_disk_usage_bytes", P + "runtime_pool_queue_depth"
@@ -30,7 +32,7 @@ UNACKNOWLEDGED = P + "delivery_ack_bindings"
 SERIES_FAMILIES = (
     *(DELIVERY_QUEUE, UNACKNOWLEDGED),
     *(COLLECTIONS, CPU, DISK, GOROUTINES, HEAP, MOST_FILES, OPEN_FILES, QUEUES),
-    "process_start_time_seconds",
+    STARTED,
     P + "channelv2_append_duration_seconds",
     P + "delivery_push_rpc_total",
     P + "gateway_connections_active",
@@ -46,6 +48,7 @@ APPEND_STAGE = P + "channelv2_append_stage_duration_seconds"
 APPEND_WAIT = P + "channelv2_append_wait_stage_duration_seconds"
 DELIVERED = P + "gateway_messages_delivered_total"
 DELIVERY = P + "delivery_recipient_worker_process_duration_seconds"
+DISPATCH_WAIT = P + "gateway_async_send_dispatch_wait_duration_seconds"
 EFFECT = P + "channelappend_effect_duration_seconds"
 POOL_TASK = P + "runtime_pool_task_duration_seconds"
 POOL_WORKERS = P + "runtime_pool_workers"
@@ -113,6 +116,7 @@ class Metrics:
         self.before = cache(self._before)
         self.after = cache(self._after)
         self.series = cache(self._series)
+        self.missing = cache(self._missing)
 
     @classmethod
     def of(cls, bundle: Bundle) -> Metrics:
@@ -123,12 +127,12 @@ class Metrics:
         """Return the name of a node's scrape file."""
         return f"metrics/{self.bundle.metrics_key(node)}{'-before' if before else ''}.prom"
 
-    def _load(self, rel: str, families: Sequence[str]) -> Scrape | None:
+    def _load(self, rel: str, wanted: Sequence[str]) -> Scrape | None:
         data = self.bundle.read_bytes(rel, prom.SCRAPE_CAP)
         if not data:
             return None
         before = len(self._known)
-        scrape = prom.parse(data, families, rel, _NEEDLES, self._known)
+        scrape = prom.parse(data, wanted, rel, _NEEDLES, self._known)
         grown = prom.SERIES_BYTES * (len(self._known) - before)
         if not self.bundle.budget.keep(rel, prom.POINT_BYTES * scrape.size + grown):
             return None
@@ -166,6 +170,25 @@ class Metrics:
         loaded = ((t, self._own(node, self._load(rel, SERIES_FAMILIES))) for t, rel in chosen)
         return [(time, scrape) for time, scrape in loaded if scrape is not None]
 
+    def _missing(self, node: str) -> frozenset[str]:
+        """Return the families that a node should export, but does not: they are unknown, not zero.
+
+        Only its last scrape counts. An earlier one may have caught a first message halfway.
+        """
+        last = self.after(node) or next((s for _, s in reversed(self.series(node))), None)
+        if last is None or last.cut or not last.whole:
+            return frozenset()
+        # A scrape that was cut at the end of a line would not end like another one.
+        first = self.before(node)
+        complete = first is not None and first.last_family == last.last_family
+        text = self.bundle.read_bytes(last.file, prom.SCRAPE_CAP) or b""
+        return frozenset(
+            family
+            for family in (FAMILIES if last is self.after(node) else SERIES_FAMILIES)
+            if family not in last.families and family not in last.damaged
+            if (complete or last.known(family)) and families.expected(family, text)
+        )
+
     def failed_scrapes(self, node: str) -> list[str]:
         """Return the .err files of the node's scrapes."""
         key = self.bundle.metrics_key(node)
@@ -187,6 +210,8 @@ class Metrics:
         if after is None:
             reason = self.bundle.error(self.file(node))
             return f"no scrape of {node} at the end" + (f": {reason}" if reason else "")
+        if family in self.missing(node):
+            return f"{node} does not export {family}"
         if not after.known(family):
             return f"{after.file} does not have {family}"
         if self.bundle.scraped_once:
@@ -231,6 +256,8 @@ class Metrics:
         result = prom.histogram(*ends, family, labels)
         creations = {"stage": CREATION}
         if result is not None and self.with_warmup and (family == SEND or labels == creations):
+            if APPEND_STAGE in self.missing(node):
+                return f"{node} does not export {APPEND_STAGE}"
             # The warm-up creates the channels. That takes up to a second each on a healthy cluster,
             # and would be the p99 of the sends.
             result = result.without(prom.histogram(*ends, APPEND_STAGE, creations) or prom.EMPTY)
@@ -307,7 +334,7 @@ class Metrics:
         return [
             s
             for s in (self.before(node), *middle, self.after(node))
-            if s is not None and s.known(family)
+            if s is not None and s.known(family) and family not in self.missing(node)
         ]
 
     def levels(self, node: str, family: str) -> list[float]:
@@ -317,6 +344,8 @@ class Metrics:
 
     def steps(self, node: str, family: str) -> list[tuple[float, float, Scrape, Scrape]]:
         """Return (start, end, scrape, next scrape) for each pair of consecutive scrapes."""
+        if family in self.missing(node):
+            return []
         series = [(t, s) for t, s in self.series(node) if s.known(family)]
         return [(a[0], b[0], a[1], b[1]) for a, b in itertools.pairwise(series)]
 
@@ -376,5 +405,5 @@ def _identity(scrape: Scrape) -> str | None:
 
 
 def _start_time(scrape: Scrape) -> float | None:
-    point = scrape.first("process_start_time_seconds")
+    point = scrape.first(STARTED)
     return point.value if point is not None and point.value > 0 else None

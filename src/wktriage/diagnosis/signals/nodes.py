@@ -24,6 +24,7 @@ from wktriage.diagnosis.signals.context import (
     within,
 )
 from wktriage.diagnosis.signals.hosts import cpu_samples
+from wktriage.diagnosis.signals.metrics import STARTED
 
 T = TypeVar("T", Probe, UsageSample)
 
@@ -55,7 +56,6 @@ TOGETHER_S = 60.0
 """Nodes that start within so many seconds were started together: a node waits 30 s for its peers
 (lifecycle.go), and may need a second attempt."""
 
-STARTED = "process_start_time_seconds"
 NOT_PROBED = "the node was neither probed nor scraped"
 NO_STATES = "container states are not recorded"
 

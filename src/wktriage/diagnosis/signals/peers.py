@@ -105,7 +105,9 @@ def _blamed(ctx: Context, node: str) -> Found:
     of, looked = ctx.bundle.once("complaints", lambda: _complaints(ctx))
     mine = of[node]
     named = (mine.logged + mine.counted) or looked
-    pushed = mine.counted or looked
+    # Without citations a signal is unknown: a peer that lacks the counter may have failed pushes.
+    uncounted = any(PUSHES in ctx.metrics.missing(peer) for peer in ctx.nodes)
+    pushed = mine.counted or ([] if uncounted else looked)
     everything = exact_sum(each.all for each in of.values())
     pushes = exact_sum(each.pushes for each in of.values())
     start = ctx.window[0] if ctx.window and mine.first is not None else None

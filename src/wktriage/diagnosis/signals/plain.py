@@ -14,6 +14,7 @@ from wktriage.diagnosis.signals.context import (
     Found,
     Seen,
     beside,
+    of_known,
     of_nodes,
     of_run,
     quantile,
@@ -90,6 +91,20 @@ def _counter(source: Source, ctx: Context, node: str) -> Found:
         messages = ctx.bundle.once("acknowledged", lambda: _acknowledged(ctx))
         return Seen(ratio(number(found.value), messages), found.cites)
     return found
+
+
+def _of_cluster(name: str, source: Source, ctx: Context) -> Found:
+    """Combine the nodes' counters or gauges. A node without the family must not count as zero."""
+    combined = of_known(ctx, name, source.cluster)
+    if isinstance(combined, str):
+        return combined
+    # A part of the errors still shows that there were some; a part of a cost looks like a saving.
+    for node in ctx.nodes if source.per_message or not combined.value else ():
+        signal = ctx.signal(name, node)
+        lacks = source.per_message or source.family in ctx.metrics.missing(node)
+        if lacks and signal.why_unknown:
+            return signal.why_unknown
+    return combined
 
 
 def _acknowledged(ctx: Context) -> float | None:
@@ -176,7 +191,8 @@ _METRICS = {"growth": _counter, "counted": _counter, "highest": _gauge, "last": 
 
 for _name, _source in sources().items():
     if _source.value in _METRICS:
-        of_nodes(_name, cluster=_source.cluster)(partial(_METRICS[_source.value], _source))
+        of_nodes(_name)(partial(_METRICS[_source.value], _source))
+        of_run(_name)(partial(_of_cluster, _name, _source))
     else:
         of_nodes(_name)(partial(_histogram, _source))
         of_run(_name)(partial(_histogram, _source))

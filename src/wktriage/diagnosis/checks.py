@@ -1,0 +1,265 @@
+"""Finds the checks that could not be made, and the evidence for causes that is missing.
+
+A run is only healthy if every check that was due was made on every node. What the user switched
+off, or a way in can't provide, is stated, but is not due. And a cause is only likely if nothing is
+missing that could have shown another one.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from wktriage.bundle import fingerprint, layout, profiles
+from wktriage.bundle.bundle import Bundle
+from wktriage.core.json_files import parse_object
+from wktriage.core.model import SignalSet
+from wktriage.core.times import parse_time
+from wktriage.diagnosis.code import leaks
+from wktriage.diagnosis.document import Check, Unknown
+from wktriage.diagnosis.signals import families, metrics
+from wktriage.diagnosis.signals.metrics import Metrics
+from wktriage.diagnosis.text import clean, join
+
+TITLES: Mapping[Check, str] = {
+    "run": "how the run was set up and how it ended",
+    "sends": "errors and latency of sends",
+    "deliveries": "deliveries",
+    "connections": "lost connections and restarts",
+    "goroutine_leaks": "goroutine leaks",
+    "heap_leaks": "memory leaks",
+    "metrics": "causes that metrics would show",
+    "profiles": "causes that profiles would show",
+    "samples": "causes that samples of hosts and containers would show",
+    "logs": "causes that logs would show",
+}
+
+FAMILIES: Mapping[Check, tuple[str, ...]] = {
+    "sends": (metrics.SENDACKS, metrics.SEND, metrics.DISPATCH_WAIT),
+    "deliveries": (
+        metrics.DELIVERY,
+        metrics.DELIVERY_QUEUE,
+        metrics.DELIVERED,
+        metrics.UNACKNOWLEDGED,
+    ),
+    "connections": (metrics.ACTIVE, metrics.STARTED),
+}
+"""The metric families that a check needs of every node."""
+
+SAMPLED_WINDOW = leaks.SHORTEST + 10
+"""From so many seconds on, a window must have samples enough for a trend. The first and the last
+one of the goroutines may each be 5 s away from its ends."""
+
+NAMED = 3
+"""Most nodes, files or families in a sentence."""
+
+_RECORD = (layout.MANIFEST, "window.json", "topology.json", "config/workload.json")
+_NOT_SERVED = re.compile(r"HTTP 40[134]\b")
+_AWAY = ("node_unreachable", "node_never_up", "node_host_silent", "node_restarted")
+
+
+@dataclass(frozen=True)
+class Gap:
+    """A check that was not made, on these ``nodes`` or (without any) for the whole run.
+
+    ``due``: the run can't be healthy without it. ``may_hide``: it could have shown another cause.
+    """
+
+    check: Check
+    why: str
+    nodes: tuple[str, ...] = ()
+    due: bool = False
+    may_hide: bool = False
+
+    @property
+    def what(self) -> str:
+        """What is unknown, for use in a sentence."""
+        return TITLES[self.check] + (f" on {_some(self.nodes)}" if self.nodes else "")
+
+    def as_dict(self) -> Unknown:
+        """Return its entry under ``unknown`` in verdict.json."""
+        why = f"{clean(self.why).rstrip('.')}."
+        return Unknown(signal=None, check=self.check, due=self.due, what=self.what, why=why)
+
+
+def gaps(bundle: Bundle, signal_set: SignalSet) -> list[Gap]:
+    """Return the checks that were not made, those that were due first."""
+    if bundle.single_file:
+        return []
+
+    def on_nodes(check: Check, lacks: Callable[[str], str], *, due: bool) -> Iterator[Gap]:
+        whys = {node: why for node in bundle.nodes if (why := lacks(node))}
+        # That a failed node left no evidence is the finding, not a doubt about it.
+        present = [node for node in whys if not any(signal_set.value(s, node) for s in _AWAY)]
+        if whys:
+            yield Gap(check, whys[(present or list(whys))[0]], tuple(whys), due, bool(present))
+
+    evidence = _Evidence(bundle, Metrics.of(bundle))
+    found = [Gap("run", why, due=True, may_hide=True) for why in [evidence.record()] if why]
+    for check, needed in FAMILIES.items():
+        found += on_nodes(check, evidence.unread(needed), due=True)
+    for check, excuse, lacks in (
+        ("goroutine_leaks", evidence.why_no_goroutine_trend(), evidence.goroutine_trend),
+        ("heap_leaks", evidence.why_no_heap_trend(), evidence.heap_trend),
+    ):
+        found += [Gap(check, excuse)] if excuse else on_nodes(check, lacks, due=True)
+    found += on_nodes("metrics", evidence.other_metrics, due=False)
+    if not evidence.why_no_profiles():
+        found += on_nodes("profiles", evidence.cpu_and_dump, due=False)
+    for check, why in (("samples", evidence.rows()), ("logs", evidence.logs())):
+        found += [Gap(check, why, may_hide=True)] if why else []
+    return sorted(found, key=lambda gap: not gap.due)
+
+
+def missing_metrics(bundle: Bundle) -> dict[str, list[str]]:
+    """Return the metric families that we read and the servers don't have, each with its nodes."""
+    nodes: dict[str, list[str]] = {}
+    for node in bundle.nodes:
+        for family in Metrics.of(bundle).missing(node):
+            nodes.setdefault(family, []).append(node)
+    return dict(sorted(nodes.items()))
+
+
+@dataclass(frozen=True)
+class _Evidence:
+    """Each method says what is lacking, or why it is not expected; "" if there is nothing."""
+
+    bundle: Bundle
+    scrapes: Metrics
+
+    def record(self) -> str:
+        bundle = self.bundle
+        if not (bundle.exists(layout.MANIFEST) or bundle.exists("window.json")):
+            return ""
+        references = [file for file in bundle.files if file.startswith("references/")]
+        if len(references) < bundle.collected.get("references", 0):
+            return "a file in references/ is missing"
+        files = (*_RECORD, "fingerprint.json", *(f for f in references if f.endswith(".json")))
+        return _damaged([file for file in files if bundle.read_json(file) is None])
+
+    def unread(self, needed: Sequence[str]) -> Callable[[str], str]:
+        def lacks(node: str) -> str:
+            if missing := [family for family in needed if family in self.scrapes.missing(node)]:
+                return f"the server does not export {_some(missing)}"
+            ends = (self.scrapes.ends(node, family) for family in needed)
+            why = next((why for why in ends if isinstance(why, str)), "")
+            # Without the last scrape, those from the window stand in, but may end long before it.
+            if not why and self.scrapes.after(node) is None:
+                return self._lost(self.scrapes.file(node))
+            return why
+
+        return lacks
+
+    def other_metrics(self, node: str) -> str:
+        if self.scrapes.after(node) is None:
+            return ""  # Each check of FAMILIES says so.
+        others = set(metrics.FAMILIES).difference(families.load().descriptive, *FAMILIES.values())
+        return self.unread(sorted(others))(node) or self._scrape_series(node)
+
+    def why_no_profiles(self) -> str:
+        bundle = self.bundle
+        if fingerprint.profiled(self._profiled) == "none":
+            return "no profiles were requested"
+        if bundle.replay_of is not None:
+            return "a replay has only the profiles that were recorded"
+        errors = (bundle.error(f"pprof/{bundle.metrics_key(n)}-heap.pb.gz") for n in bundle.nodes)
+        if all(_NOT_SERVED.match(error or "") for error in errors):
+            return "the nodes do not serve /debug/pprof to us"
+        return ""
+
+    def why_no_heap_trend(self) -> str:
+        if why := self.why_no_profiles():
+            return why
+        # WuKongIM's script has no such input, and our versions without heap profiles had a boolean.
+        if not isinstance(self._profiled, str):
+            return "the tool that recorded this run does not follow them through the window"
+        if self._seconds < SAMPLED_WINDOW:
+            return f"the window is shorter than {SAMPLED_WINDOW:g} s"
+        return ""
+
+    def why_no_goroutine_trend(self) -> str:
+        unsampled = "the tool that recorded this run does not sample goroutines"
+        return self.why_no_heap_trend() or ("" if self._sampled else unsampled)
+
+    def goroutine_trend(self, node: str) -> str:
+        samples = profiles.read(self.bundle)[node].samples
+        span = leaks.span(samples)
+        if len(samples) >= leaks.PARTS and span >= max(leaks.SHORTEST, self._seconds / 2):
+            return ""
+        return f"the samples of the goroutines cover only {span:.0f} s of {self._seconds:.0f} s"
+
+    def heap_trend(self, node: str) -> str:
+        heaps, expected = profiles.read(self.bundle)[node].heaps, 3 if self._sampled else 1
+        if len(heaps) < expected:
+            return f"{len(heaps)} of {expected} heap profiles can be used"
+        if self._sampled:
+            return ""
+        return self.unread([metrics.HEAP])(node) or self._scrape_series(node)
+
+    def cpu_and_dump(self, node: str) -> str:
+        of, key = profiles.read(self.bundle)[node], self.bundle.metrics_key(node)
+        if of.cpu is None:
+            return self._lost(f"pprof/{key}-cpu.pb.gz")
+        if not of.samples or (of.samples == [of.dump] and self._cut(of.samples[0].files[0])):
+            return self._lost(f"pprof/{key}-goroutine.txt")
+        return ""
+
+    def rows(self) -> str:
+        bundle, damaged = self.bundle, []
+        for file in bundle.expected_rows:
+            if bundle.error(file) or (file == "events.jsonl" and bundle.tail(file) == b""):
+                continue
+            last = parse_object((bundle.tail(file) or b"").rstrip().rpartition(b"\n")[2])
+            # Events have no sample time: there may be none for a long while.
+            if last is None or self._early(parse_time(last.get("sample_time"))):
+                damaged.append(file)
+        return _damaged(damaged)
+
+    def logs(self) -> str:
+        logs = (f for f in self.bundle.files if f.startswith("logs/") and f.endswith(".log"))
+        return _damaged([file for file in logs if self._cut(file)])
+
+    @property
+    def _profiled(self) -> object:
+        inputs = (self.bundle.read_json("fingerprint.json") or {}).get("inputs")
+        return inputs.get("profiled") if isinstance(inputs, dict) else None
+
+    @property
+    def _sampled(self) -> bool:
+        """Whether the collector followed goroutines and heap through the window, or tried to."""
+        return "goroutine-series" in self.bundle.collected
+
+    @property
+    def _seconds(self) -> float:
+        start, end = self.bundle.window or (0.0, 0.0)
+        return end - start
+
+    def _early(self, last: float | None) -> bool:
+        """Return whether samples that end at this time miss the second half of the window."""
+        window = self.bundle.window
+        if last is None or window is None or self._seconds < SAMPLED_WINDOW:
+            return False
+        return last < sum(window) / 2
+
+    def _scrape_series(self, node: str) -> str:
+        last = max((time for time, _ in self.scrapes.series(node)), default=0.0)
+        if "metrics-series" in self.bundle.collected and self._early(last):
+            return "there is no scrape from the second half of the window"
+        return ""
+
+    def _cut(self, file: str) -> bool:
+        return (self.bundle.tail(file) or b"\n")[-1:] != b"\n"
+
+    def _lost(self, file: str) -> str:
+        error = self.bundle.error(file)
+        return f"{file} could not be fetched: {error}" if error else _damaged([file])
+
+
+def _damaged(files: Sequence[str]) -> str:
+    return f"missing or damaged: {_some(files)}" if files else ""
+
+
+def _some(names: Sequence[str]) -> str:
+    more = len(names) - NAMED
+    return join([*names[:NAMED], *([f"{more} more"] if more > 0 else [])])

@@ -1,0 +1,183 @@
+"""Exit code 0 means measured and fine, and missing evidence makes no wrong cause likely."""
+
+from __future__ import annotations
+
+import gzip
+import json
+import random
+import re
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+from tests.support.incidents import copied, recorded, wktriage
+from tools import robustness, score
+from tools.robustness import RENAME, Trial
+
+from wktriage.bundle import manifest
+from wktriage.bundle.bundle import Bundle
+from wktriage.core.paths import PROJECT
+from wktriage.diagnosis import checks, signals
+from wktriage.diagnosis.document import Verdict
+from wktriage.diagnosis.signals import families
+from wktriage.diagnosis.signals.metrics import DELIVERED, FAMILIES
+from wktriage.diagnosis.text import LIKELY
+from wktriage.diagnosis.verdict import verdict_of
+from wktriage.plugin_support.exit_codes import exit_code
+
+FOLDERS = (PROJECT / "incidents", PROJECT / "incidents" / "shared")
+CASES = {case.name: case for folder in FOLDERS for case in score.cases(folder)}
+Damage = Callable[[Path], None]
+
+
+def dropped(pattern: str, keep: int = 0) -> Damage:
+    """Remove the matching files, but for the first few in each folder."""
+
+    def damage(bundle: Path) -> None:
+        files = sorted(path for path in bundle.glob(pattern) if path.is_file())
+        assert files
+        for file in files:
+            if [f for f in files if f.parent == file.parent].index(file) >= keep:
+                file.unlink()
+
+    return damage
+
+
+def renamed(prefix: str, node: str = "node") -> Damage:
+    """Rename families in all scrapes, which stay in alphabetical order as a server writes them."""
+
+    def damage(bundle: Path) -> None:
+        for file in bundle.glob("metrics/**/*.prom*"):
+            if node not in str(file.relative_to(bundle)):
+                continue
+            packed = file.suffix == ".gz"
+            text = gzip.decompress(file.read_bytes()) if packed else file.read_bytes()
+            text = text.replace(prefix.encode(), prefix.replace("_", "_new_", 1).encode())
+            text = b"".join(sorted(re.split(rb"(?m)^(?=# HELP )", text)))
+            file.write_bytes(gzip.compress(text, 0) if packed else text)
+
+    return damage
+
+
+def damaged(name: str, damage: Damage, tmp_path: Path) -> Path:
+    bundle = copied(name, tmp_path / "bundle")
+    damage(bundle)
+    manifest.reseal(bundle)
+    return bundle
+
+
+def due(verdict: Verdict) -> set[str | None]:
+    return {row["check"] for row in verdict["unknown"] if row["due"]}
+
+
+@pytest.mark.parametrize(
+    ("name", "damage", "check"),
+    [
+        ("ticker-leak", dropped("pprof/series/*/1*", keep=3), "goroutine_leaks"),
+        ("rpc-buffer-leak", dropped("pprof/node1-heap-before.pb.gz"), "heap_leaks"),
+        ("heapleak", dropped("pprof/*"), "heap_leaks"),
+        ("slowdelivery", renamed("wukongim_delivery"), "deliveries"),
+        ("baseline", dropped("window.json"), "run"),
+    ],
+)
+def test_a_check_that_was_due_and_not_made_is_inconclusive(
+    name: str, damage: Damage, check: str, tmp_path: Path
+) -> None:
+    verdict = verdict_of(damaged(name, damage, tmp_path))
+    assert exit_code(verdict) == 4
+    assert check in due(verdict)
+
+
+def test_a_renamed_counter_fails_no_healthy_run_and_is_named_everywhere(tmp_path: Path) -> None:
+    bundle, out = damaged("baseline", renamed(DELIVERED), tmp_path), tmp_path / "out"
+    code, screen = wktriage("classify", bundle, "--out", out)
+    verdict = json.loads((out / "verdict.json").read_text())
+    assert code == 4
+    assert verdict["signals"]["deliveries_per_message"]["value"] is None
+    assert verdict["missing_metrics"] == {DELIVERED: ["wk-node1", "wk-node2", "wk-node3"]}
+    summary = (out / "summary.md").read_text().replace("\\", "")
+    for text in (screen, summary, (out / "report.html").read_text()):
+        assert DELIVERED in text
+        assert checks.TITLES["deliveries"] in text
+
+
+def test_a_cause_that_renamed_metrics_hide_leaves_no_other_likely(tmp_path: Path) -> None:
+    verdict = verdict_of(damaged("channel-limit", renamed("wukongim_channel"), tmp_path))
+    assert exit_code(verdict) != 0
+    assert verdict["confidence"] < LIKELY
+    assert verdict["signals"]["activation_rejected"]["value"] is None
+    ours = {family for family in FAMILIES if family.startswith("wukongim_channel")}
+    assert set(verdict["missing_metrics"]) == ours
+
+
+def test_a_cost_is_unknown_if_one_node_lacks_its_family(tmp_path: Path) -> None:
+    bundle = damaged("baseline", renamed("wukongim_transport_rpc_total", "node2"), tmp_path)
+    signal_set = signals.compute(Bundle.open(bundle))
+    assert signal_set.value("cost_calls", "wk-node1")
+    assert signal_set.value("cost_calls") is None
+    assert signal_set.value("cost_commits")
+
+
+def not_requested(bundle: Path) -> None:
+    file = bundle / "fingerprint.json"
+    document = json.loads(file.read_text())
+    document["inputs"]["profiled"] = "none"
+    file.write_text(json.dumps(document))
+
+
+def not_served(bundle: Path) -> None:
+    for node in (1, 2, 3):
+        (bundle / f"pprof/node{node}-heap.pb.gz.err").write_text("HTTP 404 page not found\n")
+
+
+@pytest.mark.parametrize("excuse", [not_requested, not_served])
+def test_what_was_switched_off_is_stated_and_not_due(excuse: Damage, tmp_path: Path) -> None:
+    bundle = copied("ticker-leak", tmp_path / "bundle")
+    for change in (dropped("pprof/**/*"), excuse, manifest.reseal):
+        change(bundle)
+    verdict = verdict_of(bundle)
+    assert (exit_code(verdict), due(verdict)) == (0, set())
+    assert {"goroutine_leaks", "heap_leaks"} <= {row["check"] for row in verdict["unknown"]}
+
+
+@pytest.mark.parametrize(
+    "name", ["baseline", "channel-limit", "delivery-off", "one-sender", "workload-refused"]
+)
+def test_a_family_is_missed_if_it_is_renamed_but_not_before_its_first_event(name: str) -> None:
+    assert checks.missing_metrics(Bundle.open(recorded(name))) == {}
+    for file in recorded(name).glob("metrics/node?.prom"):
+        text = file.read_bytes()
+        for family in (f for f in FAMILIES if f"# TYPE {f} ".encode() in text):
+            without = text.replace(family.encode(), b"renamed")
+            assert families.expected(family, without), (file.name, family)
+
+
+def test_families_yml_lists_only_families_that_are_read() -> None:
+    assert {*families.load().after_first_event, *families.load().descriptive} <= set(FAMILIES)
+
+
+def test_damaged_evidence_is_never_a_confident_lie() -> None:
+    source = random.Random(7)
+    sources = [CASES[name] for name in ("h04", "highrate", "q03", "busy1", "slow-july")]
+    trials = list(robustness.trials(sources, (*robustness.DAMAGES, *robustness.LINES)))
+    # Without a file that does not decide, the category mostly stays.
+    spare = ("pprof/", "logs/", "docker-stats")
+    drops = [t for t in trials if t.damage == "drop" and t.target.startswith(spare)]
+    findings = list(robustness.run([*source.sample(trials, 12), *source.sample(drops, 12)], 7))
+    assert [(f.trial, f.answer) for f in findings if f.mistake] == []
+    kept = [finding.kept for finding in findings if finding.trial in drops]
+    assert sum(kept) >= 0.8 * len(kept) > 0
+
+
+def test_variants_that_were_once_judged_wrongly() -> None:
+    trials = [
+        Trial(CASES["channel-limit"], "wukongim_channel", RENAME),
+        Trial(CASES["channel-limit"], "wukongim_channelv2_activation_rejected_total", RENAME),
+        Trial(CASES["mutex"], "pprof/*", "drop"),
+        Trial(CASES["mutex"], "pprof/*", "garbage"),
+        Trial(CASES["ticker-leak"], "pprof/series/{key}/*", "truncate"),
+    ]
+    findings = list(robustness.run(trials))
+    assert [finding.mistake for finding in findings] == [""] * len(trials)
+    # Or the damage did not reach the verdict.
+    assert all(finding.answer.cause != finding.whole.cause for finding in findings)
