@@ -281,7 +281,7 @@ def _isolate(run: Run) -> dict[str, Any]:
     """Return an experiment that runs the parts of a mix one after the other."""
     isolates = run.definition.isolates if run.definition else ()
     person, group = _count(run.workload, "person_channels"), _count(run.workload, "group_channels")
-    if isolates and set(isolates) <= set(scenarios.names()):
+    if isolates:
         to = " first, then ".join(isolates)
         command = _command(run, scenario=isolates[0])
     else:
@@ -317,7 +317,7 @@ def _command(
         return commands.line("wktriage", "triage", duration=duration) + " --attach CLUSTER"
     name = scenario or run.scenario
     workload: dict[str, Any] = {}
-    if change or name not in scenarios.names() or name == scenarios.CUSTOM:
+    if change or (scenario is None and run.definition is None) or name == scenarios.CUSTOM:
         # Only a custom scenario can have another workload, and it needs all values.
         name, workload = scenarios.CUSTOM, workloads.valid({**run.workload, **(change or {})})
     kept = {k: v for k, v in run.node_env.items() if k != unset and node_settings.is_known(k, v)}
