@@ -182,7 +182,7 @@ class StandIn(Bench):
 
     unbuildable: tuple[str, ...] = ()
 
-    def check(self, values: Mapping[str, Any]) -> Request:
+    def check(self, values: Mapping[str, Any], *, built: bool = True) -> Request:
         """Return the request."""
         code = codes.of(values, self.runs_dir)
         return Request(

@@ -52,13 +52,17 @@ class Bench:
         """Return this bench with the user's variables for the stack and the nodes."""
         return replace(self, stack=options.stack, node_env=options.run.get("node_env"))
 
-    def check(self, values: Mapping[str, Any]) -> Request:
-        """Return the checked request of a run. Raises UsageError."""
+    def check(self, values: Mapping[str, Any], *, built: bool = True) -> Request:
+        """Return the checked request of a run; its code may not be ``built`` yet.
+
+        Raises UsageError.
+        """
         return drivers.check_request(
             values,
             driver=self.driver,
             benchmark_host=self.benchmark_host,
             root=self.root,
+            needs_stack=built,
             hosts=self.hosts,
         )
 

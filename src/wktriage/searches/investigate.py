@@ -27,6 +27,7 @@ from wktriage.diagnosis.proposals import Part, Proposal, parts, proposals
 from wktriage.diagnosis.text import counted
 from wktriage.diagnosis.verdict import judge
 from wktriage.report import verdict_text
+from wktriage.request import code as codes
 from wktriage.request import knobs
 from wktriage.request.options import RECORDED, described
 from wktriage.run.bench import Bench, window_of
@@ -138,7 +139,7 @@ class Investigate(Search[Options]):
             return found
         question = options.function and f"Is {options.function} worth a fix?"
         if options.bundle is None:
-            self.bench.check(options.run)
+            self.bench.check(options.run, built=codes.CODE not in options.run)
             question = question or f"Why does {_name(options)} fail?"
             return None if dry else Case.create(options.cases, question, subject)
         options.refuse(RECORDED - {"duration"})

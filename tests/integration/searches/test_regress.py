@@ -17,9 +17,12 @@ from wktriage.case.registration import TamperedError
 from wktriage.case.store import Case
 from wktriage.core import git as checkouts
 from wktriage.core.errors import UsageError
+from wktriage.plugin_support import search_steps
 from wktriage.report import comment
 from wktriage.request import workload
+from wktriage.request.request import StackHost
 from wktriage.run import baseline
+from wktriage.run.bench import Bench
 from wktriage.stack.builds import BuildError
 from wktriage.trials import duet
 from wktriage.trials.decisions import costs, scatter
@@ -156,6 +159,19 @@ def test_commits_may_differ_in_nothing_but_their_code(lab: Lab, schedule: str) -
     with pytest.raises(TamperedError, match="GOGC"):
         regress(lab, schedule=schedule)
     assert not lab.case().document.series(lab.case().document.comparisons[0].series).pairs
+
+
+def test_a_request_is_checked_before_its_binaries_are_built(tmp_path: Path) -> None:
+    for tag in ("base", "head"):
+        commit(tmp_path / "checkout", tag, a_go=tag)
+    build = 'for name in wukongim wkbench; do cp /bin/sh "$WK_BUILD_DIRECTORY/$name"; done'
+    asked = {"base": "base", "wukongim_checkout": str(tmp_path / "checkout")}
+    asked |= {"stack_build_command": build, "cases_dir": str(tmp_path / "cases")}
+    bench = Bench("processes", True, tmp_path, (StackHost("localhost", "127.0.0.1", True),))
+    with pytest.raises(UsageError, match="scenario"):
+        search_steps.take("regress", {**asked, "scenario": "none"}, bench, {}, dry=False)
+    assert not (tmp_path / "runs").exists()
+    assert search_steps.take("regress", asked, bench, {}, dry=False)["beside"]
 
 
 def test_a_disturbed_pair_is_set_aside_and_repeated(lab: Lab) -> None:

@@ -99,7 +99,8 @@ def _begin(
     case: Case, commits: tuple[str, str], question: Question, options: Options, bench: Bench
 ) -> Comparison:
     values = {**question.values, codes.CODE: commits[0]}
-    request = bench.check(values)
+    # A build takes minutes, so the rest of the request is checked first.
+    request = bench.check(values, built=False)
     together = duet.possible(options.schedule, bench, request.mode)
     # An expectation is about the scenario's whole load, and two such clusters may not fit.
     together &= question.expect is None or options.schedule == "together"
