@@ -18,6 +18,7 @@ from wktriage.case.results import Outcome
 from wktriage.case.store import VERDICT, Case
 from wktriage.core import categories
 from wktriage.core.errors import UsageError
+from wktriage.core.paths import runs_dir
 from wktriage.core.suggestions import did_you_mean
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import POSSIBLE, confidence_word, join
@@ -202,6 +203,6 @@ def semantics_problem(diff: str) -> str | None:
 
 def _revision(case: Case) -> str:
     """Return the commit that the case's control ran on, or HEAD if unknown."""
-    control = case.control.open(Path("runs"))
+    control = case.control.open(runs_dir())
     revision = str(fingerprint_of(control)["inputs"].get("git_revision"))
     return revision if re.fullmatch("[0-9a-f]{40}", revision) else "HEAD"

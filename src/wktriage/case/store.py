@@ -21,9 +21,11 @@ from wktriage.case.document import VERSION, CaseFile, Comparison, Experiment, Su
 from wktriage.case.registration import BundleRef, Registration, TamperedError
 from wktriage.core import private_files
 from wktriage.core.errors import TriageError, UsageError
+from wktriage.core.paths import runs_dir
 from wktriage.core.times import utc_now
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
+from wktriage.diagnosis.verdict import judge
 
 T = TypeVar("T")
 NAME = "case.json"
@@ -161,10 +163,14 @@ class Case:
 
     @property
     def verdict(self) -> Verdict:
-        """The verdict on the run that it is about. Raises UsageError without one."""
+        """The verdict on the run that it is about, judged again if an older version wrote it.
+
+        Raises UsageError without one.
+        """
         if not self.evidence(VERDICT).is_file():
             raise UsageError(f"case {self.id} has no verdict: it has no experiment yet")
-        return verdict_files.read(self.evidence(VERDICT))
+        kept = verdict_files.stored(self.evidence(VERDICT).parent)
+        return kept or judge(self.control.unchanged(runs_dir()))
 
     @property
     def control(self) -> BundleRef:

@@ -9,6 +9,7 @@ import pytest
 from tests.support.experimentlab import Lab
 from tests.support.experimentlab import lab as lab
 
+from wktriage.case import store
 from wktriage.case.store import Case
 from wktriage.core.errors import UsageError
 from wktriage.report import finding
@@ -68,3 +69,10 @@ def test_hostile_text_opens_no_section_and_no_tag(case: Case) -> None:
     assert section.count("\n") == usual.count("\n")
     assert "\\<script" in section
     assert len(section) < 3000
+
+
+def test_a_verdict_of_an_older_version_is_made_anew(lab: Lab, case: Case) -> None:
+    usual = finding.section_of(case)
+    case.keep(store.VERDICT, b'{"schema_version": 1, "category": "healthy"}')
+    lab.monkeypatch.setattr(store, "judge", lab.judge)
+    assert finding.section_of(case) == usual

@@ -167,7 +167,8 @@ def test_a_request_is_checked_before_its_binaries_are_built(tmp_path: Path) -> N
     build = 'for name in wukongim wkbench; do cp /bin/sh "$WK_BUILD_DIRECTORY/$name"; done'
     asked = {"base": "base", "wukongim_checkout": str(tmp_path / "checkout")}
     asked |= {"stack_build_command": build, "cases_dir": str(tmp_path / "cases")}
-    bench = Bench("processes", True, tmp_path, (StackHost("localhost", "127.0.0.1", True),))
+    host = StackHost("localhost", "127.0.0.1", True, settings={"wk_benchmark_host": True})
+    bench = Bench("processes", True, tmp_path, (host,))
     with pytest.raises(UsageError, match="scenario"):
         search_steps.take("regress", {**asked, "scenario": "none"}, bench, {}, dry=False)
     assert not (tmp_path / "runs").exists()
