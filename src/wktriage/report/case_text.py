@@ -11,6 +11,7 @@ from wktriage.case.document import (
     experiment_series,
 )
 from wktriage.case.store import Case
+from wktriage.core import commands
 from wktriage.diagnosis.text import clean, counted, show
 from wktriage.report.comment import COMMENT
 
@@ -74,7 +75,8 @@ def experiment_lines(
         lines.append(("excluded", f"{counted(disturbed, 'disturbed run')}, see the case"))
     if judged is not None and judged.more_pairs:
         pairs = counted(judged.more_pairs, "more pair")
-        lines.append(("next", f"wktriage experiment -e extend={case.id} runs {pairs}"))
+        extend = commands.line("wktriage", "experiment", extend=case.id)
+        lines.append(("next", f"{extend} runs {pairs}"))
     return [(label, clean(text, LONGEST)) for label, text in lines]
 
 

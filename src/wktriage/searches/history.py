@@ -21,7 +21,7 @@ from wktriage.case.history import Change, Revision
 from wktriage.case.registration import Side
 from wktriage.case.results import known
 from wktriage.case.store import Case, find_or_create
-from wktriage.core import git
+from wktriage.core import commands, git
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.signals.hosts import FULL
@@ -152,7 +152,8 @@ def _answer(
         claimed = f" Claimed: {', '.join(claims[:CLAIMS])}" if claims else ""
         details.append(f"{days[each.head]}, {place}: {what}{claimed}")
         if len(between) > 1 and each.result.outcome in MOVED:
-            hints.append(f"Bisect it with -e good={each.base[:12]} -e bad={each.head[:12]}")
+            ends = commands.options(good=each.base[:12], bad=each.head[:12])
+            hints.append(f"Bisect it with {ends}")
     problems = [f'"{row.subject}": {row.problem}' for row in rows if row.problem][-1:]
     extent = f"{sum(bool(row.values) for row in rows)} of {counted(len(rows), 'revision')} measured"
     outcome, why = "same", "no change between neighbours"

@@ -19,6 +19,7 @@ from wktriage.case import store
 from wktriage.case.document import Answer, Run, Subject
 from wktriage.case.registration import REPEATS
 from wktriage.case.store import Case
+from wktriage.core import commands
 from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.core.durations import parse_duration
 from wktriage.core.errors import UsageError
@@ -215,9 +216,10 @@ class Investigate(Search[Options]):
             following = self._experiment(case, control, only=test.settings)
             if isinstance(following, Plan) or case.document.open_settings:
                 return following
+        eligible = commands.line("wktriage", "case", "eligible", case.id)
         then = (
             f"Write a Go test or benchmark that fails because of {test.name}.",
-            f"wktriage case eligible {case.id} says what a code change still needs.",
+            f"{eligible} says what a code change still needs.",
         )
         return Answer("isolated", test.why, then)
 
@@ -245,9 +247,10 @@ class Investigate(Search[Options]):
     def _next_cause(
         self, case: Case, control: Bundle, only: Collection[str], repeats: int
     ) -> Plan | Answer:
+        extend = commands.line("wktriage", "experiment", extend=case.id)
         undecided = [
             f"{counted(each.judged.more_pairs, 'more pair')} of runs would decide experiment "
-            f"{number}: wktriage experiment -e extend={case.id}"
+            f"{number}: {extend}"
             for number, each in enumerate(case.experiments, 1)
             if each.judged and each.judged.more_pairs
         ]
