@@ -94,12 +94,13 @@ causes:
     title: a host without CPU left
     component: host
     serves: [client, gateway, create, route, append_pool, own_store, followers, append_rest, delivery]
+    # The containers are only a part of what a host runs, so 85 % for them is a full host. 80 % is not (batches).
     # If the host's CPU is not recorded: with free CPU a push, which needs no disk, takes 2 to 16 ms and a commit up to
     # 7 ms. If both are slow, it is the CPU, which both need.
     # From 80 % on, work waits longer for one of two CPUs than it runs (M/M/2). Storing an append takes 4 to 17 ms on a
     # host with free CPU: if it takes longer although the disk is fast, it waits for a CPU.
     when: >-
-      host_cpu_busy >= 0.9 or containers_cpu_of_host >= 0.8
+      host_cpu_busy >= 0.9 or containers_cpu_of_host >= 0.85
       or (host_cpu_busy >= 0.8 and store_task_mean >= 0.03)
       or (not known(host_cpu_busy) and push_rpc_latency_mean >= 0.04 and storage_commit_mean >= 0.01)
     category: {failed_sends: local_capacity, failed_receives: local_capacity, capacity: local_capacity}

@@ -69,6 +69,6 @@ def test_redaction_leaves_the_advice_for_mixed_traffic_alone() -> None:
 
 def test_a_host_is_busy_or_full_from_the_same_usage_everywhere() -> None:
     files = [*PROJECT.glob("causes/*.yml"), *PROJECT.glob("src/wktriage/diagnosis/*.yml")]
-    usage = re.compile(r"(?:host_cpu_busy|containers_cpu_of_host) [<>]=? ([\d.]*\d)")
+    usage = re.compile(r"host_cpu_busy [<>]=? ([\d.]*\d)")
     limits = {float(limit) for file in files for limit in usage.findall(file.read_text())}
     assert limits == {BUSY, FULL}
