@@ -151,7 +151,12 @@
 
     - name: Pull the plug of a host
       ansible.builtin.command:
-        argv: ["{{ ansible_playbook_python }}", "{{ project }}/tests/support/sshhosts.py", stop, "{{ base }}", bench-node3]
+        argv:
+          - "{{ ansible_playbook_python }}"
+          - "{{ project }}/tests/support/sshhosts.py"
+          - stop
+          - "{{ base }}"
+          - bench-node3
       changed_when: true
 
     - name: Ask for a run with it
