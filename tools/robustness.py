@@ -7,6 +7,7 @@ with garbage, on one node and on all. A verdict may become less sure or inconclu
 run must not exit 0, a healthy one must not fail, and no wrong cause may be likely.
 
 The damage is that of a collection gone wrong: the manifest matches the files, and does not help.
+Ctrl-C prints the totals so far.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ import time
 from bisect import bisect_right
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
 from fnmatch import fnmatch
 from functools import cache, partial
@@ -80,6 +81,9 @@ PLAIN_KEEPS = re.compile(
     r"|metrics/node\d+\.prom(\.err)?)$"
 )
 PLAIN_STATUS = ("sample_time", "status", "error")
+
+SAMPLE = 40
+"""Trials for each recording, of about 270. Each takes about 0.2 s of CPU."""
 
 CONFIDENT = 0.7
 """Confidence above which a wrong category is a mistake, even if it is not called likely."""
@@ -145,6 +149,21 @@ class Finding:
         if answer.confidence >= LIKELY and not same:
             return "wrong cause"
         return "wrong category" if answer.confidence > CONFIDENT and not self.kept else ""
+
+    @property
+    def outcome(self) -> str:
+        """The mistake, or else how the answer changed."""
+        if self.mistake or self.answer[:3] == self.whole[:3]:
+            return self.mistake or "same answer"
+        return "inconclusive" if self.answer.category == ABSTAIN else "other answer, no mistake"
+
+    def __str__(self) -> str:
+        trial, answer = self.trial, self.answer
+        return (
+            f"{self.outcome}: {trial.case.name}, {trial.damage} {trial.target}"
+            f"{' on one node' * trial.one_node}: {answer.category} {answer.cause} "
+            f"{' '.join(answer.nodes)} {answer.confidence:.2f}"
+        )
 
 
 def trials(cases: Sequence[score.Case], damages: Sequence[str] = DAMAGES) -> Iterator[Trial]:
@@ -277,7 +296,8 @@ class _Scrapes(Metrics):
         return list(self._cached(("cited", node, family, str(labels)), compute))
 
     def _differs(self, node: str, family: str) -> bool:
-        if any(file.startswith("metrics/") for file in self._damaged) or self.with_warmup:
+        key = self.bundle.metrics_key(node)
+        if self.with_warmup or any(f.startswith("metrics/") and key in f for f in self._damaged):
             return True
         # The start time and the node's id say which scrapes to compare.
         needed = (family, STARTED, ACTIVE)
@@ -366,7 +386,7 @@ def main() -> int:
     parser.add_argument("--incidents", type=Path, help="default: the project's own")
     parser.add_argument("--damage", nargs="+", default=DAMAGES, choices=(*DAMAGES, *LINES))
     parser.add_argument("--target", nargs="+", default=[""], help="how targets begin")
-    parser.add_argument("--sample", type=int, default=0, help="trials per recording; 0 is all")
+    parser.add_argument("--sample", type=int, default=SAMPLE, help="trials per recording; 0 is all")
     parser.add_argument("--seed", type=int, default=1)
     asked = parser.parse_args()
     own = PROJECT / "incidents"
@@ -377,24 +397,18 @@ def main() -> int:
         every = [t for t in trials([case], asked.damage) if t.target.startswith((*asked.target,))]
         chosen += source.sample(every, min(asked.sample, len(every))) if asked.sample else every
     outcomes: dict[str, Counter[str]] = {damage: Counter() for damage in asked.damage}
-    mistakes = 0
-    for finding in run(chosen, asked.seed):
-        trial, answer = finding.trial, finding.answer
-        same = answer[:3] == finding.whole[:3]
-        other = "inconclusive" if answer.category == ABSTAIN else "another answer, no mistake"
-        outcomes[trial.damage][finding.mistake or ("same cause" if same else other)] += 1
-        if finding.mistake:
-            mistakes += 1
-            print(
-                f"{finding.mistake}: {trial.case.name}, {trial.damage} {trial.target}"
-                f"{' on one node' * trial.one_node}: {answer.category} {answer.cause} "
-                f"{' '.join(answer.nodes)} {answer.confidence:.2f}",
-                flush=True,
-            )
+    mistakes, judged = 0, set[str]()
+    with suppress(KeyboardInterrupt):
+        for finding in run(chosen, asked.seed):
+            outcomes[finding.trial.damage][finding.outcome] += 1
+            judged.add(finding.trial.case.name)
+            if finding.mistake:
+                mistakes += 1
+                print(finding, flush=True)
     for damage, counts in outcomes.items():
         parts = ", ".join(f"{count} {name}" for name, count in counts.most_common())
         print(f"{damage:14}{counts.total():6} variants: {parts}")
-    print(f"mistakes: {mistakes}, in {time.process_time():.0f} s of CPU")
+    print(f"{len(judged)} recordings, {mistakes} mistakes, {time.process_time():.0f} s of CPU")
     return 1 if mistakes else 0
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import gzip
 import json
+import os
 import random
 import re
 from collections.abc import Callable
@@ -43,6 +44,11 @@ def dropped(pattern: str, keep: int = 0) -> Damage:
     return damage
 
 
+def cut(name: str) -> Damage:
+    """Cut a file inside its last line."""
+    return lambda bundle: os.truncate(bundle / name, (bundle / name).stat().st_size - 20)
+
+
 def renamed(prefix: str, node: str = "node") -> Damage:
     """Rename families in all scrapes, which stay in alphabetical order as a server writes them."""
 
@@ -78,6 +84,9 @@ def due(verdict: Verdict) -> set[str | None]:
         ("heapleak", dropped("pprof/*"), "heap_leaks"),
         ("slowdelivery", renamed("wukongim_delivery"), "deliveries"),
         ("baseline", dropped("window.json"), "run"),
+        ("baseline", dropped("metrics/node2-before.prom"), "sends"),
+        ("baseline", dropped("metrics/series/node2/*"), "connections"),
+        ("baseline", cut("status.jsonl"), "sends"),
     ],
 )
 def test_a_check_that_was_due_and_not_made_is_inconclusive(

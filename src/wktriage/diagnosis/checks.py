@@ -10,6 +10,8 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
+from typing import Any
 
 from wktriage.bundle import fingerprint, layout, profiles
 from wktriage.bundle.bundle import Bundle
@@ -35,21 +37,18 @@ TITLES: Mapping[Check, str] = {
     "logs": "causes that logs would show",
 }
 
-FAMILIES: Mapping[Check, tuple[str, ...]] = {
-    "sends": (metrics.SENDACKS, metrics.SEND, metrics.DISPATCH_WAIT),
-    "deliveries": (
-        metrics.DELIVERY,
-        metrics.DELIVERY_QUEUE,
-        metrics.DELIVERED,
-        metrics.UNACKNOWLEDGED,
-    ),
-    "connections": (metrics.ACTIVE, metrics.STARTED),
-}
-"""The metric families that a check needs of every node."""
+SENDS = (metrics.SENDACKS, metrics.SEND, metrics.DISPATCH_WAIT)
+DELIVERIES = (metrics.DELIVERY, metrics.DELIVERY_QUEUE, metrics.DELIVERED, metrics.UNACKNOWLEDGED)
+CONNECTIONS = (metrics.ACTIVE, metrics.STARTED)
+"""The metric families that these checks need of every node."""
 
 SAMPLED_WINDOW = leaks.SHORTEST + 10
 """From so many seconds on, a window must have samples enough for a trend. The first and the last
 one of the goroutines may each be 5 s away from its ends."""
+
+STATUS_END = 5.0
+"""The simulator's status must be known until so many seconds before the end of the window. That is
+half the time between two updates of its counters."""
 
 NAMED = 3
 """Most nodes, files or families in a sentence."""
@@ -96,9 +95,11 @@ def gaps(bundle: Bundle, signal_set: SignalSet) -> list[Gap]:
             yield Gap(check, whys[(present or list(whys))[0]], tuple(whys), due, bool(present))
 
     evidence = _Evidence(bundle, Metrics.of(bundle))
-    found = [Gap("run", why, due=True, may_hide=True) for why in [evidence.record()] if why]
-    for check, needed in FAMILIES.items():
-        found += on_nodes(check, evidence.unread(needed), due=True)
+    of_run: Mapping[Check, str] = {"run": evidence.record(), "sends": evidence.clients()}
+    found = [Gap(check, why, due=True, may_hide=True) for check, why in of_run.items() if why]
+    found += on_nodes("sends", partial(evidence.unread, SENDS), due=True)
+    found += on_nodes("deliveries", partial(evidence.unread, DELIVERIES), due=True)
+    found += on_nodes("connections", evidence.connections, due=True)
     for check, excuse, lacks in (
         ("goroutine_leaks", evidence.why_no_goroutine_trend(), evidence.goroutine_trend),
         ("heap_leaks", evidence.why_no_heap_trend(), evidence.heap_trend),
@@ -107,8 +108,10 @@ def gaps(bundle: Bundle, signal_set: SignalSet) -> list[Gap]:
     found += on_nodes("metrics", evidence.other_metrics, due=False)
     if not evidence.why_no_profiles():
         found += on_nodes("profiles", evidence.cpu_and_dump, due=False)
-    for check, why in (("samples", evidence.rows()), ("logs", evidence.logs())):
-        found += [Gap(check, why, may_hide=True)] if why else []
+    if why := evidence.rows(bundle.expected_rows):
+        found.append(Gap("samples", why, may_hide=True))
+    if why := evidence.logs():
+        found.append(Gap("logs", why, may_hide=True))
     return sorted(found, key=lambda gap: not gap.due)
 
 
@@ -138,24 +141,37 @@ class _Evidence:
         files = (*_RECORD, "fingerprint.json", *(f for f in references if f.endswith(".json")))
         return _damaged([file for file in files if bundle.read_json(file) is None])
 
-    def unread(self, needed: Sequence[str]) -> Callable[[str], str]:
-        def lacks(node: str) -> str:
-            if missing := [family for family in needed if family in self.scrapes.missing(node)]:
-                return f"the server does not export {_some(missing)}"
-            ends = (self.scrapes.ends(node, family) for family in needed)
-            why = next((why for why in ends if isinstance(why, str)), "")
-            # Without the last scrape, those from the window stand in, but may end long before it.
-            if not why and self.scrapes.after(node) is None:
-                return self._lost(self.scrapes.file(node))
-            return why
+    def clients(self) -> str:
+        """The simulator's status shows what clients saw; without one, only the probes do."""
+        bundle, status = self.bundle, "status.jsonl"
+        if not bundle.exists(status):
+            return self.rows([file for file in bundle.expected_rows if file == "health.jsonl"])
+        last = parse_time((self._last_row(status) or {}).get("sample_time"))
+        early = last is None or (bundle.window and last < bundle.window[1] - STATUS_END)
+        return f"{status} is damaged, or ends before the window does" if early else ""
 
-        return lacks
+    def unread(self, needed: Sequence[str], node: str) -> str:
+        scrapes = self.scrapes
+        if missing := [family for family in needed if family in scrapes.missing(node)]:
+            return f"the server does not export {_some(missing)}"
+        ends = (scrapes.ends(node, family) for family in needed)
+        if why := next((why for why in ends if isinstance(why, str)), ""):
+            return why
+        # Scrapes from inside the window stand in for those at its ends, but cover only a part.
+        if scrapes.after(node) is None:
+            return self._lost(scrapes.file(node))
+        if scrapes.before(node) is None and not self.bundle.scraped_once:
+            return self._lost(scrapes.file(node, before=True))
+        return ""
+
+    def connections(self, node: str) -> str:
+        return self.unread(CONNECTIONS, node) or self._scrape_series(node)
 
     def other_metrics(self, node: str) -> str:
         if self.scrapes.after(node) is None:
-            return ""  # Each check of FAMILIES says so.
-        others = set(metrics.FAMILIES).difference(families.load().descriptive, *FAMILIES.values())
-        return self.unread(sorted(others))(node) or self._scrape_series(node)
+            return ""  # The checks that were due say so.
+        elsewhere = (*SENDS, *DELIVERIES, *CONNECTIONS, *families.load().descriptive)
+        return self.unread(sorted(set(metrics.FAMILIES).difference(elsewhere)), node)
 
     def why_no_profiles(self) -> str:
         bundle = self.bundle
@@ -195,7 +211,7 @@ class _Evidence:
             return f"{len(heaps)} of {expected} heap profiles can be used"
         if self._sampled:
             return ""
-        return self.unread([metrics.HEAP])(node) or self._scrape_series(node)
+        return self.unread([metrics.HEAP], node) or self._scrape_series(node)
 
     def cpu_and_dump(self, node: str) -> str:
         of, key = profiles.read(self.bundle)[node], self.bundle.metrics_key(node)
@@ -205,20 +221,24 @@ class _Evidence:
             return self._lost(f"pprof/{key}-goroutine.txt")
         return ""
 
-    def rows(self) -> str:
+    def rows(self, files: Sequence[str]) -> str:
         bundle, damaged = self.bundle, []
-        for file in bundle.expected_rows:
+        for file in files:
             if bundle.error(file) or (file == "events.jsonl" and bundle.tail(file) == b""):
                 continue
-            last = parse_object((bundle.tail(file) or b"").rstrip().rpartition(b"\n")[2])
+            last = self._last_row(file)
             # Events have no sample time: there may be none for a long while.
             if last is None or self._early(parse_time(last.get("sample_time"))):
                 damaged.append(file)
         return _damaged(damaged)
 
     def logs(self) -> str:
-        logs = (f for f in self.bundle.files if f.startswith("logs/") and f.endswith(".log"))
-        return _damaged([file for file in logs if self._cut(file)])
+        bundle = self.bundle
+        files = [file for file in bundle.files if file.startswith("logs/")]
+        collected = sum(n for name, n in bundle.collected.items() if name.startswith("logs-"))
+        if len(files) < collected:
+            return f"{len(files)} of {collected:g} log files are there"
+        return _damaged([file for file in files if file.endswith(".log") and self._cut(file)])
 
     @property
     def _profiled(self) -> object:
@@ -247,6 +267,9 @@ class _Evidence:
         if "metrics-series" in self.bundle.collected and self._early(last):
             return "there is no scrape from the second half of the window"
         return ""
+
+    def _last_row(self, file: str) -> Mapping[str, Any] | None:
+        return parse_object((self.bundle.tail(file) or b"").rstrip().rpartition(b"\n")[2])
 
     def _cut(self, file: str) -> bool:
         return (self.bundle.tail(file) or b"\n")[-1:] != b"\n"
