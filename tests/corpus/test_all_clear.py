@@ -85,7 +85,7 @@ def due(verdict: Verdict) -> set[str | None]:
         ("slowdelivery", renamed("wukongim_delivery"), "deliveries"),
         ("baseline", dropped("window.json"), "run"),
         ("baseline", dropped("metrics/node2-before.prom"), "sends"),
-        ("baseline", dropped("metrics/series/node2/*"), "connections"),
+        ("healthy", dropped("metrics/series/node2/*"), "connections"),
         ("baseline", cut("status.jsonl"), "sends"),
     ],
 )

@@ -211,5 +211,5 @@ def test_without_a_simulator_the_gateways_tell_how_users_fare(
 
     verdict = judged(recorded(incident), tmp_path / "b", attach)
     assert (verdict["category"], verdict["nodes"]) == (category, nodes)
-    about_clients = [row for row in verdict["unknown"] if row["signal"].startswith("sim_")]
+    about_clients = [row for row in verdict["unknown"] if str(row["signal"]).startswith("sim_")]
     assert len(about_clients) == 1
