@@ -1,11 +1,12 @@
 """Measures what our own requests cost the nodes, and their share of a run's costs per message.
 
     wktriage triage -e keep_stack=true ...
-    python -m tools.sampling [RUN]
+    python -m tools.sampling [RUN ...]
 
-The cluster of RUN (default: the latest) must still be up. Series of requests of one kind take turns
-with pauses; the difference of the nodes' own counters is their cost. On a busy host, pause the
-simulator first: the less else the nodes do, the more exact it is.
+The cluster of the first RUN (default: the latest) must be up. Series of requests of one kind take
+turns with pauses; the difference of the nodes' own counters is their cost. On a busy host, pause
+the simulator first: the less else the nodes do, the more exact it is. The CPU profiler is not
+counted.
 """
 
 from __future__ import annotations

@@ -40,6 +40,8 @@ class Collector:
         try:
             samplers.start(run)
             run.spawn("goroutine-series", self._profiles.sample_idle)
+            for node in run.nodes if run.quiet else ():
+                run.spawn("goroutine-series", self._profiles.sample_around_window, node)
             run.enter("waiting")
             self._wait_for_load()
             if run.window.opened:
@@ -175,7 +177,8 @@ class Collector:
         window.phases[-1]["end"] = run.clock.iso()
         run.enter("window", start)
         self._profiles.watch()
-        self._profiles.sample_window()
+        if not run.quiet:
+            self._profiles.sample_window()
         end = start + window.seconds
         with window.changed:
             while time.monotonic() < end and run.stop_reason is None:
@@ -202,6 +205,8 @@ class Collector:
         run.enter("after-scrape", run.window.end)
         run.sampling_over.set()
         samplers.scrape_all(run, "metrics", "")
+        if run.quiet and run.window.opened and run.stop_reason is None:
+            run.for_all("nodes", run.nodes, self._profiles.close_quiet_window)
         self._profiles.after_window()
         run.enter("heap")
         self._profiles.fetch(DUMPS)

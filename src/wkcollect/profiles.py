@@ -3,6 +3,9 @@
 A profile taken after a stall shows an idle server; only one taken during the stall shows the cause.
 So profiles can also be taken in the window, as soon as a problem starts (its onset). Two runs side
 by side can be profiled during their whole windows, since that disturbs both alike.
+
+A sample of goroutines costs a node about as many allocations as ten messages (tools/sampling.py).
+So for a quiet window, they are sampled in the 10 s in which the load already runs before it.
 """
 
 from __future__ import annotations
@@ -34,6 +37,15 @@ LONGEST = 5.0
 STACKS_EVERY, STACK_SAMPLES = 2.5, 30
 """Mean seconds between two samples of a node's goroutines; more in a long window, so that there are
 about STACK_SAMPLES. One takes 7 to 20 ms on a host with free CPU."""
+
+LEAD_IN_EVERY = 0.7
+"""Mean seconds between two samples before a quiet window."""
+
+HEAP_AT = 7.0
+"""Seconds of load after which the heap is taken for a quiet window: late, but safely before it."""
+
+QUIET_PARTS = 3
+"""A quiet window has samples around so many equal parts: four are the fewest that show a leak."""
 
 BACK_OFF, LONGEST_PAUSE = 15, 15.0
 """The pause after a sample is at least so many times what it took, up to so many seconds."""
@@ -118,6 +130,44 @@ class Profiles:
                 return
         run.for_all("nodes", run.nodes, lambda node: self._stacks(node, "idle"))
 
+    def sample_around_window(self, node: Target) -> None:
+        """Sample a node's goroutines and heap before a quiet window, and its goroutines in it."""
+        run, window = self._run, self._run.window
+        if self._seconds <= 0:
+            return
+        pause, has_heap = 0.0, False
+        while self._still_before_window(pause):
+            began, running_at = time.monotonic(), window.running_at
+            if running_at is not None:
+                self._stacks(node, "before-" + self._now())
+            pause = stacks_pause(LEAD_IN_EVERY, time.monotonic() - began)
+            if running_at is not None and not has_heap and began + pause > running_at + HEAP_AT:
+                self._dump(node, HEAP_BEFORE)
+                has_heap = True
+        if window.opened and not has_heap:  # it began early, or there is no simulator
+            self._dump(node, HEAP_BEFORE)
+            self._stacks(node, self._now())
+        for part in range(1, QUIET_PARTS):
+            due = (window.start or 0.0) + window.seconds * part / QUIET_PARTS
+            if not run.sampling_over.wait(due - time.monotonic()):
+                self._stacks(node, self._now())
+
+    def _still_before_window(self, pause: float) -> bool:
+        """Wait for so many seconds, but no longer than until the window starts or the run ends."""
+        run = self._run
+        with run.window.changed:
+            return not run.window.changed.wait_for(
+                lambda: run.window.opened or run.sampling_over.is_set(), pause
+            )
+
+    def close_quiet_window(self, node: Target) -> None:
+        """Sample a node's goroutines after its last scrape."""
+        if self._seconds > 0:
+            self._stacks(node, self._now(), late=True)
+
+    def _now(self) -> str:
+        return str(int(self._run.clock.wall(time.monotonic()) * 1000))
+
     def sample_window(self, every: float = 0.0) -> None:
         """Sample the goroutines of each node, about ``every`` seconds, until sampling ends.
 
@@ -133,13 +183,13 @@ class Profiles:
             pause = every * random.random()
             while not run.sampling_over.wait(pause):
                 began = time.monotonic()
-                self._stacks(node, str(int(run.clock.wall(began) * 1000)))
+                self._stacks(node, self._now())
                 pause = stacks_pause(every, time.monotonic() - began)
 
         for node in run.nodes:
             run.spawn("goroutine-series", sample, node)
 
-    def _stacks(self, node: Target, name: str) -> None:
+    def _stacks(self, node: Target, name: str, *, late: bool = False) -> None:
         run, began = self._run, time.monotonic()
         try:
             body = run.ask(node, STACKS, run.patience(node, limits.PPROF_TIMEOUT))
@@ -147,7 +197,7 @@ class Profiles:
             if run.window.opened:
                 run.evidence.tally("goroutine-series").note(began, failure)
             return
-        if not run.sampling_over.is_set():
+        if late or not run.sampling_over.is_set():
             file = f"pprof/series/node{node['id']}/{name}.pb.gz"
             run.evidence.store("goroutine-series", file, lambda: body)
 

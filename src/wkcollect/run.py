@@ -26,7 +26,8 @@ class Run:
 
     ``sampling_over`` ends the samplers, ``over`` ends everything. ``connections`` has the number of
     connections of each gateway, ``owners`` the target of each process (by pid) or control group,
-    and ``states`` the last known state of each target.
+    and ``states`` the last known state of each target. ``quiet`` means that the nodes get as few
+    requests as possible in the window, since serving them would count as cost per message.
     """
 
     def __init__(self, spec: dict[str, Any]) -> None:
@@ -39,6 +40,7 @@ class Run:
         for target in self.targets:
             target["handle"] = target.get("handle") or {}
         self.interval = float(spec.get("interval", 1.0))
+        self.quiet = bool(spec.get("quiet_window"))
         self.out: str = spec["out_dir"]
         self.clock = Clock(float(spec.get("clock_ahead_s") or 0))
         began = parse_iso(spec.get("stack_started_at"))

@@ -5,6 +5,7 @@ from __future__ import annotations
 import gzip
 import re
 import time
+from collections.abc import Callable
 from typing import Any
 
 from wkcollect import limits
@@ -33,14 +34,17 @@ def start(run: Run) -> None:
     for index, node in enumerate(run.nodes):
         share = index / len(run.nodes)
         turn = slow * share
-        for probe, path, interval, offset, timeout in (
-            ("healthz", "/healthz", run.interval, 0.1 + 0.1 * share, limits.HEALTHZ_TIMEOUT),
-            ("readyz", "/readyz", slow, turn + 0.4, patience),
-            ("goroutines", "/debug/goroutines/summary", slow, turn + 1.4, patience),
+        healthz = run, node, "healthz", "/healthz", limits.HEALTHZ_TIMEOUT
+        run.sample("health", run.interval, 0.1 + 0.1 * share, sample_health, *healthz)
+        for probe, path, offset in (
+            ("readyz", "/readyz", turn + 0.4),
+            ("goroutines", "/debug/goroutines/summary", turn + 1.4),
         ):
-            run.sample("health", interval, offset, sample_health, run, node, probe, path, timeout)
-        run.sample("cluster", slow, turn + 2.4, sample_cluster, run, node)
-        run.sample("metrics-series", series, turn + 3.45, sample_metrics, run, node)
+            run.sample(
+                "health", slow, offset, _costly, sample_health, run, node, probe, path, patience
+            )
+        run.sample("cluster", slow, turn + 2.4, _costly, sample_cluster, run, node)
+        run.sample("metrics-series", series, turn + 3.45, _costly, sample_metrics, run, node)
         if run.spec.get("idle_seconds"):
             run.spawn("metrics-series", sample_idle_metrics, run, node)
     kinds = {target["handle"].get("kind") for target in run.targets}
@@ -59,6 +63,12 @@ def start(run: Run) -> None:
         run.evidence.tally("docker-stats").settle("not_applicable")
         if "http" not in kinds:
             run.evidence.tally("events").settle("not_applicable")
+
+
+def _costly(sampler: Callable[..., None], run: Run, *arguments: Any) -> None:
+    """Take a sample that a quiet window does without."""
+    if not (run.quiet and run.window.opened):
+        sampler(run, *arguments)
 
 
 def sample_status(run: Run, slot: Slot) -> None:

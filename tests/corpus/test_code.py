@@ -39,6 +39,8 @@ CALLS = {
     "http": "net/http.(*Client).Do",
     "GC": "runtime.GC",
     "collector": "runtime.gcBgMarkWorker",
+    "scrape": "github.com/prometheus/client_golang/prometheus/promhttp.HandlerFor.func1",
+    "gather": "github.com/prometheus/client_golang/prometheus.(*Registry).Gather.func1",
     "library": "example.com/store.Commit",
 }
 IDLE, FUTURE = "select next:1 loop:5", "select Await:1 a:1 b:1 serve:1"
@@ -206,8 +208,17 @@ def test_the_lead_in_a_chain_of_waits_is_first_but_not_accused(
         ({"a:1 f:2 loop:1": 7, "b:1 f:3 loop:1": 1}, ["a.go:1", "f.go:2"]),
         ({"GC f:2": 1, "collector": 9}, ["f.go:2"]),
         ({f"a{n}:1 b{n}:1 c{n}:1 d{n}:1 dispatch:1": 2 for n in range(4)}, []),
+        ({"Gather:1 scrape handle:1": 9}, []),
+        ({"Collect:1 gather": 9}, []),
     ],
-    ids=["spread over helpers", "one helper", "forced collections", "a dispatcher"],
+    ids=[
+        "spread over helpers",
+        "one helper",
+        "forced collections",
+        "a dispatcher",
+        "our scrape",
+        "its collectors",
+    ],
 )
 def test_who_answers_for_cpu_time(
     seconds: dict[str, int], expected: list[str], tmp_path: Path
@@ -224,6 +235,32 @@ def test_a_job_that_slept_before_the_load_is_idle(tmp_path: Path) -> None:
     root = sampled(tmp_path, {FUTURE: 100, "sleep job:2": 50})
     write(root / "pprof/series/node1/idle.pb.gz", {"sleep job:2": 50}, 0, pprof.GOROUTINES)
     assert accused(root, **SLOW) == ""
+
+
+@pytest.mark.parametrize(
+    ("before", "inside", "expected"),
+    [
+        ([0] * 12, [200, 400, 600], "goroutine_leak f.go:1"),
+        (range(0, 600, 50), [700, 700, 700], ""),
+    ],
+    ids=["growth in the window", "growth while the load starts"],
+)
+def test_only_the_samples_of_a_quiet_window_show_a_leak(
+    before: Sequence[int], inside: Sequence[int], expected: str, tmp_path: Path
+) -> None:
+    series = hostileplants.make(tmp_path) / "pprof/series/node1"
+    for n, count in enumerate(before):
+        write(series / f"before-{100 + n}.pb.gz", {"select f:1": count}, n, pprof.GOROUTINES)
+    for n, count in enumerate(inside):
+        write(series / f"{200 + n}.pb.gz", {"select f:1": count}, 18 + 7 * n, pprof.GOROUTINES)
+    assert accused(tmp_path) == expected
+
+
+def test_samples_before_a_quiet_window_show_where_messages_wait(tmp_path: Path) -> None:
+    root = sampled(tmp_path, {"lock f:3 loop:6": 80, "sleep f:4 loop:6": 1})
+    for file in list((root / "pprof/series/node1").glob("1*")):
+        file.rename(file.with_name(f"before-{file.name}"))
+    assert accused(root, **SLOW) == "lock f.go:3"
 
 
 @pytest.mark.parametrize(("most", "expected"), [(9999, "goroutine_leak f.go:1"), (300, "")])

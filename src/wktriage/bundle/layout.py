@@ -44,7 +44,7 @@ _EVIDENCE = re.compile(
     r"|metrics/(?:series|idle)/node\d+/\d+\.prom(?:\.gz)?"
     r"|pprof/node\d+-(?:cpu\.pb\.gz|heap(?:-before|-after)?\.pb\.gz"
     r"|(?:onset-)?goroutine\.txt|goroutine-summary\.json)"
-    r"|pprof/series/node\d+/(?:\d+|idle)\.pb\.gz"
+    r"|pprof/series/node\d+/(?:(?:before-)?\d+|idle)\.pb\.gz"
     r"|logs/(?:compose|app|error|warn|debug)/[A-Za-z0-9][A-Za-z0-9._-]*\.log"
     r")(?:\.err)?"
 )

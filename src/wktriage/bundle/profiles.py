@@ -14,7 +14,7 @@ from wktriage.profiles.stacks import Profile
 SAMPLES_MAX = 40
 """Most samples of goroutines that are read of a node; of more, they are evenly spaced."""
 
-_SAMPLE = re.compile(r"pprof/series/(node\d+)/\d+\.pb\.gz\Z")
+_SAMPLE = re.compile(r"pprof/series/(node\d+)/(?:before-)?\d+\.pb\.gz\Z")
 _STACK_BYTES, _FRAME_BYTES = 200, 16
 
 
@@ -53,10 +53,18 @@ class NodeProfiles:
 
     @cached_property
     def samples(self) -> list[Source]:
-        """The goroutines through the window in their order; if they were not sampled, the dump."""
-        step = -(-len(self._sample_files) // SAMPLES_MAX) or 1
-        samples = [s for file in self._sample_files[::step] if (s := self._goroutines(file))]
+        """The goroutines under load; if they were not sampled, the dump."""
+        before = [file for file in self._sample_files if "/before-" in file]
+        inside = [file for file in self._sample_files if "/before-" not in file]
+        files = [f for part in (before, inside) for f in part[:: -(-len(part) // SAMPLES_MAX) or 1]]
+        samples = [s for file in files if (s := self._goroutines(file))]
         return samples or ([self.dump] if self.dump else [])
+
+    @property
+    def through_window(self) -> list[Source]:
+        """The samples in their order; of those before a quiet window, only the last."""
+        before = sum("/before-" in sample.files[0] for sample in self.samples)
+        return self.samples[max(0, before - 1) :]
 
     @property
     def heaps(self) -> list[Source]:

@@ -199,7 +199,7 @@ class _Evidence:
         return self.why_no_heap_trend() or ("" if self._sampled else unsampled)
 
     def goroutine_trend(self, node: str) -> str:
-        samples = profiles.read(self.bundle)[node].samples
+        samples = profiles.read(self.bundle)[node].through_window
         span = leaks.span(samples)
         if len(samples) >= leaks.PARTS and span >= max(leaks.SHORTEST, self._seconds / 2):
             return ""

@@ -15,7 +15,9 @@ FORCED_COLLECTION = "runtime.GC"
 
 _COLLECTOR = ("runtime.gcBgMarkWorker", "runtime.bgsweep", "runtime.bgscavenge")
 _ALLOCATOR = ("runtime.mallocgc", "runtime.gcAssist", "runtime.gcStart")
-_OBSERVERS = ("net/http/pprof.", "github.com/prometheus/client_golang/prometheus/promhttp.")
+_PROMETHEUS = "github.com/prometheus/client_golang/prometheus"
+# A registry runs its collectors in goroutines of their own, without the handler on their stacks.
+_OBSERVERS = ("net/http/pprof.", f"{_PROMETHEUS}/promhttp.", f"{_PROMETHEUS}.(*Registry).Gather")
 
 
 @dataclass
@@ -95,13 +97,8 @@ def forcing_collections(cpu: Iterable[Stack]) -> str | None:
 
 
 def observes(frames: Frames) -> bool:
-    """Return whether a stack serves a request for metrics or for a profile."""
-    for frame in frames:
-        if frame.own:
-            break
-        if frame.function.startswith(_OBSERVERS):
-            return True
-    return False
+    """Return whether a stack serves a request for metrics or a profile, in whichever code."""
+    return any(frame.function.startswith(_OBSERVERS) for frame in frames)
 
 
 def collecting(cpu: Iterable[Stack], *, with_allocating: bool = False) -> float:

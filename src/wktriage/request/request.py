@@ -81,6 +81,7 @@ OTHER = (
     "profile",
     "profile_seconds",
     "idle_seconds",
+    "quiet_window",
     "keep_stack",
     "incident",
     "bundle_id",
@@ -173,6 +174,9 @@ class Request(Declared, frozen=True):
 
     idle_seconds: int = 0
     """How long the nodes are measured before the load starts."""
+
+    quiet_window: bool = False
+    """Whether the nodes are hardly asked anything in the window, for exact costs per message."""
 
     data_snapshot: str | None = None
     """The snapshot that replaces the data before the run; None keeps the data."""
@@ -389,6 +393,7 @@ class Asked:
             incident=None,
             limits=limits,
             idle_seconds=self.integer("idle_seconds", 0, 0, 60),
+            quiet_window=self.boolean("quiet_window"),
             **self.shared(scenario.name, project=project),
         )
 

@@ -85,6 +85,7 @@ class Spec(TypedDict):
     series_interval: NotRequired[Annotated[float, Meta(ge=1)]]
     slow_interval: NotRequired[Positive]
     idle_seconds: NotRequired[Amount]
+    quiet_window: NotRequired[bool]
     ready_timeout: NotRequired[Amount]
     settle: NotRequired[Amount]
     profile: NotRequired[Literal["after", "during", "onset", "none"]]
@@ -140,6 +141,7 @@ def spec(
         "profile": request.profile,
         "profile_seconds": float(request.profile_seconds),
         "idle_seconds": request.idle_seconds,
+        "quiet_window": request.quiet_window,
         "docker_socket": settings["docker_socket"],
         "disk_paths": [topology.data_root] if topology.data_root else [],
         "hide_proc": bool(settings["hide_proc"]),

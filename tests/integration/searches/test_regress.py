@@ -105,6 +105,12 @@ def test_only_sides_that_run_together_are_profiled_in_their_windows(lab: Lab) ->
     assert together["profile_seconds"] > together["duration"] == 30
 
 
+@pytest.mark.parametrize("schedule", ["together", "in-turn"])
+def test_our_own_requests_are_kept_out_of_the_costs(lab: Lab, schedule: str) -> None:
+    regress(lab, schedule=schedule)
+    assert {run["quiet_window"] for run in lab.ran} == {True}
+
+
 def test_three_percent_more_allocations_show_on_a_full_host(lab: Lab) -> None:
     # Five real pairs, which were "unclear" while costs counted as twice as noisy on a full host.
     factors = (1.023, 1.037, 1.018, 1.041, 1.033)

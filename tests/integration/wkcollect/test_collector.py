@@ -18,7 +18,7 @@ from tests.support.standin import serving
 from wkcollect import limits, profiles
 from wkcollect.clock import Clock
 from wkcollect.window import Window
-from wktriage.bundle import collected
+from wktriage.bundle import collected, layout
 
 
 def test_a_run_collects_what_the_bundle_needs(stack: Stack) -> None:
@@ -382,6 +382,43 @@ def test_goroutines_are_sampled_before_the_load_and_through_the_window(
     stack.collector.run.stop("enough")
     stack.finish()
     assert (stack.evidence / "pprof/node2-heap-before.pb.gz").exists()
+
+
+def test_a_quiet_window_is_sampled_before_it_and_hardly_in_it(
+    stack: Stack, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(profiles, "stacks_pause", lambda every, took: 0.01)
+    monkeypatch.setattr(profiles, "HEAP_AT", 0.0)
+    stack.spec.update(quiet_window=True, window={"seconds": 6}, slow_interval=0.5)
+    node, series = stack.nodes[0], stack.evidence / "pprof/series/node1"
+    moving, status = threading.Event(), stack.front.answers["/status"]
+
+    def counters_stand_still(path: str) -> Any:
+        return status(path) | ({} if moving.is_set() else {"messages_sent": 0})
+
+    stack.front.answers["/status"] = counters_stand_still
+    stack.sim.run()
+    stack.start()
+    until(lambda: len(list(series.glob("before-*.pb.gz"))) >= 3 and "/readyz" in node.seen)
+    until((stack.evidence / "pprof/node1-heap-before.pb.gz").exists)
+    moving.set()
+    until(lambda: stack.collector.run.window.opened)
+    earlier = len(node.seen)
+    stack.finish()
+    # One request of each sampler may have been on its way when the window opened.
+    most = {"/metrics": 3, "/readyz": 1, "/debug/cluster": 1, profiles.STACKS: 4, profiles.HEAP: 2}
+    for path, requests in most.items():
+        assert node.seen[earlier:].count(path) <= requests, path
+    assert len(list(series.glob("1*.pb.gz"))) == 3
+    assert all(layout.is_evidence(str(f.relative_to(stack.evidence))) for f in series.iterdir())
+
+
+def test_a_quiet_window_that_opens_at_once_still_gets_the_samples_for_a_leak(stack: Stack) -> None:
+    stack.spec.update(quiet_window=True, window={"seconds": 4}, status_url=None, sim=None)
+    stack.start()
+    stack.finish()
+    assert len(list(stack.evidence.glob("pprof/series/node1/1*.pb.gz"))) == 4
+    assert (stack.evidence / "pprof/node1-heap-before.pb.gz").exists()
 
 
 def test_sampling_is_irregular_and_backs_off_on_a_full_host() -> None:

@@ -66,12 +66,14 @@ def test_strings_of_the_command_line_become_values(tmp_path: Path, checkout: Pat
         connect_rate="50",
         profile_seconds="0",
         keep_stack="true",
+        quiet_window="true",
         node_env='{"WK_LOG_LEVEL": "debug", "WK_METRICS_ENABLE": true, "WK_X": 3}',
     )
     assert (asked.duration, asked.connect_rate, asked.profile_seconds) == (15, 50, 0)
     assert asked.workload["users"] == 40
     assert asked.workload["rate"] == "0.5/s"
     assert asked.keep_stack is True
+    assert asked.quiet_window is True
     assert asked.node_env == {"WK_LOG_LEVEL": "debug", "WK_METRICS_ENABLE": "true", "WK_X": "3"}
 
 

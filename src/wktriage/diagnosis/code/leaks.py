@@ -80,7 +80,7 @@ def _goroutines(bundle: Bundle, nodes: list[str], load: Load, seconds: float) ->
     grown: dict[Frame, dict[str, float]] = defaultdict(dict)
     ways: dict[Frame, Frames] = {}
     for node in nodes:
-        samples, counts = of[node].samples, dict[Frame, list[float]]()
+        samples, counts = of[node].through_window, dict[Frame, list[float]]()
         if span(samples) < SHORTEST:
             continue
         for position, sample in enumerate(samples):
@@ -93,8 +93,8 @@ def _goroutines(bundle: Bundle, nodes: list[str], load: Load, seconds: float) ->
                 grown[frame][node] = series[-1] - series[0]
     for frame, by_node in grown.items():
         added = sum(by_node.values())
-        alive = sum(of[node].samples[-1].profile.total for node in by_node)
-        files = [of[node].samples[end].files[0] for node in by_node for end in (0, -1)]
+        alive = sum(of[node].through_window[-1].profile.total for node in by_node)
+        files = [of[node].through_window[end].files[0] for node in by_node for end in (0, -1)]
         yield Location(
             "goroutine_leak",
             frame,

@@ -163,7 +163,7 @@ def _live_heap_gain(ctx: Context, node: str) -> Found:
 
 @of_nodes("goroutines_gain", cluster="max", why="the goroutines were not sampled")
 def _goroutines_gain(ctx: Context, node: str) -> Found:
-    samples = profiles.read(ctx.bundle)[node].samples
+    samples = profiles.read(ctx.bundle)[node].through_window
     if len(samples) < 2:
         return {}
     ends = samples[0], samples[-1]

@@ -179,6 +179,8 @@ def _plan(
     load = workload.scaled(request.workload, current.share)
     values = {**_profiling(current, request.duration), **question.values}
     values["duration"] = request.duration
+    if question.expect is None:  # an expectation may need the timeline of the metrics
+        values = {"quiet_window": True, **values}
     if current.share < 1:
         values |= {**load, "scenario": scenarios.CUSTOM}
     if current.together and not series.runs and case.document.comparisons.index(current) == 0:
