@@ -25,7 +25,7 @@ def test_a_run_is_judged_once_until_something_changes(
     judge = mock.Mock(return_value=failed)
     monkeypatch.setattr(verdicts.verdict, "verdict_of", judge)
     monkeypatch.setattr(verdicts, "RULES", [tmp_path / "rules"])
-    monkeypatch.setattr(verdicts, "cache_dir", lambda: tmp_path / "cache")
+    monkeypatch.setattr(verdicts.receipts, "cache_dir", lambda: tmp_path / "cache")
     verdict_files.write(run, verdicts.cached_verdict(run))
     assert (verdicts.cached_verdict(run), judge.call_count) == (failed, 1)
     (tmp_path / changed).write_bytes(verdict_files.dump(verdict_with(category="healthy")))
