@@ -142,8 +142,8 @@ class Finding:
         if answer.category == ABSTAIN:
             return ""
         if answer.category == HEALTHY:
-            return "" if self.kept else "exit 0"
-        if self.trial.case.label == HEALTHY:
+            return "" if whole.category == HEALTHY else "exit 0"
+        if whole.category == HEALTHY:
             return "healthy run fails"
         same = answer.cause == whole.cause and set(answer.nodes) <= set(whole.nodes or answer.nodes)
         if answer.confidence >= LIKELY and not same:

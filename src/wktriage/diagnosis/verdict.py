@@ -154,7 +154,9 @@ class Reading:
             return "run" in doubts
         # Only another event comes before a recorded one, and no profile or other metric shows that.
         if kind == "event" and cause is not None and not cause.cause.entry.inferred:
-            return bool(doubts & {"run", "connections", "samples", "logs"})
+            # What happened to a node's process stays true if another node restarted unseen.
+            restarts = set() if self.diagnosis.component == "node_process" else {"connections"}
+            return bool(doubts & {"run", "samples", "logs", *restarts})
         return bool(doubts)
 
     @property
