@@ -29,12 +29,16 @@ AREAS = (window, plain, traffic, logs, nodes, hosts, servers, peers, growth)
 
 
 def compute(bundle: Bundle, *, strict: bool = False) -> SignalSet:
-    """Compute every signal of the catalogue.
+    """Compute every signal of the catalogue, once for an opened bundle.
 
     If damaged evidence raises an exception, the signals are unknown. With ``strict`` (for tests),
     the exception is raised.
     """
-    ctx = Context(bundle, strict=strict)
-    for name in catalogue():
-        ctx.everywhere(name)
-    return ctx.signals
+
+    def read() -> SignalSet:
+        ctx = Context(bundle, strict=strict)
+        for name in catalogue():
+            ctx.everywhere(name)
+        return ctx.signals
+
+    return read() if strict else bundle.once("signals", read)
