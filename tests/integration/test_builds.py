@@ -13,7 +13,7 @@ from typing import Any
 import msgspec
 import pytest
 from msgspec.structs import replace
-from tests.integration.test_compose_stack import Stack
+from tests.support.composefakes import Stack
 from tests.support.repositories import commit, git
 from tests.support.stackfakes import FakeDocker, asks
 from tests.support.stackfakes import docker as docker

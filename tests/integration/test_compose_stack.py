@@ -10,9 +10,9 @@ import pytest
 import yaml
 from ansible.module_utils import wk_docker, wk_lease
 from ansible.modules import wk_compose, wk_data, wk_simulator
-from msgspec import convert
 from msgspec.structs import replace
-from tests.support.stackfakes import FakeDocker, ansible_module, asks, make_checkout, render
+from tests.support.composefakes import Stack, stack
+from tests.support.stackfakes import FakeDocker, asks, make_checkout
 from tests.support.stackfakes import docker as docker
 
 from wktriage.core import topology
@@ -20,45 +20,6 @@ from wktriage.core.errors import UsageError
 from wktriage.request.request import Asked, Request, StackHost
 from wktriage.stack.compose.checkout import NODE_CONFIG_TARGET, numbers, read_services
 from wktriage.stack.compose.driver import DRIVER
-from wktriage.stack.driver import Site
-from wktriage.stack.reports import HostReport
-
-
-class Stack:
-    """Calls driver, modules and templates like the role, whose tasks Molecule covers."""
-
-    def __init__(self, request: Request) -> None:
-        self.request, self.work = request, Path(request.runs_dir).parent / "work"
-        self.plan = DRIVER.place(request, Site(self.work, sim_env={"WK_SIM_USERS": "40"}))
-        self.nodes = [node["name"] for node in self.plan["nodes"]]
-
-    def module(self, *services: str, check_mode: bool = False) -> Any:
-        params = self.request.as_dict() | self.plan | {"files": [], "services": services}
-        params["nodes"] = [name.removeprefix("wk-") for name in self.nodes]
-        return ansible_module(check_mode, **params)
-
-    def create(self, *templates: str) -> dict[str, Any]:
-        module, report = self.module(*self.nodes, "wk-sim"), {}
-        for task in (wk_compose.empty, wk_compose.built, wk_data.prepare, wk_compose.created):
-            report |= task(module).get("report", {})
-        reports = {"localhost": convert(report, HostReport)}
-        site = Site(self.work, reports=reports, templates=templates)
-        site.config("wk-sim").parent.mkdir(parents=True, exist_ok=True)
-        site.config("wk-sim").write_text(self.preset())
-        return DRIVER.create(self.request, site)
-
-    def preset(self) -> str:
-        variables = {"stack_request": self.request, "stack_plan": self.plan}
-        return render("stack", "compose/dev-sim.yaml.j2", **variables)
-
-    def override(self) -> dict[str, Any]:
-        variables = {"stack_request": self.request, "stack_plan": self.plan}
-        text = render("stack", "compose/override.yml.j2", **variables)
-        return dict(yaml.safe_load(text.replace("ports: !override", "only_ports:"))["services"])
-
-
-def stack(docker: FakeDocker, **given: Any) -> Stack:
-    return Stack(asks(docker.checkout, **given))
 
 
 def remote(docker: FakeDocker, hosts: int = 1, benchmark: bool = True, **given: Any) -> Request:

@@ -15,8 +15,8 @@ from typing import Any
 import pytest
 from tests.support import bundlefakes
 from tests.support.collectstack import Detached, Stack, until
+from tests.support.topologyfakes import sample
 from tests.support.verdictfakes import verdict_with
-from tests.unit.core.test_topology import sample
 
 from wktriage.bundle import assembly
 from wktriage.bundle.bundle import Bundle

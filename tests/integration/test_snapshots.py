@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from tests.integration.test_compose_stack import stack
+from tests.support.composefakes import stack
 from tests.support.experimentlab import Lab, bundle
 from tests.support.experimentlab import lab as lab
 from tests.support.repositories import commit

@@ -14,8 +14,8 @@ from typing import Any
 
 import pytest
 from ansible.module_utils import wk_supervisor
-from tests.integration.test_delivery import overtake
 from tests.support.collectstack import until
+from tests.support.races import overtake
 
 PROGRAM = Path(wk_supervisor.__file__)
 #: Says what it got, then waits; with "deaf" it hears no SIGTERM.

@@ -13,7 +13,7 @@ import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 from msgspec import Meta, field
-from tests.unit.core.test_topology import sample
+from tests.support.topologyfakes import sample
 from tools import packing
 from tools.lab import faults
 

@@ -1,0 +1,48 @@
+"""Forces a race between two writers."""
+
+from __future__ import annotations
+
+import os
+import threading
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor, wait
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+HOST, ID = "here", "20260101T000000Z-custom-abcd"
+NO_PROCESS = 2**22 + 1
+DAMAGE: dict[str, Callable[[Path], object]] = {
+    "cut": lambda file: os.truncate(file, file.stat().st_size // 2),
+    "empty": lambda file: os.truncate(file, 0),
+    "missing": Path.unlink,
+}
+
+
+def overtake(
+    patch: pytest.MonkeyPatch,
+    owner: object,
+    name: str,
+    first: Callable[[], object],
+    second: Callable[[], object],
+) -> None:
+    """Stop ``first`` where it calls ``owner.name``, and let ``second`` get as far as it can."""
+    original, stopped, go_on = getattr(owner, name), threading.Event(), threading.Event()
+
+    def stop_once(*args: Any) -> Any:
+        if threading.current_thread().name.startswith("writer") and not stopped.is_set():
+            stopped.set()
+            go_on.wait()
+        return original(*args)
+
+    patch.setattr(owner, name, stop_once)
+    with ThreadPoolExecutor(2, "writer") as pool:
+        one = pool.submit(first)
+        assert stopped.wait(60)
+        other = pool.submit(second)
+        # Only a writer that rightly waits for the first one uses up this time.
+        wait([other], timeout=1)
+        go_on.set()
+    one.result()
+    other.result()
