@@ -121,7 +121,7 @@ class Ring(Evidence):
     """Evidence with one folder per minute. The oldest are removed beyond ``limit`` bytes.
 
     ``latest`` has the newest row of each collector and name. If writing fails, rows and scrapes are
-    still evaluated, and ``failure`` has the error.
+    still evaluated, and ``failure`` has the first error of the minute.
     """
 
     def __init__(self, root: Path, limit: int, scraped: Callable[[str, bytes], None]) -> None:
@@ -137,7 +137,8 @@ class Ring(Evidence):
         try:
             yield
         except OSError as error:
-            self.failure = error
+            # Later errors follow from the first: a folder that could not be made is missing.
+            self.failure = self.failure or error
 
     def _folder(self) -> str:
         folder = self._root / str(int(self._clock.wall() * 1e6))
