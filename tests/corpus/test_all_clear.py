@@ -65,6 +65,13 @@ def renamed(prefix: str, node: str = "node") -> Damage:
     return damage
 
 
+def forked(bundle: Path) -> None:
+    """Give the server another module path of the same length, in every profile."""
+    for file in bundle.glob("pprof/**/*.pb.gz"):
+        profile = gzip.decompress(file.read_bytes()).replace(b"com/WuKongIM/", b"com/acmecorp/")
+        file.write_bytes(gzip.compress(profile, 0))
+
+
 def damaged(name: str, damage: Damage, tmp_path: Path) -> Path:
     bundle = copied(name, tmp_path / "bundle")
     damage(bundle)
@@ -83,6 +90,8 @@ def due(verdict: Verdict) -> set[str | None]:
         ("rpc-buffer-leak", dropped("pprof/node1-heap-before.pb.gz"), "heap_leaks"),
         ("heapleak", dropped("pprof/*"), "heap_leaks"),
         ("slowdelivery", renamed("wukongim_delivery"), "deliveries"),
+        ("rpc-buffer-leak", forked, "heap_leaks"),
+        ("ticker-leak", forked, "goroutine_leaks"),
         ("baseline", dropped("window.json"), "run"),
         ("baseline", dropped("metrics/node2-before.prom"), "sends"),
         ("healthy", dropped("metrics/series/node2/*"), "connections"),
@@ -95,6 +104,13 @@ def test_a_check_that_was_due_and_not_made_is_inconclusive(
     verdict = verdict_of(damaged(name, damage, tmp_path))
     assert exit_code(verdict) == 4
     assert check in due(verdict)
+
+
+def test_a_bundle_of_ours_without_its_record_is_not_taken_for_another_tools(tmp_path: Path) -> None:
+    bundle = damaged("rpc-buffer-leak", dropped("pprof/**/*"), tmp_path)
+    for name in ("manifest", "fingerprint", "window", "topology"):
+        (bundle / f"{name}.json").unlink()
+    assert exit_code(verdict_of(bundle)) == 4
 
 
 def test_a_renamed_counter_fails_no_healthy_run_and_is_named_everywhere(tmp_path: Path) -> None:

@@ -42,6 +42,7 @@ def replaced(text: str, key: bytes = b"key") -> str:
         {"error": "key=1:alice channel_id=bruno, UID:张三 DeviceId:13800138000"},
         {"error": "no such channel ", "text": "uid=", "uid": "alice"},
         {"path": "/users/13800138000", "uid": "13800138000"},
+        {"subscribers": ["alice", "bruno"]},
         {"uid": 13800138000, "n": 1},
         {"uids": [13800138000, 7], "from": 13800138000},
         {"error": json.dumps({"uid": 13800138000, "n": 1})},

@@ -186,8 +186,8 @@ class StandIn(Bench):
         """Return the request."""
         code = codes.of(values, self.runs_dir)
         return Request(
-            scenario=values["scenario"],
-            duration=values["duration"],
+            scenario=values.get("scenario", "smoke-default"),
+            duration=values.get("duration", 60),
             code=code,
             mode=values.get("mode", "clean"),
             driver="compose",

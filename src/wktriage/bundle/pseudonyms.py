@@ -24,7 +24,10 @@ NOTE = (
     "other than the nodes' own by addresses in 240.0.0.0/4 and 2001:db8::/32."
 )
 
-_ID = r"(?:uid|user_?id|channel_?(?:id|key)|device_?id|client_?msg_?no)s?|uid_sample"
+_ID = (
+    r"(?:uid|user_?id|channel_?(?:id|key)|device_?id|client_?msg_?no)s?|uid_sample"
+    r"|subscribers(?=\W{1,6}\[)"
+)
 _ROLE = r"\b(?:user|member|sender|recipient|channel|session)"
 _QUOTE = r"""\\{0,3}["']"""
 _NAMED = re.compile(

@@ -15,6 +15,7 @@ from typing import Any
 
 from wktriage.bundle import fingerprint, layout, profiles
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.profiles import Source
 from wktriage.core.json_files import parse_object
 from wktriage.core.model import SignalSet
 from wktriage.core.times import parse_time
@@ -23,6 +24,7 @@ from wktriage.diagnosis.document import Check, Unknown
 from wktriage.diagnosis.signals import families, metrics
 from wktriage.diagnosis.signals.metrics import Metrics
 from wktriage.diagnosis.text import clean, join
+from wktriage.profiles.stacks import MODULE
 
 TITLES: Mapping[Check, str] = {
     "run": "how the run was set up and how it ended",
@@ -54,6 +56,8 @@ NAMED = 3
 """Most nodes, files or families in a sentence."""
 
 _RECORD = (layout.MANIFEST, "window.json", "topology.json", "config/workload.json")
+_ONLY_OURS = (*_RECORD, "fingerprint.json", "clocks.json", "redaction.json")
+"""Files that no other tool writes. With any of them, a bundle is one of ours."""
 _NOT_SERVED = re.compile(r"HTTP 40[134]\b")
 _AWAY = ("node_unreachable", "node_never_up", "node_host_silent", "node_restarted")
 
@@ -133,7 +137,7 @@ class _Evidence:
 
     def record(self) -> str:
         bundle = self.bundle
-        if not (bundle.exists(layout.MANIFEST) or bundle.exists("window.json")):
+        if not any(map(bundle.exists, _ONLY_OURS)):
             return ""
         references = [file for file in bundle.files if file.startswith("references/")]
         if len(references) < bundle.collected.get("references", 0):
@@ -202,15 +206,15 @@ class _Evidence:
         samples = profiles.read(self.bundle)[node].through_window
         span = leaks.span(samples)
         if len(samples) >= leaks.PARTS and span >= max(leaks.SHORTEST, self._seconds / 2):
-            return ""
+            return _other_program(samples[-1])
         return f"the samples of the goroutines cover only {span:.0f} s of {self._seconds:.0f} s"
 
     def heap_trend(self, node: str) -> str:
         heaps, expected = profiles.read(self.bundle)[node].heaps, 3 if self._sampled else 1
         if len(heaps) < expected:
             return f"{len(heaps)} of {expected} heap profiles can be used"
-        if self._sampled:
-            return ""
+        if (why := _other_program(heaps[-1])) or self._sampled:
+            return why
         return self.unread([metrics.HEAP], node) or self._scrape_series(node)
 
     def cpu_and_dump(self, node: str) -> str:
@@ -277,6 +281,14 @@ class _Evidence:
     def _lost(self, file: str) -> str:
         error = self.bundle.error(file)
         return f"{file} could not be fetched: {error}" if error else _damaged([file])
+
+
+def _other_program(source: Source) -> str:
+    """Only WuKongIM's own code is searched for leaks, so a profile without any can't show one."""
+    frames = (frame for stack in source.profile.stacks for frame in stack.frames)
+    if any(frame.function.startswith(MODULE) for frame in frames):
+        return ""
+    return f"{source.files[0]} has no function of {MODULE.rstrip('/')}"
 
 
 def _damaged(files: Sequence[str]) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Collection, Mapping
 from typing import Any, ClassVar, Self
 
@@ -28,6 +29,8 @@ LOAD = (
 
 RECORDED = frozenset(LOAD) - {"node_env"}
 """What a command takes from a run that it repeats. Some node settings must come from the user."""
+
+_TYPES = {"int": "a whole number", "float": "a number", "bool": "true or false"}
 
 
 def described(text: str) -> msgspec.Meta:
@@ -73,6 +76,8 @@ class RunOptions(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_d
             options = msgspec.convert({**chosen, "run": run}, cls, strict=False)
         except msgspec.ValidationError as exc:
             what, _, name = str(exc).rstrip("`").partition(" - at `$.")
+            for kind, words in _TYPES.items():
+                what = re.sub(rf"Expected `{kind}[^`]*`(, got .*)?", f"must be {words}", what)
             raise UsageError(f"{name}={chosen.get(name)}: {what[:1].lower()}{what[1:]}") from None
         options.refuse(cls.FIXED)
         return options

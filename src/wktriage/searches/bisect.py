@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from wktriage.case.document import MOVED, Answer, Comparison, comparison_series
 from wktriage.case.registration import Side, parse
 from wktriage.case.results import Effect
-from wktriage.case.store import Case, find_or_create
+from wktriage.case.store import Case
 from wktriage.core import git
 from wktriage.core.errors import UsageError
 from wktriage.report import case_text
@@ -75,7 +75,7 @@ class Bisect(Search[Options]):
         subject = options.subject("bisect", good.commit, bad.commit, expect=expect)
         what = f"made {expect} differ" if expect else "changed the cost per message"
         question = f"Which commit between {options.good} and {options.bad} {what}?"
-        return find_or_create(options.cases, options.case, subject, question, dry=dry)
+        return commits.case_of(subject, question, options, self.bench, dry=dry)
 
     def step(self, case: Case) -> Plan | Answer:
         """Raises BuildError when the good or the bad commit doesn't build, and UsageError when the

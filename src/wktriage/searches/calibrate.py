@@ -8,7 +8,7 @@ from typing import Annotated
 from msgspec.structs import replace
 
 from wktriage.case.document import MOVED, Answer
-from wktriage.case.store import Case, find, find_or_create
+from wktriage.case.store import Case, find
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.text import counted, show
 from wktriage.request.options import described
@@ -45,7 +45,7 @@ class Calibrate(Search[Options]):
         earlier = find(options.cases, None, subject)
         if not dry and options.case is None and earlier and earlier.document.answer:
             return Case.create(options.cases, QUESTION, subject)  # the machine may have changed
-        return find_or_create(options.cases, options.case, subject, QUESTION, dry=dry)
+        return commits.case_of(subject, QUESTION, options, self.bench, dry=dry)
 
     def step(self, case: Case) -> Plan | Answer:
         count = self.options.repeats or scatter.TRUSTED + 1

@@ -20,7 +20,7 @@ from wktriage.case.document import LIMITS, MOVED, WEAK, Answer, Comparison
 from wktriage.case.history import Change, Revision
 from wktriage.case.registration import Side
 from wktriage.case.results import known
-from wktriage.case.store import Case, find_or_create
+from wktriage.case.store import Case
 from wktriage.core import commands, git
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis import signals
@@ -65,7 +65,7 @@ class History(Search[Options]):
         options = self.options
         _revisions(options, self.bench)
         subject, question = options.subject("history"), "How did the cost per message develop?"
-        case = find_or_create(options.cases, options.case, subject, question, dry=dry)
+        case = commits.case_of(subject, question, options, self.bench, dry=dry)
         if case is not None and not dry:
             # Failed builds are tried again: a compiler may have been missing, or the network down.
             earlier = history.read(case)

@@ -8,7 +8,7 @@ from typing import Annotated
 from msgspec.structs import replace
 
 from wktriage.case.document import Answer
-from wktriage.case.store import Case, find_or_create
+from wktriage.case.store import Case
 from wktriage.core import git
 from wktriage.core.errors import UsageError
 from wktriage.request.options import described
@@ -52,7 +52,7 @@ class Regress(Search[Options]):
         base, head = map(self.bench.code, (options.base, options.head or git.WORKING_TREE))
         subject = options.subject("regress", base.commit, head.commit)
         question = f"Is {options.head or 'the working tree'} worse than {options.base}?"
-        return find_or_create(options.cases, options.case, subject, question, dry=dry)
+        return commits.case_of(subject, question, options, self.bench, dry=dry)
 
     def step(self, case: Case) -> Plan | Answer:
         """Raises BuildError; there is a comment even then."""

@@ -175,9 +175,10 @@ def test_a_request_is_checked_before_its_binaries_are_built(tmp_path: Path) -> N
     asked |= {"stack_build_command": build, "cases_dir": str(tmp_path / "cases")}
     host = StackHost("localhost", "127.0.0.1", True, settings={"wk_benchmark_host": True})
     bench = Bench("processes", True, tmp_path, (host,))
-    with pytest.raises(UsageError, match="scenario"):
-        search_steps.take("regress", {**asked, "scenario": "none"}, bench, {}, dry=False)
-    assert not (tmp_path / "runs").exists()
+    for dry in (True, False):
+        with pytest.raises(UsageError, match="duration"):
+            search_steps.take("regress", {**asked, "duration": -5}, bench, {}, dry=dry)
+    assert [path.name for path in tmp_path.iterdir()] == ["checkout"]
     assert search_steps.take("regress", asked, bench, {}, dry=False)["beside"]
 
 

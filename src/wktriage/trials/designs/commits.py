@@ -19,10 +19,11 @@ from wktriage.case.document import (
     Comparison,
     Rules,
     Series,
+    Subject,
     comparison_series,
 )
 from wktriage.case.registration import DISTURBED, Side, Variable, exclusion_rule
-from wktriage.case.store import Case
+from wktriage.case.store import Case, find_or_create
 from wktriage.core.paths import cache_dir
 from wktriage.report import case_text
 from wktriage.request import code as codes
@@ -75,6 +76,17 @@ class Question:
         return dict(self.run) if self.expect else {**WINDOW, **self.run}
 
 
+def case_of(
+    subject: Subject, question: str, options: Options, bench: Bench, *, dry: bool
+) -> Case | None:
+    """Check the variables of the runs, and find or create the case; ``dry`` creates none.
+
+    Raises UsageError.
+    """
+    bench.check(options.run, built=False)
+    return find_or_create(options.cases, options.case, subject, question, dry=dry)
+
+
 def step(
     case: Case, commits: tuple[str, str], question: Question, options: Options, bench: Bench
 ) -> Plan | Comparison:
@@ -99,7 +111,6 @@ def _begin(
     case: Case, commits: tuple[str, str], question: Question, options: Options, bench: Bench
 ) -> Comparison:
     values = {**question.values, codes.CODE: commits[0]}
-    # A build takes minutes, so the rest of the request is checked first.
     request = bench.check(values, built=False)
     together = duet.possible(options.schedule, bench, request.mode)
     # An expectation is about the scenario's whole load, and two such clusters may not fit.
