@@ -347,13 +347,9 @@ def test_hostile_lines_take_linear_time() -> None:
         redaction.redact_text(line)
         return time.process_time() - begun
 
-    def too_slow(part: str, size: int, slack: float, limit: float) -> bool:
-        # Four times the text takes four times as long; 16 times if the time were quadratic.
-        return seconds(part, size) > min(limit, 8 * seconds(part, size // 4) + slack)
-
-    # Short lines are cheap to try, but their times scatter: long ones decide about the suspects.
-    suspects = [part for part in HOSTILE if too_slow(part, 1 << 16, 0.5 / 16, 10 / 4)]
-    assert [part for part in suspects if too_slow(part, 1 << 18, 0.5, 10)] == []
+    # Four times the text takes four times as long; 16 times if the time were quadratic.
+    spent = {part: (seconds(part, 1 << 16), seconds(part, 1 << 18)) for part in HOSTILE}
+    assert not {part: s for part, s in spent.items() if s[1] > min(10, 8 * s[0] + 0.5)}
 
 
 def test_what_stands_beside_a_secret_stays() -> None:
