@@ -43,7 +43,7 @@ def start(run: Run) -> None:
             run.sample(
                 "health", slow, offset, _costly, sample_health, run, node, probe, path, patience
             )
-        run.sample("cluster", slow, turn + 2.4, _costly, sample_cluster, run, node)
+        run.sample("cluster", slow, turn + 2.4, sample_cluster, run, node)
         run.sample("metrics-series", series, turn + 3.45, _costly, sample_metrics, run, node)
         if run.spec.get("idle_seconds"):
             run.spawn("metrics-series", sample_idle_metrics, run, node)

@@ -41,6 +41,7 @@ CALLS = {
     "collector": "runtime.gcBgMarkWorker",
     "scrape": "github.com/prometheus/client_golang/prometheus/promhttp.HandlerFor.func1",
     "gather": "github.com/prometheus/client_golang/prometheus.(*Registry).Gather.func1",
+    "wrapped": "github.com/prometheus/client_golang/prometheus.(*wrappingCollector).Collect.func1",
     "library": "example.com/store.Commit",
 }
 IDLE, FUTURE = "select next:1 loop:5", "select Await:1 a:1 b:1 serve:1"
@@ -210,6 +211,7 @@ def test_the_lead_in_a_chain_of_waits_is_first_but_not_accused(
         ({f"a{n}:1 b{n}:1 c{n}:1 d{n}:1 dispatch:1": 2 for n in range(4)}, []),
         ({"Gather:1 scrape handle:1": 9}, []),
         ({"Collect:1 gather": 9}, []),
+        ({"Collect:1 wrapped": 9}, []),
     ],
     ids=[
         "spread over helpers",
@@ -218,6 +220,7 @@ def test_the_lead_in_a_chain_of_waits_is_first_but_not_accused(
         "a dispatcher",
         "our scrape",
         "its collectors",
+        "a wrapped collector",
     ],
 )
 def test_who_answers_for_cpu_time(

@@ -17,7 +17,12 @@ _COLLECTOR = ("runtime.gcBgMarkWorker", "runtime.bgsweep", "runtime.bgscavenge")
 _ALLOCATOR = ("runtime.mallocgc", "runtime.gcAssist", "runtime.gcStart")
 _PROMETHEUS = "github.com/prometheus/client_golang/prometheus"
 # A registry runs its collectors in goroutines of their own, without the handler on their stacks.
-_OBSERVERS = ("net/http/pprof.", f"{_PROMETHEUS}/promhttp.", f"{_PROMETHEUS}.(*Registry).Gather")
+_OBSERVERS = (
+    "net/http/pprof.",
+    f"{_PROMETHEUS}/promhttp.",
+    f"{_PROMETHEUS}.(*Registry).Gather",
+    f"{_PROMETHEUS}.(*wrappingCollector).Collect",
+)
 
 
 @dataclass

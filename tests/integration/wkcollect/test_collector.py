@@ -406,7 +406,7 @@ def test_a_quiet_window_is_sampled_before_it_and_hardly_in_it(
     earlier = len(node.seen)
     stack.finish()
     # One request of each sampler may have been on its way when the window opened.
-    most = {"/metrics": 3, "/readyz": 1, "/debug/cluster": 1, profiles.STACKS: 4, profiles.HEAP: 2}
+    most = {"/metrics": 3, "/readyz": 1, profiles.STACKS: 4, profiles.HEAP: 2}
     for path, requests in most.items():
         assert node.seen[earlier:].count(path) <= requests, path
     assert len(list(series.glob("1*.pb.gz"))) == 3
