@@ -64,7 +64,7 @@ FILES = (
 )
 """The kinds of files. Of a series, "truncate" leaves the first quarter of its files."""
 
-_PARSED = {
+_PARSED: Mapping[str, str | tuple[str, ...]] = {
     "profiles": "pprof/",
     "places": "pprof/",
     "costs": "pprof/",

@@ -104,10 +104,11 @@ def gaps(bundle: Bundle, signal_set: SignalSet) -> list[Gap]:
     found += on_nodes("sends", partial(evidence.unread, SENDS), due=True)
     found += on_nodes("deliveries", partial(evidence.unread, DELIVERIES), due=True)
     found += on_nodes("connections", evidence.connections, due=True)
-    for check, excuse, lacks in (
+    trends: Sequence[tuple[Check, str, Callable[[str], str]]] = (
         ("goroutine_leaks", evidence.why_no_goroutine_trend(), evidence.goroutine_trend),
         ("heap_leaks", evidence.why_no_heap_trend(), evidence.heap_trend),
-    ):
+    )
+    for check, excuse, lacks in trends:
         found += [Gap(check, excuse)] if excuse else on_nodes(check, lacks, due=True)
     found += on_nodes("metrics", evidence.other_metrics, due=False)
     if not evidence.why_no_profiles():
