@@ -113,7 +113,15 @@ def pytest_report_header() -> str:
     return f"host programs run under {shown.stdout.strip()}: {oldest_python()}"
 
 
-LONGEST = ("test_replay_experiment", "[remote]", "test_install", "[processes]", "[compose]")
+LONGEST = (
+    "test_bisect",
+    "test_verify_fix",
+    "test_replay_experiment",
+    "[remote]",
+    "test_install",
+    "[processes]",
+    "[compose]",
+)
 """Tests that take minutes. Each begins at once, on a worker of its own."""
 
 

@@ -14,22 +14,12 @@ from pathlib import Path
 import pytest
 from tests.support import programs
 from tests.support.collectstack import until
-from tests.support.programs import extra
+from tests.support.programs import extra, processes
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.run.record import BY_USER, CONTROLLER_GONE, process_start
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="finds processes in /proc")
-
-
-def processes(mark: str) -> dict[int, str]:
-    """Return the command line of each process whose environment holds a mark."""
-    found = {}
-    for entry in Path("/proc").glob("[0-9]*"):
-        with suppress(OSError):
-            if mark.encode() in (entry / "environ").read_bytes().split(b"\0"):
-                found[int(entry.name)] = (entry / "cmdline").read_text().replace("\0", " ")
-    return found
 
 
 @pytest.mark.slow

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
+from contextlib import suppress
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -36,3 +37,13 @@ def extra(**values: object) -> list[str]:
 def replay(playbook: str, **values: object) -> subprocess.CompletedProcess[str]:
     """Run a playbook on a recording, with these extra vars."""
     return run("ansible-playbook", "-i", "inventory/replay", playbook, *extra(**values))
+
+
+def processes(mark: str) -> dict[int, str]:
+    """Return the command line of each process whose environment holds a mark."""
+    found = {}
+    for entry in Path("/proc").glob("[0-9]*"):
+        with suppress(OSError):
+            if mark.encode() in (entry / "environ").read_bytes().split(b"\0"):
+                found[int(entry.name)] = (entry / "cmdline").read_text().replace("\0", " ")
+    return found

@@ -1,0 +1,261 @@
+"""Searches over commits, from the command to the answer, each interrupted and continued.
+
+Everything is real but the two binaries, which tests/support/fakebuild.py builds.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import secrets
+import shlex
+import signal
+import subprocess
+import sys
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+
+import pytest
+from tests.support import fakebuild, incidents, programs
+from tests.support.collectstack import until
+from tests.support.programs import extra, processes
+from tests.support.repositories import commit, git
+
+from wktriage.bundle.bundle import Bundle
+from wktriage.case.document import LIMITS, PlaceTest, Subject, Trial
+from wktriage.case.registration import BundleRef, Variable
+from wktriage.case.results import Outcome
+from wktriage.case.store import Case, readable
+from wktriage.core.times import utc_now
+from wktriage.run.verdicts import cached_verdict
+from wktriage.trials import duet
+from wktriage.trials.decisions import scatter
+from wktriage.trials.decisions.sequential import Variance
+
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(sys.platform != "linux", reason="finds processes in /proc"),
+]
+
+LIGHT = extra(scenario="custom", users=80, person_channels=40, group_channels=40, duration=12)
+"""Less load than a probe, so no pair is repeated with another; one update of the counters."""
+PATIENCE = 900
+"""Seconds to wait for what takes less than a minute on a quiet machine."""
+FIRST_PORTS = {"regress": 27100, "bisect": 27200, "verify-fix": 27300}
+
+REGRESSION_TEST = """package server
+
+import "testing"
+
+func TestAllocations(t *testing.T) {
+	if Allocations > 1 {
+		t.Fatalf("%d allocations, want 1", Allocations)
+	}
+}
+"""
+
+
+def allocating(times: int) -> str:
+    """Return the cost.go of a commit."""
+    return f"package server\n\nconst Allocations = {times}\n"
+
+
+@dataclass(frozen=True)
+class Machine:
+    """The directories and the stack of one test."""
+
+    folder: Path
+    project: str
+
+    @property
+    def checkout(self) -> Path:
+        return self.folder / "checkout"
+
+    @property
+    def case(self) -> Case:
+        (case,) = readable(self.folder / "cases")
+        return case
+
+    @property
+    def running(self) -> dict[int, str]:
+        """The processes that its commands have started."""
+        return processes(f"WKTRIAGE_TEST={self.project}")
+
+    def words(self, search: str, *options: str) -> list[str]:
+        build = [sys.executable, fakebuild.__file__, "build", str(incidents.recorded("healthy"))]
+        stack = extra(
+            wukongim_checkout=self.checkout,
+            stack_project=self.project,
+            data_root=self.folder / "data",
+            runs_dir=self.folder / "runs",
+            cases_dir=self.folder / "cases",
+            scatter_dir=self.folder / "scatter",
+            wk_node_count=1,
+            wk_first_port=FIRST_PORTS[search],
+        )
+        command = ("--stack-build-command", shlex.join(build))
+        return [search, "-i", "processes", *command, *stack, *options]
+
+    def run(self, words: list[str]) -> subprocess.CompletedProcess[str]:
+        """Run a command to its end, which leaves nothing running."""
+        done = programs.run("wktriage", *words, WKTRIAGE_TEST=self.project)
+        until(lambda: not self.running)
+        return done
+
+    def interrupt(self, words: list[str]) -> tuple[Trial, ...]:
+        """Press Ctrl-C under load, once a pair counts; return the trials that had finished."""
+        log = self.folder / "interrupted.log"
+        with log.open("wb") as out:
+            command = subprocess.Popen(
+                [Path(sys.executable).with_name("wktriage"), *words],
+                cwd=programs.ROOT,
+                stdin=subprocess.DEVNULL,
+                stdout=out,
+                stderr=subprocess.STDOUT,
+                start_new_session=True,
+                env={**os.environ, "WKTRIAGE_PLAIN": "1", "WKTRIAGE_TEST": self.project},
+            )
+        until(lambda: command.poll() is not None or self._in_next_trial(), PATIENCE)
+        assert command.poll() is None, log.read_text()
+        finished = self.case.document.trials
+        os.killpg(command.pid, signal.SIGINT)
+        assert command.wait(PATIENCE) == 130, log.read_text()
+        until(lambda: not self.running)
+        assert self.case.document.trials == finished
+        return finished
+
+    def _in_next_trial(self) -> bool:
+        # The first pair that counts leaves its scatter.
+        judged = any(self.folder.glob("scatter/*/*.json"))
+        return judged and len([*self.folder.glob("runs/.processes/*/wk-sim/pid")]) == 2
+
+    def learn_scatter(self) -> None:
+        """Add what ``calibrate`` would find on a quiet machine: two pairs are enough then."""
+        (own,) = self.folder.glob("scatter/*/*.json")
+        memory = scatter.Memory(own.parent, "calibrated.json", json.loads(own.read_text())["rate"])
+        memory.remember(dict.fromkeys(LIMITS, Variance(0.002**2, scatter.TRUSTED)))
+
+    def comparison(self) -> tuple[str, dict[str, str]]:
+        """Return the outcome in comparison.json, and the change of each signal that decides."""
+        document = json.loads(self.case.evidence("comparison.json").read_text())
+        changes = {row["comparison"]["signal"]: row["change"] for row in document["rows"]}
+        return document["outcome"], {name: changes[name] for name in changes.keys() & LIMITS}
+
+
+@pytest.fixture
+def machine(tmp_path: Path) -> Iterator[Machine]:
+    machine = Machine(tmp_path, f"search-{secrets.token_hex(4)}")
+    yield machine
+    for pid in machine.running:
+        with suppress(OSError):
+            os.kill(pid, signal.SIGKILL)
+    for suffix in ("", duet.SUFFIX):
+        Path(f"/tmp/wktriage-{machine.project}{suffix}.lock").unlink(missing_ok=True)
+
+
+def only_allocations(change: str) -> dict[str, str]:
+    return {**dict.fromkeys(LIMITS, "same"), "cost_allocations": change}
+
+
+def test_regress_finds_that_the_working_tree_allocates_more(machine: Machine) -> None:
+    commit(machine.checkout, "base", cost_go=allocating(1))
+    (machine.checkout / "cost.go").write_text(allocating(2))
+    words = machine.words("regress", "--base", "base", *LIGHT)
+
+    finished = machine.interrupt(words)
+    assert machine.comparison()[0] == "unclear"
+    assert machine.case.evidence("comment.md").is_file()
+    machine.learn_scatter()
+
+    assert machine.run(words).returncode == 3
+    first, second = machine.case.document.series(finished[0].series).counted
+    assert (first,) == finished
+    assert first.sides == second.sides[::-1]
+    assert machine.comparison() == ("worse", only_allocations("worse"))
+    (comparison,) = machine.case.document.comparisons
+    row = next(row for row in comparison.rows if row.signal == "cost_allocations")
+    assert row.effect.shift == pytest.approx(1.0, abs=0.01)
+    comment = machine.case.evidence("comment.md").read_text()
+    assert row.difference in comment
+    assert fakebuild.ALLOCATING.rpartition("/")[2] in comment
+    assert machine.case.evidence("difference.html").is_file()
+    assert git(machine.checkout, "status", "--porcelain") == "M cost.go"
+    assert len(git(machine.checkout, "worktree", "list").splitlines()) == 1
+
+
+def test_bisect_names_the_commit_and_skips_one_that_does_not_build(machine: Machine) -> None:
+    good = commit(machine.checkout, "good", cost_go=allocating(1))
+    culprit = commit(machine.checkout, "culprit", cost_go=allocating(2))
+    broken = commit(machine.checkout, "broken", cost_go="package\n")
+    mended = commit(machine.checkout, "mended", cost_go=allocating(2))
+    bad = commit(machine.checkout, "bad", other_go="package server\n")
+    words = machine.words("bisect", "--good", "good", "--bad", "bad", *LIGHT)
+
+    finished = machine.interrupt(words)
+    machine.learn_scatter()
+
+    done = machine.run(words)
+    assert done.returncode == 0
+    case = machine.case.document
+    assert case.trials[: len(finished)] == finished
+    assert [(each.base, each.head) for each in case.comparisons] == [(good, bad), (good, culprit)]
+    assert [len(case.series(each.series).pairs) for each in case.comparisons] == [2, 2]
+    assert case.answer is not None
+    assert machine.comparison() == ("named", only_allocations("worse"))
+    assert [each for each in (culprit, broken, mended, bad) if each[:7] in case.answer.why] == [
+        culprit
+    ]
+    assert culprit[:7] in machine.case.evidence("comment.md").read_text()
+    assert "syntax error" in machine.case.evidence(f"skipped-{broken}.txt").read_text()
+
+
+def proven_place(machine: Machine) -> Case:
+    """Return a case as ``investigate`` leaves it, about a recorded smoke-default."""
+    control = Bundle.open(incidents.copied("baseline", machine.folder / "runs" / "control"))
+    case = Case.create(machine.folder / "cases", "Why so many allocations?", Subject())
+    case.keep_verdict(cached_verdict(control.root))
+    location = cached_verdict(incidents.recorded("healthy"))["code_locations"][0]
+    place = PlaceTest(
+        BundleRef.of(control),
+        {**location, "kind": "allocations", "function": fakebuild.ALLOCATING},
+        Variable("rate", "workload", "workload.rate", "0.25/s", "0.05/s"),
+        least_share=0.1,
+        settings=(),
+        registered_at=utc_now(),
+        outcome=Outcome.SUPPORTED,
+    )
+    case.save(place=place)
+    return case
+
+
+@pytest.mark.go
+def test_verify_fix_runs_the_test_the_comparison_and_the_scenarios(machine: Machine) -> None:
+    module = "module example.org/server\n\ngo 1.18\n"
+    base = commit(machine.checkout, "base", cost_go=allocating(2), go_mod=module)
+    fix = commit(machine.checkout, "fix", cost_go=allocating(1), cost_test_go=REGRESSION_TEST)
+    case = proven_place(machine)
+    test = extra(regression_test="'go test . -run TestAllocations'", base="base", tests_from="fix")
+    where = ("--cases-dir", machine.folder / "cases", "--wukongim-checkout", machine.checkout)
+    incidents.wktriage("case", "eligible", case.id, *where, *test)
+    assert {each.id: each.met for each in machine.case.document.eligibility}["regression_test"]
+    words = machine.words("verify-fix", "--case", case.id, "--fix-ref", "fix")
+
+    finished = machine.interrupt(words)
+    assert machine.case.document.verification is None
+    machine.learn_scatter()
+
+    assert machine.run(words).returncode == 0
+    document = machine.case.document
+    assert document.verification is not None
+    assert document.verification.outcome == "verified"
+    assert document.trials[: len(finished)] == finished
+    assert [trial.series for trial in document.trials if trial.excluded is None] == [
+        f"commits/{base}/{fix}",
+        f"commits/{base}/{fix}",
+        f"scenario/{fix}/smoke-default",
+        f"scenario/{fix}/sampled-correctness",
+    ]
+    assert [trial.runs[0].category for trial in document.steps] == ["healthy", "healthy"]
+    assert machine.comparison() == ("better", only_allocations("better"))
