@@ -121,7 +121,7 @@ class Node:
             case "/pprof/goroutine" if query:
                 return "goroutine 1 [select]:\nmain.main()\n\t/src/main.go:1 +0x1\n"
             case "/pprof/goroutine":
-                return _profile({"goroutine/count": 1}, "runtime.selectgo")
+                return _profile({"goroutine/count": 1}, "runtime.selectgo", ALLOCATING)
             case "/pprof/heap":
                 objects = round(1000 * self._factor * (1 + sent))
                 allocated = {"alloc_objects/count": objects, "alloc_space/bytes": 64 * objects}
@@ -159,15 +159,16 @@ def _series(recording: Path, factor: int) -> Iterator[tuple[str, float, float]]:
             yield (name, first.get(name, 0), each) if each else (f"{line}\n", 0, 0)
 
 
-def _profile(values: dict[str, int], function: str) -> bytes:
-    """Return a pprof profile with one sample in one function."""
+def _profile(values: dict[str, int], *stack: str) -> bytes:
+    """Return a pprof profile with one sample; the innermost function comes first."""
     names = [part for kind in values for part in kind.split("/")]
-    texts = ["", function, "/src/internal/gateway/encode.go", *names]
+    texts = ["", *stack, "/src/internal/gateway/encode.go", *names]
+    ids, file = range(1, len(stack) + 1), len(stack) + 1
     fields = [
-        *(_field(1, _field(1, at) + _field(2, at + 1)) for at in range(3, len(texts), 2)),
-        _field(2, _field(1, b"\1") + _field(2, b"".join(map(_varint, values.values())))),
-        _field(4, _field(1, 1) + _field(4, _field(1, 1) + _field(2, 7))),
-        _field(5, _field(1, 1) + _field(2, 1) + _field(4, 2)),
+        *(_field(1, _field(1, at) + _field(2, at + 1)) for at in range(file + 1, len(texts), 2)),
+        _field(2, _field(1, bytes(ids)) + _field(2, b"".join(map(_varint, values.values())))),
+        *(_field(4, _field(1, at) + _field(4, _field(1, at) + _field(2, 7))) for at in ids),
+        *(_field(5, _field(1, at) + _field(2, at) + _field(4, file)) for at in ids),
         *(_field(6, text.encode()) for text in texts),
         _field(9, time.time_ns()),
     ]
