@@ -198,6 +198,7 @@ def test_variants_that_were_once_judged_wrongly() -> None:
     trials = [
         Trial(CASES["channel-limit"], "wukongim_channel", RENAME),
         Trial(CASES["channel-limit"], "wukongim_channelv2_activation_rejected_total", RENAME),
+        Trial(CASES["late-pause"], "wukongim_", RENAME),
         Trial(CASES["mutex"], "pprof/*", "drop"),
         Trial(CASES["mutex"], "pprof/*", "garbage"),
         Trial(CASES["ticker-leak"], "pprof/series/{key}/*", "truncate"),

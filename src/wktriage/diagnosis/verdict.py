@@ -152,6 +152,10 @@ class Reading:
         never_ran = kind == "run" or self.signals.value("sim_ever_running") is False
         if never_ran or self.diagnosis.category == HEALTHY:
             return "run" in doubts
+        # Without the sends' metrics, a category that depends on the symptom is a guess.
+        guessed = self.symptom.kind == "unknown" and "sends" in doubts
+        if guessed and cause is not None and symptom.ANY not in cause.cause.entry.category:
+            return True
         # Only another event comes before a recorded one, and no profile or other metric shows that.
         if kind == "event" and cause is not None and not cause.cause.entry.inferred:
             # What happened to a node's process stays true if another node restarted unseen.
