@@ -109,8 +109,10 @@ def method(document: CaseFile, comparison: Comparison) -> str:
     """Say what was compared, at which load, and what else the host did."""
     series = document.series(comparison.series)
     how = "side by side" if comparison.together else "in turn"
-    text = f"Base {comparison.base[:12]} and head {comparison.head[:12]} ran {how}"
-    text += f", {counted(len(series.pairs), 'time')}"
+    text = f"Base {comparison.base[:12]} and head {comparison.head[:12]}"
+    if not series.trials:
+        return f"{text} will run {how}."
+    text += f" ran {how}, {counted(len(series.pairs), 'time')}"
     rate, busy, own = (
         [run.values[name] for run in series.runs if name in run.values]
         for name in ("offered_rate", "host_cpu_busy", "containers_cpu_of_host")
