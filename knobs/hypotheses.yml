@@ -493,6 +493,20 @@ hypotheses:
     stop_condition: Stop at the first failed send.
     expect: recv_error_ratio <= 0.001
   # a line of code: {place} is its function and line, {error} the text of its error
+  finding:
+    statement: "{place} costs every message, whatever the load."
+    falsification_test: Run the same build at a light load. Less than a third of its share is left.
+    experiment:
+      kind: light_load
+      action: "Test whether {place} is worth a fix: run the same build at a light load."
+    expected_result: It keeps its share in both runs.
+    stop_condition: Stop if it loses its share, and go on with the next finding.
+  finding_recurs:
+    statement: "{place} costs every message, not only in this window."
+    falsification_test: "Repeat the run unchanged. {place} is no finding any more."
+    experiment: {kind: recur}
+    expected_result: "{place} is a finding again, with about the same share."
+    stop_condition: Stop after one more run.
   code_wait:
     statement: "The wait in {place} holds the messages up."
     falsification_test: "Remove only the wait in {place}. Messages are just as late."

@@ -5,8 +5,10 @@
 measurements/code_score.md has its results, and says how to get those recordings from git.
 
 A label's ``functions`` have the defect, or were changed by its fix; a label without any must not
-accuse code. For comparison, the table has what ``go tool pprof -top`` puts first: the function
-with most CPU time of its own.
+accuse code. "place" is their position in ``code_locations``, "finding" that among the cause and the
+findings, which must be at most the label's ``within``, if it has one: else the exit code is 1. For
+comparison, the table has what ``go tool pprof -top`` puts first: the function with most CPU time of
+its own.
 """
 
 from __future__ import annotations
@@ -17,18 +19,40 @@ from collections.abc import Sequence
 from pathlib import Path
 
 import click
+import msgspec
 
 from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
 from wktriage.diagnosis.code import costs
-from wktriage.diagnosis.document import CodeLocation
+from wktriage.diagnosis.document import CodeLocation, Verdict
 from wktriage.diagnosis.text import LIKELY, confidence_word
 from wktriage.diagnosis.verdict import judge
 from wktriage.incidents import labels
 from wktriage.profiles.stacks import frame
+from wktriage.report import verdict_text
 
 
-def rank(places: Sequence[CodeLocation], label: labels.Label) -> int | None:
+class Answer(msgspec.Struct, frozen=True):
+    """What is needed of a label. That of a planted ``defect`` may have no category."""
+
+    bundle: str
+    label: str | None = None
+    also_ok: tuple[str, ...] = ()
+    title: str | None = None
+    defect: str | None = None
+    functions: tuple[str, ...] = ()
+    error: str | None = None
+    within: int | None = None
+
+
+def answered(verdict: Verdict) -> list[CodeLocation]:
+    """Return the cause in the code, if there is one, and then the findings."""
+    places = verdict["code_locations"]
+    found = [places[n] for n in verdict_text.by_position(verdict)]
+    return [p for p in places if p["is_cause"]] + [p for p in found if not p["is_cause"]]
+
+
+def rank(places: Sequence[CodeLocation], label: labels.Label | Answer) -> int | None:
     """Return the position (from 1) of the first place that the label has, or None."""
     wanted = {frame(name, "", 0).declaration for name in label.functions}
     for position, place in enumerate(places, 1):
@@ -53,15 +77,19 @@ def main(directory: Path) -> None:
     """Print a row for each run, and the totals."""
     totals: Counter[str] = Counter()
     slowest = 0.0
-    print("| run | what | host CPU | verdict | named | place | pprof -top |\n" + "| --- " * 7 + "|")
-    for label in labels.read(directory / labels.LABELS):
+    print("| run | what | host CPU | verdict | named | place | finding | pprof -top |")
+    print("| --- " * 8 + "|")
+    for label in msgspec.json.Decoder(Answer).decode_lines(
+        (directory / labels.LABELS).read_bytes()
+    ):
         with opened(directory / f"{label.bundle}.tar.xz") as folder:
             began, bundle = time.process_time(), Bundle.open(folder)
             verdict = judge(bundle)
             slowest, top = max(slowest, time.process_time() - began), pprof_top(bundle)
         places, busy = verdict["code_locations"], verdict["signals"]["host_cpu_busy"]["value"]
         position, accused = rank(places, label), any(place["is_cause"] for place in places)
-        cause = "code" if accused else verdict["category"]
+        found, category = rank(answered(verdict), label), verdict["category"]
+        cause = "code" if accused else category
         right = (
             position == 1
             if accused
@@ -73,7 +101,19 @@ def main(directory: Path) -> None:
                 "first": int(position == 1),
                 "among the first three": int(position in (1, 2, 3)),
                 "among the first three of its kind": int(position is not None),
+                "the cause or the first finding": int(found == 1),
+                "among the first three findings": int(found in (1, 2, 3)),
+                "not within its label's limit": int(
+                    label.within is not None and (found is None or found > label.within)
+                ),
+                "findings": len(verdict["findings"]),
+                "another category than labelled": int(
+                    bool(label.label) and category not in (label.label, *label.also_ok)
+                ),
                 "code accused": int(accused),
+                "code accused without a defect": int(
+                    accused and not (label.functions or label.error)
+                ),
                 "another cause called likely": int(not right and verdict["confidence"] >= LIKELY),
             }
         )
@@ -82,12 +122,16 @@ def main(directory: Path) -> None:
             for p in places
         ]
         print(
-            f"| {label.bundle} | {label.title} | {f'{busy:.0%}' if busy else 'unknown'} "
+            f"| {label.bundle} | {label.title or label.defect} "
+            f"| {f'{busy:.0%}' if busy else 'unknown'} "
             f"| {cause.replace('_', ' ')}, {confidence_word(verdict['confidence'])} "
-            f"| {named[position - 1] if position else '-'} | {position or '-'} | `{top}` |"
+            f"| {named[position - 1] if position else '-'} | {position or '-'} "
+            f"| {found or '-'} of {len(verdict['findings'])} | `{top}` |"
         )
     print("\n" + "; ".join(f"{what}: {count}" for what, count in totals.items()))
     print(f"The slowest verdict took {slowest:.1f} s of CPU time.")
+    if totals["not within its label's limit"]:
+        raise click.exceptions.Exit(1)
 
 
 if __name__ == "__main__":

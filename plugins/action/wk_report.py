@@ -11,11 +11,11 @@ from wktriage import report
 from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
 from wktriage.core import private_files
-from wktriage.core.categories import HEALTHY
 from wktriage.core.paths import runs_dir
 from wktriage.diagnosis import verdict_files
 from wktriage.incidents.run_names import run_path
 from wktriage.plugin_support.action_base import TriageAction
+from wktriage.plugin_support.exit_codes import exit_code
 from wktriage.report import case_page, source
 from wktriage.report.verdict_text import headline
 
@@ -30,7 +30,11 @@ class ActionModule(TriageAction):
         "out": {"type": "path", "default": ""},
         "runs_dir": {"type": "path", "default": ""},
         "checkout": {"type": "path", "default": ""},
-        "fail_on": {"type": "str", "choices": ["unhealthy", "never"], "default": "never"},
+        "fail_on": {
+            "type": "str",
+            "choices": ["unhealthy", "findings", "never"],
+            "default": "never",
+        },
     }
 
     def act(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
@@ -57,11 +61,12 @@ class ActionModule(TriageAction):
             bundle = Bundle.open(directory)
             code = source.read(bundle, verdict, checkout)
             report.write_all(bundle, verdict, out, cases, summary_text=summary, source=code)
+        fail_on = arguments["fail_on"]
         return {
             **result,
             "source": code.rows(verdict),
             "summary_file": str(out / NAMES[1]),
             "report_file": str(out / NAMES[2]),
             "msg": f"{headline(verdict)}: see {out / NAMES[2]}",
-            "failed": verdict["category"] != HEALTHY and arguments["fail_on"] == "unhealthy",
+            "failed": fail_on != "never" and exit_code(verdict, fail_on) != 0,
         }

@@ -32,9 +32,9 @@ DOCUMENTATION:
       type: path
       default: ""
     fail_on:
-      description: Whether the task fails for any verdict except C(healthy).
+      description: Whether the task fails for any verdict except C(healthy); with C(findings), for a finding, too.
       type: str
-      choices: [unhealthy, never]
+      choices: [unhealthy, findings, never]
       default: never
 EXAMPLES: |
   - name: Write the reports

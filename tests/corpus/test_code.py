@@ -5,6 +5,7 @@ from __future__ import annotations
 import gzip
 import json
 import re
+import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -20,15 +21,18 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers.logs import innermost_error
 from wktriage.core.errors import UsageError
 from wktriage.core.model import Tri
-from wktriage.diagnosis import causes, code
+from wktriage.diagnosis import causes, code, findings
 from wktriage.diagnosis.code.location import LEAKS, Location, Proof
 from wktriage.diagnosis.signals import compute
 from wktriage.diagnosis.text import LIKELY
 from wktriage.diagnosis.verdict import judge, read, verdict_of
+from wktriage.plugin_support.exit_codes import exit_code
 from wktriage.profiles import pprof
 from wktriage.profiles.stacks import MODULE, Frame
+from wktriage.report import summary, verdict_text
 from wktriage.request import knobs
 from wktriage.run import baseline
+from wktriage.trials.designs.place import suspect
 
 SLOW = {"send_server_latency_mean": 1.0, "send_server_latency_p99": 2.4, "sendack_rate": 100}
 CALLS = {
@@ -310,6 +314,96 @@ def test_which_growth_is_a_leak(
     for when, second, size in zip(("-before", "-after", ""), (0, 30, 40), megabytes, strict=True):
         write(root / f"pprof/node1-heap{when}.pb.gz", {stack: size * 10**6}, second, *kinds)
     assert accused(root) == expected
+
+
+def found_in(root: Path, **signals: Any) -> list[str]:
+    """Return kind and line of each finding in a bundle's profiles."""
+    measured = run(**signals)
+    places = code.find(Bundle.open(root), measured)
+    found = findings.of(diagnose(measured, locations=places), places)
+    return [f"{place.kind} {place.frame.position}" for place in found]
+
+
+ROUND = "select round:1 c:1 d:1 replicate:1"
+
+
+@pytest.mark.parametrize(
+    ("counts", "expected"),
+    [
+        pytest.param({FUTURE: 5}, [], id="a future"),
+        pytest.param(
+            {FUTURE: 5, ROUND: 4, "select f:1 a:1 b:1 batch:1": 3}, ["wait f.go:1"], id="a timer"
+        ),
+        pytest.param({FUTURE: 5, ROUND: 4, "select Call:1 a:1 b:1 rpc:1": 3}, [], id="a call"),
+        pytest.param(
+            {FUTURE: 5, ROUND: 4, "select library f:1 a:1 b:1 commit:1": 2},
+            ["wait f.go:1"],
+            id="a library",
+        ),
+        pytest.param(
+            {FUTURE: 5, "sleep f:1 a:1 b:1 serve:1": [1, 0, 0] * 4}, [], id="too few samples"
+        ),
+    ],
+)
+def test_which_wait_of_a_healthy_run_is_a_finding(
+    counts: dict[str, Any], expected: list[str], tmp_path: Path
+) -> None:
+    fast = {"sendack_rate": 100, "send_server_latency_mean": 0.05}
+    assert found_in(sampled(tmp_path, counts), **fast) == expected
+
+
+@pytest.mark.parametrize(
+    ("megabytes", "expected"),
+    [((2, 10, 13), ["heap_leak f.go:1"]), ((2, 10, 10.1), []), ((200, 208, 211), [])],
+    ids=["on all nodes", "it levels off", "within the scatter"],
+)
+def test_a_slow_leak_is_a_finding_and_fails_no_run(
+    megabytes: Sequence[float], expected: list[str], tmp_path: Path
+) -> None:
+    root, kinds = hostileplants.make(tmp_path), (pprof.LIVE, pprof.ALLOCATED, pprof.ALLOCATIONS)
+    for when, second, size in zip(("-before", "-after", ""), (0, 30, 40), megabytes, strict=True):
+        for node in (1, 2, 3):
+            file = root / f"pprof/node{node}-heap{when}.pb.gz"
+            write(file, {"f:1": round(size * 10**6)}, second, *kinds)
+    assert [found for found in found_in(root) if "leak" in found] == expected
+    assert accused(root) == ""
+
+
+def test_a_few_goroutines_that_pile_up_are_a_finding(tmp_path: Path) -> None:
+    root = sampled(tmp_path, {"select f:1": [4 * n for n in range(len(EVEN))]})
+    assert (found_in(root), accused(root)) == (["goroutine_leak f.go:1"], "")
+
+
+def test_a_function_that_fills_the_host_is_the_cause_of_failures_too(tmp_path: Path) -> None:
+    stacks = {"f:1 caller:1": 8 * 10**9, "other:1": 10**9}
+    write(hostileplants.make(tmp_path) / "pprof/node1-cpu.pb.gz", stacks, 0, pprof.CPU)
+    failing = {"send_errors": 50, "send_error_ratio": 0.3, "host_cpu_busy": 0.99}
+    assert accused(tmp_path, **failing, containers_cpu_of_host=0.95) == "cpu f.go:1"
+    assert accused(tmp_path, **failing, containers_cpu_of_host=0.3) == ""
+    assert found_in(tmp_path, host_cpu_busy=0.99) == ["cpu f.go:1"], "not its caller, too"
+    places = code.find(Bundle.open(tmp_path), run(host_cpu_busy=0.99))
+    paused = run({"wk-node2": {"node_paused": True}}, **failing, containers_cpu_of_host=0.95)
+    diagnosis = diagnose(paused, locations=places)
+    assert (element(diagnosis), findings.of(diagnosis, places)) == ("paused", [])
+
+
+def test_the_first_finding_of_a_healthy_run_is_what_to_test_next() -> None:
+    verdict = judge(Bundle.open(recorded("accumulated")))
+    first = verdict["findings"][0]
+    name = first["function"].rpartition("/")[2]
+    assert (verdict["category"], first["kind"]) == ("healthy", "allocated_bytes")
+    assert len(verdict["findings"]) <= 3
+    assert (exit_code(verdict), exit_code(verdict, "findings")) == (0, 3)
+    assert exit_code({**verdict, "findings": []}, "findings") == 0
+    assert name in verdict["hypothesis"]["statement"]
+    assert first["gain"]["text"] in summary.render(verdict)
+    assert verdict_text.next_step(verdict).command == first["command"]
+    words = shlex.split(first["command"] or "")
+    given = dict(word.split("=", 1) for word in words if "=" in word)
+    assert (words[1], given["bundle"]) == ("investigate", verdict["bundle"])
+    tested = suspect(verdict, given["function"])
+    assert tested is not None
+    assert (tested["kind"], tested["line"]) == (first["kind"], first["line"])
 
 
 def test_a_recovered_panic_keeps_who_recovered_it() -> None:

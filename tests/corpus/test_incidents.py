@@ -75,7 +75,10 @@ def test_verdict_is_right_cited_and_proposes_a_command(name: str) -> None:
     else:
         assert accused == []
     assert all(reason["citations"] for reason in verdict["reasons"])
-    assert (verdict["next_experiment"]["command"] is None) == (verdict["category"] == "healthy")
+    nothing_to_do = verdict["category"] == "healthy" and not verdict["findings"]
+    assert (verdict["next_experiment"]["command"] is None) == nothing_to_do
+    if label.nodes and not label.functions and not label.error:
+        assert verdict["findings"] == []
 
 
 @pytest.mark.parametrize("name", CASES)

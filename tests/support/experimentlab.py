@@ -83,6 +83,7 @@ VERDICT: dict[str, Any] = {
     },
     "hard_stops": [],
     "headline": "It is slow.",
+    "findings": [],
     "code_locations": [],
     "scenario": {"name": "custom", "mode": "clean"},
 }

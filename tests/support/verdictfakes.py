@@ -18,7 +18,7 @@ _BLANK: dict[str, Any] = {
     "confidence": 0.8,
     **dict.fromkeys(("manifest_sha256", "replay_of", "since", "since_not_before")),
     **{key: [] for key in ("mismatches", "nodes", "code_locations", "unknown", "hard_stops")},
-    **{key: [] for key in ("walk", "causes", "settings", "inferred")},
+    **{key: [] for key in ("findings", "walk", "causes", "settings", "inferred")},
     "evidence": {},
     "missing_metrics": {},
     "signals": {},

@@ -26,9 +26,9 @@ argument_specs:
         type: path
         default: "{{ wukongim_checkout | default('') }}"
       report_fail_on:
-        description: Whether the task fails for every verdict but C(healthy).
+        description: Whether the task fails for every verdict but C(healthy); with C(findings), for a finding, too.
         type: str
-        choices: [unhealthy, never]
+        choices: [unhealthy, findings, never]
         default: never
       report_summary_template:
         description: Your own template for C(summary.md), as the filter C(summary) takes it; empty for the standard one.

@@ -25,5 +25,5 @@ argument_specs:
         description: Whether the bundle is judged.
       triage_fail_on:
         type: str
-        choices: [unhealthy, never]
-        description: Whether the play fails for every verdict but C(healthy). If not set, C(fail_on) decides.
+        choices: [unhealthy, findings, never]
+        description: When the play fails, as C(report_fail_on). If not set, C(fail_on) decides.

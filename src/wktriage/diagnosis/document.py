@@ -10,6 +10,7 @@ from wktriage.core.model import Cited, Value
 Text = Annotated[str, Meta(min_length=1)]
 Time = Annotated[str, Meta(pattern=r"^\d{4}-\d\d-\d\dT[0-9:.]+Z$")]
 Share = Annotated[float, Meta(ge=0, le=1)]
+Budget = Literal["send_time", "delivery_time", "worker_time", "cpu_time", "memory", "goroutines"]
 Level = Literal["symptom", "stage", "resource", "code"]
 Kind = Literal[
     "lock",
@@ -65,6 +66,34 @@ class CodeLocation(TypedDict):
     error: str | None
     is_cause: bool
     text: Text
+    citations: list[Cited]
+
+
+class MostGain(TypedDict):
+    """The most that removing a finding could save (Amdahl), as a share of one budget."""
+
+    of: Budget
+    share: Share
+    text: Text
+
+
+class Finding(TypedDict):
+    """Something worth fixing, which a healthy run can have, too.
+
+    Share and per_message are as in its entry of code_locations. The command tests it; there is
+    none if the run can't be repeated by this tool, or if a hard stop comes first.
+    """
+
+    kind: Kind
+    function: str
+    file: str
+    line: int
+    nodes: list[str]
+    share: Share
+    per_message: float | None
+    text: Text
+    gain: MostGain
+    command: Text | None
     citations: list[Cited]
 
 
@@ -296,6 +325,7 @@ class Verdict(TypedDict):
     nodes: list[str]
     since: Time | None
     since_not_before: Time | None
+    findings: list[Finding]
     code_locations: list[CodeLocation]
     reasons: Annotated[list[Reason], Meta(min_length=1)]
     alternatives: Annotated[list[Alternative], Meta(min_length=1)]

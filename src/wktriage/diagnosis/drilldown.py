@@ -19,6 +19,7 @@ from wktriage.diagnosis.breakdown import COMPONENTS, STAGES, Breakdown, sources_
 from wktriage.diagnosis.causes import State
 from wktriage.diagnosis.code.location import LEAKS, WAITS, Location, Proof
 from wktriage.diagnosis.document import Level
+from wktriage.diagnosis.signals.hosts import BUSY
 from wktriage.diagnosis.symptom import (
     CAPACITY,
     DELIVERIES,
@@ -210,6 +211,11 @@ class _Descent:
         """The slowest of them inside the servers, or ""."""
         return next((stage for stage in self.stages if stage != "client"), "")
 
+    def fills_host(self, place: Location) -> bool:
+        """Return whether a function takes the CPU of a host that the cluster itself keeps busy."""
+        ours, whole = (number(self.signals, n) for n in ("containers_cpu_of_host", "host_cpu_busy"))
+        return place.kind == "cpu" and (ours or whole or 0.0) >= BUSY
+
     def explained_by(self, place: Location) -> bool:
         """Return whether a place in the code can account for the symptom."""
         kind = self.symptom.kind
@@ -222,7 +228,7 @@ class _Descent:
             return kind in (FAILED_SENDS, FAILED_RECEIVES)
         if kind not in UNEXPLAINED:
             return False
-        if place.kind == "stuck" or self.slow:
+        if place.kind == "stuck" or self.slow or self.fills_host(place):
             return True
         if place.kind == "cpu":
             return kind in (CAPACITY, DELIVERIES)

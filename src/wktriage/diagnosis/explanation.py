@@ -36,7 +36,7 @@ from wktriage.diagnosis.symptom import (
     Symptom,
     SymptomKind,
 )
-from wktriage.diagnosis.text import Sentence, SentenceFormatter, clean, join, show
+from wktriage.diagnosis.text import Sentence, SentenceFormatter, clean, counted, join, show
 from wktriage.request import knobs
 
 CITATIONS = 4
@@ -193,10 +193,11 @@ def headline(
     if diagnosis.category == HEALTHY:
         if signal_set.value("delivery_delay") is None:
             return "Sends meet all criteria. The servers delivered nothing."
-        if locations and locations[0].stands_out:
-            return f"All criteria are met, but one place stands out: {locations[0].text}"
+        found = f", with {counted(len(locations), 'finding')}" if locations else ""
         if skipped := next((gap for gap in gaps if gap.check == "heap_leaks"), None):
-            return f"All criteria are met. Leaks were not checked: {skipped.why}."
+            return f"All criteria are met{found}. Leaks were not checked: {skipped.why}."
+        if locations:
+            return f"All criteria are met{found}. {locations[0].text}"
         return "The run is healthy: all criteria are met."
     if not diagnosis.path:
         return "There is not enough evidence to decide."
@@ -261,16 +262,15 @@ def reasons(
     return [r for r in stated if r["citations"]] or stated[:1]
 
 
-def worth_a_look(diagnosis: Diagnosis, locations: Sequence[Location]) -> list[Reason]:
+def worth_a_look(
+    diagnosis: Diagnosis, locations: Sequence[Location], findings: Sequence[Location]
+) -> list[Reason]:
     """Return where time and CPU go, if the cause is open or the servers fill their host."""
-    if diagnosis.category != "local_capacity" and diagnosis.kind:
+    if diagnosis.category == HEALTHY or (diagnosis.category != "local_capacity" and diagnosis.kind):
         return []
-    if diagnosis.category == HEALTHY:
-        shown = [place for place in locations[:1] if place.stands_out]
-    else:
-        largest = first_of(locations, () if diagnosis.kind else WAITS, ["cpu"], ["allocated_bytes"])
-        largest = [p for p in locations[:1] if p.stands_out and p not in largest] + largest
-        shown = largest if diagnosis.path else list(locations[:OTHERS])
+    largest = first_of(locations, () if diagnosis.kind else WAITS, ["cpu"], ["allocated_bytes"])
+    largest = [p for p in locations[:1] if p.stands_out and p not in largest] + largest
+    shown = [p for p in (largest if diagnosis.path else locations[:OTHERS]) if p not in findings]
     return [_reason("profiles", [Sentence(f"Worth a look: {p.text}", p.citations)]) for p in shown]
 
 

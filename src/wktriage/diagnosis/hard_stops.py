@@ -6,6 +6,8 @@ Those that refuse a run or an experiment are in ``run/baseline.py`` and
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from wktriage.core.categories import HEALTHY
 from wktriage.core.model import SignalSet
 from wktriage.diagnosis.document import HardStop
@@ -53,6 +55,11 @@ def of(
     if isolate:
         stops.append(_stop("isolate_before_mixed", signals, "offered_rate"))
     return stops
+
+
+def before_code(stops: Iterable[HardStop]) -> bool:
+    """Return whether a stop must be dealt with before a place in the code can be tested."""
+    return any(stop["id"] in ("client_is_the_limit", "isolate_before_mixed") for stop in stops)
 
 
 def _stop(name: str, signals: SignalSet, *cited: str) -> HardStop:

@@ -77,6 +77,11 @@ class Run:
     """The scenario in the bundle; None uses the installation's scenario with that name."""
 
     @property
+    def repeatable(self) -> bool:
+        """Whether ``investigate`` can run its build again."""
+        return bool(self.bundle) and self.mode != ATTACHED and not self.replayed
+
+    @property
     def definition(self) -> scenarios.Scenario | None:
         """The scenario that was run; None if it is unknown."""
         if self.carried is None and self.scenario in scenarios.names():
@@ -179,14 +184,21 @@ def _terms(
         if plan.person is not None:
             action, check = _format(formatter, plan.person), _check(str(plan.check), seen)
             terms |= {"by": "person", "action": action, "check": check}
-        if plan.in_code and run.bundle and run.mode != ATTACHED and not run.replayed:
-            terms["experiment"] = _on_stack(run, "investigate", bundle=run.bundle)
+        if plan.in_code and run.repeatable:
+            terms["experiment"] = investigation(run)
+    elif isinstance(plan, knobs.LightLoad):
+        terms |= {"action": _format(formatter, plan.action), "experiment": experiment["command"]}
     elif not isinstance(plan, knobs.Recur) and (expect := unmet(entry.expect, seen)) is not None:
         terms |= {"expect": expect, "falsified_if": f"not ({expect})"}
         terms["knob"] = getattr(plan, "knob", experiment["variable"])
         if run.bundle and run.mode != ATTACHED:
             terms["experiment"] = _on_stack(run, "experiment", control=run.bundle, proposal=1)
     return terms
+
+
+def investigation(run: Run, function: str | None = None) -> str:
+    """Return the command that tests a run's cause in the code, or else ``function``."""
+    return _on_stack(run, "investigate", bundle=run.bundle, function=function)
 
 
 def _check(check: str, seen: SignalSet | None) -> str:
@@ -236,6 +248,9 @@ def _experiment(entry: knobs.Hypothesis, run: Run, formatter: SentenceFormatter)
             turned = "none", plan.variable, plan.from_, plan.to, None
         case knobs.Recur():
             turned = "recur", RECUR, "as it was", "as it was", _command(run)
+        case knobs.LightLoad():
+            command = investigation(run, formatter.words.get("function"))
+            turned = "workload", "rate", workload.get("rate"), "at most half of it", command
         case knobs.Unset():
             before = commands.name(run.node_env.get(setting), "set")
             turned = "config", setting, before, "not set", _command(run, unset=setting)

@@ -28,6 +28,7 @@ from wktriage.diagnosis import (
     drilldown,
     eligibility,
     explanation,
+    findings,
     hard_stops,
     next_experiment,
     predicates,
@@ -38,7 +39,7 @@ from wktriage.diagnosis import (
 from wktriage.diagnosis.breakdown import Breakdown
 from wktriage.diagnosis.causes import State
 from wktriage.diagnosis.code.location import WAITS, Location, named
-from wktriage.diagnosis.document import Measurement, Verdict
+from wktriage.diagnosis.document import Finding, HardStop, Measurement, Verdict
 from wktriage.diagnosis.drilldown import Diagnosis
 from wktriage.diagnosis.evidence_summary import evidence_lines
 from wktriage.diagnosis.signals.hosts import FULL
@@ -82,17 +83,24 @@ class Reading:
     states: Sequence[State]
     diagnosis: Diagnosis
     run: next_experiment.Run
+    findings: Sequence[Location]
     locations: Sequence[Location]
     gaps: Sequence[checks.Gap]
 
     @property
     def formatter(self) -> SentenceFormatter:
-        """Fills sentences about the cause."""
+        """Fills sentences about the cause, or in a healthy run about the first finding."""
         formatter = explanation.formatter_for(self.signals, self.diagnosis.cause)
-        cause = self.diagnosis.code
+        cause = self.diagnosis.code or next(iter(self.findings), None)
         place, error = (named(cause.frame), cause.error or "") if cause else ("", "")
         words = explanation.step_words(self.bundle, formatter.nodes, place, error)
+        words["function"] = cause.frame.name if cause else ""
         return replace(formatter, words={**formatter.words, **words})
+
+    @property
+    def shown(self) -> Sequence[Location]:
+        """The places that a headline may name: in a healthy run, only findings."""
+        return self.findings if self.diagnosis.category == HEALTHY else self.locations
 
     @property
     def hypothesis(self) -> str:
@@ -104,6 +112,8 @@ class Reading:
             return "collect_more"
         if diagnosis.cause is not None:
             return diagnosis.cause.cause.entry.hypothesis
+        if diagnosis.category == HEALTHY and self.findings:
+            return "finding" if self.run.repeatable else "finding_recurs"
         if diagnosis.category == HEALTHY:
             return "still_healthy"
         if self.unchecked:
@@ -253,12 +263,24 @@ def read(bundle: Bundle, healthy: Bundle | None = None) -> Reading:
     diagnosis = drilldown.find(
         user_impact, times, signal_set, states, places, all_checked=all_checked
     )
+    found = findings.of(diagnosis, places)
     places = code.listed(
         places, diagnosis.code, waits_first=bool(diagnosis.stage and not diagnosis.kind)
     )
+    places += [place for place in found if place not in places]
     run = _run(bundle, signal_set, scenario)
     return Reading(
-        bundle, signal_set, scenario, user_impact, times, states, diagnosis, run, places, gaps
+        bundle,
+        signal_set,
+        scenario,
+        user_impact,
+        times,
+        states,
+        diagnosis,
+        run,
+        found,
+        places,
+        gaps,
     )
 
 
@@ -305,19 +327,20 @@ def judge(bundle: Bundle, healthy: Bundle | None = None) -> Verdict:
         "driver": bundle.driver,
         "replay_of": bundle.replay_of,
         "headline": explanation.unchecked(reading.unchecked)
-        or explanation.headline(bundle, diagnosis, signal_set, reading.locations, reading.gaps),
+        or explanation.headline(bundle, diagnosis, signal_set, reading.shown, reading.gaps),
         "category": category,
         "component": component,
         "confidence": confidence,
         "nodes": list(nodes),
         "since": since,
         "since_not_before": not_before,
+        "findings": [],
         "code_locations": places,
         "reasons": [
             *explanation.reasons(
                 bundle, diagnosis, reading.symptom, missed, signal_set, reading.gaps
             ),
-            *explanation.worth_a_look(diagnosis, reading.locations),
+            *explanation.worth_a_look(diagnosis, reading.locations, reading.findings),
             *explanation.growing(signal_set),
         ],
         "alternatives": explanation.alternatives(
@@ -364,6 +387,8 @@ def judge(bundle: Bundle, healthy: Bundle | None = None) -> Verdict:
     plain: Verdict = _plain(verdict)
     # It has only typed values, and must not be cut off like other long texts.
     plain["next_experiment"]["command"] = experiment["command"]
+    plain["next_experiment"]["experiment"] = experiment["experiment"]
+    plain["findings"] = _findings(reading, verdict["hard_stops"])
     return plain
 
 
@@ -373,6 +398,18 @@ def verdict_of(path: Path) -> Verdict:
 
 
 # -- parts of a verdict ---------------------------------------------------------------------------
+
+
+def _findings(reading: Reading, stops: Sequence[HardStop]) -> list[Finding]:
+    """Return the findings, each with its whole command."""
+    testable = reading.run.repeatable and not hard_stops.before_code(stops)
+    entries: list[Finding] = _plain(
+        [findings.as_dict(p, p.gain) for p in reading.findings if p.gain]
+    )
+    for entry, place in zip(entries, reading.findings, strict=True):
+        if testable:
+            entry["command"] = next_experiment.investigation(reading.run, place.frame.name)
+    return entries
 
 
 def _scenario(bundle: Bundle) -> scenarios.Scenario:

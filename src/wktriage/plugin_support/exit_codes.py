@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from wktriage.diagnosis.document import Verdict
 
-INCONCLUSIVE, HARD_STOP = 4, 5
+PROBLEM, INCONCLUSIVE, HARD_STOP = 3, 4, 5
 _BY_CATEGORY = {"healthy": 0, "insufficient_evidence": INCONCLUSIVE, "baseline_health": HARD_STOP}
 
 
-def exit_code(verdict: Verdict) -> int:
-    """Return the exit code for a verdict."""
-    return _BY_CATEGORY.get(verdict["category"], 3)
+def exit_code(verdict: Verdict, fail_on: str | None = None) -> int:
+    """Return the exit code for a verdict. With ``fail_on="findings"``, a finding is a problem."""
+    found = fail_on == "findings" and verdict["findings"]
+    return _BY_CATEGORY.get(verdict["category"], PROBLEM) or (PROBLEM if found else 0)

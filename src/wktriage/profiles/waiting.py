@@ -90,6 +90,11 @@ class Place:
         """The most frequent way to this line."""
         return max(self.stacks, key=lambda frames: self.stacks[frames])
 
+    @property
+    def in_library(self) -> bool:
+        """Whether they are inside a third-party library, such as the storage engine."""
+        return any(frame.third_party for frame in takewhile(lambda f: not f.own, self.frames))
+
 
 @lru_cache(maxsize=5_000)
 def activity(frames: Frames, state: str) -> Activity:

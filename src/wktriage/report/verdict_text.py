@@ -8,11 +8,12 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from operator import itemgetter
 from pathlib import Path
 
 from wktriage.core import commands
 from wktriage.core.model import Value
-from wktriage.diagnosis.document import CodeLocation, Verdict
+from wktriage.diagnosis.document import CodeLocation, Finding, Verdict
 from wktriage.diagnosis.text import clean, confidence_word, show
 
 FAMILIES_SHOWN = 4
@@ -132,6 +133,22 @@ def cause(verdict: Verdict) -> CodeLocation | None:
     return next((p for p in verdict["code_locations"] if p["is_cause"]), None)
 
 
+def by_position(verdict: Verdict) -> dict[int, Finding]:
+    """Return the findings in their order, by the index of their entry in ``code_locations``."""
+    key = itemgetter("kind", "function", "line")
+    positions = {key(place): n for n, place in enumerate(verdict["code_locations"])}
+    return {positions[key(f)]: f for f in verdict["findings"] if key(f) in positions}
+
+
+def findings(verdict: Verdict) -> list[str]:
+    """Return each finding with its gain, except the cause, which the headline has."""
+    return [
+        f"{finding['text']} {finding['gain']['text']}"
+        for position, finding in by_position(verdict).items()
+        if not verdict["code_locations"][position]["is_cause"]
+    ]
+
+
 def where(verdict: Verdict) -> str:
     """Return the nodes, and the line of code if one is the cause, else the component."""
     component = verdict["component"].replace("_", " ")
@@ -141,6 +158,8 @@ def where(verdict: Verdict) -> str:
         component = f"{logged}{place['file']}:{place['line']}"
     parts = [nodes(verdict), component]
     nowhere = "nowhere" if verdict["category"] == "healthy" else "unknown"
+    if verdict["category"] == "healthy" and verdict["findings"]:
+        return "{file}:{line}".format_map(verdict["findings"][0])
     return ", ".join(filter(None, parts)) or nowhere
 
 
@@ -156,13 +175,13 @@ def since(verdict: Verdict) -> str:
 def next_step(
     verdict: Verdict, stack: Mapping[str, str] | None = None, run: Path | None = None
 ) -> NextStep:
-    """Return the next step; none for a healthy run.
+    """Return the next step; none for a healthy run without findings.
 
     ``stack`` has the options that say where the cluster runs, by variable; without it, commands
     keep their placeholders. ``run`` is the path of a run that its id would not find.
     """
     step = verdict["next_experiment"]
-    if verdict["category"] == "healthy":
+    if verdict["category"] == "healthy" and not verdict["findings"]:
         return NextStep("Nothing")
     variable, before, after = step["variable"], str(step["from"]), str(step["to"])
     change = f"Change {variable} from {before} to {after}"
@@ -176,8 +195,10 @@ def next_step(
     for option in ("control", "bundle") if run else ():
         by_id = commands.options(**{option: verdict["bundle"]})
         experiment = experiment.replace(by_id, commands.options(**{option: run}))
+    if step["command"] == step["experiment"]:
+        command, experiment = experiment, ""
     notes = [note for word, note in NOTES.items() if word in f"{command} {experiment}"]
-    if left_out := _left_out(verdict, command):
+    if step["command"] != step["experiment"] and (left_out := _left_out(verdict, command)):
         notes.append(
             f"The run also had {left_out}. Only known knobs are taken from a bundle: "
             "add the settings that you trust to node_env."
@@ -257,6 +278,7 @@ def rows(verdict: Verdict, source: Sequence[tuple[str, str]] = ()) -> list[tuple
         ("how sure", confidence_word(verdict["confidence"])),
         ("do now", next_step(verdict).change),
         ("checked by", f"{_condition(check)}, in the next run" if check else None),
+        *(("finding", text) for text in findings(verdict)),
         *(("because", text) for text in _first(reasons, REASONS_SHOWN, "more reason")),
         *((stop, each["text"]) for each in verdict["hard_stops"]),
         ("changed", settings(verdict)),

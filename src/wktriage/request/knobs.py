@@ -79,6 +79,12 @@ class StateChange(Declared, frozen=True, tag_field="kind", tag="state"):
             raise ValueError("Changes nothing: needs person, scenario, mode or duration")
 
 
+class LightLoad(Declared, frozen=True, tag_field="kind", tag="light_load"):
+    """The experiment of ``investigate --function``. ``action`` says it to the user."""
+
+    action: str
+
+
 class Recur(Declared, frozen=True, tag_field="kind", tag="recur"):
     """No experiment: the run is repeated unchanged, to see whether the problem comes back."""
 
@@ -132,7 +138,16 @@ class Hypothesis(Declared, frozen=True):
     falsification_test: Purpose
     expected_result: str
     stop_condition: Purpose
-    experiment: StateChange | Recur | NoChange | Unset | OwnWorkload | WorkloadChange | ConfigChange
+    experiment: (
+        StateChange
+        | LightLoad
+        | Recur
+        | NoChange
+        | Unset
+        | OwnWorkload
+        | WorkloadChange
+        | ConfigChange
+    )
     expect: str | None = None
     attached: str | None = None
 

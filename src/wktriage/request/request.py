@@ -31,7 +31,7 @@ from wktriage.request.workload import INTEGERS, KEYS
 
 MODES = ("clean", "accumulated")
 BUILDS = ("auto", "always", "never")
-FAIL_ON = ("unhealthy", "never")
+FAIL_ON = ("unhealthy", "findings", "never")
 PROFILES = ("after", "during", "onset", "none")
 MIN_DURATION = 5  # s: half of the interval at which the simulator publishes its counters
 MAX_DURATION = 86_000  # s: the simulator stops after 24 h

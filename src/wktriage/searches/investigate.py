@@ -53,9 +53,9 @@ class Options(search.Options, frozen=True):
     """The options of ``investigate``."""
 
     bundle: Annotated[str | None, described("The run that shows the problem.")] = None
-    function: Annotated[str | None, described("A function of a healthy run to make cheaper.")] = (
-        None
-    )
+    function: Annotated[
+        str | None, described("A finding, or another function to make cheaper.")
+    ] = None
     budget: Annotated[str, described("How long it may take.")] = BUDGET
     may_change: Annotated[str, described("Any of settings, workload, configuration.")] = (
         f"{SETTINGS},{WORKLOAD}"

@@ -220,6 +220,7 @@ def test_a_line_is_not_tested_on_another_stack(lab: Lab, eligible: Callable[...,
 @pytest.mark.parametrize("stop", ["client_is_the_limit", "isolate_before_mixed"])
 def test_a_line_does_not_get_past_a_hard_stop(stop: str) -> None:
     verdict = {"code_locations": [PLACE], "hard_stops": [], "category": "server_hot_path"}
+    verdict["findings"] = []
     assert place.suspect(verdict, None) == PLACE
     assert place.suspect({**verdict, "hard_stops": [{"id": stop, "text": "No."}]}, "send") is None
     with pytest.raises(UsageError, match="function"):

@@ -46,6 +46,12 @@ COMPARISONS = 30
     "--wukongim-checkout", "checkout", type=DIRECTORY, help="Show source lines from this checkout."
 )
 @click.option("--revision", metavar="REF", help="The code that ran. Default: what BUNDLE says.")
+@click.option(
+    "--fail-on",
+    type=click.Choice(["unhealthy", "findings"]),
+    default="unhealthy",
+    help="With findings, a healthy run that has some ends with 3.",
+)
 @JSON
 @click.option("--out", type=directory, help="Write verdict.json, summary.md, report.html there.")
 @click.option("--runs-dir", type=directory, default=paths.runs_dir, help="Default: runs/.")
@@ -73,6 +79,7 @@ def classify(
     healthy: Path | None,
     checkout: Path | None,
     revision: str | None,
+    fail_on: str,
     as_json: bool,
     out: Path | None,
     runs_dir: Path,
@@ -121,13 +128,13 @@ def classify(
             _write(evidence, verdict, target, runs_dir, code, usual)
     if as_json:
         say(verdict_files.dump(verdict).decode("utf-8"), nl=False)
-        return exit_codes.exit_code(verdict)
+        return exit_codes.exit_code(verdict, fail_on)
     width = shutil.get_terminal_size((100, 24)).columns
     say("\n".join(console.verdict_lines(verdict, width, code.rows(verdict))))
     for line in console.command_lines(verdict, console.checkout_options(verdict, checkout), bundle):
         say(line)
     say(f"Reports: {target or 'not written; add --out DIR to get them'}")
-    return exit_codes.exit_code(verdict)
+    return exit_codes.exit_code(verdict, fail_on)
 
 
 def _past(

@@ -31,7 +31,7 @@ def find(bundle: Bundle, signals: SignalSet) -> list[Location]:
 def beside(found: Sequence[Location], healthy: Sequence[Location]) -> list[Location]:
     """Rank places by what they cost per message above a healthy run.
 
-    A place that costs less than twice as much as there is no cause.
+    A place that costs less than twice as much as there is neither a cause nor a finding.
     """
     usual: dict[tuple[str, str], float] = {}
     for place in healthy:
@@ -46,6 +46,7 @@ def beside(found: Sequence[Location], healthy: Sequence[Location]) -> list[Locat
                 text=f"{place.text} That is {show(times, 'ratio')} times the healthy run.",
                 prominence=place.prominence * (1 - 1 / max(1.0, times)),
                 proof=place.proof if times >= 2 else Proof.NONE,
+                gain=place.gain if times >= 2 else None,
             )
         compared.append(place)
     return _ranked(compared)

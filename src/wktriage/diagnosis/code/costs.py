@@ -11,7 +11,7 @@ from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.profiles import Source
 from wktriage.diagnosis.code import location
-from wktriage.diagnosis.code.location import EXPLAINS, Load, Location, Proof, named
+from wktriage.diagnosis.code.location import EXPLAINS, Gain, Load, Location, Proof, named
 from wktriage.diagnosis.document import Kind
 from wktriage.diagnosis.text import counted, join, show
 from wktriage.profiles import consumers, pprof
@@ -64,6 +64,13 @@ class Cost:
     def totals(self) -> dict[str, float]:
         """What each node uses."""
         return {node: source.profile.total for node, source in self.sources.items()}
+
+    @cached_property
+    def managing_memory(self) -> float:
+        """The share of the CPU time that allocating and collecting garbage take; 0 if unknown."""
+        stacks = (stack for source in self.sources.values() for stack in source.profile.stacks)
+        spent = consumers.collecting(stacks, with_allocating=True)
+        return min(1.0, spent / sum(self.totals.values())) if spent > 0 else 0.0
 
     @property
     def seconds(self) -> float:
@@ -212,4 +219,16 @@ def _location(
         per_message,
         nodes,
         consumer.heaviest.frames,
+        gain=_gain(read(bundle), cost.kind, value, share),
     )
+
+
+def _gain(costs: Mapping[Kind, Cost], kind: Kind, value: float, share: float) -> Gain | None:
+    """Return the CPU time that a consumer costs; for allocations, their part of managing memory."""
+    if kind == "cpu":
+        return Gain("cpu_time", share) if value >= CPU_SAMPLES else None
+    # What was allocated since the start has the start in it.
+    if kind == "heap" or costs[kind].seconds <= 0:
+        return None
+    # Without a CPU profile, only the upper bound is known.
+    return Gain("cpu_time", share * (costs["cpu"].managing_memory or 1.0))

@@ -6,15 +6,16 @@ but take minutes to fill up.
 
 from __future__ import annotations
 
+import math
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
 
 from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.profiles import Source
 from wktriage.diagnosis.code import location
-from wktriage.diagnosis.code.location import Load, Location, Proof, named
+from wktriage.diagnosis.code.location import Gain, Load, Location, Proof, named
 from wktriage.diagnosis.signals.metrics import ACTIVE, HEAP, Metrics
 from wktriage.diagnosis.text import show
 from wktriage.profiles import consumers
@@ -32,6 +33,10 @@ SHORTEST = 15.0
 
 GOROUTINES, BYTES = 100, 16e6
 """Least growth on a node. That is a worker pool, or 32 samples of the heap profiler."""
+
+SAMPLE, SIGMAS = 512 * 1024, 4
+"""Less growth than that fails no run, but is a finding if it is so many standard deviations above
+chance. Go's heap profiler takes one sample for so many bytes."""
 
 CROWD = 1000
 """Least goroutines in one function of a single dump. A healthy node has about 600 in all."""
@@ -57,6 +62,11 @@ def find(bundle: Bundle, load: Load) -> Iterator[Location]:
 def _least(growth: float, load: Load) -> float:
     """Return the least growth for a leak: more while messages are held up, as they pile up, too."""
     return 10 * growth if load.is_slow else growth
+
+
+def _beyond_chance(before: float, after: float, load: Load) -> bool:
+    """Return whether a count grew by more than it scatters (Poisson), with no messages held up."""
+    return not load.is_slow and after - before > SIGMAS * math.sqrt(max(0.0, before + after))
 
 
 def span(samples: Sequence[Source]) -> float:
@@ -89,24 +99,27 @@ def _goroutines(bundle: Bundle, nodes: list[str], load: Load, seconds: float) ->
                     counts.setdefault(frame, [0.0] * len(samples))[position] += stack.value
                     ways[frame] = stack.frames
         for frame, series in counts.items():
-            if series[-1] - series[0] >= _least(GOROUTINES, load) and rises(series):
+            large = series[-1] - series[0] >= _least(GOROUTINES, load)
+            if (large or _beyond_chance(series[0], series[-1], load)) and rises(series):
                 grown[frame][node] = series[-1] - series[0]
     for frame, by_node in grown.items():
         added = sum(by_node.values())
         alive = sum(of[node].through_window[-1].profile.total for node in by_node)
         files = [of[node].through_window[end].files[0] for node in by_node for end in (0, -1)]
+        share, large = added / max(added, alive), max(by_node.values()) >= GOROUTINES
         yield Location(
             "goroutine_leak",
             frame,
-            added / max(added, alive),
+            share,
             f"Goroutines pile up in {named(frame)}: {show(added)} more at the end of the window, "
             "and their number still grows.",
             location.cite(bundle, files, frame),
-            PROMINENCE,
-            Proof.FIRM,
+            PROMINENCE if large else PROMINENCE / 2,
+            Proof.FIRM if large else Proof.NONE,
             added / seconds / load.rate if load.rate else None,
             location.affected(bundle, by_node),
             ways[frame],
+            gain=Gain("goroutines", share),
         )
 
 
@@ -149,25 +162,56 @@ def _heap(bundle: Bundle, nodes: list[str], load: Load, seconds: float) -> Itera
                 continue
             speeds[consumer.frame.declaration][node] = speed
             holders[consumer.frame.declaration] = consumer
+    large = set(speeds)
+    for name, consumer in _on_all_nodes({node: of[node].heaps for node in nodes}, load).items():
+        if name not in large:
+            speeds[name] = {
+                node: size / seconds for node, size in consumer.nodes.items() if size > 0
+            }
+            holders[name] = consumer
     for name, by_node in speeds.items():
         frame, speed = holders[name].frame, sum(by_node.values())
         live = sum(of[node].heaps[-1].profile.total for node in by_node)
         per_message = speed / load.rate if load.rate else None
         each = f", {show(per_message, 'bytes')} per message" if per_message else ""
         files = [heap.files[0] for node in by_node for heap in of[node].heaps]
+        share = speed * seconds / max(speed * seconds, live)
         yield Location(
             "heap_leak",
             frame,
-            speed * seconds / max(speed * seconds, live),
-            f"Memory leaks in {named(frame)}: the live heap grows by {show(60 * speed, 'bytes')} "
-            f"a minute{each}, and does not level off.",
+            share,
+            f"Memory {'leaks' if name in large else 'may leak'} in {named(frame)}: the live heap "
+            f"grows by {show(60 * speed, 'bytes')} a minute{each}, and does not level off.",
             location.cite(bundle, files, frame),
-            PROMINENCE,
-            Proof.FIRM,
+            PROMINENCE if name in large else PROMINENCE / 2,
+            Proof.FIRM if name in large else Proof.NONE,
             per_message,
             location.affected(bundle, by_node),
             holders[name].heaviest.frames,
+            gain=Gain("memory", share),
         )
+
+
+def _on_all_nodes(heaps: Mapping[str, Sequence[Source]], load: Load) -> dict[str, Consumer]:
+    """Return what each function gained in the window, if that shows when nodes are added up."""
+    whole = {node: [heap.profile for heap in of] for node, of in heaps.items() if len(of) == 3}
+    during = {node: difference(first, second) for node, (first, second, _) in whole.items()}
+    after = {node: difference(second, third) for node, (_, second, third) in whole.items()}
+    seconds, more = (min((p.duration for p in d.values()), default=0) for d in (during, after))
+    if seconds < SHORTEST or more <= 0:
+        return {}
+    start, grown, later = (
+        consumers.by_function({node: profile.stacks for node, profile in part.items()})
+        for part in ({node: of[0] for node, of in whole.items()}, during, after)
+    )
+    found = {}
+    for name, consumer in grown.items():
+        before = start.get(name, Consumer()).value / SAMPLE
+        goes_on = later.get(name, Consumer()).value / more >= GOES_ON * consumer.value / seconds
+        grew = _beyond_chance(before, before + consumer.value / SAMPLE, load)
+        if grew and goes_on and not consumer.in_library:
+            found[name] = consumer
+    return found
 
 
 def _by_profiles(heaps: Sequence[Source]) -> Iterator[tuple[Consumer, float]]:

@@ -6,10 +6,11 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from enum import IntEnum
 from itertools import dropwhile
+from typing import NamedTuple
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import Citation, SignalSet
-from wktriage.diagnosis.document import CodeLocation, Kind
+from wktriage.diagnosis.document import Budget, CodeLocation, Kind
 from wktriage.diagnosis.signals.hosts import BUSY
 from wktriage.diagnosis.signals.plain import SLOW_S
 from wktriage.diagnosis.symptom import number
@@ -53,6 +54,13 @@ class Proof(IntEnum):
     FIRM = 2
 
 
+class Gain(NamedTuple):
+    """The most that removing a place could save: a share (0 to 1) of a budget."""
+
+    budget: Budget
+    share: float
+
+
 @dataclass(frozen=True)
 class Location:
     """A line of code with its measurement.
@@ -61,7 +69,8 @@ class Location:
     depending on ``kind``. ``per_message`` is in seconds, bytes or a count. ``prominence`` orders
     places of different kinds: 1 is as much as the largest place in a healthy server has. ``nodes``
     is empty if all are affected. ``frames`` is the most frequent way to the line. For an error,
-    ``frame`` is where it was logged, and ``error`` its text.
+    ``frame`` is where it was logged, and ``error`` its text. ``gain`` is None if there are too few
+    samples, or if the place only waits for another one.
     """
 
     kind: Kind
@@ -75,6 +84,7 @@ class Location:
     nodes: tuple[str, ...] = ()
     frames: Frames = ()
     error: str | None = None
+    gain: Gain | None = None
 
     @property
     def stands_out(self) -> bool:

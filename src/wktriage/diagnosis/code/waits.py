@@ -17,8 +17,8 @@ from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import Citation
 from wktriage.diagnosis.code import location
-from wktriage.diagnosis.code.location import EXPLAINS, Load, Location, Proof, named
-from wktriage.diagnosis.document import Kind
+from wktriage.diagnosis.code.location import EXPLAINS, Gain, Load, Location, Proof, named
+from wktriage.diagnosis.document import Budget, Kind
 from wktriage.diagnosis.text import counted, show
 from wktriage.profiles import waiting
 from wktriage.profiles.stacks import owner
@@ -96,6 +96,7 @@ def find(bundle: Bundle, load: Load) -> Iterator[Location]:
         for waiters, holder in holders
         if holder and holder.activity in PASSIVE and any(map(_lone_waiter, examined))
     ]
+    timer = None if load.host_busy else _unserved(examined)
     for place in examined:
         holder = next((holder for waiters, holder in holders if waiters is place), None)
         behind = [waiters for waiters, holder in holders if holder is place]
@@ -118,9 +119,30 @@ def find(bundle: Bundle, load: Load) -> Iterator[Location]:
             pile = replace(pile, text=text, share=_occupied(place), prominence=prominence)
         else:
             pile = _blocked(pile, place, load, queued=with_work >= SEEN)
+        ends_chain = pile.prominence >= 1 or place.in_library or place is timer
         if place is narrowest and pile.prominence < LEAD:
-            pile = replace(_of_workers(pile, place, _occupied(place)), prominence=LEAD)
-        yield pile
+            ends_chain |= place.activity not in PASSIVE
+            if not ends_chain or pile.share < EXPLAINS:
+                pile = _of_workers(pile, place, _occupied(place))
+            pile = replace(pile, prominence=LEAD)
+        yield pile if ends_chain else replace(pile, gain=None)
+
+
+def _unserved(examined: list[Place]) -> Place | None:
+    """Return the wait for a result that is too large for all the work that could be serving it.
+
+    Piles shrink along a chain of waits. One that is larger than all smaller ones together waits for
+    a timer, unless a few workers that are taken up by a wait of their own serve it in batches.
+    """
+    for position, place in reversed(list(enumerate(examined))):
+        if _seen(place) < SEEN or not place.takes_work:
+            continue
+        if place.activity not in PASSIVE or place.in_library:
+            if place.activity != "running" and _occupied(place) >= EXPLAINS:
+                return None
+        elif place.goroutines > sum(other.goroutines for other in examined[position + 1 :]):
+            return None if _HANDS_OVER.search(place.frame.name) else place
+    return None
 
 
 def _narrowest(examined: list[Place]) -> Place | None:
@@ -182,6 +204,9 @@ def _pile(bundle: Bundle, load: Load, together: list[Place]) -> Location:
     weight = 1.0 if seen >= SEEN else USUAL * seen / SEEN
     if len(together) == 1 and place.depth < waiting.LOOP_DEPTH:
         weight *= min(1.0, _occupied(place) / LINGERS) ** 2
+    # A count scatters by its square root; the share must be large without that.
+    measured = seconds and whole and seen >= SEEN and share * (1 - seen**-0.5) >= USUAL
+    budget: Budget = "delivery_time" if delivers else "send_time"
     return Location(
         kind,
         place.frame,
@@ -193,6 +218,7 @@ def _pile(bundle: Bundle, load: Load, together: list[Place]) -> Location:
         per_message=seconds,
         nodes=location.affected(bundle, place.nodes),
         frames=place.frames,
+        gain=Gain(budget, share) if measured else None,
     )
 
 
@@ -215,7 +241,8 @@ def _of_workers(pile: Location, place: Place, occupied: float) -> Location:
         f"Work queues up while workers spend {show(occupied, 'share')} of their time waiting "
         f"{_KINDS[place.activity][1]} in {named(place.frame)}."
     )
-    return replace(pile, text=text, share=min(1.0, occupied))
+    share = min(1.0, occupied)
+    return replace(pile, text=text, share=share, gain=Gain("worker_time", share))
 
 
 def _stalling(pile: Location, place: Place, examined: list[Place]) -> Location:
@@ -238,7 +265,8 @@ def _stalling(pile: Location, place: Place, examined: list[Place]) -> Location:
         f"Work stalls whenever a worker waits {_KINDS[place.activity][1]} in {named(place.frame)}: "
         f"then {_goroutines(high)} of its node wait, and otherwise {show(low)}."
     )
-    return replace(pile, text=text, share=share, prominence=share / USUAL, proof=Proof.WEAK)
+    stall = replace(pile, text=text, share=share, gain=Gain("send_time", share))
+    return replace(stall, prominence=share / USUAL, proof=Proof.WEAK)
 
 
 def _behind_holder(

@@ -20,13 +20,14 @@ from wktriage.core import categories
 from wktriage.core.durations import parse_rate
 from wktriage.core.errors import UsageError
 from wktriage.core.times import utc_now
-from wktriage.diagnosis import code, signals
+from wktriage.diagnosis import code, hard_stops, signals
 from wktriage.diagnosis.code.location import WAITS
 from wktriage.diagnosis.document import CodeLocation, Kind, Verdict
 from wktriage.diagnosis.proposals import proposals
 from wktriage.diagnosis.signals.hosts import BUSY
 from wktriage.diagnosis.text import join, show
 from wktriage.profiles.stacks import Frame
+from wktriage.report import verdict_text
 from wktriage.request import workload
 from wktriage.run import baseline
 from wktriage.run.bench import Bench, window_of
@@ -53,14 +54,15 @@ its evidence would have had them."""
 def suspect(verdict: Verdict, function: str | None) -> CodeLocation | None:
     """Return the place to test: the verdict's cause, or the ``function`` that the user named.
 
-    Raises UsageError if the verdict doesn't list that function, or if it has another cause.
+    Raises UsageError if the verdict doesn't list that function, or if the run failed and the
+    function is neither its cause nor a finding.
     """
     places = verdict["code_locations"]
-    stops = {stop["id"]: stop["text"] for stop in verdict["hard_stops"]}
-    first = [
-        stops[name] for name in ("client_is_the_limit", "isolate_before_mixed") if name in stops
-    ]
+    first = hard_stops.before_code(verdict["hard_stops"])
     cause = next((place for place in places if place["is_cause"]), None)
+    for position, finding in verdict_text.by_position(verdict).items():
+        if not first and function in (finding["function"], finding["function"].rpartition("/")[2]):
+            return places[position]
     if function is None or (cause and function in cause["function"]):
         return None if first else cause
     if verdict["category"] != categories.HEALTHY or first:
