@@ -481,6 +481,15 @@ def test_a_full_host_is_only_likely_if_it_can_hide_nothing() -> None:
     assert not likely([usual], foreign_cpu_of_host=0.5)
 
 
+@pytest.mark.parametrize(
+    ("file", "component"),
+    [("pkg/channel/reactor/a.go", "channel_append"), ("pkg/new/a.go", "none")],
+)
+def test_unknown_code_has_no_component(file: str, component: str) -> None:
+    place = replace(PILE, frame=PILE.frame._replace(file=file))
+    assert diagnose(run(**SLOW), locations=[place]).component == component
+
+
 def test_a_cause_needs_evidence_of_its_own() -> None:
     fine = {"node_tcp_retransmit_ratio": 0, "peer_connects": 0, "push_errors": 0}
     fine |= {"push_errors_to": 0, "push_rpc_latency_to_vs_others": 1.03}

@@ -64,7 +64,8 @@ def assess(
     in_server = code is not None or (category in SERVERS and component != "none")
     named = in_server and confidence >= POSSIBLE
     where = f" on {join(nodes)}" if nodes else ""
-    text = f"The failing part is known: {component.replace('_', ' ')}{where}."
+    part = code["file"] if code and component == "none" else component.replace("_", " ")
+    text = f"The failing part is known: {part}{where}."
     conditions: list[Condition] = [
         {
             "id": "named_failure_mode",

@@ -38,6 +38,8 @@ _COMPONENTS = {
     "store": "storage_commit",
     "slot": "slot_raft",
     "controller": "controller",
+    "channel": "channel_append",
+    "message": "channel_append",
 }
 """Words in the path of a source file, and its component; the first one that it has counts."""
 
@@ -93,9 +95,9 @@ class Location:
 
     @property
     def component(self) -> str:
-        """The part of the server that the line belongs to."""
+        """The part of the server that the line belongs to; "none" if its path does not say."""
         named = (part for word, part in _COMPONENTS.items() if word in self.frame.file)
-        return next(named, "channel_append")
+        return next(named, "none")
 
     def as_dict(self, *, is_cause: bool) -> CodeLocation:
         """Return its entry in verdict.json."""

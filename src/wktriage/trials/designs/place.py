@@ -112,13 +112,14 @@ def _governing(control: Bundle, component: str) -> tuple[str, ...]:
     """Return the settings that may govern a place in this component.
 
     They differ from the shipped ones or limit something in this run, and are not known to belong to
-    another component.
+    another component. For code without a component, any of them may.
     """
     names = []
     for experiment in (proposal.experiment for proposal in proposals(control)):
         if experiment["kind"] == "config":
             knob = variables.knob_of(experiment["variable"])
-            if knob is None or not knob.components or component in knob.components:
+            governs = knob.components if knob and component != "none" else ()
+            if not governs or component in governs:
                 names.append(experiment["variable"])
     return tuple(dict.fromkeys(names))
 
