@@ -64,7 +64,7 @@ class Manifest(TypedDict):
     created: Timestamp
     scenario: str | None
     mode: str | None
-    driver: Literal["attach", "compose", "processes", "replay"]
+    driver: Annotated[str, Meta(min_length=1)]
     purpose: str
     replay_of: str | None
     complete: bool
