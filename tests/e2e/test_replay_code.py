@@ -39,7 +39,8 @@ def test_a_good_commit_that_is_slow_is_refused_after_its_run(tmp_path: Path) -> 
     assert inputs["git_revision"] == good
     assert inputs["image"].startswith(f"wktriage-build:{good}-")
     (case,) = (tmp_path / "cases").glob("*/case.json")
-    assert json.loads(case.read_text())["runs"] == []
+    (trial,) = json.loads(case.read_text())["trials"]
+    assert trial["excluded"]  # so the same command runs it again
     kept = case.parent / "evidence" / f"build-{good[:12]}.txt"
     assert kept.read_text().startswith("built /")
     assert git(repository, "status", "--short") == ""

@@ -157,12 +157,13 @@ def leak(second: float) -> float:
 def test_growth_is_told_from_scatter_and_warming_up(
     tmp_path: Path, heap: Callable[[float], float], grows: bool
 ) -> None:
-    def scrape(second: float) -> str:
+    def scrape(second: float) -> dict[str, float]:
         sends = {f'{P}gateway_sendacks_total{{class="none"}}': 100 * second}
-        return exposition(sends | {"go_memstats_heap_inuse_bytes": heap(second)})
+        return sends | {"go_memstats_heap_inuse_bytes": heap(second)}
 
     scenario = Scenario(
         tmp_path,
+        scrape=lambda _node, when: scrape(0 if when == "before" else 1800),
         resource=lambda _n, _s: {
             "memory_bytes": 100e6,
             "memory_limit_bytes": 1e9,
@@ -173,7 +174,7 @@ def test_growth_is_told_from_scatter_and_warming_up(
     for second in range(0, 1800, 10):
         path = tmp_path / f"metrics/series/node2/{int((T0 + second) * 1000)}.prom.gz"
         path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_bytes(gzip.compress(scrape(second).encode()))
+        path.write_bytes(gzip.compress(exposition(scrape(second)).encode()))
     found: dict[str, Any] = judge(scenario.bundle())
     told = [reason["text"] for reason in found["reasons"] if reason["rule"] == "growth"]
     # 900 MB are left, and 36 MB go an hour: 25 hours after half past midnight on 1 January.

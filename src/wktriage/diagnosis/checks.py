@@ -16,6 +16,7 @@ from typing import Any
 from wktriage.bundle import fingerprint, layout, profiles
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.profiles import Source
+from wktriage.bundle.readers import status
 from wktriage.core.json_files import parse_object
 from wktriage.core.model import SignalSet
 from wktriage.core.times import parse_time
@@ -148,12 +149,14 @@ class _Evidence:
 
     def clients(self) -> str:
         """The simulator's status shows what clients saw; without one, only the probes do."""
-        bundle, status = self.bundle, "status.jsonl"
-        if not bundle.exists(status):
-            return self.rows([file for file in bundle.expected_rows if file == "health.jsonl"])
-        last = parse_time((self._last_row(status) or {}).get("sample_time"))
-        early = last is None or (bundle.window and last < bundle.window[1] - STATUS_END)
-        return f"{status} is damaged, or ends before the window does" if early else ""
+        bundle, file = self.bundle, "status.jsonl"
+        if not bundle.exists(file):
+            return self.rows([name for name in bundle.expected_rows if name == "health.jsonl"])
+        # By time, not by line: rows may be out of order.
+        last = max((sample.row.time or 0.0 for sample in status.samples(bundle)), default=0.0)
+        early = bundle.window and last < bundle.window[1] - STATUS_END
+        damaged = not last or early or self._last_row(file) is None
+        return f"{file} is damaged, or ends before the window does" if damaged else ""
 
     def unread(self, needed: Sequence[str], node: str) -> str:
         scrapes = self.scrapes
