@@ -37,7 +37,7 @@ MIN_DURATION = 5  # s: half of the interval at which the simulator publishes its
 MAX_DURATION = 86_000  # s: the simulator stops after 24 h
 MAX_PORT = 65535
 MAX_PROFILE_SECONDS = 300
-DEFAULT_PROFILE_SECONDS = 6  # enough to find planted defects: docs/measurements.md
+DEFAULT_PROFILE_SECONDS = 6  # enough to find the planted defects of the blind tests
 DEFAULT_CONNECT_RATE = 1000
 """Users per second, at most: the simulator connects one after the other, so a slower cluster sets
 the pace. Three nodes on two cores take this without an error."""

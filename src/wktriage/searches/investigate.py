@@ -192,12 +192,13 @@ class Investigate(Search[Options]):
         return self.options.duration or window_of(control)
 
     def _seconds(self, case: Case, control: Bundle, trials: int = 1) -> float:
-        return trials * engine.trial_seconds(case, self.bench, self._window(control))
+        run = self.bench.request(control, fingerprint_of(control)["inputs"], self._window(control))
+        return trials * engine.trial_seconds(case, self.bench, run)
 
     def _in_time(self, case: Case, control: Bundle, found: Plan | Answer) -> Plan | Answer:
-        seconds = self._seconds(case, control)
-        late = isinstance(found, Plan) and seconds > self._left
-        return _late(self._left, seconds) if late else found
+        if isinstance(found, Plan) and (seconds := self._seconds(case, control)) > self._left:
+            return _late(self._left, seconds)
+        return found
 
     def _in_code(self, case: Case, control: Bundle, first: Run) -> Plan | Answer | None:
         """Test the place in the code that the verdict names; None if other causes must be tried."""

@@ -30,6 +30,7 @@ from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.signals.catalogue import sources
 from wktriage.diagnosis.signals.metrics import Metrics
 from wktriage.diagnosis.text import show
+from wktriage.run import planning
 from wktriage.run.bench import Bench
 from wktriage.run.verdicts import cached_verdict
 from wktriage.stack import drivers
@@ -53,9 +54,6 @@ KEPT = (
 
 BETWEEN_SECONDS = 8
 """Time between two trials, for preflight, verdict and report."""
-
-OVERHEAD = 60
-"""Estimated seconds that a trial takes beyond its window, until one has finished."""
 
 NEVER_RAN = "baseline_health"
 DISTURBED = "disturbed"
@@ -104,20 +102,20 @@ def schedule(case: Case, plan: Plan, bench: Bench) -> tuple[Trial, list[dict[str
     trial = Trial(plan.series, trial_number, plan.title, tuple(plan.runs), plan.rules)
     if plan.left[1] == 1:
         return trial, runs, plan.title
-    seconds = trial_seconds(case, bench, bench.check(runs[0]).duration)
+    seconds = trial_seconds(case, bench, runs[0])
     least, most = (max(1, round(count * seconds / 60)) for count in plan.left)
     minutes = f"about {most}" if least == most else f"{least} to {most}"
     return trial, runs, f"{plan.title}, {minutes} min left"
 
 
-def trial_seconds(case: Case, bench: Bench, duration: int) -> float:
-    """Estimate how long a trial takes, from the case's latest run or else from its window."""
+def trial_seconds(case: Case, bench: Bench, values: Mapping[str, Any]) -> float:
+    """Return how long the case's latest run took, or else the estimate for these extra vars."""
     for name in reversed([reference.bundle_id for reference in case.bundles()]):
         manifest = read_object(bench.runs_dir / name / "manifest.json") or {}
         began, ended = parse_time(name.partition("-")[0]), parse_time(manifest.get("created"))
         if began is not None and ended is not None:
             return ended - began + BETWEEN_SECONDS
-    return duration + OVERHEAD
+    return planning.expected_seconds(bench.check(values, built=False)) + BETWEEN_SECONDS
 
 
 def record(case: Case, trial: Trial, bundles: Sequence[Bundle], bench: Bench) -> Trial:
