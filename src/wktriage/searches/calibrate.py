@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from wktriage.case.document import MOVED, Answer
 from wktriage.case.store import Case, find
+from wktriage.core.errors import UsageError
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.text import counted, show
 from wktriage.request.options import described
@@ -41,6 +42,8 @@ class Calibrate(Search[Options]):
 
     def begin(self, *, dry: bool) -> Case | None:
         options, commit = self.options, self.bench.code(self.options.base).commit
+        if options.repeats == 1:
+            raise UsageError("repeats=1: one pair has no scatter, so ask for at least 2")
         subject = options.subject("calibrate", commit, commit)
         earlier = find(options.cases, None, subject)
         if not dry and options.case is None and earlier and earlier.document.answer:

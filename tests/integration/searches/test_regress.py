@@ -150,6 +150,8 @@ def test_a_calibration_notices_that_one_side_is_always_faster(lab: Lab) -> None:
     commit(lab.root / "checkout", "one", a_go="one")
     lab.shows = lambda run: dict.fromkeys(LIMITS, 2.0 if len(lab.ran) % 4 in (2, 3) else 1.0)
     stack = {"wukongim_checkout": str(lab.root / "checkout"), "stack_build_command": "make"}
+    with pytest.raises(UsageError, match="repeats"):
+        lab.play("calibrate", repeats=1, **stack)
     ended = lab.play("calibrate", **stack)
     assert (ended["outcome"], ended["ending"]["exit_code"]) == ("biased", 4)
 
