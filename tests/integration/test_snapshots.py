@@ -101,7 +101,7 @@ def test_every_run_of_an_experiment_on_old_data_begins_with_the_same(
     lab: Lab, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     class Driver:
-        keeps_snapshots = applies_settings = True
+        keeps_snapshots = applies_settings = runs_baselines = True
 
         def snapshot(self, request: Any, name: str) -> dict[str, Any]:
             return {"name": name, "sha256": "s" * 64, "bytes": 9}

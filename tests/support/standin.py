@@ -175,7 +175,7 @@ def serving(answers: dict[str, Any], socket_path: Path | None = None) -> Iterato
 @contextmanager
 def dripping(head: bytes) -> Iterator[str]:
     """Answer with ``head``, and from then on with a byte every 50 ms, for at most a minute."""
-    server = socket.create_server(("127.0.0.1", 0))
+    server, ended = socket.create_server(("127.0.0.1", 0)), threading.Event()
 
     def answer() -> None:
         with suppress(OSError):
@@ -185,10 +185,12 @@ def dripping(head: bytes) -> Iterator[str]:
                 connection.sendall(head)
                 for _ in range(1200):
                     connection.sendall(b"x")
-                    time.sleep(0.05)
+                    if ended.wait(0.05):  # or it would go on into the next test
+                        return
 
     threading.Thread(target=answer, daemon=True).start()
     try:
         yield f"http://127.0.0.1:{server.getsockname()[1]}"
     finally:
+        ended.set()
         server.close()
