@@ -2,22 +2,12 @@
 
 from __future__ import annotations
 
-import os
 import threading
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor, wait
-from pathlib import Path
 from typing import Any
 
 import pytest
-
-HOST, ID = "here", "20260101T000000Z-custom-abcd"
-NO_PROCESS = 2**22 + 1
-DAMAGE: dict[str, Callable[[Path], object]] = {
-    "cut": lambda file: os.truncate(file, file.stat().st_size // 2),
-    "empty": lambda file: os.truncate(file, 0),
-    "missing": Path.unlink,
-}
 
 
 def overtake(
