@@ -51,7 +51,7 @@ def requests(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Requests:
     accepted: Requests = []
     recorded("baseline")  # into the cache that all tests share, not into this user's
 
-    def check(playbook: str, words: list[str]) -> Outcome:
+    def check(playbook: str, words: list[str], **_: bool) -> Outcome:
         pairs = list(zip(words[::2], words[1::2], strict=True))
         values = extra_vars.read(word for flag, word in pairs if flag in ("-e", "--extra-vars"))
         accepted.append(values)

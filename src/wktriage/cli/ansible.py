@@ -40,20 +40,21 @@ class Outcome:
     """The outcome of a playbook: Ansible's exit code, and facts from our plugins.
 
     ``exit_code`` comes from our last error or answer, ``bundle`` is the directory of the run's
-    bundle, ``request`` the checked request.
+    bundle, ``request`` the checked request, ``answer`` that of a search.
     """
 
     rc: int
     exit_code: int | None = None
     bundle: Path | None = None
     request: dict[str, Any] | None = None
+    answer: dict[str, Any] | None = None
 
 
-def run_playbook(playbook: str, options: Sequence[str] = ()) -> Outcome:
+def run_playbook(playbook: str, options: Sequence[str] = (), *, aside: bool = False) -> Outcome:
     """Run ``ansible-playbook`` with a playbook of the project and these options, and wait for it.
 
-    Ansible uses the terminal directly. Ctrl-C and SIGTERM interrupt it. Raises InfraError when it
-    can't be started.
+    Ansible uses the terminal directly; ``aside``, it prints to standard error. Ctrl-C and SIGTERM
+    interrupt it. Raises InfraError when it can't be started.
     """
     with tempfile.TemporaryDirectory(prefix="wktriage-") as private:
         result = Path(private) / "result.json"
@@ -61,7 +62,7 @@ def run_playbook(playbook: str, options: Sequence[str] = ()) -> Outcome:
         program = str(Path(sys.executable).with_name("ansible-playbook"))
         env = user_environment.noted({**environment(private), RESULT_FILE: str(result)})
         try:
-            rc = _run_interruptibly([program, *options, str(PROJECT / playbook)], env)
+            rc = _run_interruptibly([program, *options, str(PROJECT / playbook)], env, aside=aside)
         except OSError as exc:
             raise InfraError(f"{program}: {exc.strerror}: install wktriage again") from exc
         facts = read_object(result) or {}
@@ -70,10 +71,11 @@ def run_playbook(playbook: str, options: Sequence[str] = ()) -> Outcome:
         facts.get("exit_code"),
         Path(facts["bundle"]) if "bundle" in facts else None,
         facts.get("request"),
+        facts.get("answer"),
     )
 
 
-def _run_interruptibly(argv: Sequence[str], env: dict[str, str]) -> int:
+def _run_interruptibly(argv: Sequence[str], env: dict[str, str], *, aside: bool) -> int:
     """Run Ansible; return its exit code, or 130 if an interruption ended it."""
     interrupted = False
     ansible: subprocess.Popen[bytes] | None = None
@@ -98,7 +100,8 @@ def _run_interruptibly(argv: Sequence[str], env: dict[str, str]) -> int:
     try:
         # Ansible is interrupted if this process is killed.
         tie = partial(cleanup.signal_after_parent, os.getpid(), signal.SIGINT)
-        ansible = subprocess.Popen(argv, env=env, preexec_fn=tie)  # noqa: PLW1509 (no threads here)
+        output = 2 if aside else None
+        ansible = subprocess.Popen(argv, env=env, stdout=output, preexec_fn=tie)  # noqa: PLW1509 (no threads here)
         if interrupted:
             ansible.send_signal(signal.SIGINT)
         rc = ansible.wait()

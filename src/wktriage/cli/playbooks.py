@@ -26,8 +26,8 @@ def run_to_end(playbook: str, options: Mapping[str, Sequence[str]], **own: str) 
     """
     if options.get("attach") and options.get("inventory"):
         raise UsageError("--attach and -i both name the cluster: leave one out")
-    words = [word for given in options.values() for word in given]
-    ended = run_playbook(playbook, [*words, "-e", json.dumps(own)])
+    words = [word for name, given in options.items() if name != "as_json" for word in given]
+    ended = run_playbook(playbook, [*words, "-e", json.dumps(own)], aside=_wants_json(options))
     if ended.rc in INTERRUPTED:
         if ended.bundle is not None:
             recovery.finalise_all(ended.bundle.parent, reason=BY_USER)
@@ -42,7 +42,13 @@ def run_to_end(playbook: str, options: Mapping[str, Sequence[str]], **own: str) 
 def run_to_answer(playbook: str, options: Mapping[str, Sequence[str]], **own: str) -> int:
     """Run a playbook, and return the exit code that its plugins set."""
     ended = run_to_end(playbook, options, **own)
+    if _wants_json(options) and ended.answer is not None:
+        say(json.dumps(ended.answer, indent=2, sort_keys=True, ensure_ascii=False))
     return code_of(ended) if ended.exit_code is None else ended.exit_code
+
+
+def _wants_json(options: Mapping[str, Sequence[str]]) -> bool:
+    return bool(options.get("as_json"))
 
 
 def code_of(ended: Outcome) -> int:
@@ -72,6 +78,12 @@ INVENTORY = click.option(
         name for name in inventories.names() if name.startswith(typed)
     ],
     help="Which stack: compose (default), processes, replay, or the path of an inventory.",
+)
+AS_JSON = click.Option(
+    ["--json", "as_json"],
+    count=True,
+    callback=_words,
+    help="Print the answer as JSON. Progress goes to standard error.",
 )
 _EXTRA = click.option(
     "-e",

@@ -46,12 +46,14 @@ def take(
     page = case_page.write(case)
     result = {"changed": True, "run": {}, "hides_verdicts": True, "say": say}
     if isinstance(found, Answer):
-        code = kind.EXIT_CODES.get(found.outcome, INCONCLUSIVE)
+        code = INCONCLUSIVE if (known := search.exit_code(found)) is None else known
+        answer = {"case": case.id, "page": str(page), **msgspec.to_builtins(found)}
+        answer |= msgspec.to_builtins(search.figures(case))
         return result | {
             "outcome": found.outcome,
             "outcome_lines": [list(line) for line in search.lines(case, found)],
             "case_file": str(page),
-            "ending": {"exit_code": code, "message": found.why},
+            "ending": {"exit_code": code, "message": found.why, "answer": answer},
         }
     introduction = found.introduction if trial is None or trial.series != found.series else ()
     trial, runs, progress = engine.schedule(case, found, search.bench)

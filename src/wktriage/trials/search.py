@@ -22,7 +22,7 @@ from wktriage.run.bench import Bench
 from wktriage.trials.duet import Schedule
 from wktriage.trials.engine import Plan
 
-Section = Literal["Prove the cause, and the fix", "Compare revisions"]
+Section = Literal["Find out what is wrong", "Prove the cause, and the fix", "Compare revisions"]
 
 
 class Options(RunOptions, frozen=True):
@@ -104,6 +104,14 @@ class Search(ABC, Generic[OptionsT]):
         """Write the answer into the case; None while trials are due."""
         case.save(answer=answer)
 
+    def exit_code(self, answer: Answer) -> int | None:
+        """Return the exit code of an answer; None if it is inconclusive."""
+        return self.EXIT_CODES.get(answer.outcome)
+
     def lines(self, case: Case, answer: Answer) -> list[tuple[str, str]]:
         """Return the result for the terminal, as pairs of label and text."""
         return case_text.answer_lines(case, answer)
+
+    def figures(self, case: Case) -> dict[str, Any]:
+        """Return what ``--json`` prints besides the answer."""
+        return {}

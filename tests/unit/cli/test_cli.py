@@ -75,7 +75,7 @@ def variables(monkeypatch: pytest.MonkeyPatch) -> dict[str, Any]:
     """The extra vars that a command hands to its playbook, which does not run."""
     seen: dict[str, Any] = {}
 
-    def playbook(_name: str, options: list[str]) -> Outcome:
+    def playbook(_name: str, options: list[str], **_: bool) -> Outcome:
         seen.update(extra_vars.read(word for word in options if word.startswith("{")))
         return Outcome(0)
 
@@ -138,7 +138,7 @@ def play(
     seen: dict[str, Any] = {}
     bundle = tmp_path / "bundle"
 
-    def playbook(_name: str, options: list[str]) -> Outcome:
+    def playbook(_name: str, options: list[str], **_: bool) -> Outcome:
         seen.update(extra_vars.read(options[1::2]))
         if category is not None:
             bundle.mkdir()

@@ -9,7 +9,13 @@ import msgspec
 
 from wktriage import searches
 from wktriage.cli.arguments import BUNDLE
-from wktriage.cli.playbooks import playbook_command, run_options, run_to_answer, variable_option
+from wktriage.cli.playbooks import (
+    AS_JSON,
+    playbook_command,
+    run_options,
+    run_to_answer,
+    variable_option,
+)
 from wktriage.request.options import RunOptions
 from wktriage.run.reproduce import Options
 
@@ -22,7 +28,7 @@ def command_of(name: str) -> click.Command:
         return run_to_answer(f"playbooks/{search.PLAYBOOK}", options)
 
     run.__name__, run.__doc__ = name, search.__doc__
-    return playbook_command(*_options(search.OPTIONS))(run)
+    return playbook_command(*_options(search.OPTIONS), AS_JSON)(run)
 
 
 def _options(declared: type[RunOptions]) -> list[click.Option]:
