@@ -8,13 +8,12 @@ from pathlib import Path
 from typing import Any
 
 from wktriage.core.errors import UsageError
-from wktriage.core.paths import note_runs_dir, runs_dir, work_dir
+from wktriage.core.paths import note_runs_dir, work_dir
 from wktriage.diagnosis.project_data import check_project_data
 from wktriage.plugin_support.action_base import TriageAction, known_variables, stack_options
 from wktriage.plugin_support.extra_vars import typed_variables
 from wktriage.plugin_support.result_file import update_result
-from wktriage.request import code as codes
-from wktriage.request.request import check_names
+from wktriage.request.request import Asked, check_names
 from wktriage.run import baseline
 from wktriage.run.record import RunPaths
 from wktriage.stack import builds, drivers
@@ -66,7 +65,7 @@ class ActionModule(TriageAction):
 
     def _build(self, values: dict[str, Any], driver: Driver) -> bool:
         """Build the git ref of a run, if needed; return whether it was built now."""
-        code = codes.of(values, runs_dir(values.get("runs_dir")))
+        code = Asked(values, work_dir(), benchmark_host=False).code()
         if code is None or builds.there(code, driver):
             return False
         # A build takes minutes, so the rest of the request is checked first.

@@ -20,8 +20,17 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from typing import Any
 
+from wkcollect import counts
 from wkcollect.collector import Collector
-from wkcollect.evidence import PARTIAL, Reserve, compact_json, read_json, replacing, write_atomic
+from wkcollect.evidence import (
+    PARTIAL,
+    Evidence,
+    Reserve,
+    compact_json,
+    read_json,
+    replacing,
+    write_atomic,
+)
 
 WRONG, FAILED, STILL_RUNNING = 2, 1, 3
 ENDED = "the collector was ended by a signal"
@@ -165,6 +174,7 @@ def pack(out: str, tar_file: str, reason: str | None = None) -> str:
             window = compact_json(_last_window(state)).encode()
             reserve.use(lambda: write_atomic(window_file, window))
         if not _intact(tar_file):
+            reserve.use(lambda: _add_counts(out))
             reserve.use(lambda: _archive(out, tar_file))
     total = hashlib.sha256()
     with open(tar_file, "rb") as source:
@@ -173,6 +183,18 @@ def pack(out: str, tar_file: str, reason: str | None = None) -> str:
     size = os.path.getsize(tar_file)
     answer = {"tar": tar_file, "bytes": size, "sha256": total.hexdigest()}
     return compact_json({**answer, "done": bool(state.get("done"))})
+
+
+def _add_counts(out: str) -> None:
+    """Add the nodes' counts, which they only write when they are stopped, after the collector."""
+    spec = read_json(os.path.join(out, "spec.json")) or {}
+    evidence = Evidence(os.path.join(out, "evidence"))
+    counts.collect(evidence, spec.get("nodes") or [])
+    path = os.path.join(out, "collectors.json")
+    if evidence.tallies() and (report := read_json(path)):
+        rows = [row for row in report["collectors"] if row["name"] != counts.NAME]
+        report["collectors"] = [*rows, evidence.tally(counts.NAME).row(spec["host"])]
+        write_atomic(path, compact_json(report).encode())
 
 
 def _last_window(state: dict[str, Any]) -> dict[str, Any]:

@@ -34,6 +34,7 @@ RECORDED = (
     "config/dev-sim.yaml",
     "fingerprint.json",
 )
+RECORDED_OF_NODE = ("config/node{}.toml", "counts/node{}.jsonl")
 
 _LEVEL = re.compile(rb'\t(DEBUG|INFO|WARN|ERROR|DPANIC|PANIC|FATAL)\t|"level"\s*:\s*"([A-Za-z]+)"')
 _STAMP = re.compile(rb"(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d)(?:\.\d+)?(Z|[+-]\d\d:?\d\d)?")
@@ -270,7 +271,8 @@ def collect_recorded(run: Run) -> None:
     if events:
         _fetch(run, "events", "events.jsonl", events)
     bundle = next((h["bundle_url"] for h in handles if h.get("bundle_url")), None)
-    for name in (*RECORDED, *(f"config/node{n['id']}.toml" for n in run.nodes)) if bundle else ():
+    of_nodes = [name.format(node["id"]) for name in RECORDED_OF_NODE for node in run.nodes]
+    for name in (*RECORDED, *of_nodes) if bundle else ():
         if not _fetch(run, "recorded", name, f"{str(bundle).rstrip('/')}/{name}"):
             break  # The server does not answer.
 

@@ -38,6 +38,9 @@ STACKS_EVERY, STACK_SAMPLES = 2.5, 30
 """Mean seconds between two samples of a node's goroutines; more in a long window, so that there are
 about STACK_SAMPLES. One takes 7 to 20 ms on a host with free CPU."""
 
+COUNTED_EVERY = 0.5
+"""The same with counters: such a run has few messages that wait, and its time is not compared."""
+
 LEAD_IN_EVERY = 0.7
 """Mean seconds between two samples before a quiet window."""
 
@@ -176,7 +179,8 @@ class Profiles:
         run = self._run
         if self._seconds <= 0:
             return
-        every = every or max(STACKS_EVERY, run.window.seconds / STACK_SAMPLES)
+        least = COUNTED_EVERY if any(node.get("counts_dir") for node in run.nodes) else STACKS_EVERY
+        every = every or max(least, run.window.seconds / STACK_SAMPLES)
 
         def sample(node: Target) -> None:
             self._dump(node, HEAP_BEFORE)

@@ -140,7 +140,7 @@ class Surface:
             return NOT_RECORDED if lines is None else Answer(body=b"".join(lines), kind=TEXT)
         elif kind != "events":
             path = recording.root / name
-            plain = r"(?:[\w-]+\.(?:txt|yml|json)|config/[\w-]+\.(?:json|toml|yaml))"
+            plain = r"(?:[\w-]+\.(?:txt|yml|json)|(?:config|counts)/[\w-]+\.(?:jsonl?|toml|yaml))"
             if kind != "bundle" or not re.fullmatch(plain, name) or not path.is_file():
                 return UNKNOWN_PATH
             return Answer(body=path.read_bytes(), kind=TEXT)

@@ -73,6 +73,15 @@
             evidence_request: "{{ pair_request }}"
           loop: "{{ pair_requests }}"
           loop_control: *each
+
+        - name: Stop the load and the nodes, since Go writes its counters when a process exits
+          ansible.builtin.include_role:
+            name: wukongim.triage.workload
+            tasks_from: stop
+          vars:
+            workload_request: "{{ pair_request }}"
+          loop: "{{ pair_requests | selectattr('counters') }}"
+          loop_control: *each
   rescue:
     - name: Note the failure
       ansible.builtin.include_role:

@@ -54,6 +54,14 @@
             public: false
           vars:
             evidence_request: "{{ run_request }}"
+
+        - name: Stop the load and the nodes, since Go writes its counters when a process exits
+          ansible.builtin.include_role:
+            name: wukongim.triage.workload
+            tasks_from: stop
+          vars:
+            workload_request: "{{ run_request }}"
+          when: run_request.counters
   rescue:
     - name: Note the failure
       ansible.builtin.import_tasks: failed.yml

@@ -24,3 +24,11 @@ argument_specs:
       workload_request: *request
       workload_ready_seconds: *ready_seconds
       workload_work_dir: *work_dir
+  stop:
+    short_description: Stop the simulator, and then the nodes
+    description:
+      - The nodes exit when their users have left, so that Go writes its coverage counters. Role C(evidence) must
+        have followed the run to its end.
+    options:
+      workload_request: *request
+      workload_work_dir: *work_dir

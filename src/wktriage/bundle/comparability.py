@@ -58,6 +58,11 @@ def other_class(one: Mapping[str, Any], other: Mapping[str, Any]) -> dict[str, s
             "CPU profiles slow the servers down, and these runs take them at different times. Run "
             "both with the same profile and profile_seconds."
         )
+    if len({bool((each.get("derived") or {}).get("counters")) for each in (one, other)}) > 1:
+        found["counters"] = (
+            "Coverage counters slow the servers down, and only one of these builds has them. Build "
+            "both with them, or both without."
+        )
     return found
 
 

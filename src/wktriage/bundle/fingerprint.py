@@ -42,18 +42,21 @@ class Inputs(TypedDict):
     hosts: list[str]
     connect_rate: float | None
     profiled: Literal["onset", "during", "after", "none"] | bool | None
+    counters: NotRequired[bool]
 
 
 class Derived(TypedDict):
     """What follows from the inputs.
 
     binaries has the SHA-256 of the programs that ran, the same on every driver. changed_files has
-    that of the files that differ from the revision, null if one was removed.
+    that of the files that differ from the revision, null if one was removed. counters is true if
+    the server was built with Go's coverage counters, whether or not they were collected.
     """
 
     image_digest: str | None
     binaries: NotRequired[dict[str, str]]
     changed_files: NotRequired[dict[str, str | None]]
+    counters: NotRequired[bool]
 
 
 class Observed(TypedDict):
@@ -114,6 +117,7 @@ def build(
         "image_digest": run.image_digest,
         "binaries": run.binaries or ((recorded or {}).get("derived") or {}).get("binaries"),
         "changed_files": run.git.changed if run.git else None,
+        "counters": _has_counters(files),
     }
     document = {
         "schema_version": SCHEMA_VERSION,
@@ -145,6 +149,7 @@ def inputs_of(run: RunRecord, driver: str, hosts: Iterable[str]) -> dict[str, An
         "hosts": sorted(set(run.hosts or hosts)),
         "connect_rate": run.connect_rate,
         "profiled": _asked_profiles(run),
+        **({"counters": True} if run.counters else {}),
     }
 
 
@@ -199,6 +204,14 @@ def _leaves(value: Any, prefix: str = "") -> Iterator[tuple[str, Any]]:
             yield from _leaves(value[key], f"{prefix}.{key}" if prefix else str(key))
     else:
         yield prefix, value
+
+
+def _has_counters(files: EvidenceFiles) -> bool:
+    """Return whether a node wrote counts, or Go warned at its start that it has nowhere to."""
+    outputs = (name for name in files.files if name.startswith("logs/compose/wk-node"))
+    return any(
+        name.startswith("counts/") and name.endswith(".jsonl") for name in files.files
+    ) or any(b"GOCOVERDIR not set" in (files.read_bytes(name, 4096) or b"") for name in outputs)
 
 
 def _disk_free(files: EvidenceFiles) -> int | None:

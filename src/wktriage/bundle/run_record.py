@@ -46,6 +46,7 @@ class RunRecord(msgspec.Struct, frozen=True):
     connect_rate: int | float | None = None
     profile: str | None = None
     profile_seconds: int | float | None = None
+    counters: bool = False
     git: Checkout | None = None
     boot_id: str | None = None
 

@@ -44,7 +44,10 @@ class Handle(Declared, frozen=True, omit_defaults=True):
 
 
 class Node(Declared, frozen=True):
-    """One WuKongIM node: name, numeric id, inventory host, API address, handle, directories."""
+    """One WuKongIM node: name, numeric id, inventory host, API address, handle, directories.
+
+    ``counts_dir`` is where it writes Go's coverage counters, if those are collected.
+    """
 
     name: Name
     id: Annotated[int, Meta(ge=0)]
@@ -54,6 +57,7 @@ class Node(Declared, frozen=True):
     data_dir: str | None
     log_dir: str | None
     verbs: Verbs = msgspec.field(default_factory=dict)
+    counts_dir: str | None = None
 
 
 def api_node(number: int, host: str, address: str, *, identified: bool = True) -> Node:

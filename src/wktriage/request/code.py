@@ -20,6 +20,9 @@ CODE, COMMAND, REPOSITORY = "code", "stack_build_command", "wukongim_checkout"
 DIRECTORY = ".builds"
 """Folder for builds, inside the directory of runs."""
 
+COUNTER_FLAGS = "-cover -covermode=atomic"
+"""Flags of ``go build`` for counters. Go's default mode only notes whether a block ran."""
+
 CLEAN_DIFF = hashlib.sha256(b"").hexdigest()
 """``git_diff_sha256`` of a checkout without uncommitted changes."""
 
@@ -31,6 +34,7 @@ class Code(Declared, frozen=True):
 
     ``commit`` is the full hash of ``ref``. ``image`` is the name of the built image, and identifies
     the build even if it only makes binaries. ``directory`` is where the build puts binaries.
+    ``counters`` asks for Go's coverage counters.
     """
 
     ref: str
@@ -39,6 +43,7 @@ class Code(Declared, frozen=True):
     repository: str
     image: str
     directory: str
+    counters: bool = False
 
     @property
     def name(self) -> str:
@@ -51,7 +56,9 @@ class Code(Declared, frozen=True):
         return inputs_of(self.commit, self.image)
 
 
-def of(values: Mapping[str, Any], runs_dir: Path, ref: str | None = None) -> Code | None:
+def of(
+    values: Mapping[str, Any], runs_dir: Path, ref: str | None = None, *, counters: bool = False
+) -> Code | None:
     """Return the code that the extra vars (or ``ref``) name; None if they name none.
 
     Raises UsageError when it can't be built: no command, no repository, or no such commit.
@@ -73,7 +80,7 @@ def of(values: Mapping[str, Any], runs_dir: Path, ref: str | None = None) -> Cod
     if not repository.is_dir():
         raise UsageError(f"{REPOSITORY} {repository} is not a directory")
     commit = git.resolve(repository, name)
-    mark = digest(command)
+    mark = digest(f"{command}\0{COUNTER_FLAGS}" if counters else command)
     return Code(
         ref=name,
         commit=commit,
@@ -81,6 +88,7 @@ def of(values: Mapping[str, Any], runs_dir: Path, ref: str | None = None) -> Cod
         repository=str(repository),
         image=f"wktriage-build:{commit}-{mark}",
         directory=str(runs_dir / DIRECTORY / f"{commit}-{mark}"),
+        counters=counters,
     )
 
 

@@ -23,6 +23,7 @@ LOAD = (
     "incident",
     "code",
     "bundle_id",
+    "counters",
     *KEYS,
 )
 """Extra vars that define the run itself. The others describe the stack."""

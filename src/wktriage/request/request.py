@@ -82,6 +82,7 @@ OTHER = (
     "profile_seconds",
     "idle_seconds",
     "quiet_window",
+    "counters",
     "keep_stack",
     "incident",
     "bundle_id",
@@ -177,6 +178,9 @@ class Request(Declared, frozen=True):
 
     quiet_window: bool = False
     """Whether the nodes are hardly asked anything in the window, for exact costs per message."""
+
+    counters: bool = False
+    """Whether the nodes are stopped after the window, to collect Go's coverage counters."""
 
     data_snapshot: str | None = None
     """The snapshot that replaces the data before the run; None keeps the data."""
@@ -335,7 +339,8 @@ class Asked:
         """Return the git ref to run, if the user set one."""
         if not self.needs_stack:
             return None
-        return codes.of(self.values, self.path("runs_dir", self.root / "runs"))
+        runs_dir = self.path("runs_dir", self.root / "runs")
+        return codes.of(self.values, runs_dir, counters=self.boolean("counters"))
 
     def shared(self, scenario: str, *, project: str) -> dict[str, Any]:
         """Return the fields of a Request that are the same for every driver.
@@ -379,6 +384,8 @@ class Asked:
         snapshot = self.values.get("data_snapshot")
         if snapshot is not None and mode != "accumulated":
             raise UsageError("data_snapshot needs mode=accumulated: a clean run has no old data")
+        if self.boolean("counters") and self.boolean("keep_stack"):
+            raise UsageError("counters=true stops the nodes to get their counts: omit keep_stack")
         return Request(
             data_snapshot=None if snapshot is None else str(snapshot),
             scenario=scenario.name,
@@ -394,6 +401,7 @@ class Asked:
             limits=limits,
             idle_seconds=self.integer("idle_seconds", 0, 0, 60),
             quiet_window=self.boolean("quiet_window"),
+            counters=self.boolean("counters"),
             **self.shared(scenario.name, project=project),
         )
 

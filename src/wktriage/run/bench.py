@@ -109,19 +109,20 @@ class Bench:
             predicted |= {"git_revision": state.revision, "git_diff_sha256": state.diff_sha256}
         return predicted
 
-    def code(self, ref: str) -> Code:
+    def code(self, ref: str, *, counters: bool = False) -> Code:
         """Resolve a git ref and how to build it. Raises UsageError when that isn't possible."""
-        code = codes.of(self.stack, self.runs_dir, ref)
+        code = codes.of(self.stack, self.runs_dir, ref, counters=counters)
         if code is None:
             raise UsageError("no git ref given")
         return code
 
-    def build(self, ref: str) -> tuple[str, bytes]:
+    def build(self, ref: str, *, counters: bool = False) -> tuple[str, bytes]:
         """Build a git ref; return the file name for the build's output, and the output.
 
         Raises BuildError.
         """
-        build = builds.build(self.code(ref), drivers.named(self.driver), self.say)
+        code = self.code(ref, counters=counters)
+        build = builds.build(code, drivers.named(self.driver), self.say)
         return f"build-{build.code.commit[:12]}.txt", build.output
 
 
@@ -153,5 +154,6 @@ def request_of(inputs: Mapping[str, Any]) -> dict[str, Any]:
     if name == scenarios.CUSTOM:
         request |= {key: (inputs.get("workload") or {}).get(key) for key in KEYS}
     request |= {"node_env": inputs.get("node_env") or None}
+    request |= {"counters": True if inputs.get("counters") is True else None}
     request |= {CONNECT_RATE: inputs.get(CONNECT_RATE) or SIMULATOR_RATE}
     return {name: value for name, value in request.items() if value is not None}

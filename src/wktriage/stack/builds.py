@@ -22,7 +22,7 @@ from wktriage.bundle.redaction import redact_output
 from wktriage.core import cleanup, git, private_files, user_environment
 from wktriage.core.errors import UsageError
 from wktriage.core.terminal import visible
-from wktriage.request.code import COMMAND, Code
+from wktriage.request.code import COMMAND, COUNTER_FLAGS, Code
 from wktriage.stack import versions
 from wktriage.stack.driver import Driver
 
@@ -69,8 +69,8 @@ def build(
 
     The command is run by ``sh -c`` in the worktree, for at most ``seconds``. Its environment has
     ``WK_BUILD_REF``, ``WK_BUILD_COMMIT``, ``WK_BUILD_WORKTREE``, ``WK_BUILD_IMAGE`` and
-    ``WK_BUILD_DIRECTORY``. Raises BuildError when it fails, takes too long, or doesn't produce what
-    the driver needs.
+    ``WK_BUILD_DIRECTORY``; ``GOFLAGS`` asks for counters, if they are wanted. Raises BuildError
+    when it fails, takes too long, or doesn't produce what the driver needs.
     """
     final = Path(code.directory)
     if there(code, driver):
@@ -120,6 +120,9 @@ def _run(code: Code, worktree: Path, directory: Path, seconds: float) -> tuple[s
         "WK_BUILD_IMAGE": code.image,
         "WK_BUILD_DIRECTORY": str(directory),
     }
+    if code.counters:
+        flags = user_environment.original().get("GOFLAGS", "")
+        environment["GOFLAGS"] = f"{flags} {COUNTER_FLAGS}".strip()
     # A file without a name, since the output may contain secrets.
     with (
         tempfile.TemporaryFile() as output,

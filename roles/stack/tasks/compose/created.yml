@@ -37,6 +37,15 @@
     state: directory
     mode: "0755"
 
+- name: Create the directories for the nodes' counters
+  ansible.builtin.file:
+    path: "{{ stack_counts_dir }}"
+    state: directory
+    mode: "0777" # for the container's user; the stack's directory is private
+  loop: "{{ stack_plan.nodes | map(attribute='counts_dir') | select }}"
+  loop_control:
+    loop_var: stack_counts_dir
+
 - name: Write the simulator's preset
   ansible.builtin.template:
     src: "{{ stack_preset_source }}"

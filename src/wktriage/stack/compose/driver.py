@@ -150,6 +150,7 @@ class ComposeDriver(Driver):
                     "data_dir": str(_data_dir(request, name)),
                     "data_target": config.data_dir,
                     "config_copy": copy,
+                    "counts_dir": _counts_dir(request, name),
                     "ports": port_mappings(services[name], request.port_offset),
                 }
             )
@@ -271,6 +272,11 @@ def _data_dir(request: Request, service: str) -> Path:
     return Path(request.data_root) / service.removeprefix("wk-")
 
 
+def _counts_dir(request: Request, service: str) -> str | None:
+    top = _directory(request.host_dir, request.project)
+    return str(top / service) if request.counters else None
+
+
 def _data_names(request: Request) -> list[str]:
     return [_data_dir(request, service).name for service in Project.of(request).nodes]
 
@@ -322,7 +328,8 @@ def _write_topology(request: Request, site: Site, containers: Mapping[str, Conta
     for name, number in numbers(configs).items():
         config, data = configs[name], _data_dir(request, name)
         url = _url(containers[name], config.api_port)
-        nodes.append(containers[name].as_node(number, host, url, str(data), config.log_dir(data)))
+        node = containers[name].as_node(number, host, url, str(data), config.log_dir(data))
+        nodes.append(replace(node, counts_dir=_counts_dir(request, name)))
     try:
         status = dict(yaml.safe_load(site.config(SIM_SERVICE).read_text("utf-8"))).get("status")
     except (TypeError, ValueError, yaml.YAMLError) as exc:

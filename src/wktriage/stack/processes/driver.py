@@ -187,6 +187,8 @@ class ProcessesDriver(Driver):
             else:
                 name, env, config = "wukongim", request.node_env, "wukongim.toml"
                 arguments = ["-config", config]
+                if request.counters:
+                    env = {**env, "GOCOVERDIR": str(top / place.name)}
             program = own.programs[name]
             file = program.file
             if program.sha256 is not None and place.host not in own.local:
@@ -325,6 +327,7 @@ def _write_topology(request: Request, site: Site, own: Layout) -> None:
             sim = Sim(status_url=f"{url}/status", **process)
         else:
             logs = f"{data}/logs"
+            process["counts_dir"] = directory if request.counters else None
             nodes.append(Node(id=place.id, api_url=url, data_dir=data, log_dir=logs, **process))
     write_topology(request, site, nodes, sim, request.data_root)
 

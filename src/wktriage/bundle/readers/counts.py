@@ -1,0 +1,92 @@
+"""Reads counts/nodeN.jsonl: how often each block of the server's code ran on a node."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from dataclasses import dataclass
+from typing import Annotated, Literal, NamedTuple
+
+import msgspec
+from msgspec import Meta
+
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.files import OBJECT_FACTOR
+from wktriage.core.model import Citation
+from wktriage.profiles.stacks import NAME_CAP, Frame
+
+Number = Annotated[int, Meta(ge=0, le=2**32)]
+Name = Annotated[str, Meta(max_length=NAME_CAP)]
+
+
+class Head(msgspec.Struct, frozen=True):
+    """The first row: Go's mode of counting."""
+
+    mode: Literal["set", "count", "atomic"]
+
+
+class Block(NamedTuple):
+    """Statements without a branch between them, by first and last line, and how often they ran."""
+
+    first: Number
+    last: Number
+    statements: Number
+    runs: Number
+
+
+class Row(msgspec.Struct, frozen=True):
+    """A function that ran, with its closures. Its first block counts its calls."""
+
+    function: Name
+    file: Name
+    blocks: Annotated[tuple[Block, ...], Meta(min_length=1)]
+
+
+@dataclass(frozen=True)
+class Counts:
+    """The counts of one node. ``rows`` has line and row of each function, by its first line."""
+
+    bundle: Bundle
+    file: str
+    rows: dict[Frame, tuple[int, Row]]
+
+    def cite(self, function: Frame, first: int) -> Citation | None:
+        """Cite the count of the block that begins at this line; None if it didn't run here."""
+        line, row = self.rows.get(function, (0, None))
+        found = [(b.runs, n) for n, b in enumerate(row.blocks if row else ()) if b.first == first]
+        if not found:
+            return None
+        runs, position = max(found)
+        pointer, name = f"/blocks/{position}/3", function.function
+        return self.bundle.cite(self.file, line=line, pointer=pointer, value=runs, excerpt=name)
+
+
+def read(bundle: Bundle) -> list[Counts] | str:
+    """Return the counts of every node, or why one has none."""
+    return bundle.once("counts", lambda: _of_all(bundle))
+
+
+def _of_all(bundle: Bundle) -> list[Counts] | str:
+    found = []
+    for node in bundle.nodes:
+        counts = _of_node(bundle, f"counts/{bundle.metrics_key(node)}.jsonl")
+        if isinstance(counts, str):
+            return f"{node}: {counts}"
+        found.append(counts)
+    return found or "the run has no nodes"
+
+
+def _of_node(bundle: Bundle, file: str) -> Counts | str:
+    if not bundle.exists(file):
+        return bundle.error(file) or "no counts were collected"
+    if not bundle.budget.keep(file, OBJECT_FACTOR * bundle.size(file)):
+        return f"{file} is too large"
+    lines, decode = bundle.lines(file), msgspec.json.Decoder(Row).decode
+    with suppress(msgspec.DecodeError, StopIteration):
+        head = msgspec.json.decode(next(lines)[1], type=Head)
+        if head.mode == "set":
+            return "the binary only notes whether code ran, since it lacks -covermode=atomic"
+        rows = ((number, decode(line)) for number, line in lines)
+        by_function = {Frame(r.function, r.file, r.blocks[0].first, True): (n, r) for n, r in rows}
+        if by_function and not bundle.budget.late(file):
+            return Counts(bundle, file, by_function)
+    return f"{file} is damaged"
