@@ -17,7 +17,7 @@ from tests.support.stackfakes import docker as docker
 
 from wktriage.core import topology
 from wktriage.core.errors import UsageError
-from wktriage.request.request import Asked, Request, StackHost
+from wktriage.request.request import MEMPROFILERATE, Asked, Request, StackHost
 from wktriage.stack.compose.checkout import NODE_CONFIG_TARGET, numbers, read_services
 from wktriage.stack.compose.driver import DRIVER
 
@@ -78,9 +78,34 @@ def test_the_simulators_of_two_stacks_start_in_one_command(docker: FakeDocker) -
 
 def test_variables_reach_their_own_side_and_those_of_nodes_no_file(docker: FakeDocker) -> None:
     ours = stack(docker, node_env={"WK_TOKEN": "a$b"})
-    assert ours.override()["wk-node1"]["environment"] == {"WK_TOKEN": "${NODE_WK_TOKEN}"}
+    assert ours.override()["wk-node1"]["environment"] == {
+        "WK_TOKEN": "${NODE_WK_TOKEN}",
+        "GODEBUG": f"memprofilerate={MEMPROFILERATE}",
+    }
     assert ours.plan["env"] == {"NODE_WK_TOKEN": "a$b"}
     assert ours.override()["wk-sim"]["environment"] == {"WK_SIM_USERS": "40"}
+
+
+@pytest.mark.parametrize(
+    ("in_file", "node_env", "kept", "rate"),
+    [
+        ({"GODEBUG": "gctrace=1"}, {}, "gctrace=1", MEMPROFILERATE),
+        (["GODEBUG=gctrace=1"], {}, "gctrace=1", MEMPROFILERATE),
+        ({}, {"GODEBUG": "memprofilerate=512,gctrace=1"}, "memprofilerate=512,gctrace=1", 512),
+    ],
+)
+def test_the_users_godebug_is_kept_and_the_rate_that_counts_is_recorded(
+    docker: FakeDocker, in_file: Any, node_env: dict[str, str], kept: str, rate: int
+) -> None:
+    file = docker.checkout / "docker-compose.yml"
+    compose = yaml.safe_load(file.read_text())
+    compose["services"]["wk-node1"]["environment"] = in_file
+    file.write_text(yaml.safe_dump(compose))
+    ours = stack(docker, node_env=node_env)
+    assert ours.override()["wk-node1"]["environment"] == {
+        "GODEBUG": f"{kept},memprofilerate={rate}"
+    }
+    assert ours.create()["memprofilerate"] == rate
 
 
 def test_nothing_is_written_into_the_checkout(docker: FakeDocker) -> None:

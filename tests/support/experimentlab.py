@@ -26,7 +26,7 @@ from wktriage.diagnosis.document import Verdict
 from wktriage.plugin_support import search_steps
 from wktriage.report import case_page
 from wktriage.request import code as codes
-from wktriage.request.request import Request, StackHost
+from wktriage.request.request import MEMPROFILERATE, Request, StackHost
 from wktriage.run import baseline as baselines
 from wktriage.run import reproduce
 from wktriage.run.bench import Bench
@@ -67,6 +67,7 @@ INPUTS: dict[str, Any] = {
     "hosts": ["localhost"],
     "connect_rate": 100,
     "profiled": "after",
+    "memprofilerate": MEMPROFILERATE,
 }
 VERDICT: dict[str, Any] = {
     "category": "client_bottleneck",

@@ -63,6 +63,11 @@ def other_class(one: Mapping[str, Any], other: Mapping[str, Any]) -> dict[str, s
             "Coverage counters slow the servers down, and only one of these builds has them. Build "
             "both with them, or both without."
         )
+    if one["inputs"].get("memprofilerate") != other["inputs"].get("memprofilerate"):
+        found["memprofilerate"] = (
+            "Sampling allocations costs CPU time, and these runs sample at different rates. Run "
+            "both with this version of wktriage, and with the same memprofilerate in GODEBUG."
+        )
     return found
 
 
@@ -75,7 +80,7 @@ def differing(
     scenario's name into ``custom``; that is not a second variable. Mode and profiling are refused
     separately.
     """
-    left = [path for path in paths if path not in CODE and path not in ("mode", "profiled")]
+    left = [path for path in paths if path not in {*CODE, "mode", "profiled", "memprofilerate"}]
     renamed = "custom" in (one.get("scenario"), other.get("scenario"))
     if renamed and any(path.startswith("workload.") for path in left):
         left = [path for path in left if path != "scenario"]

@@ -28,7 +28,10 @@ SCHEMA_VERSION = 1
 
 
 class Inputs(TypedDict):
-    """What the user chose. Older bundles have a boolean for profiled."""
+    """What the user chose. Older bundles have a boolean for profiled.
+
+    memprofilerate is the rate of the nodes' heap profiler in bytes, if the harness set it.
+    """
 
     scenario: str | None
     workload: dict[str, Any]
@@ -43,6 +46,7 @@ class Inputs(TypedDict):
     connect_rate: float | None
     profiled: Literal["onset", "during", "after", "none"] | bool | None
     counters: NotRequired[bool]
+    memprofilerate: NotRequired[Count]
 
 
 class Derived(TypedDict):
@@ -150,6 +154,7 @@ def inputs_of(run: RunRecord, driver: str, hosts: Iterable[str]) -> dict[str, An
         "connect_rate": run.connect_rate,
         "profiled": _asked_profiles(run),
         **({"counters": True} if run.counters else {}),
+        **({} if run.memprofilerate is None else {"memprofilerate": run.memprofilerate}),
     }
 
 

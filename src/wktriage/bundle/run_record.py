@@ -59,6 +59,7 @@ class RunRecord(msgspec.Struct, frozen=True):
     binaries: dict[str, str] | None = None
     git_revision: str | None = None
     git_diff_sha256: str | None = None
+    memprofilerate: int | None = None
     node_config_sha256: str | None = None
     node_configs: dict[str, str | None] = {}
     sim_config: str | None = None

@@ -24,6 +24,7 @@ _OF_GO = {
     "GOGC": r"\d{1,12}|off",
     "GOMAXPROCS": r"\d{1,12}",
     "GOMEMLIMIT": r"\d{1,19}(B|[KMGT]iB)?|off",
+    "GODEBUG": r"[a-z0-9]{1,40}=\d{1,12}(,[a-z0-9]{1,40}=\d{1,12}){0,20}",
 }
 _SHOWN, _LONGEST = 20, 200
 """Settings that an error lists, and characters of each."""

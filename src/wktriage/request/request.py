@@ -124,10 +124,14 @@ FOREIGN_PREFIXES = (
 )
 # The harness sets these itself, to find data and logs.
 HARNESS_ENV = frozenset({"WK_NODE_DATA_DIR", "WK_LOG_DIR", "WK_NODE_ID", "WK_API_LISTEN_ADDR"})
-GO_ENV = ("GOGC", "GOMAXPROCS", "GOMEMLIMIT")
+GO_ENV = ("GOGC", "GOMAXPROCS", "GOMEMLIMIT", "GODEBUG")
 """Variables that the Go runtime reads (package runtime, "Environment Variables")."""
 NODE_ENV = re.compile(rf"(?:WK_[A-Z0-9_]{{1,80}}|{'|'.join(GO_ENV)})\Z")
 """Names of the environment variables that can be set for nodes."""
+MEMPROFILERATE = 64 * 1024
+"""Mean bytes between two samples of a node's heap profiler; Go's default is 512 KiB.
+docs/measurements.md has what that costs."""
+_MEMPROFILERATE = re.compile(r"(?:^|,)memprofilerate=([^,]*)")
 ProjectName = Annotated[
     str,
     Meta(
@@ -193,6 +197,20 @@ class Request(Declared, frozen=True):
 
     port_offset: int = 0
     """Added to every host port of the stack, so that several stacks can run side by side."""
+
+    @property
+    def memprofilerate(self) -> int:
+        """The rate of the nodes' heap profiler in bytes: the one in ``node_env``, or ours."""
+        given = _MEMPROFILERATE.findall(self.node_env.get("GODEBUG", ""))
+        return int(given[-1]) if given else MEMPROFILERATE
+
+    def godebug(self, otherwise: str = "") -> str:
+        """Return the nodes' GODEBUG: the one in ``node_env`` or ``otherwise``, and the rate.
+
+        Of two values for one setting, Go takes the last.
+        """
+        given = self.node_env.get("GODEBUG", otherwise)
+        return f"{given},memprofilerate={self.memprofilerate}".lstrip(",")
 
 
 def from_dict(raw: Mapping[str, Any]) -> Request:
@@ -454,4 +472,7 @@ def _node_variable(name: str, value: Any) -> str:
             f"node_env {name}: its value is redacted in the bundle; "
             f'set it again with -e \'{{"node_env": {{"{name}": "…"}}}}\''
         )
+    rates = _MEMPROFILERATE.findall(text) if name == "GODEBUG" else []
+    if not all(re.fullmatch(r"[0-9]{1,12}", rate) for rate in rates):
+        raise UsageError("node_env GODEBUG: memprofilerate must be a number of bytes, such as 4096")
     return text

@@ -102,6 +102,8 @@ class Bench:
         predicted = fingerprint.inputs_of(RunRecord.of(document), request.driver, hosts)
         for name in ("image", "git_revision", "git_diff_sha256", "node_config_sha256"):
             predicted[name] = control.get(name)
+        if drivers.named(self.driver).applies_settings:
+            predicted["memprofilerate"] = request.memprofilerate
         if request.code is not None:
             predicted |= request.code.inputs()
         elif request.checkout is not None:

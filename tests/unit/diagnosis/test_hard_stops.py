@@ -252,6 +252,11 @@ TABLE: dict[str, dict[str, tuple[Stopped, dict[str, Any], dict[str, Any]]]] = {
             {"treatment": {"profiled": "none"}},
             {"control": {"profiled": "none"}},
         ),
+        "workload and the heap profiler's rate": (
+            experiment_refused("memprofilerate"),
+            {"treatment": {"memprofilerate": 4096}},
+            {"control": {"memprofilerate": 4096}},
+        ),
         "none": (not_one, {"treatment": {"workload.concurrency": 2}}, {}),
         "another than the registered one": (
             not_one,

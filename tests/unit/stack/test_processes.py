@@ -208,7 +208,7 @@ def test_each_host_gets_its_own_part(tmp_path: Path, binaries: dict[str, str]) -
     assert copy["src"] == binaries["wukongim_binary"]
     # Other code lies elsewhere, so that what is there need not be copied again.
     assert copy["dest"].endswith(f"/.binaries/{node['sha256']}/wukongim")
-    assert node["env"] == {"WK_LOG_LEVEL": "debug"}
+    assert node["env"] == {"WK_LOG_LEVEL": "debug", "GODEBUG": request.godebug()}
     (sim,) = plan["processes"]["sim"]
     assert sim["env"] == {"WK_SIM_USERS": "40"}
 

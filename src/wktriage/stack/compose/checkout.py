@@ -146,6 +146,14 @@ def sim_settings(services: Mapping[str, Any], checkout: Path) -> dict[str, Any]:
         raise UsageError(f"{file} cannot be read: {str(exc).splitlines()[0]}") from exc
 
 
+def variable_of(service: Mapping[str, Any], name: str) -> str:
+    """Return a variable in a service's ``environment`` as it is written there, or ""."""
+    variables = service.get("environment") or {}
+    if not isinstance(variables, Mapping):
+        variables = dict(str(entry).partition("=")[::2] for entry in variables)
+    return str(variables.get(name) or "")
+
+
 def port_of(address: Any, default: int) -> int:
     """Return the port of an address such as ``0.0.0.0:5001``, or the default."""
     tail = str(address or "").rpartition(":")[2]

@@ -34,6 +34,7 @@ from wktriage.stack.compose.checkout import (
     port_of,
     read_services,
     sim_settings,
+    variable_of,
 )
 from wktriage.stack.driver import (
     PROGRAMS,
@@ -151,6 +152,7 @@ class ComposeDriver(Driver):
                     "data_target": config.data_dir,
                     "config_copy": copy,
                     "counts_dir": _counts_dir(request, name),
+                    "godebug": request.godebug(variable_of(services[name], "GODEBUG")),
                     "ports": port_mappings(services[name], request.port_offset),
                 }
             )
@@ -195,6 +197,7 @@ class ComposeDriver(Driver):
             "git_diff_sha256": source.diff_sha256,
             **(request.code.inputs() if request.code else {}),
             "node_env": dict(request.node_env),
+            "memprofilerate": request.memprofilerate,
             "node_config_sha256": site.config_sha256(settings) if complete else None,
             "node_configs": {n: str(c.path) if c.path else None for n, c in configs.items()},
             "sim_config": str(site.config(SIM_SERVICE)),

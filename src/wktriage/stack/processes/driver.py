@@ -165,6 +165,7 @@ class ProcessesDriver(Driver):
             "git_diff_sha256": NOT_APPLICABLE,
             **({} if request.code is None else request.code.inputs()),
             "node_env": dict(request.node_env),
+            "memprofilerate": request.memprofilerate,
             "node_config_sha256": site.config_sha256(settings),
             "node_configs": {node.name: str(site.config(node.name)) for node in own.nodes},
             "sim_config": str(site.config(own.places[-1].name)),
@@ -185,7 +186,8 @@ class ProcessesDriver(Driver):
                 name, env, config = "wkbench", site.sim_env, "dev-sim.yaml"
                 arguments = ["dev-sim", "--config", config]
             else:
-                name, env, config = "wukongim", request.node_env, "wukongim.toml"
+                name, config = "wukongim", "wukongim.toml"
+                env = {**request.node_env, "GODEBUG": request.godebug()}
                 arguments = ["-config", config]
                 if request.counters:
                     env = {**env, "GOCOVERDIR": str(top / place.name)}
