@@ -34,9 +34,10 @@ SILENT_SECONDS = 25.0
 LONGEST = 5.0
 """Longest CPU profile in the window, in seconds: profiling disturbs the measurement."""
 
-STACKS_EVERY, STACK_SAMPLES = 2.5, 30
+STACKS_EVERY, STACK_SAMPLES = 1.0, 30
 """Mean seconds between two samples of a node's goroutines; more in a long window, so that there are
-about STACK_SAMPLES. One takes 7 to 20 ms on a host with free CPU."""
+about STACK_SAMPLES. One takes 7 to 20 ms on a host with free CPU. At 100 messages/s, 30 samples
+see a wait of 5 ms 15 times."""
 
 COUNTED_EVERY = 0.5
 """The same with counters: such a run has few messages that wait, and its time is not compared."""

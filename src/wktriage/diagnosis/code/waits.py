@@ -31,7 +31,7 @@ SEEN = 8
 """Least number of goroutines in all samples together for a pile: fewer are there by chance."""
 
 STILL = 4
-"""A goroutine that waits at one line in so many samples in a row (10 s) is stuck. On a busy host,
+"""A goroutine that waits at one line in so many samples in a row is stuck. On a busy host,
 where locks are contended, it takes two more."""
 
 STALLS = 3
