@@ -18,11 +18,13 @@ import click
 import yaml
 
 from wktriage.bundle import clocks, collected, fingerprint, manifest, redaction
+from wktriage.bundle.readers import counts
 from wktriage.core import topology
 from wktriage.core.categories import MEANINGS
 from wktriage.core.declarations import schema
 from wktriage.diagnosis import causes
 from wktriage.diagnosis.document import Verdict
+from wktriage.diagnosis.scaling.fit import Cost
 from wktriage.incidents import labels, library
 from wktriage.request import knobs, scenarios, workload
 from wktriage.run import collector
@@ -243,6 +245,8 @@ def schema_files() -> dict[Path, str]:
         "clocks": (clocks.Clocks, "clocks.json"),
         "redaction": (redaction.Redactions, "redaction.json"),
         "window": (collected.Window, "window.json"),
+        "counts_row": (counts.Row, "A row of counts/nodeN.jsonl, after the first"),
+        "growth_finding": (Cost, "One of the findings of scale --json"),
         "collectors": (collected.Report, "collectors.json of a collector"),
         "collector_spec": (collector.Spec, "spec.json of a collector"),
     }

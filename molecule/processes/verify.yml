@@ -87,6 +87,7 @@
   gather_facts: false
   vars:
     wk_scenario: custom
+    wk_counters: true
     wk_duration: 15 # seconds, so that a machine that hangs for two of them does not spoil the window
     wk_users: 20
     wk_person_channels: 5

@@ -39,9 +39,6 @@ STACKS_EVERY, STACK_SAMPLES = 1.0, 30
 about STACK_SAMPLES. One takes 7 to 20 ms on a host with free CPU. At 100 messages/s, 30 samples
 see a wait of 5 ms 15 times."""
 
-COUNTED_EVERY = 0.5
-"""The same with counters: such a run has few messages that wait, and its time is not compared."""
-
 LEAD_IN_EVERY = 0.7
 """Mean seconds between two samples before a quiet window."""
 
@@ -180,8 +177,7 @@ class Profiles:
         run = self._run
         if self._seconds <= 0:
             return
-        least = COUNTED_EVERY if any(node.get("counts_dir") for node in run.nodes) else STACKS_EVERY
-        every = every or max(least, run.window.seconds / STACK_SAMPLES)
+        every = every or max(STACKS_EVERY, run.window.seconds / STACK_SAMPLES)
 
         def sample(node: Target) -> None:
             self._dump(node, HEAP_BEFORE)

@@ -10,6 +10,7 @@ import sys
 from pathlib import Path
 
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.readers import counts
 
 FILES = (
     "window.json",
@@ -37,6 +38,9 @@ def main() -> None:
     wrong += [f"not expected: {n}" for n in sorted(without) if (bundle / n).exists()]
     evidence = Bundle.open(bundle)
     wrong += evidence.mismatches
+    asked = (evidence.read_json("fingerprint.json") or {}).get("inputs", {})
+    if asked.get("counters") and isinstance(why := counts.read(evidence), str):
+        wrong.append(why)
     if evidence.manifest is None or not evidence.manifest["complete"]:
         wrong.append("the manifest is missing or says that the bundle is not complete")
     if not wrong:

@@ -19,11 +19,14 @@ from wktriage.case.results import Effect, Evaluation, Outcome, known
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.code.location import named
 from wktriage.diagnosis.document import CodeLocation
+from wktriage.diagnosis.scaling import Fit
+from wktriage.diagnosis.scaling.fit import EXCESS, Cost, amount
 from wktriage.diagnosis.text import show
 from wktriage.profiles.stacks import Frame
+from wktriage.request.dimensions import DIMENSIONS, UNSEEN, Along
 
 VERSION = 2
-PLACE_SERIES = "place"
+PLACE_SERIES, UNSEEN_SERIES = "place", "unseen"
 
 LATENCY, DELIVERY = "send_server_latency_mean", "delivery_delay"
 LIMITS = {
@@ -62,8 +65,9 @@ class Rules(msgspec.Struct, frozen=True, omit_defaults=True):
     """What a trial declares before it runs, and the engine checks afterwards.
 
     A control has the inputs of ``reference``; a treatment differs from them in ``variable`` alone.
-    Without a reference, the trial's own control is one. Every run starts with the data of
-    ``snapshot``. ``disturbed_if`` and ``expect`` are predicates over signals.
+    Without a reference, the trial's own control is one. A size is several inputs, and any of the
+    ``varied`` ones may differ. Every run starts with the data of ``snapshot``. ``disturbed_if`` and
+    ``expect`` are predicates over signals.
     """
 
     reference: BundleRef | None = None
@@ -71,6 +75,7 @@ class Rules(msgspec.Struct, frozen=True, omit_defaults=True):
     snapshot: Snapshot | None = None
     disturbed_if: tuple[str, ...] = ()
     expect: str | None = None
+    varied: tuple[str, ...] = ()
 
 
 class Trial(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -263,6 +268,63 @@ class PlaceTest(msgspec.Struct, frozen=True):
         return f"With {self.variable}, {self.name} must keep a share of {share}."
 
 
+class Growth(msgspec.Struct, frozen=True):
+    """What grows along one dimension. ``control`` is the run at the largest size of the fit.
+
+    ``planned`` are the sizes that were tried first, ``at`` is the size to extrapolate to.
+    """
+
+    along: Along
+    planned: tuple[int, ...]
+    control: BundleRef
+    fit: Fit
+    at: int
+
+    def far(self, cost: Cost) -> float:
+        """Return the extrapolated value of a cost."""
+        return cost.at(self.at / self.fit.sizes[-1])
+
+    def extrapolation(self, cost: Cost) -> str:
+        """Say what a cost would be at a size that was not measured."""
+        items, largest = DIMENSIONS[self.along].items, self.fit.sizes[-1]
+        return (
+            f"Extrapolated, not measured: {amount(self.far(cost), cost.unit)} with {self.at} "
+            f"{items}. With {largest}, there were {amount(cost.values[-1], cost.unit)}."
+        )
+
+
+class GrowthTest(msgspec.Struct, frozen=True):
+    """The test of a finding at a ``size`` that the fit has not seen, registered before its run.
+
+    ``fixed`` has the finding's values at the sizes of the fit, in the last fix that was tried.
+    """
+
+    finding: Cost
+    size: int
+    items: str
+    predicted: float
+    registered_at: str
+    measured: float | None = None
+    outcome: Outcome | None = None
+    why: str = ""
+    fixed: tuple[float, ...] = ()
+
+    @property
+    def name(self) -> str:
+        """Function and line, for a sentence."""
+        return self.finding.name
+
+    @property
+    def expectation(self) -> str:
+        """The prediction and what would refute it, as sentences."""
+        cost = self.finding
+        least = cost.values[-1] * UNSEEN ** (cost.expected_exponent + EXCESS)
+        return (
+            f"With {self.size} {self.items}, the fit predicts {amount(self.predicted, cost.unit)} "
+            f"for {cost.name}. Less than {amount(least, cost.unit)} would refute its growth."
+        )
+
+
 class Subject(msgspec.Struct, frozen=True, omit_defaults=True):
     """What a case is about. A command with the same subject continues the case.
 
@@ -332,6 +394,8 @@ class CaseFile(msgspec.Struct, frozen=True):
     trials: tuple[Trial, ...] = ()
     experiments: tuple[Experiment, ...] = ()
     place: PlaceTest | None = None
+    growth: Growth | None = None
+    growth_test: GrowthTest | None = None
     comparisons: tuple[Comparison, ...] = ()
     answer: Answer | None = None
     eligibility: tuple[Condition, ...] = ()
@@ -349,9 +413,10 @@ class CaseFile(msgspec.Struct, frozen=True):
         return [t for t in self.trials if t.rules.variable is None and t.series not in compared]
 
     @property
-    def proven(self) -> PlaceTest | None:
+    def proven(self) -> PlaceTest | GrowthTest | None:
         """The test of a place in the code, if it supports that place."""
-        return self.place if self.place and self.place.outcome is Outcome.SUPPORTED else None
+        test = self.place or self.growth_test
+        return test if test and test.outcome is Outcome.SUPPORTED else None
 
     @property
     def open_settings(self) -> list[str]:
@@ -361,5 +426,5 @@ class CaseFile(msgspec.Struct, frozen=True):
             for each in self.experiments
             if each.outcome is Outcome.REFUTED
         ]
-        settings = self.proven.settings if self.proven else ()
+        settings = self.place.settings if self.place and self.proven else ()
         return [name for name in settings if f"node_env.{name}" not in refuted]

@@ -78,11 +78,12 @@ def eligible(case: Case, asked: Mapping[str, Any]) -> tuple[Condition, ...]:
     verdict, test = case.verdict, case.kept(BASE_TEST, TestRun)
     no_plan = None if case.evidence(PLAN).is_file() else "No runs are planned to verify the fix."
     place, component = case.document.proven, str(verdict["component"]).replace("_", " ")
+    healthy = verdict["category"] == categories.HEALTHY
     checks = (
         (
             "named_failure_mode",
-            # In a healthy run, the evidence is the profile.
-            None if place and verdict["category"] == categories.HEALTHY else _unnamed(verdict),
+            # In a healthy run, the evidence is the profile; for growth, it is the fit.
+            None if place and (healthy or case.document.growth) else _unnamed(verdict),
             f"evidence/{VERDICT}",
             f"The evidence points to {place.name if place else component}.",
         ),
@@ -139,6 +140,8 @@ def _unnamed(verdict: Verdict) -> str | None:
 
 def _simpler_cause(case: Case) -> str | None:
     """Return why workload or configuration may still be the cause; None if they are ruled out."""
+    if case.document.growth and not case.document.proven:
+        return "No run at a larger size supports a finding: test one with wktriage investigate."
     for kind, word in (("workload", "workload"), ("config", "configuration")):
         refuted = False
         for number, experiment in enumerate(case.experiments, 1):

@@ -177,6 +177,8 @@ class Case:
         """The run that its first test started from. Raises UsageError if there was none yet."""
         if self.document.place is not None:
             return self.document.place.control
+        if self.document.growth is not None:
+            return self.document.growth.control
         if not self.experiments:
             raise UsageError(f"case {self.id} has no experiment yet")
         return self.experiments[0].registration.control

@@ -41,6 +41,9 @@ OF_SCENARIO = {
 }
 """The incident that is replayed when a request names only a scenario."""
 
+WITH_COUNTERS = "users-{users}-for-{duration}s"
+"""The incidents that are replayed for ``scale``."""
+
 _STACK_INPUTS = ("image", "git_revision", "git_diff_sha256", "node_config_sha256")
 
 
@@ -220,6 +223,14 @@ def _settings(values: Mapping[str, Any]) -> str:
 
 def _default(root: Path, asked: Mapping[str, Any]) -> str:
     """Return the incident for a request that names none. A wheel has only a few."""
+    if asked.get("counters"):
+        name = WITH_COUNTERS.format(users=asked.get("users"), duration=asked.get("duration"))
+        if not (root / f"{name}.tar.xz").is_file():
+            raise UsageError(
+                "not recorded: counters at this size. A replay has scale --along users, at its "
+                "default sizes. For others, use a real cluster (-i inventory/processes)"
+            )
+        return name
     name = OF_SCENARIO.get(str(asked.get("scenario")), DEFAULT)
     return name if (root / f"{name}.tar.xz").is_file() else DEFAULT
 

@@ -26,7 +26,7 @@ from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.signals import catalogue, title
 from wktriage.diagnosis.text import show
 from wktriage.diagnosis.verdict import judge
-from wktriage.report import CaseLink, comment, rendering, write_all, written_here
+from wktriage.report import CaseLink, comment, growth, rendering, write_all, written_here
 from wktriage.report.case_text import MEANS, experiment_status, method, status
 
 MARGIN = 6.0
@@ -52,6 +52,7 @@ def write(case: Case) -> Path:
         "Side": Side,
         "href": lambda run: _href(case, run.bundle),
         "difference": comment.PAGE if case.evidence(comment.PAGE).is_file() else None,
+        "g": growth.variables(case),
         "style": style,
         "style_hash": style_hash,
         **_revisions(case),

@@ -88,6 +88,8 @@ def answer_lines(case: Case, answer: Answer | None = None) -> list[tuple[str, st
         lines += [("outcome", answer.why), *(("found", text) for text in answer.details)]
     if place := document.place:
         lines.append(("tried", f"{place.variable}: {place.outcome or 'under way'}"))
+    if test := document.growth_test:
+        lines.append(("tried", f"{test.size} {test.items}: {test.outcome or 'under way'}"))
     for compared in document.comparisons:
         outcome = compared.result.outcome.replace("_", " ")
         brief = f"{compared.head[:12]} with {compared.base[:12]}: {outcome}"

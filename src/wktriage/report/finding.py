@@ -46,7 +46,7 @@ def record(case: Case, checkout: Path, *, dry: bool = False) -> tuple[str, str]:
 
 def section_of(case: Case) -> str:
     """Return the section about a case. Raises UsageError when it has no outcome."""
-    place = case.document.place
+    place = case.document.place or case.document.growth_test
     if not (place and place.outcome) and not any(
         experiment.judged for experiment in case.experiments
     ):

@@ -15,6 +15,7 @@ from fnmatch import fnmatchcase
 from functools import cached_property
 from pathlib import Path
 from textwrap import dedent
+from typing import NamedTuple
 
 import msgspec
 
@@ -23,7 +24,7 @@ from wktriage.bundle.layout import SOURCE
 from wktriage.bundle.readers.logs import innermost_error
 from wktriage.core import git, private_files
 from wktriage.core.errors import TriageError, UsageError
-from wktriage.diagnosis.document import CodeLocation, Verdict
+from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import clean
 
 PLACES, ORIGINS, CONTEXT = 3, 3, 4
@@ -34,6 +35,15 @@ _CREATES = r"(errors\.New|Errorf)\("
 _ERROR_TEXT = re.compile(_CREATES + r'["`](?P<text>(?:[^"`\\]|\\.)+)')
 _VERB = re.compile(r"%[-+#\d.]*[a-zA-Z]")
 _DECLARATION = re.compile(r"func (?:\([^)]*\) )?(\w+)|var ")
+
+
+class Place(NamedTuple):
+    """A line of a function, as evidence names it, and the ``error`` that it logged."""
+
+    function: str
+    file: str
+    line: int
+    error: str | None = None
 
 
 @dataclass(frozen=True)
@@ -97,8 +107,18 @@ def read(
 
     Never raises: a report is worth having without its source, and the note says what went wrong.
     """
-    places = verdict["code_locations"][:PLACES]
-    if checkout is None or not places:
+    places = [
+        Place(p["function"], p["file"], p["line"], p["error"] if p["kind"] == "error" else None)
+        for p in verdict["code_locations"][:PLACES]
+    ]
+    return look_up(bundle, places, checkout, revision) if checkout else NO_SOURCE
+
+
+def look_up(
+    bundle: Bundle, places: Sequence[Place], checkout: Path, revision: str | None = None
+) -> Source:
+    """Like :func:`read`, for any places."""
+    if not places:
         return NO_SOURCE
     try:
         return _read(bundle, places, checkout, revision)
@@ -125,9 +145,7 @@ def _identity(bundle: Bundle, verdict: Verdict) -> str:
     return hashlib.sha256(ascii((bundle.bundle_id, places)).encode()).hexdigest()
 
 
-def _read(
-    bundle: Bundle, places: Sequence[CodeLocation], checkout: Path, revision: str | None
-) -> Source:
+def _read(bundle: Bundle, places: Sequence[Place], checkout: Path, revision: str | None) -> Source:
     state = bundle.read_text("git.txt") or ""
     recorded = re.search(r"^[0-9a-f]{40}$", state, re.MULTILINE)
     try:
@@ -168,8 +186,8 @@ class _Tree:
     commit: str
     uncommitted: Mapping[str, object]
 
-    def look_up(self, place: CodeLocation) -> Lookup:
-        origins, name, line = self.origins(place), place["file"], place["line"]
+    def look_up(self, place: Place) -> Lookup:
+        origins, name, line = self.origins(place), place.file, place.line
         if not name:
             return Lookup(None, "The evidence names no file.", origins)
         # A log has only the last folder of a file.
@@ -183,18 +201,18 @@ class _Tree:
         lines = self._working_copy(file) if edited else self._committed(file)
         if lines is None:
             why = f"{clean(file)} ran with uncommitted changes that the checkout may not have."
-        elif not 0 < line <= len(lines) or not _ends_inside(lines[:line], place["function"]):
+        elif not 0 < line <= len(lines) or not _ends_inside(lines[:line], place.function):
             why = f"{clean(file)}:{line} is other code in this revision: another one was built."
         else:
             changed = "the file has uncommitted changes" if edited else self._changed(file, line)
             return Lookup(_excerpt(file, line, lines, changed), "", origins)
         return Lookup(None, why, origins)
 
-    def origins(self, place: CodeLocation) -> list[Excerpt]:
+    def origins(self, place: Place) -> list[Excerpt]:
         """Return the lines whose literal text makes up most of a logged error."""
-        if place["kind"] != "error" or not place["error"]:
+        if not place.error:
             return []
-        fits = [(_fit(text, place["error"]), file, line) for file, line, text in self._errors]
+        fits = [(_fit(text, place.error), file, line) for file, line, text in self._errors]
         best = max((fit for fit, _, _ in fits), default=0)
         found = [(file, line) for fit, file, line in fits if fit == best > 0][:ORIGINS]
         return [

@@ -39,6 +39,8 @@ ACCEPTED_PURPOSES = frozenset({"target", "baseline"})
 
 COMPARISON = "comparison"
 """The purpose of runs whose load the harness chooses."""
+SCALE = "scale"
+"""The purpose of runs at several sizes."""
 
 SHARED = ("driver", "hosts", "image_digest", "node_config_sha256", "node_env", "boot_id")
 """Facts that a run and its baseline must have in common."""
@@ -122,14 +124,15 @@ def needed(request: Request, purpose: str) -> bool:
 
     The rule protects against high rates. A comparison with fewer users, messages and receivers than
     the baseline is a way to diagnose it, and must work on a machine that the baseline would fill.
+    Runs of growing size have a low rate, and each only starts when a smaller one carried its load.
     """
     if request.scenario == BASELINE_SCENARIO:
         return False
-    if purpose != COMPARISON:
+    if purpose not in (COMPARISON, SCALE):
         return True
     own, usual = request.workload, scenarios.effective_workload(BASELINE_SCENARIO, {})
     larger = any(own[name] > usual[name] for name in ("users", "group_members"))
-    return larger or workload.offered(own) >= workload.offered(usual)
+    return (larger and purpose != SCALE) or workload.offered(own) >= workload.offered(usual)
 
 
 def missed_closely(verdict: Verdict) -> bool:

@@ -16,7 +16,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.comparability import fingerprint_of
 from wktriage.bundle.redaction import HIDDEN
 from wktriage.case import store
-from wktriage.case.document import Answer, Run, Subject
+from wktriage.case.document import Answer, GrowthTest, PlaceTest, Run, Subject
 from wktriage.case.registration import REPEATS
 from wktriage.case.store import Case
 from wktriage.core import commands
@@ -33,7 +33,7 @@ from wktriage.request import knobs
 from wktriage.request.options import RECORDED, described
 from wktriage.run.bench import Bench, window_of
 from wktriage.trials import engine, search
-from wktriage.trials.designs import experiment, hypothesis, place
+from wktriage.trials.designs import experiment, hypothesis, place, sizes
 from wktriage.trials.engine import Plan
 from wktriage.trials.search import Search
 
@@ -104,9 +104,9 @@ class Options(search.Options, frozen=True):
 class Investigate(Search[Options]):
     """Run experiments until the cause is confirmed.
 
-    Needs --scenario NAME, --bundle BUNDLE, or --case CASE to continue one. --budget 45m limits
-    the time, --may-change settings,workload,configuration what may be changed. If it is
-    interrupted, the same command continues.
+    Needs --scenario NAME, --bundle BUNDLE, or --case CASE to continue one, also that of scale.
+    --budget 45m limits the time, --may-change settings,workload,configuration what may be changed.
+    If it is interrupted, the same command continues.
     Exit codes: 0 cause confirmed or healthy, 2 refused, 3 nothing left to try, 4 time used up or
     undecided.
     """
@@ -127,7 +127,10 @@ class Investigate(Search[Options]):
     def begin(self, *, dry: bool) -> Case | None:
         options = self.options
         if options.case is not None:
-            return Case.load(options.cases, options.case)
+            case = Case.load(options.cases, options.case)
+            if case.document.request.program == "scale" and case.document.growth is None:
+                raise UsageError(f"case {case.id} has no fit yet: finish wktriage scale first")
+            return case
         if options.bundle is None and not {"scenario", "incident"} & set(options.run):
             raise UsageError(
                 "nothing to investigate: add -e scenario=<name>, -e bundle=<failed run>, or "
@@ -156,6 +159,12 @@ class Investigate(Search[Options]):
 
     def step(self, case: Case) -> Plan | Answer:
         bench = self.bench
+        if growth := case.document.growth:
+            test = sizes.test(case, growth, self.options.function, bench)
+            if isinstance(test, Plan):
+                return test
+            supported = test.outcome == "supported"
+            return _isolated(case, test) if supported else Answer(str(test.outcome), test.why)
         first, repeat = (_run(case, series) for series in (FIRST, REPEAT))
         if first is None:
             return Plan.single(FIRST, f"run {_name(self.options)}", self.options.run)
@@ -217,12 +226,7 @@ class Investigate(Search[Options]):
             following = self._experiment(case, control, only=test.settings)
             if isinstance(following, Plan) or case.document.open_settings:
                 return following
-        eligible = commands.line("wktriage", "case", "eligible", case.id)
-        then = (
-            f"Write a Go test or benchmark that fails because of {test.name}.",
-            f"{eligible} says what a code change still needs.",
-        )
-        return Answer("isolated", test.why, then)
+        return _isolated(case, test)
 
     def _experiment(self, case: Case, control: Bundle, only: Collection[str] = ()) -> Plan | Answer:
         """Continue the last experiment, or start one for the next cause: any, or ``only`` these."""
@@ -284,6 +288,15 @@ class Investigate(Search[Options]):
                 return plan
         why = "More runs are needed to decide." if undecided else "Nothing is left to try."
         return Answer("nothing_left", why, (*undecided, *left_out))
+
+
+def _isolated(case: Case, test: PlaceTest | GrowthTest) -> Answer:
+    eligible = commands.line("wktriage", "case", "eligible", case.id)
+    then = (
+        f"Write a Go test or benchmark that fails because of {test.name}.",
+        f"{eligible} says what a code change still needs.",
+    )
+    return Answer("isolated", test.why, then)
 
 
 def _name(options: Options) -> str:

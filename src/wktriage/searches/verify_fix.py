@@ -11,19 +11,20 @@ from msgspec.structs import replace
 
 from wktriage.bundle.comparability import fingerprint_of
 from wktriage.case import gotest
-from wktriage.case.document import Answer, Run
+from wktriage.case.document import Answer, Growth, Run
 from wktriage.case.eligibility import ALWAYS, BASE_TEST, CORRECTNESS, no_failure, semantics_problem
 from wktriage.case.gotest import Result, TestRun
 from wktriage.case.registration import Side, parse
 from wktriage.case.store import Case
 from wktriage.core import categories, git
 from wktriage.core.errors import UsageError
+from wktriage.diagnosis import scaling
 from wktriage.diagnosis.code.location import LEAKS
 from wktriage.diagnosis.text import join
 from wktriage.request import code as codes
 from wktriage.request.options import RECORDED, described
 from wktriage.run.bench import window_of
-from wktriage.trials.designs import commits
+from wktriage.trials.designs import commits, sizes
 from wktriage.trials.engine import Plan
 from wktriage.trials.search import Search
 
@@ -56,8 +57,8 @@ class VerifyFix(Search[Options]):
 
     Needs --case ID, --fix-ref REF, --stack-build-command and --wukongim-checkout DIR. The
     regression test must pass with the fix, the scenario must improve by more than noise, and it,
-    smoke-default and sampled-correctness must be healthy. If it is interrupted, the same command
-    continues.
+    smoke-default and sampled-correctness must be healthy. For a finding of scale, the exponent
+    must fall instead. If it is interrupted, the same command continues.
     Exit codes: 0 verified, 2 refused, 3 not verified.
     """
 
@@ -93,13 +94,17 @@ class VerifyFix(Search[Options]):
         target = self.bench.request(control, inputs, window_of(control))
         if case.experiments and (snapshot := case.experiments[0].registration.snapshot):
             target["data_snapshot"] = snapshot.name
-        improved = self._compare(case, (base, fix), target)
+        growth = case.document.growth
+        improved = (
+            self._fit(case, growth, fix) if growth else self._compare(case, (base, fix), target)
+        )
         if isinstance(improved, Plan) or improved.outcome != VERIFIED:
             return improved
         shared = {**self.bench.stack, codes.CODE: fix, "connect_rate": inputs.get("connect_rate")}
         # smoke-default comes first, since it is the baseline of the others.
         planned = {name: {**shared, "scenario": name} for name in ALWAYS}
-        planned[case.verdict["scenario"]["name"]] = target
+        if growth is None:
+            planned[case.verdict["scenario"]["name"]] = target
         planned[CORRECTNESS].setdefault("idle_seconds", SETTLING)
         for position, (scenario, values) in enumerate(planned.items(), 1):
             runs = case.document.series(_series(fix, scenario)).runs
@@ -147,11 +152,43 @@ class VerifyFix(Search[Options]):
         diff = git.run(repository, "diff", base, fix).stdout
         return semantics_problem(diff.decode("utf-8", "replace"))
 
+    def _fit(self, case: Case, growth: Growth, fix: str) -> Plan | Answer:
+        """Run the fix at the sizes of the case's fit: the finding must be gone, and no new one."""
+        test = case.document.growth_test
+        if test is None or case.document.proven is None:
+            return _no("No run at a larger size supports a finding: test one with investigate.")
+        values = sizes.like_control(
+            growth, self.bench, self.bench.code(fix, counters=True).inputs()
+        )
+        name, along = f"fixed/{fix}", growth.along
+        ladder = sizes.Ladder(
+            case, self.bench, name, along, growth.planned, values, growth.fit.sizes
+        )
+        found = ladder.step()
+        if isinstance(found, Plan | Answer):
+            return found if isinstance(found, Plan) else _no(found.why)
+        runs, cost = found[0], test.finding
+        largest = ladder.run(runs.sizes[-1])
+        was_healthy = case.verdict["category"] == categories.HEALTHY
+        if was_healthy and largest and largest.category not in (categories.HEALTHY, *UNUSABLE):
+            return _unhealthy(largest)
+        fixed = [
+            scaling.value_of(cost, run, runs.dimension, same_build=False) or 0.0
+            for run in runs.bundles
+        ]
+        case.save(growth_test=replace(test, fixed=tuple(fixed)))
+        if problem := sizes.still_grows(growth, cost, scaling.fit(runs)):
+            return _no(f"The fix is no improvement. {problem}")
+        exponent = runs.exponent(fixed)
+        now = "it no longer runs" if exponent is None else f"now it is {exponent:.2f}"
+        why = f"{cost.name} no longer grows too fast: its exponent was {cost.exponent}, and {now}."
+        return Answer(VERIFIED, why)
+
     def _compare(
         self, case: Case, refs: tuple[str, str], target: Mapping[str, Any]
     ) -> Plan | Answer:
         """Compare base and fix by what the case has shown: a cost per message, or a failure."""
-        place, expect = case.document.proven, self.options.expect
+        place, expect = case.document.proven and case.document.place, self.options.expect
         if place is None and expect is None:
             if not case.experiments:
                 return _no("No experiment supports the place in the code, or says what to expect.")

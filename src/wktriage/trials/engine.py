@@ -138,7 +138,7 @@ def record(case: Case, trial: Trial, bundles: Sequence[Bundle], bench: Bench) ->
     for side, bundle in started.items():
         if reference is not None and rules != Rules():
             variable = rules.variable if side is Side.TREATMENT else None
-            check_inputs(reference, bundle, variable, rules.snapshot)
+            check_inputs(reference, bundle, variable, rules.snapshot, rules.varied)
     seen = (signals.compute(bundle) for bundle in started.values() if rules.disturbed_if)
     why = next(filter(None, (disturbance(rules.disturbed_if, each) for each in seen)), None)
     trial = replace(trial, runs=tuple(runs), excluded=why, disturbed=why is not None)
@@ -190,11 +190,18 @@ def _finished(bundle: Bundle, verdict: Verdict, expect: str | None = None) -> Ru
 
 
 def check_inputs(
-    reference: Bundle, run: Bundle, variable: Variable | None, snapshot: Snapshot | None = None
+    reference: Bundle,
+    run: Bundle,
+    variable: Variable | None,
+    snapshot: Snapshot | None = None,
+    varied: Sequence[str] = (),
 ) -> None:
-    """Raise TamperedError unless a run differs from the reference in this variable alone."""
+    """Raise TamperedError unless a run differs from the reference in this variable alone.
+
+    The ``varied`` inputs may differ, too.
+    """
     then, now = fingerprint_of(reference), fingerprint_of(run)
-    paths = fingerprint.compare(then, now)
+    paths = [path for path in fingerprint.compare(then, now) if path not in varied]
     if fingerprint.same_binaries(then, now) is False:
         paths.append("binaries")
     wrong = {*differing(paths, then["inputs"], now["inputs"]), *other_class(then, now)}

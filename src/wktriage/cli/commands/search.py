@@ -38,11 +38,12 @@ def _options(declared: type[RunOptions]) -> list[click.Option]:
     for name in declared.names():
         field = fields[name]
         default = f" Default: {field['default']}." if field.get("default") else ""
+        choices = next((f["enum"] for f in (field, *field.get("anyOf", ())) if "enum" in f), None)
         own.append(
             variable_option(
                 name,
                 help=field.get("description", "") + default,
-                type=click.Choice(field["enum"]) if "enum" in field else None,
+                type=choices and click.Choice(choices),
                 is_flag=field.get("type") == "boolean" or None,
             )
         )

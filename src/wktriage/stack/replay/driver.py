@@ -51,7 +51,7 @@ class ReplayDriver(Driver):
     def check_request(self, asked: Asked) -> Request:
         """Return the recording's request. Raises UsageError if it doesn't match this request."""
         wishes = {k: v for k, v in asked.values.items() if k in {"scenario", "mode", "incident"}}
-        wishes |= asked.workload()
+        wishes |= asked.workload() | {"counters": asked.boolean("counters")}
         code = asked.code()
         if code is not None and (why := self.unbuilt(code)) is not None:
             raise UsageError(f"{code.name} is not built: {why}")

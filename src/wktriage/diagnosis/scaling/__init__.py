@@ -1,0 +1,105 @@
+"""What grows faster with the size of a cluster than it should, from runs at several sizes."""
+
+from __future__ import annotations
+
+import math
+
+import msgspec
+from msgspec.structs import replace
+
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.readers import counts
+from wktriage.diagnosis.scaling import window
+from wktriage.diagnosis.scaling.fit import Cost, Runs, loaded_seconds
+from wktriage.diagnosis.scaling.statements import Statements, runs_of
+from wktriage.diagnosis.signals.metrics import SENDACKS, Metrics
+from wktriage.diagnosis.text import show
+from wktriage.request import workload
+from wktriage.request.dimensions import Dimension
+
+AS_EXPECTED = 3
+"""So many costs that grow as they should are kept, to be shown beside the findings."""
+
+CARRIED = 0.8
+"""A run is fitted if this share of its load was acknowledged: 0.16 of an exponent at most."""
+
+
+class Fit(msgspec.Struct, frozen=True):
+    """The costs at these ``sizes``: ``findings``, the heaviest first, and some ``as_expected``.
+
+    ``unknown`` says what could not be looked at. ``counted`` is false without Go's counters.
+    """
+
+    sizes: tuple[int, ...]
+    findings: tuple[Cost, ...]
+    as_expected: tuple[Cost, ...]
+    counted: bool
+    unknown: tuple[str, ...]
+
+
+def carried(bundle: Bundle) -> bool:
+    """Return whether a run had its load. How long messages took doesn't matter for counts."""
+    asked = workload.valid(bundle.workload)
+    offered = workload.offered(asked) if len(asked) == len(workload.KEYS) else 0.0
+    # The simulator's own counters don't move in a short window.
+    metrics, acknowledged = Metrics.of(bundle), 0.0
+    for node in bundle.nodes:
+        by_reason = metrics.growth_by(node, SENDACKS, "reason")
+        acknowledged += by_reason.get(("success",), 0.0) / (metrics.seconds(node) or math.inf)
+    return acknowledged >= CARRIED * offered > 0
+
+
+def value_of(
+    cost: Cost, bundle: Bundle, dimension: Dimension, *, same_build: bool = True
+) -> float | None:
+    """Return what the place of a cost costs in another run, in its unit; None if unknown."""
+    if cost.kind == "statements":
+        nodes = counts.read(bundle)
+        if isinstance(nodes, str):
+            return None
+        longer = loaded_seconds(bundle, dimension) / cost.seconds if cost.seconds else 1.0
+        return runs_of(cost, nodes, same_build=same_build) / longer
+    meter = next(meter for meter in window.METERS if meter.kind == cost.kind)
+    measured = meter.read(bundle, lambda frame: frame.declaration == cost.function)
+    return None if measured is None else measured.values.get(cost.label or cost.function, 0.0)
+
+
+def fit(runs: Runs) -> Fit:
+    """Return what grows in these runs."""
+    read = [counts.read(bundle) for bundle in (*runs.bundles, runs.short) if bundle]
+    nodes = [each for each in read if not isinstance(each, str)]
+    statements = Statements(runs, nodes) if len(nodes) == len(read) else None
+    found = list(statements.findings()) if statements else []
+    unknown = [
+        f"Statements were not counted ({why}). Profiles only show what takes "
+        f"{show(window.LEAST_SHARE, 'share')} or more, and nothing of connecting, creating or "
+        "closing."
+        for why in [each for each in read if isinstance(each, str)][:1]
+    ]
+    for meter in window.METERS:
+        costs = window.findings(meter, runs, statements)
+        found += costs or ()
+        if costs is None:
+            unknown.append(f"The growth of {meter.of} is unknown: a run has no evidence of it.")
+    expected = statements.as_expected(AS_EXPECTED) if statements else ()
+    return Fit(tuple(runs.sizes), _ranked(found), tuple(expected), bool(statements), tuple(unknown))
+
+
+def _ranked(found: list[Cost]) -> tuple[Cost, ...]:
+    """Return one finding for each function. What else it costs is added to its text."""
+    merged: list[Cost] = []
+    weights: list[float] = []
+    for cost in found:
+        owners = (
+            n for n, each in enumerate(merged) if cost.function in (each.function, *each.helpers)
+        )
+        known = next(owners, None) if cost.function and cost.kind != "statements" else None
+        if known is None:
+            merged.append(cost)
+            weights.append(cost.weight)
+            continue
+        first = merged[known]
+        text, citations = f"{first.text} {cost.text}", first.citations + cost.citations
+        merged[known] = replace(first, text=text, citations=citations)
+        weights[known] = max(weights[known], cost.weight)
+    return tuple(merged[n] for n in sorted(range(len(merged)), key=lambda n: -weights[n]))

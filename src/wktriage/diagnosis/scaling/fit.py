@@ -1,0 +1,159 @@
+"""Exponents: the slope of a cost's logarithm over that of the size."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from dataclasses import dataclass
+from itertools import pairwise
+from statistics import linear_regression
+from typing import Literal
+
+import msgspec
+
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.readers import status
+from wktriage.core.durations import parse_duration
+from wktriage.core.model import Cited
+from wktriage.core.times import parse_time
+from wktriage.diagnosis.text import show
+from wktriage.request.dimensions import UNSEEN, Dimension
+
+Kind = Literal["statements", "allocated_bytes", "cpu", "waiting", "calls", "commits", "heap"]
+
+EXCESS = 0.5
+"""An exponent is too high from so much above the expected one on: halfway to the next power."""
+
+JUMP = 1.5
+"""No slope of a growth is so much steeper than that before: a square after linear work has 1."""
+
+
+@dataclass(frozen=True)
+class Runs:
+    """A run at each size, the smallest first, and perhaps a ``short`` one at the largest."""
+
+    dimension: Dimension
+    sizes: Sequence[int]
+    bundles: Sequence[Bundle]
+    short: Bundle | None = None
+
+    def exponent(self, values: Sequence[float], least: float = 0.0) -> float | None:
+        """Return the exponent of a value for each size; None without the two largest.
+
+        Values up to ``least`` are left out, since they are mostly chance.
+        """
+        if min(values[-2:]) <= least:
+            return None
+        points = [(s, v) for s, v in zip(self.sizes, values, strict=True) if v > least]
+        return _slope(points)
+
+    def exceeds(self, values: Sequence[float], exponent: float, least: float = 0.0) -> bool:
+        """Return whether values grow like a power with at least this exponent.
+
+        The step to the largest size decides, since constant work flattens the ones before. But
+        those must rise, too: a sudden jump is a host that ran full, and no growth.
+        """
+        if min(values[-2:]) <= least or values[-1] <= values[-2]:
+            return False
+        points = [(s, v) for s, v in zip(self.sizes, values, strict=True) if v > least]
+        *before, last = (_slope(pair) for pair in pairwise(points))
+        first = min(before, default=min(last, 1.0))
+        return last >= exponent and first >= exponent / 2 and last <= max(first, 1.0) + JUMP
+
+
+def _slope(points: Sequence[tuple[int, float]]) -> float:
+    sizes, values = zip(*(map(math.log, point) for point in points), strict=True)
+    return linear_regression(sizes, values).slope
+
+
+def loaded_seconds(bundle: Bundle, dimension: Dimension) -> float:
+    """Return for how long the cluster had its size. While users connect, it has half of it."""
+    start, end = bundle.window or (0.0, 1.0)
+    running = parse_time((bundle.read_json("window.json") or {}).get("running_since")) or start
+    warmup = parse_duration(bundle.workload.get("warmup")) or 0.0
+    began = next((sample.time for sample in status.samples(bundle) if sample.state), running)
+    connecting = max(0.0, running - began - warmup) if "workload.users" in dimension.varied else 0.0
+    return max(1.0, end - running) + warmup + connecting / 2
+
+
+class Evidence(Cited):
+    """A citation in one of several bundles."""
+
+    bundle: str
+
+
+class Line(msgspec.Struct, frozen=True):
+    """A block of code, and how often it ran on all nodes at each size."""
+
+    first: int
+    last: int
+    counts: tuple[int, ...]
+
+
+class Cost(msgspec.Struct, frozen=True):
+    """What a place in the code costs at each size.
+
+    ``values`` are in the ``unit`` that it names; counts of work that goes on are scaled to a run of
+    so many ``seconds``. ``share`` is its part of all such cost at the
+    largest size, with that of its ``helpers``. ``function`` is empty, and ``line`` 0, for calls or
+    commits that no function is known to make. ``label`` is their service or store.
+    """
+
+    kind: Kind
+    function: str
+    file: str
+    line: int
+    exponent: float
+    expected_exponent: int
+    values: tuple[float, ...]
+    unit: str
+    share: float
+    text: str
+    label: str = ""
+    seconds: float | None = None
+    helpers: tuple[str, ...] = ()
+    lines: tuple[Line, ...] = ()
+    citations: tuple[Evidence, ...] = ()
+
+    @property
+    def name(self) -> str:
+        """Function and line for a sentence, or else what is counted."""
+        position = f"{self.file.rpartition('/')[2]}:{self.line}"
+        return f"{self.function.rpartition('/')[2]} ({position})" if self.function else self.label
+
+    @property
+    def weight(self) -> float:
+        """What findings are ranked by: the share, grown to the size at which a fit is tested."""
+        return float(self.share * UNSEEN**self.exponent)
+
+    def at(self, ratio: float) -> float:
+        """Extrapolate the value to so many times the largest size."""
+        return float(self.values[-1] * ratio**self.exponent)
+
+
+def amount(value: float, unit: str) -> str:
+    """Return a value with its unit: "2.7 million runs", "3 MB per second"."""
+    if unit.startswith("bytes"):
+        return show(value, "bytes") + unit.removeprefix("bytes")
+    words = ((1e12, " trillion"), (1e9, " billion"), (1e6, " million"))
+    size, word = next((each for each in words if value >= each[0]), (1, ""))
+    return f"{show(float(f'{value / size:.3g}'))}{word} {unit}"
+
+
+def times(values: Sequence[float], runs: Runs, least: float = 0.0) -> str:
+    """Return "61 times as much for 8 times the users", from the first value above ``least``."""
+    first = next(n for n, value in enumerate(values) if value > least)
+    much, larger = values[-1] / values[first], runs.sizes[-1] / runs.sizes[first]
+    return f"{_ratio(much)} times as much for {_ratio(larger)} times the {runs.dimension.items}"
+
+
+def _ratio(value: float) -> str:
+    return f"{value:.2g}" if value < 10 else f"{value:.0f}"
+
+
+def proportion(exponent: float, items: str) -> str:
+    """Say how something with this exponent grows: "in proportion to the square of the users"."""
+    power = {1: "", 2: "the square of ", 3: "the cube of "}.get(round(exponent))
+    if power is not None and abs(exponent - round(exponent)) < EXCESS / 2:
+        return f"in proportion to {power}the {items}"
+    return f"more than in proportion to the {items}" if exponent > 1 else f"with the {items}"

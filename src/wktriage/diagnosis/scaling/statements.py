@@ -1,0 +1,352 @@
+"""Finds the loops that run too often at a larger size, from Go's coverage counters.
+
+Counts cover a whole process. Connecting users and scanning them every second both grow in
+proportion, so a short run tells them apart: only the scan goes on.
+"""
+
+from __future__ import annotations
+
+import math
+from bisect import bisect_right
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+
+from wktriage.bundle import profiles
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.readers.counts import Counts
+from wktriage.diagnosis.scaling.fit import (
+    EXCESS,
+    Cost,
+    Evidence,
+    Line,
+    Runs,
+    loaded_seconds,
+    proportion,
+    times,
+)
+from wktriage.diagnosis.signals.metrics import SENDACKS, Metrics
+from wktriage.diagnosis.text import counted, show
+from wktriage.profiles import pprof
+from wktriage.profiles.stacks import Frame
+
+FEW, MANY = 20, 300
+"""A count up to FEW is mostly chance. One below MANY at the largest size costs nothing."""
+
+SUPERLINEAR = 0.3
+"""Counts are exact, so they need less excess than samples: only more than the 0.2 that the
+logarithm in the cost of sorting or of a tree adds at these sizes."""
+
+LEAST_SHARE = 1e-4
+"""A finding has this share of all statements, at least. A square then needs a hundred times the
+size to cost as much as the rest."""
+
+SAME = 0.03
+"""Counts that differ by less are taken for the same calls. Other callers add a few."""
+
+
+@dataclass(eq=False)
+class Function:
+    """A function with the counts of its blocks on all nodes: for each size, then the short run.
+
+    ``statements`` is how many it executed at the largest size.
+    """
+
+    frame: Frame
+    counts: dict[tuple[int, int], list[int]] = field(default_factory=dict)
+    statements: int = 0
+
+    @property
+    def calls(self) -> list[int]:
+        """The counts of its first block."""
+        return next(iter(self.counts.values()))
+
+
+@dataclass(frozen=True, eq=False)
+class Growth:
+    """The block of a function that grows most. If it is ``steady``, it goes on all the time.
+
+    ``loops`` means that each call does more at a larger size.
+    """
+
+    function: Function
+    block: tuple[int, int]
+    values: list[float]
+    exponent: float
+    steady: bool
+    loops: bool
+    suspect: bool
+
+    @property
+    def power(self) -> int:
+        """The nearest whole exponent."""
+        return round(self.exponent)
+
+
+class Statements:
+    """The counts of all runs. ``nodes`` has those of each node, for each size and the short run."""
+
+    def __init__(self, runs: Runs, nodes: Sequence[Sequence[Counts]]) -> None:
+        self._runs, self._nodes = runs, nodes
+        self._largest = len(runs.sizes) - 1
+        self._seconds = [loaded_seconds(run[0].bundle, runs.dimension) for run in nodes]
+        self._functions: dict[Frame, Function] = {}
+        for position, run in enumerate(nodes):
+            for node in run:
+                self._add(position, node)
+        self._total = sum(function.statements for function in self._functions.values()) or 1
+        growing = filter(None, map(self._growth, self._functions.values()))
+        ordered = sorted(growing, key=lambda g: (-g.function.statements, g.function.frame))
+        self._growing = {growth.function: growth for growth in ordered}
+
+    def _add(self, position: int, node: Counts) -> None:
+        for frame, (_, row) in node.rows.items():
+            function = self._functions.get(frame) or self._functions.setdefault(
+                frame, Function(frame)
+            )
+            for first, last, statements, runs in row.blocks:
+                function.counts.setdefault((first, last), [0] * len(self._nodes))[position] += runs
+                function.statements += statements * runs if position == self._largest else 0
+
+    # -- what grows
+
+    def _growth(self, function: Function) -> Growth | None:
+        """Return the block that grows most, one that grows too fast before any other."""
+        busy = (block for block, counts in function.counts.items() if counts[self._largest] >= MANY)
+        return max(
+            filter(None, (self._of_block(function, block) for block in busy)),
+            key=lambda growth: (growth.suspect, growth.power, growth.values[-1], -growth.block[0]),
+            default=None,
+        )
+
+    def _of_block(self, function: Function, block: tuple[int, int]) -> Growth | None:
+        runs, counts = self._runs, function.counts[block]
+        steady = self._goes_on(counts)
+        too_fast = runs.exceeds(self._fitted(counts, steady=steady), 1 + SUPERLINEAR, FEW)
+        # A square doubles the noise of a count, so its calls tell better whether it goes on.
+        steady &= not too_fast or self._goes_on(function.calls)
+        values = self._fitted(counts, steady=steady)
+        exponent = runs.exponent(values, FEW) or 0.0
+        if exponent < EXCESS or not runs.exceeds(values, EXCESS, FEW):
+            return None
+        of_calls = runs.exponent(self._fitted(function.calls, steady=steady)) or 0.0
+        # A branch that is taken more often, such as a cache miss, is no loop.
+        repeats = counts[self._largest] > 2 * function.calls[self._largest]
+        loops = repeats and exponent - of_calls >= EXCESS
+        suspect = too_fast or (steady and self._for_all(function, counts))
+        return Growth(function, block, values, exponent, steady, loops, suspect)
+
+    def _goes_on(self, counts: Sequence[int]) -> bool:
+        """Return whether a count is nearer to growing with the time than to staying the same."""
+        if self._runs.short is None:
+            return False
+        longer = max(1.0, self._seconds[self._largest] / self._seconds[-1])
+        return counts[self._largest] >= self._once * math.sqrt(longer) * counts[-1]
+
+    @cached_property
+    def _once(self) -> float:
+        """How much more of the work that is done once the longer run has.
+
+        That is 1, unless a busy host kept the short run from warming up all channels.
+        """
+        longer, short = (_sent_before(run[0].bundle) for run in self._nodes[-2:])
+        return max(1.0, longer / short) if short else 1.0
+
+    def _fitted(self, counts: Sequence[int], *, steady: bool) -> list[float]:
+        """Return the counts by size, those that go on scaled to the length of the largest run."""
+        length = self._seconds[self._largest]
+        pairs = zip(counts[: self._largest + 1], self._seconds, strict=False)
+        return [count * (length / seconds if steady else 1) for count, seconds in pairs]
+
+    def _for_all(self, function: Function, counts: Sequence[int]) -> bool:
+        """Return whether a block is run for all items again and again, and not for their events."""
+        size, largest = self._runs.sizes[-1], self._largest
+        if counts[largest] - counts[-1] > self._runs.dimension.events * size:
+            return True
+        each_call = counts[largest] / max(1, function.calls[largest])
+        return self._goes_on(function.calls) and each_call > size / len(self._nodes[largest]) / 2
+
+    # -- who calls whom: counts don't say, but profiles do for some
+
+    @cached_property
+    def _by_file(self) -> dict[str, list[Frame]]:
+        by_file = defaultdict(list)
+        for frame in sorted(self._functions, key=lambda frame: frame.line):
+            by_file[frame.file].append(frame)
+        return by_file
+
+    def _at(self, frame: Frame) -> Function | None:
+        """Return the function with a profile's line. Their names differ for generic types."""
+        starts = self._by_file.get(frame.file, [])
+        position = bisect_right(starts, frame.line, key=lambda start: start.line)
+        return self._functions[starts[position - 1]] if position else None
+
+    @cached_property
+    def _callers(self) -> dict[Function, Counter[Function]]:
+        """For each function, the growing ones above it in the profiles of the largest run.
+
+        The nearest counts most.
+        """
+        stacks = set()
+        for node in profiles.read(self._runs.bundles[-1]).values():
+            for source in filter(None, (node.cpu, node.allocated(pprof.ALLOCATED), *node.samples)):
+                stacks |= {stack.frames for stack in source.profile.stacks}
+        functions = {frame: self._at(frame) for frame in set().union(*stacks) if frame.own}
+        callers: dict[Function, Counter[Function]] = defaultdict(Counter)
+        for frames in sorted(stacks):
+            chain = list(dict.fromkeys(filter(None, map(functions.get, frames))))
+            for depth, function in enumerate(chain):
+                above = [each for each in chain[depth + 1 :] if each in self._growing]
+                callers[function].update({each: len(above) - n for n, each in enumerate(above)})
+        return callers
+
+    def loops_at(self, frame: Frame) -> bool:
+        """Return whether each call of a profile's function does more at a larger size."""
+        function = self._at(frame)
+        return function in self._growing and self._growing[function].loops
+
+    def _caller(self, helper: Growth, suspects: Sequence[Growth]) -> Growth | None:
+        """Return the suspect that a function follows, as far as that is known.
+
+        That is one above it in a profile, or else one with a block that ran as often as it was
+        called, or else a larger one or a loop in its package.
+        """
+        if helper.loops:
+            return None
+        for function, _ in self._callers[helper.function].most_common():
+            above = self._growing[function]
+            idle = above.steady and self._runs.dimension.idle_calls
+            if (above.suspect or idle) and above.power <= helper.power:
+                return above
+        calls, frame = helper.function.calls[self._largest :], helper.function.frame
+        ranked, larger = [], True
+        for other in suspects:
+            larger &= other is not helper
+            if other is not helper and (larger or other.loops):
+                blocks = (counts[self._largest :] for counts in other.function.counts.values())
+                as_often = any(_alike(counts, calls, SAME) for counts in blocks)
+                near = other.function.frame.package == frame.package and other.power == helper.power
+                if as_often or near:
+                    ranked.append(
+                        ((as_often, near, other.function.frame.file == frame.file), other)
+                    )
+        return max(ranked, key=lambda entry: entry[0])[1] if ranked else None
+
+    # -- results
+
+    def findings(self) -> Iterator[Cost]:
+        """Yield what grows faster than it should, with the helpers that only follow it."""
+        suspects = [growth for growth in self._growing.values() if growth.suspect]
+        groups: dict[Growth, list[Function]] = defaultdict(list)
+        order = list(self._growing.values())
+        for growth in suspects:
+            chain = [growth]
+            while (caller := self._caller(chain[-1], suspects)) and caller not in chain:
+                chain.append(caller)
+            # Of functions that follow each other, the largest stands for all.
+            first = min(chain[chain.index(caller) :], key=order.index) if caller else chain[-1]
+            groups[first] += [] if first is growth else [growth.function]
+        for growth, helpers in groups.items():
+            cost = self._cost(growth, helpers, self._runs.dimension.steady if growth.steady else 1)
+            if cost.share >= LEAST_SHARE and (growth.loops or self._is_called_too_often(growth)):
+                yield cost
+
+    def _is_called_too_often(self, growth: Growth) -> bool:
+        """Return whether a function that has no loop is a finding.
+
+        The loop that calls it may be in a library, or each item may have a timer.
+        """
+        runs, calls = self._runs, growth.function.calls
+        if runs.exceeds(self._fitted(calls, steady=growth.steady), 1 + EXCESS, FEW):
+            return True
+        # Messages find colder caches among more channels, but that doesn't grow in proportion.
+        in_proportion = (runs.exponent(self._fitted(calls, steady=True)) or 0) >= 1 - EXCESS / 2
+        return runs.dimension.idle_calls and self._goes_on(calls) and in_proportion
+
+    def as_expected(self, most: int) -> list[Cost]:
+        """Return the largest functions that grow in proportion, as they may."""
+        linear = (g for g in self._growing.values() if not g.suspect and abs(g.exponent - 1) < 0.1)
+        return [self._cost(growth, [], 1) for growth in list(linear)[:most]]
+
+    def making(
+        self, totals: Sequence[float], words: Iterable[str], tolerance: float
+    ) -> list[Frame]:
+        """Return the function that makes so many calls at each size, after the loop that calls it.
+
+        Of the functions that ran as often, it is the one with most of these words in its name.
+        """
+        words = tuple(words)
+        alike = {
+            function: sum(len(word) for word in words if word in function.frame.name.lower())
+            for function in self._functions.values()
+            if _alike(function.calls, totals, tolerance)
+        }
+        for function in sorted(alike, key=lambda each: (-alike[each], each.frame)):
+            above = (self._growing[each] for each, _ in self._callers[function].most_common())
+            if loop := next((growth for growth in above if growth.loops), None):
+                return [loop.function.frame._replace(line=loop.block[0]), function.frame]
+        named = sorted(filter(alike.get, alike), key=lambda each: (-alike[each], each.frame))
+        return [function.frame for function in named[:1]]
+
+    def _cost(self, growth: Growth, helpers: Sequence[Function], expected: int) -> Cost:
+        function, runs = growth.function, self._runs
+        frame = function.frame._replace(line=growth.block[0])
+        share = sum(each.statements for each in (function, *helpers)) / self._total
+        text = f"{self._subject(growth)} {proportion(growth.exponent, runs.dimension.items)}: "
+        text += f"{frame.name} ({frame.position}) runs {times(growth.values, runs, FEW)}. "
+        text += f"With {counted(len(helpers), 'helper')}, it" if helpers else "It"
+        text += f" has {show(share, 'share')} of all statements."
+        cited = (
+            (node.bundle, node.cite(function.frame, frame.line))
+            for run in self._nodes[: self._largest + 1]
+            for node in run
+        )
+        blocks = sorted(function.counts.items())
+        return Cost(
+            "statements",
+            frame.function,
+            frame.file,
+            frame.line,
+            round(growth.exponent, 2),
+            expected,
+            tuple(round(value) for value in growth.values),
+            f"runs in {self._seconds[self._largest]:.0f} s" if growth.steady else "runs",
+            share,
+            text,
+            seconds=self._seconds[self._largest] if growth.steady else None,
+            helpers=tuple(helper.frame.function for helper in helpers),
+            lines=tuple(Line(*block, tuple(n[: self._largest + 1])) for block, n in blocks),
+            citations=tuple(Evidence(bundle=b.bundle_id, **c.as_dict()) for b, c in cited if c),
+        )
+
+    def _subject(self, growth: Growth) -> str:
+        """Begin a sentence with the kind of work that grows."""
+        dimension = self._runs.dimension
+        if growth.steady:
+            return "Work that goes on all the time grows"
+        if dimension.is_time:
+            return "The work of all messages together grows"
+        if self._runs.short is None:
+            return "The work of a message grows"
+        return f"{dimension.coming_and_going} takes time"
+
+
+def _sent_before(bundle: Bundle) -> float:
+    """Return how many messages were acknowledged before the window."""
+    scrapes = filter(None, map(Metrics.of(bundle).before, bundle.nodes))
+    return sum(point.value for scrape in scrapes for point in scrape.points(SENDACKS))
+
+
+def _alike(counts: Sequence[float], others: Sequence[float], tolerance: float) -> bool:
+    return all(abs(a - b) <= tolerance * b + FEW for a, b in zip(counts, others, strict=False))
+
+
+def runs_of(cost: Cost, nodes: Sequence[Counts], *, same_build: bool) -> float:
+    """Return the count of a cost's line in another run; in another build, that of the busiest."""
+    by_line: Counter[int] = Counter()
+    for node in nodes:
+        for _, row in node.rows.values():
+            if (row.function, row.file) == (cost.function, cost.file):
+                by_line.update({block.first: block.runs for block in row.blocks})
+    return by_line[cost.line] if same_build else max(by_line.values(), default=0)

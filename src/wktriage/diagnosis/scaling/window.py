@@ -1,0 +1,255 @@
+"""Fits what profiles and the servers' own counters show in the windows of the runs.
+
+These see what statements don't: the work of libraries, and calls that take long but execute little.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import dataclass, field, replace
+
+from wktriage.bundle import profiles
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.profiles import NodeProfiles, Source
+from wktriage.bundle.readers.jsonl import number
+from wktriage.core.model import Citation
+from wktriage.diagnosis.scaling.fit import EXCESS, Cost, Evidence, Kind, Runs, proportion, times
+from wktriage.diagnosis.scaling.statements import Statements
+from wktriage.diagnosis.signals.metrics import RPC, Metrics, P
+from wktriage.diagnosis.text import show
+from wktriage.profiles import consumers, pprof, waiting
+from wktriage.profiles.stacks import Frame, scaled
+
+COMMITS = P + "storage_commit_batch_duration_seconds"
+
+LEAST_SHARE = 0.05
+"""Below this part of its kind at the largest size, a sampled cost is too uncertain to fit."""
+
+SAMPLES = 30
+"""Fewest samples at the largest size; their count then scatters by less than a fifth (Poisson)."""
+
+AS_OFTEN = 0.15
+"""A function may be called so much more often than a counter says, which is read before the end."""
+
+Loops = Callable[[Frame], bool]
+"""Tells whether each call of a function does more at a larger size."""
+
+
+@dataclass
+class Measured:
+    """One kind of cost in one run, on all nodes: by function, or by the label of a counter.
+
+    ``sample`` is the value of one observation. ``totals`` has a counter's value since the start.
+    """
+
+    values: dict[str, float] = field(default_factory=lambda: defaultdict(float))
+    sample: float = 0.0
+    frames: dict[str, Frame] = field(default_factory=dict)
+    files: list[str] = field(default_factory=list)
+    series: dict[str, Citation] = field(default_factory=dict)
+    totals: dict[str, float] = field(default_factory=lambda: defaultdict(float))
+
+
+def _profiled(
+    bundle: Bundle, source: Callable[[NodeProfiles], Source | None], unit: float, *, rate: bool
+) -> Measured | None:
+    """Add up one profile of each node by function; as a ``rate``, per second."""
+    measured = Measured()
+    for node, of_node in profiles.read(bundle).items():
+        found = source(of_node)
+        if found is None or (rate and found.profile.duration <= 0):
+            return None
+        seconds = found.profile.duration if rate else 1.0
+        measured.sample = unit / seconds
+        measured.files.append(found.files[-1])
+        for name, consumer in consumers.by_function({node: found.profile.stacks}).items():
+            measured.values[name] += consumer.value / seconds
+            measured.frames.setdefault(name, consumer.frame)
+    return measured
+
+
+def _cpu_samples(node: NodeProfiles) -> Source | None:
+    if node.cpu is None:
+        return None
+    profile = node.cpu.profile
+    return Source(replace(profile, stacks=scaled(profile.stacks, 1e-7)), node.cpu.files)
+
+
+def _waiting(bundle: Bundle, loops: Loops) -> Measured | None:
+    """Return how many goroutines wait, by the function whose loop they are in, or else their own.
+
+    By Little's law, that is the seconds of waiting in each second.
+    """
+    nodes = profiles.read(bundle)
+    samples = {node: [sample.profile for sample in each.samples] for node, each in nodes.items()}
+    if min(map(len, samples.values()), default=0) < 2:
+        return None
+    measured = Measured(sample=1 / min(map(len, samples.values())))
+    measured.files = [each.samples[-1].files[0] for each in nodes.values()]
+    idle = [each.idle.profile for each in nodes.values() if each.idle]
+    for stack in waiting.busy_stacks(waiting.places(samples, idle)):
+        own = [frame for frame in stack.frames if frame.own]
+        if own and stack.state != "running":
+            frame = next((frame for frame in own if loops(frame)), own[0])
+            measured.values[frame.declaration] += stack.value
+            measured.frames.setdefault(frame.declaration, frame)
+    return measured
+
+
+def _counted(bundle: Bundle, family: str, label: str, stage: str | None = None) -> Measured | None:
+    """Return the growth of a counter, or of a histogram's count, per second and by a label."""
+    metrics, measured = Metrics.of(bundle), Measured()
+    for node in bundle.nodes:
+        ends, seconds = metrics.ends(node, family), metrics.seconds(node)
+        if isinstance(ends, str) or not seconds:
+            return None
+        measured.sample = 1 / seconds
+        for growth, point in metrics.grown(node, family):
+            is_count = point.series.startswith((f"{family}{{", f"{family}_count"))
+            if is_count and point.labels.get("stage") == stage:
+                name = point.labels.get(label, "")
+                measured.values[name] += growth / seconds
+                measured.totals[name] += point.value
+                if growth:
+                    measured.series.setdefault(name, metrics.cite(ends[1], point))
+    return measured
+
+
+@dataclass(frozen=True)
+class Meter:
+    """One kind of cost. ``does`` is what a function does more of, ``of`` what its share is of."""
+
+    kind: Kind
+    subject: str
+    does: str
+    of: str
+    unit: str
+    read: Callable[[Bundle, Loops], Measured | None]
+
+
+def _heap_sample(bundle: Bundle) -> float:
+    """Return the bytes that a sample of a heap profile stands for; by default, Go's 512 kB."""
+    inputs = (bundle.read_json("fingerprint.json") or {}).get("inputs")
+    return number(inputs.get("memprofilerate") if isinstance(inputs, dict) else None) or 512 * 1024
+
+
+METERS = (
+    Meter(
+        "allocated_bytes",
+        "Allocations grow",
+        "allocates",
+        "the allocated bytes",
+        "bytes per second",
+        lambda bundle, _: _profiled(
+            bundle, lambda node: node.allocated(pprof.ALLOCATED), _heap_sample(bundle), rate=True
+        ),
+    ),
+    Meter(
+        "cpu",
+        "CPU time grows",
+        "computes",
+        "the CPU time",
+        "samples of 10 ms per second",
+        lambda bundle, _: _profiled(bundle, _cpu_samples, 1, rate=True),
+    ),
+    Meter(
+        "heap",
+        "Live memory grows",
+        "holds",
+        "the live heap",
+        "bytes",
+        lambda bundle, _: _profiled(
+            bundle, lambda node: next(reversed(node.heaps), None), _heap_sample(bundle), rate=False
+        ),
+    ),
+    Meter("waiting", "Waiting grows", "waits", "all waiting", "waiting goroutines", _waiting),
+    Meter(
+        "calls",
+        "Calls between nodes grow",
+        "calls",
+        "all calls",
+        "calls per second",
+        lambda bundle, _: _counted(bundle, RPC, "service"),
+    ),
+    Meter(
+        "commits",
+        "Commits grow",
+        "commits",
+        "all commits",
+        "commits per second",
+        lambda bundle, _: _counted(bundle, COMMITS, "store", "commit"),
+    ),
+)
+
+
+def expected_of(kind: Kind, runs: Runs) -> int:
+    """Return the exponent to expect. A message to more members needs no more calls or waits."""
+    if kind == "heap":
+        return runs.dimension.heap
+    return runs.dimension.steady if kind in ("cpu", "allocated_bytes") else 0
+
+
+def findings(meter: Meter, runs: Runs, statements: Statements | None) -> list[Cost] | None:
+    """Return the costs of one kind that grow faster than they should; None if a run lacks them."""
+    loops = statements.loops_at if statements else lambda _: False
+    read = [meter.read(bundle, loops) for bundle in (*runs.bundles, runs.short) if bundle]
+    measured = [each for each in read if each is not None]
+    if len(measured) < len(read):
+        return None
+    return list(_growing(meter, runs, measured, statements))
+
+
+def _growing(
+    meter: Meter, runs: Runs, measured: list[Measured], statements: Statements | None
+) -> Iterator[Cost]:
+    by_size, expected = measured[: len(runs.sizes)], expected_of(meter.kind, runs)
+    largest = by_size[-1]
+    total = sum(value for value in largest.values.values() if value > 0)
+    for name, value in largest.values.items():
+        # A cost that was not seen is below one sample.
+        values = [max(each.values.get(name, 0.0), each.sample) for each in by_size]
+        large = value >= max(LEAST_SHARE * total, SAMPLES * largest.sample)
+        # Heartbeats are only in the longer window.
+        goes_on = measured[-1].values.get(name, 0.0) >= value / 2
+        if not (large and goes_on and runs.exceeds(values, expected + EXCESS)):
+            continue
+        known = largest.frames.get(name)
+        frames = [known] if known else _making(name, by_size, statements)
+        frame = next(iter(frames), None)
+        label = "" if known else name
+        exponent = runs.exponent(values) or 0.0
+        who = f"{frame.name} ({frame.position})" if frame else "the server"
+        text = f"{meter.subject} {proportion(exponent, runs.dimension.items)}: {who} {meter.does} "
+        text += f"{label} " if label else ""
+        text += f"{times(values, runs)}. That is {show(value / total, 'share')} of {meter.of}."
+        yield Cost(
+            meter.kind,
+            frame.declaration if frame else "",
+            frame.file if frame else "",
+            frame.line if frame else 0,
+            round(exponent, 2),
+            expected,
+            tuple(values),
+            meter.unit,
+            value / total,
+            text,
+            label=label,
+            helpers=tuple(helper.function for helper in frames[1:]),
+            citations=tuple(_cited(name, zip(runs.bundles, by_size, strict=True))),
+        )
+
+
+def _making(label: str, by_size: list[Measured], statements: Statements | None) -> list[Frame]:
+    """Return the functions that make the calls or commits of a counter, if counts show them."""
+    totals = [each.totals.get(label, 0.0) for each in by_size]
+    words = re.findall("[a-z]+", label.lower())
+    return statements.making(totals, words, AS_OFTEN) if statements else []
+
+
+def _cited(name: str, runs: Iterable[tuple[Bundle, Measured]]) -> Iterator[Evidence]:
+    for bundle, measured in runs:
+        in_profiles = [bundle.cite(file, excerpt=name) for file in measured.files[:1]]
+        for citation in [measured.series[name]] if name in measured.series else in_profiles:
+            yield Evidence(bundle=bundle.bundle_id, **citation.as_dict())

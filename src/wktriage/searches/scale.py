@@ -1,0 +1,190 @@
+"""Finds what grows with the size of a cluster, at one message rate."""
+
+from __future__ import annotations
+
+from itertools import pairwise
+from pathlib import Path
+from typing import Annotated, Any
+
+from msgspec import Meta
+
+from wktriage.case import store
+from wktriage.case.document import Answer, Growth, Subject
+from wktriage.case.registration import BundleRef
+from wktriage.case.store import Case
+from wktriage.core import commands, git
+from wktriage.core.errors import UsageError
+from wktriage.diagnosis import scaling
+from wktriage.diagnosis.text import counted
+from wktriage.report import growth as growth_page
+from wktriage.request import code as codes
+from wktriage.request.dimensions import DIMENSIONS, Along, run_of
+from wktriage.request.options import RECORDED, described
+from wktriage.run.verdicts import cached_verdict
+from wktriage.stack import drivers
+from wktriage.trials import search
+from wktriage.trials.designs import sizes
+from wktriage.trials.engine import Plan
+from wktriage.trials.search import Search
+
+DEFAULT = "users"
+GROWS, AS_EXPECTED = "grows", "as_expected"
+SHOWN = 4
+"""Findings that the answer lists after the first."""
+FAR = 25
+"""By default, findings are extrapolated to so many times the largest size: 100 000 users."""
+HOW_TO_COUNT = (
+    f"To count statements, build the server with `go build {codes.COUNTER_FLAGS}`, or give "
+    "--stack-build-command, which gets these flags in $GOFLAGS."
+)
+
+
+class Options(search.Options, frozen=True):
+    """The options of ``scale``."""
+
+    FIXED = RECORDED - {codes.CODE, "connect_rate"} | {"profile", "profile_seconds", "keep_stack"}
+
+    along: Annotated[Along | None, described("What gets larger. Default: users.")] = None
+    sizes: Annotated[
+        str | None, described("At least three, such as 250,1000,4000. Default: what fits.")
+    ] = None
+    at: Annotated[
+        Annotated[int, Meta(ge=1, le=10**12)] | None, described("The size to extrapolate to.")
+    ] = None
+
+    @property
+    def planned(self) -> tuple[int, ...]:
+        """The sizes to try, the smallest first. Raises UsageError for invalid ones."""
+        dimension = DIMENSIONS[self.along or DEFAULT]
+        if self.sizes is None:
+            return dimension.sizes
+        words = [word.strip() for word in self.sizes.split(",")]
+        given = sorted(int(word) for word in words if word.isdecimal() and len(word) < 9)
+        apart = all(larger >= sizes.STEP * smaller for smaller, larger in pairwise(given))
+        if len(given) < max(len(words), sizes.FEWEST) or not apart or given[0] < dimension.least:
+            raise UsageError(
+                f"sizes={self.sizes}: must be at least {sizes.FEWEST} whole numbers from "
+                f"{dimension.least} on, each at least twice the one before, such as "
+                f"{','.join(map(str, dimension.sizes))}"
+            )
+        return tuple(given)
+
+
+class Scale(Search[Options]):
+    """Find the code that grows faster than the cluster does.
+
+    Runs one build with more and more users, channels, members or history, at one message rate, in
+    about five minutes. It sees most if the server has Go's coverage counters: give a binary that
+    has them, or --stack-build-command. If it is interrupted, the same command continues.
+    Exit codes: 0 fitted, 2 refused, 3 findings with --fail-on findings, 4 not enough evidence.
+    """
+
+    OPTIONS = Options
+    PLAYBOOK = "scale.yml"
+    SECTION = "Find out what is wrong"
+    EXIT_CODES = {GROWS: 0, AS_EXPECTED: 0}
+
+    def begin(self, *, dry: bool) -> Case | None:
+        options = self.options
+        along, planned, run = options.along or DEFAULT, options.planned, self._run()
+        if options.case and (case := store.find(options.cases, options.case, Subject())):
+            earlier_run = case.document.request.run
+            if (
+                case.document.request.program != "scale"
+                or options.along not in (None, earlier_run["along"])
+                or (options.sizes and list(planned) != earlier_run["sizes"])
+            ):
+                raise UsageError(f"case {case.id} belongs to another request: choose another id")
+            return case
+        built = codes.CODE not in run
+        requests = [
+            self.bench.check({**run, **run_of(along, size, planned[-1])}, built=built)
+            for size in planned
+        ]
+        subject = Subject(
+            "scale",
+            (str(run.get(codes.CODE, "")), ""),
+            # With the hashes of binaries, since a new build may have the same path.
+            codes.digest(repr((run.get(codes.COMMAND), requests[0].own))),
+            run={"along": along, "sizes": list(planned)},
+            asked={"run": options.public_run},
+        )
+        earlier = store.find(options.cases, None, subject)
+        if earlier and not (options.case or earlier.document.answer or earlier.document.growth):
+            return earlier
+        question = f"What grows with the {DIMENSIONS[along].items}?"
+        return None if dry else Case.create(options.cases, question, subject, options.case)
+
+    def _run(self) -> dict[str, Any]:
+        """Return the user's variables. A build command builds the working tree, or ``code``."""
+        run = dict(self.options.run)
+        if codes.COMMAND in run or codes.CODE in run:
+            run[codes.CODE] = self.bench.code(run.get(codes.CODE) or git.WORKING_TREE).commit
+        return run
+
+    def step(self, case: Case) -> Plan | Answer:
+        subject = case.document.request
+        along, planned = subject.run["along"], tuple(subject.run["sizes"])
+        run = {**self.options.run, codes.CODE: subject.commits[0]}
+        run = {name: value for name, value in run.items() if value}
+        found = sizes.Ladder(case, self.bench, "scale", along, planned, lambda s: run | s).step()
+        if isinstance(found, Plan | Answer):
+            return found
+        runs, failed = found
+        largest, fit = runs.bundles[-1], scaling.fit(runs)
+        at = self.options.at or FAR * fit.sizes[-1]
+        growth = Growth(along, planned, BundleRef.of(largest), fit, at)
+        case.keep_verdict(cached_verdict(largest.root))
+        case.save(growth=growth)
+        if checkout := self.bench.stack.get(codes.REPOSITORY):
+            growth_page.keep_source(case, largest, fit, Path(str(checkout)).expanduser())
+        return self._answer(case, growth, failed)
+
+    def _answer(self, case: Case, growth: Growth, failed: list[str]) -> Answer:
+        fit, items = growth.fit, DIMENSIONS[growth.along].items
+        limits = (*failed, *fit.unknown)
+        then = () if fit.counted else (HOW_TO_COUNT,)
+        if not fit.findings:
+            span = f"from {fit.sizes[0]} to {fit.sizes[-1]} {items}"
+            if limits:
+                return Answer(
+                    sizes.UNCLEAR,
+                    f"No growth was seen {span}, but not all could be checked.",
+                    then,
+                    limits,
+                )
+            return Answer(AS_EXPECTED, f"Nothing grows faster than it should {span}.")
+        first, *others = fit.findings
+        details = [growth.extrapolation(first), *(cost.text for cost in others[:SHOWN])]
+        if more := others[SHOWN:]:
+            details.append(f"{counted(len(more), 'smaller finding')}: see the page.")
+        if not drivers.named(self.bench.driver).applies_settings:
+            return Answer(GROWS, first.text, then, (*details, *limits))
+        again = {name: name.upper() for name in self.options.run if name == codes.COMMAND}
+        test = commands.line(
+            "wktriage", "investigate", case=case.id, cases_dir=self.options.cases_dir, **again
+        )
+        then = (f"{test} tests the first finding at a larger size.", *then)
+        return Answer(GROWS, first.text, then, (*details, *limits))
+
+    def exit_code(self, answer: Answer) -> int | None:
+        if answer.outcome == GROWS and self.options.run.get("fail_on") == "findings":
+            return 3
+        return super().exit_code(answer)
+
+    def figures(self, case: Case) -> dict[str, Any]:
+        growth = case.document.growth
+        if growth is None:
+            return {"findings": []}
+        fit = growth.fit
+        return {
+            "along": growth.along,
+            "sizes": fit.sizes,
+            "counted": fit.counted,
+            "unknown": fit.unknown,
+            "findings": fit.findings,
+            "extrapolated": {"size": growth.at, "values": [growth.far(c) for c in fit.findings]},
+        }
+
+
+SEARCH = Scale

@@ -1,0 +1,219 @@
+"""Runs one build at several sizes, and tests what grows at a size that the fit has not seen."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from msgspec.structs import replace
+
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.comparability import fingerprint_of
+from wktriage.bundle.readers import counts
+from wktriage.case.document import UNSEEN_SERIES, Answer, Growth, GrowthTest, Rules, Run
+from wktriage.case.registration import Side
+from wktriage.case.results import Outcome
+from wktriage.case.store import Case
+from wktriage.core.errors import UsageError
+from wktriage.core.times import utc_now
+from wktriage.diagnosis import scaling
+from wktriage.diagnosis.scaling.fit import EXCESS, Cost, Runs, amount
+from wktriage.diagnosis.text import join
+from wktriage.request.dimensions import DIMENSIONS, UNSEEN, Dimension, run_of
+from wktriage.run import baseline
+from wktriage.run.bench import Bench
+from wktriage.run.verdicts import cached_verdict
+from wktriage.trials.engine import Plan
+
+FEWEST = 3
+"""Sizes of a fit. Two always lie on a line."""
+STEP = 2
+"""Each size is at least so many times the one before, or chance would decide the exponent."""
+
+UNCLEAR = "unclear"
+
+Values = Callable[[dict[str, Any]], dict[str, Any]]
+"""Completes the extra vars of one size with those of the stack and the build."""
+
+
+@dataclass(frozen=True)
+class Ladder:
+    """The runs of one build at the ``planned`` sizes. ``name`` begins the ids of their series.
+
+    If a size doesn't carry its load, smaller ones are tried instead, unless ``exactly`` has the
+    sizes of an earlier fit.
+    """
+
+    case: Case
+    bench: Bench
+    name: str
+    along: str
+    planned: Sequence[int]
+    values: Values
+    exactly: Sequence[int] = ()
+
+    def _series(self, size: int, *, short: bool = False) -> str:
+        return f"{self.name}/{size}{'/short' if short else ''}"
+
+    def run(self, size: int, *, short: bool = False) -> Run | None:
+        """Return the finished run at a size, or None."""
+        return next(iter(self.case.document.series(self._series(size, short=short)).runs), None)
+
+    def _open(self, run: Run) -> Bundle:
+        return run.bundle.unchanged(self.bench.runs_dir)
+
+    def step(self) -> Plan | Answer | tuple[Runs, list[str]]:
+        """Return the next trial, or why there is no fit, or the runs and the sizes that failed.
+
+        Raises TamperedError for a bundle that was replaced or edited.
+        """
+        dimension = DIMENSIONS[self.along]
+        carried: dict[int, Run] = {}
+        failed: dict[int, str] = {}
+        while size := self._next(sorted(carried), sorted(failed)):
+            if (run := self.run(size)) is None:
+                return self._plan(size, list(carried.values()))
+            if why := not_carried(self._open(run)):
+                failed[size] = f"With {size} {dimension.items}, {why}"
+            else:
+                carried[size] = run
+        sizes = sorted(carried)
+        if len(sizes) < (len(self.exactly) or FEWEST):
+            why = f"Too few sizes carried their load. {failed[min(failed)]}"
+            return self._unclear(self._series(min(failed)), why)
+        short = None
+        if dimension.has_short_run:
+            if (run := self.run(sizes[-1], short=True)) is None:
+                return self._plan(sizes[-1], list(carried.values()), short=True)
+            short = self._open(run)
+            if why := not_carried(short):
+                series = self._series(sizes[-1], short=True)
+                return self._unclear(series, f"In the short run, {why}")
+        bundles = [self._open(carried[size]) for size in sizes]
+        return Runs(dimension, sizes, bundles, short), list(failed.values())
+
+    def _unclear(self, series: str, why: str) -> Answer:
+        """End without a fit. The run that failed is repeated when the case is continued."""
+        self.case.amend(self.case.document.series(series).counted[0], excluded=why)
+        return Answer(UNCLEAR, why)
+
+    def _next(self, carried: Sequence[int], failed: Sequence[int]) -> int | None:
+        """Return the size that is due: the planned ones upwards, or a smaller after a failure."""
+        if not failed:
+            return next(iter((self.exactly or self.planned)[len(carried) :]), None)
+        if self.exactly or not carried or len(carried) >= FEWEST or failed[0] < carried[-1]:
+            return None
+        between, below = failed[0] // STEP, carried[0] // STEP
+        if between >= STEP * carried[-1]:
+            return between
+        return below if below >= DIMENSIONS[self.along].least else None
+
+    def _plan(self, size: int, earlier: Sequence[Run], *, short: bool = False) -> Plan:
+        dimension = DIMENSIONS[self.along]
+        run = self.values(run_of(self.along, size, self.planned[-1], short=short))
+        left = 1 if short else max(1, len(self.planned) - len(earlier)) + dimension.has_short_run
+        without = counts.read(self._open(earlier[0])) if len(earlier) == 1 else None
+        return Plan(
+            self._series(size, short=short),
+            f"{'a short run' if short else 'run'} with {size} {dimension.items}",
+            {Side.TREATMENT: run},
+            Rules(earlier[0].bundle, varied=dimension.varied) if earlier else Rules(),
+            left=(left, left),
+            purpose=baseline.SCALE,
+            introduction=[f"no counts, so only profiles are fitted ({without})"]
+            if isinstance(without, str)
+            else (),
+        )
+
+
+def not_carried(bundle: Bundle) -> str | None:
+    """Return why a run is of no use for a fit, as the end of a sentence; None if it is."""
+    if scaling.carried(bundle):
+        return None
+    headline = cached_verdict(bundle.root)["headline"]
+    return f"the load was not carried ({bundle.bundle_id}): {headline}"
+
+
+def like_control(growth: Growth, bench: Bench, changed: Mapping[str, Any] | None = None) -> Values:
+    """Return how to complete a run so that it has the fit's inputs, but for ``changed`` ones."""
+    control = growth.control.unchanged(bench.runs_dir)
+    inputs = {**fingerprint_of(control)["inputs"], **(changed or {})}
+    return lambda size: {**bench.request(control, inputs, size["duration"]), **size}
+
+
+def finding(growth: Growth, function: str | None) -> Cost:
+    """Return the first finding, or the one that the user named. Raises UsageError without one."""
+    findings = growth.fit.findings
+    found = next(
+        (cost for cost in findings if (function or "") in cost.function + cost.label), None
+    )
+    if found is None:
+        names = join([cost.name for cost in findings]) or "none"
+        raise UsageError(f"no finding {function or 'to test'} in this case: it has {names}")
+    return found
+
+
+def test(case: Case, growth: Growth, function: str | None, bench: Bench) -> Plan | GrowthTest:
+    """Return the run at a size that the fit has not seen, or the test with its outcome.
+
+    The prediction is written into the case before that run. Raises UsageError without a finding.
+    """
+    registered, dimension = case.document.growth_test, DIMENSIONS[growth.along]
+    if registered is None or (function and finding(growth, function) != registered.finding):
+        cost, size = finding(growth, function), UNSEEN * growth.fit.sizes[-1]
+        registered = GrowthTest(cost, size, dimension.items, cost.at(UNSEEN), utc_now())
+        case.save(growth_test=registered, eligibility=(), verification=None)
+    # The fit alone decides a prediction, so one run can test all its findings.
+    if not (trials := case.document.series(UNSEEN_SERIES).counted):
+        size_values = run_of(growth.along, registered.size, growth.planned[-1])
+        return Plan(
+            UNSEEN_SERIES,
+            registered.expectation,
+            {Side.TREATMENT: like_control(growth, bench)(size_values)},
+            Rules(growth.control, varied=dimension.varied),
+            purpose=baseline.SCALE,
+        )
+    registered = _evaluated(registered, trials[0].runs[0], dimension, bench)
+    case.save(growth_test=registered)
+    if registered.outcome is Outcome.INCONCLUSIVE:  # the next command tries again
+        case.amend(trials[0], excluded=registered.why)
+    return registered
+
+
+def _evaluated(test: GrowthTest, run: Run, dimension: Dimension, bench: Bench) -> GrowthTest:
+    cost, bundle = test.finding, run.bundle.unchanged(bench.runs_dir)
+    why = not_carried(bundle)
+    measured = None if why else scaling.value_of(cost, bundle, dimension)
+    if measured is None:
+        why = why or f"the run has no evidence of {cost.name}."
+        why = f"With {test.size} {test.items}, {why}"
+        return replace(test, measured=None, outcome=Outcome.INCONCLUSIVE, why=why)
+    exponent = math.log(measured / cost.values[-1], UNSEEN) if measured > 0 else 0.0
+    grows = exponent >= cost.expected_exponent + EXCESS
+    why = (
+        f"{cost.name} {'keeps growing' if grows else 'has stopped growing like that'}: with "
+        f"{test.size} {test.items}, {amount(test.predicted, cost.unit)} were predicted and "
+        f"{amount(measured, cost.unit)} measured. That is an exponent of {exponent:.2f} from the "
+        f"largest size of the fit, where {cost.expected_exponent} is to be expected."
+    )
+    outcome = Outcome.SUPPORTED if grows else Outcome.REFUTED
+    return replace(test, measured=measured, outcome=outcome, why=why)
+
+
+def still_grows(before: Growth, cost: Cost, after: scaling.Fit) -> str | None:
+    """Return why a fix has not removed a finding, given the fit of its runs; None if it has."""
+    if unseen := [text for text in after.unknown if text not in before.fit.unknown]:
+        return unseen[0]
+    known = {(each.function, each.label) for each in before.fit.findings}
+    known |= {
+        (helper, "") for each in before.fit.findings if each != cost for helper in each.helpers
+    }
+    for each in after.findings:
+        if (each.function, each.label) == (cost.function, cost.label):
+            return f"Its exponent is {each.exponent}, and was {cost.exponent}. {each.text}"
+        # A tenth, so that the same loop under another name is found, but no small one by chance.
+        if (each.function, each.label) not in known and each.weight >= cost.weight / 10:
+            return f"The growth has moved. {each.text}"
+    return None
