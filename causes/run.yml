@@ -87,7 +87,8 @@ causes:
     component: history
     when: >-
       seen(mode_accumulated == true) and seen(clean_twin_passed == true)
-      and (sim_ever_running == false or send_errors > 0 or recv_errors > 0 or achieved_rate_ratio < 0.952)
+      and (sim_ever_running == false or seen(any_node(node_last_words != 'none'))
+      or send_errors > 0 or recv_errors > 0 or achieved_rate_ratio < 0.952)
     nodes: [node_start_failed == true or node_panics > 0 or node_absent == true, node_never_up == true]
     category: {any: history_sensitive}
     message:
@@ -95,6 +96,28 @@ causes:
     incidents: [lostmaj, lostmaj2]
     hypothesis: accumulated_data
 
+  - element: node_keeps_exiting
+    title: a node that keeps exiting at the start
+    component: stack
+    node: true
+    when: seen(node_last_words != 'none')
+    category: {any: baseline_health}
+    message:
+      - "{nodes} {keeps} exiting at the start: {node_last_words}. That is about {node_last_words_about}."
+    incidents: [refused]
+    hypothesis: fix_node_start
+
+  - element: simulator_keeps_exiting
+    title: a simulator that keeps exiting at the start
+    component: client
+    when: seen(sim_last_words != 'none')
+    category: {any: baseline_health}
+    message:
+      - "The simulator keeps exiting at the start: {sim_last_words}. That is about {sim_last_words_about}."
+    incidents: [workload-refused]
+    hypothesis: fix_simulator_start
+
+  # For evidence that has no restarts, such as that of WuKongIM's own script.
   - element: workload_refused
     title: a workload that the simulator refuses
     component: client
@@ -102,7 +125,7 @@ causes:
     category: {any: baseline_health}
     message:
       - "The simulator refused its workload: {sim_refusal}."
-    incidents: [workload-refused]
+    incidents: [workload-refused/plain]
     hypothesis: fix_workload
 
   - element: never_ran
@@ -121,7 +144,7 @@ causes:
     message:
       - {if: any_node(node_never_up == true), say: "{nodes} did not start."}
       - {if: not seen(any_node(node_never_up == true)), say: "The simulator never ran, so there was no load."}
-    incidents: [b01, missing-two, refused]
+    incidents: [b01, missing-two, refused/plain]
     hypothesis: bring_up
 
   - element: workload_differs

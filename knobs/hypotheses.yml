@@ -79,6 +79,30 @@ hypotheses:
       check: nodes_never_up == 0
     expected_result: The simulator runs smoke-default, and the run is healthy.
     stop_condition: Stop when a node's log says why it refuses to start. Fix that first.
+  fix_node_start:
+    statement: The last words of {nodes} say what stops {it}.
+    falsification_test: That is corrected, and a node still exits with the same words.
+    experiment:
+      kind: state
+      variable: start of {nodes}
+      from: fails
+      to: succeeds
+      person: Correct what the last words of {nodes} say. They are about {node_last_words_about}.
+      check: nodes_never_up == 0
+    expected_result: Every node starts.
+    stop_condition: Stop when a node exits with other words.
+  fix_simulator_start:
+    statement: The last words of the simulator say what stops it.
+    falsification_test: That is corrected, and it still exits with the same words.
+    experiment:
+      kind: state
+      variable: start of the simulator
+      from: fails
+      to: succeeds
+      person: Correct what the last words of the simulator say. They are about {sim_last_words_about}.
+      check: sim_ever_running == true
+    expected_result: The simulator runs.
+    stop_condition: Stop when it exits with other words.
   refused_setting:
     statement: The nodes refuse to start because of the setting {setting}.
     falsification_test: Remove {setting} and change nothing else. A node still refuses to start.

@@ -11,7 +11,5 @@ plugin_routing:
       action_plugin: wukongim.triage.wk_on_host
     wk_purge:
       action_plugin: wukongim.triage.wk_on_host
-    wk_ready:
-      action_plugin: wukongim.triage.wk_on_host
     wk_simulator:
       action_plugin: wukongim.triage.wk_on_host

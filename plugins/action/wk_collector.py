@@ -16,6 +16,7 @@ from typing import Any
 
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure, AnsibleError
 
+from wkcollect.start import FAILED_START
 from wktriage.bundle.clocks import SUFFIX, Reading
 from wktriage.bundle.host_evidence import PROBLEM, fell_silent
 from wktriage.core import topology, zipapps
@@ -166,13 +167,18 @@ class ActionModule(TriageAction):
         raise KeyboardInterrupt
 
     def _watch(self, watch: progress.Watch, *, lead: bool, seconds: float) -> None:
-        poll = POLL.format(out=shlex.quote(self._out), seconds=0 if lead else QUIET_SECONDS)
-        due = time.monotonic()
+        out, due = shlex.quote(self._out), time.monotonic()
         end, opened = due + seconds, self.paths.packed / OPENED
         while True:
+            pause = QUIET_SECONDS if opened.exists() else collector.START_POLL_SECONDS
+            poll = POLL.format(out=out, seconds=0 if lead else pause)
+            if self.paths.failed_start.exists():
+                poll = f"touch {out}/{FAILED_START}; {poll}"
             state = self._poll(poll)
             now = time.monotonic()
             watch.update(state, now)
+            if watch.state.get("failed_start"):
+                self.paths.failed_start.touch()
             if lead:
                 self._show(watch, now)
                 if watch.opened:

@@ -30,6 +30,7 @@ class ActionModule(TriageAction):
         "held_ports": {"type": "dict", "default": {}},
         "reports": {"type": "dict", "default": {}},
         "templates": {"type": "list", "elements": "str", "default": []},
+        "sources": {"type": "dict", "default": {}},
         "process": {"type": "str"},
         "config": {"type": "str"},
     }
@@ -48,6 +49,7 @@ class ActionModule(TriageAction):
                 Path(self._find_needle("templates", name)).read_text("utf-8")
                 for name in arguments["templates"]
             ),
+            sources=plain(arguments["sources"]),
         )
         if state == "placed":
             return {"changed": False, "placement": driver.place(request, site)}

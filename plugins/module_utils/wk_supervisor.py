@@ -4,8 +4,9 @@
 
 Ansible modules import this file, and a copy of it on the host is the program that verbs name:
 ``wk_supervisor.py VERB DIRECTORY``. A process has a directory: ``process.json`` (what to run),
-``output.log``, ``wanted`` while it is meant to run, and ``pid``, which its supervisor and the
-process itself keep locked as long as one of them lives. Standard library only, Python 3.8.
+``output.log``, ``wanted`` while it is meant to run, ``restarts`` with a byte for each time it ended
+by itself, and ``pid``, which its supervisor and the process itself keep locked as long as one of
+them lives. Standard library only, Python 3.8.
 """
 
 from __future__ import annotations
@@ -145,6 +146,10 @@ class Process:
                 os.pwrite(lock, b" " * 10, 0)
                 with contextlib.suppress(OSError):
                     log.write(b"wktriage: pid %d ended with status %d\n" % (child.pid, code))
+                if os.path.exists(wanted):
+                    # Its size changes even on a full disk, as no block is written.
+                    with contextlib.suppress(OSError), open(self.path("restarts"), "ab") as count:
+                        count.truncate(count.tell() + 1)
                 end = time.monotonic() + RESTART_SECONDS
                 while time.monotonic() < end and os.path.exists(wanted):
                     time.sleep(POLL_SECONDS)

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import http.client
+import os
 import time
 from contextlib import closing
 from urllib.parse import urlsplit
@@ -37,17 +38,21 @@ def main() -> None:
     spec = {
         "nodes": {"type": "list", "elements": "dict", "required": True},
         "timeout": {"type": "float", "default": 60},
+        "unless": {"type": "path", "default": ""},
     }
     module = AnsibleModule(argument_spec=spec, supports_check_mode=True)
     start, nodes = time.monotonic(), {n["name"]: n["api_url"] for n in module.params["nodes"]}
     waiting: dict[str, str | None] = dict.fromkeys(nodes, "not asked")
+    gave_up = False
     while waiting and not module.check_mode:
         answers = {name: ask(nodes[name]) for name in waiting}
         waiting = {name: why for name, why in answers.items() if why is not None}
-        if not waiting or time.monotonic() - start > module.params["timeout"]:
+        gave_up = os.path.exists(module.params["unless"])
+        if not waiting or gave_up or time.monotonic() - start > module.params["timeout"]:
             break
         time.sleep(PAUSE)
-    module.exit_json(changed=False, waiting=waiting, seconds=round(time.monotonic() - start, 2))
+    seconds = round(time.monotonic() - start, 2)
+    module.exit_json(changed=False, waiting=waiting, gave_up=gave_up, seconds=seconds)
 
 
 if __name__ == "__main__":

@@ -8,7 +8,12 @@ DOCUMENTATION:
       Polls each node's C(/readyz) until it returns 200 or the time is over. Never fails, since a node that does not
       start is evidence. RV(ignore:waiting) has those nodes with their last answers.
     - A node opens its API only after it can write, so a refused connection means "not yet".
+    - It stops waiting when the collector of any host sees a node that keeps exiting.
   options:
+    request:
+      description: The checked request.
+      type: dict
+      required: true
     nodes:
       description: Nodes, each with C(name) and C(api_url).
       type: list
@@ -21,4 +26,5 @@ DOCUMENTATION:
 EXAMPLES: |
   - name: Wait for the node of this host
     wukongim.triage.wk_ready:
+      request: "{{ workload_request }}"
       nodes: [{name: wk-node1, api_url: "http://127.0.0.1:5001"}]

@@ -46,6 +46,10 @@ DOCUMENTATION:
       type: list
       elements: str
       default: []
+    sources:
+      description: The templates of a C(node) and of the C(sim), as a verdict should name them.
+      type: dict
+      default: {}
     process:
       description: Name of the node or simulator. Needed for V(recorded).
       type: str

@@ -96,6 +96,7 @@ class Collector:
                 "lead": run.lead,
                 "done": self._done,
                 "phase": window.phase,
+                "failed_start": run.start.failure,
                 "sim_state": one_line(status.get("state")),
                 "users_connected": users,
                 "users_total": number((status.get("config") or {}).get("total_users")),
@@ -136,7 +137,7 @@ class Collector:
     def _wait_for_load(self) -> None:
         """Wait until the load runs and its counters change, then start the window.
 
-        After a timeout, the window is invalid.
+        After a timeout, or if a process keeps exiting, the window is invalid.
         """
         run, window = self.run, self.run.window
         if not run.spec["status_url"]:
@@ -151,6 +152,9 @@ class Collector:
                 now = time.monotonic()
                 if run.stop_reason is not None:
                     window.invalidate("interrupted before the window: " + run.stop_reason)
+                    return
+                if window.running_at is None and run.start.failed():
+                    window.invalidate(str(run.start.failure))
                     return
                 if window.running_at is not None and now > window.running_at + settle:
                     window.open_unmoved(settle)

@@ -249,9 +249,9 @@ class Profiles:
             self._watcher.join()
         if "onset" in profile:
             return
-        if self._seconds <= 0 or run.stop_reason is not None:
-            interrupted = f"interrupted: {run.stop_reason}"
-            reason = interrupted if self._seconds > 0 else "profiles were not requested"
+        if self._seconds <= 0 or run.stop_reason is not None or run.start.failure:
+            ended = run.start.failure or f"interrupted: {run.stop_reason}"
+            reason = ended if self._seconds > 0 else "profiles were not requested"
             run.evidence.tally("pprof-cpu").settle("skipped", reason)
             profile["fence_reason"] = reason
             return

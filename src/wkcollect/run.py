@@ -14,6 +14,7 @@ from wkcollect.clock import Cadence, Clock, first_slot, parse_iso
 from wkcollect.evidence import FULL, Evidence, Reserve
 from wkcollect.http import Unanswered, describe, get_body
 from wkcollect.kernel import Proc
+from wkcollect.start import Start
 from wkcollect.window import Window
 
 Row = Dict[str, Any]
@@ -55,6 +56,7 @@ class Run:
         )
         self.proc = Proc(bool(spec.get("hide_proc")))
         self.window = Window(self.clock, float(spec["window"]["seconds"]), self.interval)
+        self.start = Start(self.out)
         self.reserve = Reserve(self.out)
         self.evidence = Evidence(os.path.join(self.out, "evidence"))
         self.sampling_over = threading.Event()
@@ -106,6 +108,8 @@ class Run:
         self.evidence.add_row(collector, row)
         if collector == "resources":
             self.states[row["name"]] = row["state"]
+            if self.spec.get("own_stack") and not self.window.opened:
+                self.start.follow(row["name"], row["restart_count"], began)
         if error is None or self.window.opened:
             self.evidence.tally(collector).note(began, error)
 

@@ -86,6 +86,9 @@ class ProcessUsage:
         proc, pid = self._run.proc, self._pid
         if proc.root is None:
             raise OSError("this host has no /proc")
+        # A process that exits at once is hardly ever seen running, so its supervisor counts.
+        with suppress(OSError, KeyError):
+            row["restart_count"] = os.path.getsize(self._target["handle"]["restarts_file"])
         stat = proc.stat(pid)
         if stat is None and self._target["handle"].get("pid_file"):
             with suppress(OSError, ValueError, IndexError):
@@ -109,7 +112,7 @@ class ProcessUsage:
             blk_read_bytes=int(io["read_bytes"]) if io else None,
             blk_write_bytes=int(io["write_bytes"]) if io else None,
             pids=int(fields[17]),
-            restart_count=self._restarts,
+            restart_count=max(self._restarts, row["restart_count"] or 0),
         )
         if boot:
             started = int(boot[1]) + start_ticks / proc.ticks

@@ -7,3 +7,6 @@ stack_directory: "{{ stack_request.host_dir }}/.{{ stack_request.driver }}/{{ st
 stack_node_source: "{{ stack_node_template or 'processes/node.toml.j2' }}"
 stack_preset_source: "{{ stack_preset_template or stack_request.driver ~ '/dev-sim.yaml.j2' }}"
 stack_own_templates: "{{ [stack_override_template, stack_preset_template] | select }}"
+stack_sources:
+  node: "{{ stack_node_template or 'roles/stack/templates/' ~ stack_node_source }}"
+  sim: "{{ stack_preset_template or 'roles/stack/templates/' ~ stack_preset_source }}"

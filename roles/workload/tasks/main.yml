@@ -4,4 +4,6 @@
 
 - name: Start the load
   ansible.builtin.include_tasks: start.yml
-  when: workload_to_start and inventory_hostname == workload_topology.sim.host
+  when:
+    - workload_to_start and inventory_hostname == workload_topology.sim.host
+    - not workload_ready.gave_up | default(false)

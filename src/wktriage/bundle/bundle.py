@@ -293,7 +293,9 @@ class Bundle(EvidenceFiles):
             if start is not None and end is not None and end > start:
                 self.window = (start, end)
                 return
-            self.problems.append("window.json has no valid start and end")
+            # That the window never began is a result, not damage.
+            if window.get("valid") is not False or window.get("start") is not None:
+                self.problems.append("window.json has no valid start and end")
         self.window, why = plain.window(self)
         self.inferred.append(f"window: {why}")
 

@@ -55,12 +55,14 @@ class Derived(TypedDict):
     binaries has the SHA-256 of the programs that ran, the same on every driver. changed_files has
     that of the files that differ from the revision, null if one was removed. counters is true if
     the server was built with Go's coverage counters, whether or not they were collected.
+    config_sources has the file or template that each process's configuration was made from.
     """
 
     image_digest: str | None
     binaries: NotRequired[dict[str, str]]
     changed_files: NotRequired[dict[str, str | None]]
     counters: NotRequired[bool]
+    config_sources: NotRequired[dict[str, str | None]]
 
 
 class Observed(TypedDict):
@@ -122,6 +124,7 @@ def build(
         "binaries": run.binaries or ((recorded or {}).get("derived") or {}).get("binaries"),
         "changed_files": run.git.changed if run.git else None,
         "counters": _has_counters(files),
+        "config_sources": run.config_sources,
     }
     document = {
         "schema_version": SCHEMA_VERSION,

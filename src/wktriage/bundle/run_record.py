@@ -63,6 +63,7 @@ class RunRecord(msgspec.Struct, frozen=True):
     node_config_sha256: str | None = None
     node_configs: dict[str, str | None] = {}
     sim_config: str | None = None
+    config_sources: dict[str, str | None] = {}
     compose_config: str | None = None
     data_bytes_at_start: int | None = None
     data_snapshot: dict[str, Any] | None = None

@@ -35,6 +35,7 @@ class Handle(Declared, frozen=True, omit_defaults=True):
     pid: int | None = None
     pid_file: str | None = None
     log_file: str | None = None
+    restarts_file: str | None = None
     resource_url: str | None = None
     logs_url: str | None = None
     host_url: str | None = None

@@ -32,6 +32,7 @@ from wktriage.diagnosis.document import (
     Unknown,
 )
 from wktriage.diagnosis.drilldown import DELIVERY, TITLES, Diagnosis, Hop
+from wktriage.diagnosis.signals.start import NODE_ENV
 from wktriage.diagnosis.symptom import (
     Symptom,
     SymptomKind,
@@ -249,7 +250,8 @@ def reasons(
         stated.append(_unexplained(diagnosis, signal_set))
     if state is not None:
         sentences = message(state, signal_set)
-        extra = _refused_starts(signal_set) + _of_baseline(bundle) if gate else []
+        quotes = _refused_starts(signal_set) if state.element != "node_keeps_exiting" else []
+        extra = quotes + _of_baseline(bundle) if gate else []
         stated = [
             *extra[:1],
             *stated,
@@ -402,6 +404,9 @@ def refused_settings(signal_set: SignalSet) -> tuple[str, ...]:
         for citation in signal.citations
     ]
     named = [m.group(1) for line in lines if (m := _REFUSED_SETTING.search(line)) is not None]
+    for about in signal_set.per_node("node_last_words_about").values():
+        setting, _, where = str(about.value).partition(" in ")
+        named += [setting] if where == NODE_ENV else []
     return tuple(dict.fromkeys(named))
 
 

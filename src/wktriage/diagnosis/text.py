@@ -148,6 +148,8 @@ class SentenceFormatter:
 
     @staticmethod
     def _show(signal: Signal | None) -> str:
+        if signal is not None and isinstance(signal.value, str):
+            return clean(signal.value)
         return "unknown" if signal is None else show(signal.value, signal.unit)
 
     def _word(self, name: str) -> str | None:

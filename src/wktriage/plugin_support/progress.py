@@ -34,6 +34,8 @@ def _count(value: Any) -> str:
 
 def parts(state: Mapping[str, Any]) -> list[str]:
     """Return the parts of a progress line. Unknown values are shown as ``?`` or left out."""
+    if state.get("failed_start"):
+        return [_phase(state), visible(str(state["failed_start"]))[:80]]
     pieces, waits = [_phase(state)], state.get("phase") in ("starting", "waiting")
     users, total, sent = (state.get(k) for k in ("users_connected", "users_total", "messages_sent"))
     if waits:

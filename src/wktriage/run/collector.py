@@ -34,6 +34,9 @@ SLACK_SECONDS = 150.0
 """Seconds for scrapes, heap dumps and logs, in addition to readiness, settling, window and profile.
 Each has its own time limit in the collector."""
 
+START_POLL_SECONDS = 2
+"""Until the window begins, hosts are asked this often whether a process keeps exiting on one."""
+
 NOTHING = "nothing"
 """What a host without evidence prints."""
 
@@ -68,6 +71,7 @@ class Spec(TypedDict):
 
     status_url is null where other clients than the simulator load the cluster. This host's clock is
     clock_ahead_s ahead of the controller's, by which all hosts take their first sample at begin_at.
+    With own_stack, a process that keeps exiting before the load runs ends the collection.
     """
 
     schema_version: Literal[1]
@@ -86,6 +90,7 @@ class Spec(TypedDict):
     slow_interval: NotRequired[Positive]
     idle_seconds: NotRequired[Amount]
     quiet_window: NotRequired[bool]
+    own_stack: NotRequired[bool]
     ready_timeout: NotRequired[Amount]
     settle: NotRequired[Amount]
     profile: NotRequired[Literal["after", "during", "onset", "none"]]
@@ -142,6 +147,7 @@ def spec(
         "profile_seconds": float(request.profile_seconds),
         "idle_seconds": request.idle_seconds,
         "quiet_window": request.quiet_window,
+        "own_stack": topology.data_root is not None,
         "docker_socket": settings["docker_socket"],
         "disk_paths": [topology.data_root] if topology.data_root else [],
         "hide_proc": bool(settings["hide_proc"]),

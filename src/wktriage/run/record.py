@@ -58,7 +58,8 @@ class RunPaths:
     ``topology_file`` from the driver, and ``packed`` with the evidence and clock offsets of the
     hosts. ``pending_file`` marks an unfinished run. ``reserve_file`` reserves space, and is deleted
     on a full disk to record why the run failed. The pending file becomes ``waiting_file`` if the
-    run ends while a host still has evidence.
+    run ends while a host still has evidence. ``failed_start`` tells the tasks of all hosts that a
+    process keeps exiting on one.
     """
 
     def __init__(self, runs_dir: Path, bundle_id: str) -> None:
@@ -68,6 +69,7 @@ class RunPaths:
         self.run_file = self.work / "run.json"
         self.topology_file = self.work / "topology.json"
         self.packed = self.work / "packed"
+        self.failed_start = self.work / "failed-start"
         self.waiting_file = self.work / "waiting.json"
         self.pending_file = runs_dir / ".pending" / f"{bundle_id}.json"
         self.reserve_file = runs_dir / ".pending" / f".{bundle_id}.reserve"

@@ -35,7 +35,8 @@ class Site:
     ``sim_env`` has the simulator's variables, and ``address`` is where processes listen.
     ``held_ports`` has the ports that processes on each host already listen on, by process name.
     ``reports`` has what modules returned on each host, and ``templates`` the texts of the user's
-    own templates for the Compose override and the preset.
+    own templates for the Compose override and the preset. ``sources`` names the templates of a
+    ``node`` and of the ``sim``, so that a verdict can say which file to correct.
     """
 
     work_dir: Path
@@ -45,6 +46,7 @@ class Site:
     held_ports: Mapping[str, Mapping[str, int]] = field(default_factory=dict)
     reports: Mapping[str, HostReport] = field(default_factory=dict)
     templates: tuple[str, ...] = ()
+    sources: Mapping[str, str] = field(default_factory=dict)
 
     def config(self, process: str) -> Path:
         """Return the controller's copy of the configuration that a role wrote for a process."""

@@ -78,6 +78,7 @@
     work_dir: "{{ stack_work_dir }}"
     hosts: "{{ ansible_play_hosts_all }}"
     templates: "{{ stack_own_templates }}"
+    sources: "{{ stack_sources }}"
     reports: "{{ {inventory_hostname: stack_image.report | combine(stack_data.report, stack_containers.report)} }}"
   register: stack_result
   run_once: true

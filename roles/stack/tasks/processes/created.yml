@@ -37,6 +37,7 @@
     work_dir: "{{ stack_work_dir }}"
     hosts: "{{ ansible_play_hosts_all }}"
     templates: "{{ stack_own_templates }}"
+    sources: "{{ stack_sources }}"
     reports: >-
       {{ dict(ansible_play_hosts_all | zip(stack_process_reports | zip(stack_data_reports) | map('combine'))) }}
   vars:

@@ -41,6 +41,7 @@ class UsageSample:
     throttled_periods: float | None = None
     started_at: str | None = None
     oom_killed: bool | None = None
+    restart_count: int | None = None
     counters: Mapping[str, float] = field(default_factory=dict)
 
 
@@ -173,6 +174,7 @@ def _sample(row: Row, cores: float | None) -> UsageSample:
         throttled_periods=number(row.data.get("throttled_periods")),
         started_at=_of(str, row, "started_at"),
         oom_killed=_of(bool, row, "oom_killed"),
+        restart_count=_of(int, row, "restart_count"),
         counters=_counters(row),
     )
 

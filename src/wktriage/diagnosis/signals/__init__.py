@@ -16,6 +16,7 @@ from wktriage.diagnosis.signals import (
     peers,
     plain,
     servers,
+    start,
     traffic,
     window,
 )
@@ -24,7 +25,7 @@ from wktriage.diagnosis.signals.context import Context
 
 __all__ = ["Context", "catalogue", "compute", "title"]
 
-AREAS = (window, plain, traffic, logs, nodes, hosts, servers, peers, growth)
+AREAS = (window, plain, traffic, logs, start, nodes, hosts, servers, peers, growth)
 """Importing these modules registers their signals."""
 
 

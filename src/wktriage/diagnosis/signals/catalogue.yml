@@ -136,6 +136,18 @@ signals:
     scope: cluster
     meaning: What the simulator finds wrong with its workload; "none" if it runs
     source: logs/compose/wk-sim.log, status.jsonl
+  - name: sim_last_words
+    title: last words of a simulator that keeps exiting
+    unit: "string"
+    scope: cluster
+    meaning: What it printed last, if it restarted twice or more and the load never ran; else "none"
+    source: logs/compose/wk-sim.log, resources.jsonl, events.jsonl
+  - name: sim_last_words_about
+    title: setting that the simulator's last words are about
+    unit: "string"
+    scope: cluster
+    meaning: The setting whose name, line, port or path is in them, and the template that sets it
+    source: config/dev-sim.yaml, fingerprint.json
   - name: workload_mismatch
     title: workload values other than requested
     unit: "count"
@@ -171,9 +183,23 @@ signals:
     unit: "bool"
     scope: node
     meaning: >-
-      The node failed to start because of its own problem: an unknown setting,
+      The node failed to start because of its own problem: it keeps exiting, an unknown setting,
       lifecycle_start_failed or a panic. Waiting in vain for a writable cluster does not count
     source: logs/
+  - name: node_last_words
+    title: last words of a node that keeps exiting
+    unit: "string"
+    scope: node
+    meaning: >-
+      Its panic or last line, if it restarted twice or more and the load never ran; else "none".
+      Waiting in vain for a writable cluster does not count
+    source: logs/compose/, resources.jsonl, events.jsonl
+  - name: node_last_words_about
+    title: setting that a node's last words are about
+    unit: "string"
+    scope: node
+    meaning: The setting whose name, port or path is in them, and the file, template or node_env that sets it
+    source: config/, fingerprint.json
   - name: sim_socket_shortage
     title: what the simulator lacks to open connections
     unit: "string"

@@ -94,6 +94,8 @@ def _panics(ctx: Context, node: str) -> Found:
 
 @of_nodes("node_start_failed", why="no start-up line in its logs")
 def _start_failed(ctx: Context, node: str) -> Found:
+    if ctx.value("node_last_words", node) not in (None, "none"):
+        return Seen(True, ctx.cites("node_last_words", node))
     logs = ctx.logs[node]
     failed = logs.matching("lifecycle_start_failed", "unknown config env")
     # A node that gave up waiting for a writable cluster is not at fault itself.

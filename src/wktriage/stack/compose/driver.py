@@ -201,6 +201,10 @@ class ComposeDriver(Driver):
             "node_config_sha256": site.config_sha256(settings) if complete else None,
             "node_configs": {n: str(c.path) if c.path else None for n, c in configs.items()},
             "sim_config": str(site.config(SIM_SERVICE)),
+            "config_sources": {
+                **{name: str(c.path) for name, c in configs.items() if c.path},
+                SIM_SERVICE: site.sources.get("sim"),
+            },
         }
 
     def create(self, request: Request, site: Site) -> dict[str, Any]:

@@ -169,6 +169,9 @@ class ProcessesDriver(Driver):
             "node_config_sha256": site.config_sha256(settings),
             "node_configs": {node.name: str(site.config(node.name)) for node in own.nodes},
             "sim_config": str(site.config(own.places[-1].name)),
+            "config_sources": {
+                place.name: site.sources.get("node" if place.id else "sim") for place in own.places
+            },
         }
 
     def place(self, request: Request, site: Site) -> dict[str, Any]:
@@ -319,6 +322,7 @@ def _write_topology(request: Request, site: Site, own: Layout) -> None:
             name=place.name,
             pid_file=f"{directory}/pid",
             log_file=f"{directory}/output.log",
+            restarts_file=f"{directory}/restarts",
             ports=place.ports,
         )
         verbs = {verb: [python, str(top / SUPERVISOR), verb, directory] for verb in VERBS}

@@ -1,0 +1,190 @@
+"""Signals about a node or simulator that keeps exiting at the start: its last words, and the
+setting that they are about.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from wktriage.bundle.readers import usage
+from wktriage.bundle.readers.usage import SIM
+from wktriage.core.model import Citation
+from wktriage.core.times import parse_time
+from wktriage.diagnosis.signals.context import Context, Found, Seen, of_nodes, of_run
+from wktriage.diagnosis.text import clean
+
+NODE_ENV = "node_env"
+LOOP = 2
+"""Least restarts of a process that keeps exiting."""
+
+WAITED = "cluster write readiness"
+"""In the last words of a node that gave up waiting for its peers: it is not at fault itself."""
+
+QUOTED = 160
+"""Characters that are quoted. The middle is left out, since a Go error ends with its cause."""
+
+NO_RESTARTS = "restarts are not recorded"
+SETTINGS_CAP = 2000
+"""Lines that are read of a configuration file; ours have 100."""
+
+_ENDED = re.compile(r"wktriage: pid \d+ ended with status (-?\d{1,3})$")
+_ENGINE_TIME = re.compile(r"(\d{4}-\d\d-\d\dT[\d:.]+Z)(?: |$)")
+_GO_TIME = re.compile(r"^\d{4}/\d\d/\d\d [\d:.]+ ")
+_CRASH = ("panic: ", "fatal error: ")
+_TABLE = re.compile(r"\s*\[\[?([\w.-]{1,80})\]", re.ASCII)
+_KEY = re.compile(r"( *)([\w.-]{1,80}) *[=:](?: +|$|(?=\S))(.*)", re.ASCII)
+_LISTENING = re.compile(r":(\d{2,5})\b.*(?:bind|address already in use)")
+_FILE = re.compile(r"[\w./-]{1,120}", re.ASCII)
+
+
+class _Line(NamedTuple):
+    number: int
+    text: str
+
+
+class _Setting(NamedTuple):
+    """A variable, or a key of a configuration file with its whole path and its line."""
+
+    name: str
+    value: str
+    line: _Line | None = None
+
+
+@of_nodes("node_last_words", "node_last_words_about", why=NO_RESTARTS)
+def _of_node(ctx: Context, node: str) -> Found:
+    words, about = _explain(ctx, node, f"config/{ctx.bundle.metrics_key(node)}.toml")
+    return {"node_last_words": words, "node_last_words_about": about}
+
+
+@of_run("sim_last_words", "sim_last_words_about", why=NO_RESTARTS)
+def _of_simulator(ctx: Context) -> Found:
+    words, about = _explain(ctx, SIM, "config/dev-sim.yaml")
+    return {"sim_last_words": words, "sim_last_words_about": about}
+
+
+def _explain(ctx: Context, name: str, config: str) -> tuple[Seen, Seen]:
+    """Return the last words of a process and what they are about; "none" if it does not loop."""
+    began = ctx.document("window.json", "/start")[1]
+    if began or ctx.value("sim_ever_running"):
+        return (Seen("none", began or ctx.cites("sim_ever_running")),) * 2
+    samples = ctx.usage[name].samples if name in ctx.usage else []
+    most = max(samples, key=lambda sample: sample.restart_count or 0, default=None)
+    if most is None or most.restart_count is None:
+        return Seen(None), Seen(None)
+    restarts = ctx.cite_usage(name, [most], "restart_count")
+    if most.restart_count < LOOP:
+        return (Seen("none", restarts),) * 2
+    log = f"logs/compose/{name}.log"
+    line, status = _last_words(ctx, name, log)
+    said = [ctx.bundle.cite(log, line=line.number, excerpt=line.text)] if line else []
+    text = _GO_TIME.sub("", clean(line.text, 2000)) if line else ""
+    if WAITED in text:
+        return (Seen("none", said),) * 2
+    about, cites = _about(ctx, name, config, text)
+    words = _quoted(text, status) if ctx.bundle.exists(log) else "its output was not collected"
+    return Seen(words, said + restarts), Seen(about, cites or said or restarts)
+
+
+def _last_words(ctx: Context, name: str, log: str) -> tuple[_Line | None, int | None]:
+    """Return the panic or else the last line of the last life that ended, and its exit status.
+
+    The log may end in the middle of the next life. Our supervisor marks each end in the log; for
+    a container, the engine's events have the times.
+    """
+    events = usage.events(ctx.bundle, ctx.nodes).get(name, [])
+    deaths = [row for row in reversed(events) if row.data.get("action") == "die"]
+    ended: tuple[_Line | None, int | None] | None = None
+    words: _Line | None = None
+    for number, raw in ctx.bundle.lines(log):
+        text = raw.decode("utf-8", "replace")
+        if stamp := _ENGINE_TIME.match(text):
+            text, written = text[stamp.end() :], parse_time(stamp[1]) or 0.0
+            # The times of events are cut to milliseconds.
+            while deaths and (deaths[-1].time or 0.0) + 0.001 < written:
+                ended, words = (words, _exit_code(deaths.pop().data)), None
+        if mark := _ENDED.match(text):
+            ended, words = (words, int(mark[1])), None
+        elif text.strip() and not (words and words.text.startswith(_CRASH)):
+            words = _Line(number, text.strip())
+    return ended or (words, _exit_code(deaths[0].data) if deaths else None)
+
+
+def _exit_code(event: dict[str, object]) -> int | None:
+    attributes = event.get("attributes")
+    code = str(attributes.get("exitCode")) if isinstance(attributes, dict) else ""
+    return int(code) if re.fullmatch("[0-9]{1,3}", code) else None
+
+
+def _quoted(text: str, status: int | None) -> str:
+    """Return last words in quotes; say so if a signal ended the process, and not what it said."""
+    if len(text) > QUOTED:
+        text = f"{text[: QUOTED // 3]}…{text[-2 * QUOTED // 3 :]}"
+    # Python reports a signal as a negative status, the container engine adds 128.
+    signal = -status if status and status < 0 else max(0, (status or 0) - 128)
+    if signal:
+        return f"killed by signal {signal}" + (f' after "{text}"' if text else "")
+    if text:
+        return f'"{text}"'
+    return "no output" + ("" if status is None else f", exit status {status}")
+
+
+def _about(ctx: Context, name: str, config: str, words: str) -> tuple[str, list[Citation]]:
+    """Return the setting that last words are about, and where it is set.
+
+    The result has only names of a checked form, since it becomes part of the next step.
+    """
+    source = ctx.document("fingerprint.json", f"/derived/config_sources/{name}")[0]
+    source = source if _FILE.fullmatch(str(source or "")) else f"the bundle's {config}"
+    inputs = (ctx.bundle.read_json("fingerprint.json") or {}).get("inputs")
+    env = inputs.get(NODE_ENV) if isinstance(inputs, dict) and name != SIM else None
+    variables = [
+        _Setting(variable, str(value))
+        for variable, value in (env.items() if isinstance(env, dict) else ())
+        if re.fullmatch("[A-Z0-9_]{1,80}", variable)
+    ]
+    # Variables come first, as they override the file.
+    setting = _named(words, [*variables, *_settings(ctx, config)])
+    if setting is None:
+        return f"no setting that we know in {source}" + (f" or {NODE_ENV}" if variables else ""), []
+    if setting.line is None:
+        cites = ctx.document("fingerprint.json", f"/inputs/{NODE_ENV}/{setting.name}")[1]
+        return f"{setting.name} in {NODE_ENV}", cites
+    cite = ctx.bundle.cite(config, line=setting.line.number, excerpt=setting.line.text)
+    return f"{setting.name} in {source}", [cite]
+
+
+def _named(words: str, settings: list[_Setting]) -> _Setting | None:
+    """Return the setting whose name, line, port or path is in an error message."""
+    by_name: dict[str, _Setting] = {}
+    for setting in (s for s in reversed(settings) if s.value or "." in s.name):
+        # The server names a key of its file by the variable that overrides it.
+        variable = "WK_" + setting.name.upper().replace(".", "_")
+        by_name[setting.name] = by_name[variable] = setting
+    found = [by_name[name] for name in re.findall(r"\w+(?:\.\w+)*", words) if name in by_name]
+    if line := re.search(r"\bline (\d{1,5}):", words):
+        found += [s for s in settings if s.line and s.line.number == int(line[1])]
+    if port := _LISTENING.search(words):
+        listeners = [s for s in settings if "listen" in s.name.lower()]
+        found += [s for s in listeners if re.search(rf":{port[1]}\b", s.value)]
+    paths = [s for s in settings if s.value[1:] and s.value[0] == "/" and s.value in words]
+    found += sorted(paths, key=lambda s: -len(s.value))
+    return next(iter(found), None)
+
+
+def _settings(ctx: Context, config: str) -> Iterator[_Setting]:
+    """Yield the keys of a TOML or YAML file. Their parsers don't tell the line of a key."""
+    table: list[str] = []
+    parents: dict[int, str] = {}
+    for number, raw in ctx.bundle.lines(config):
+        if number > SETTINGS_CAP:
+            return
+        text = raw.decode("utf-8", "replace")
+        if header := _TABLE.match(text):
+            table = [header[1]]
+        elif key := _KEY.match(text):
+            depth = len(key[1]) if config.endswith(".yaml") else 0
+            parents = {d: parent for d, parent in parents.items() if d < depth} | {depth: key[2]}
+            name = ".".join([*table, *parents.values()])[:80]
+            yield _Setting(name, key[3].strip().strip("\"'"), _Line(number, text.strip()))
