@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import http.client
 import os
+import threading
 import time
 from contextlib import closing
 from urllib.parse import urlsplit
@@ -43,14 +44,21 @@ def main() -> None:
     module = AnsibleModule(argument_spec=spec, supports_check_mode=True)
     start, nodes = time.monotonic(), {n["name"]: n["api_url"] for n in module.params["nodes"]}
     waiting: dict[str, str | None] = dict.fromkeys(nodes, "not asked")
-    gave_up = False
-    while waiting and not module.check_mode:
-        answers = {name: ask(nodes[name]) for name in waiting}
-        waiting = {name: why for name, why in answers.items() if why is not None}
-        gave_up = os.path.exists(module.params["unless"])
-        if not waiting or gave_up or time.monotonic() - start > module.params["timeout"]:
-            break
-        time.sleep(PAUSE)
+
+    def wait() -> None:
+        nonlocal waiting
+        while waiting and not module.check_mode:
+            answers = {name: ask(nodes[name]) for name in waiting}
+            waiting = {name: why for name, why in answers.items() if why is not None}
+            if not waiting or time.monotonic() - start > module.params["timeout"]:
+                break
+            time.sleep(PAUSE)
+
+    # In a thread: another program that holds a node's port may never answer.
+    asking = threading.Thread(target=wait, daemon=True)
+    asking.start()
+    while not (gave_up := os.path.exists(module.params["unless"])) and asking.is_alive():
+        asking.join(PAUSE)
     seconds = round(time.monotonic() - start, 2)
     module.exit_json(changed=False, waiting=waiting, gave_up=gave_up, seconds=seconds)
 

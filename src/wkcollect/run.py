@@ -84,6 +84,8 @@ class Run:
         """GET a path of a node's API. Raises Unanswered, for a paused node immediately."""
         if self.states.get(node["name"]) == "paused":
             raise Unanswered("not asked: the node is paused")
+        if self.start.failure and self.silent(node):
+            raise Unanswered("not asked: the node did not start")
         return get_body(node["api_url"], path, timeout, limits.FILE_BYTES)
 
     def follow(self, earlier: Run) -> None:

@@ -103,3 +103,26 @@ def test_a_full_disk_ends_the_run_and_purge_removes_what_was_copied(
         ".wktriage-data-root",
         "precious",
     ]
+
+
+def test_a_node_that_keeps_exiting_ends_the_run_on_all_hosts(bench: Bench, tmp_path: Path) -> None:
+    refuses = "echo 'unknown config key: delivery.recipient_worker_concurrency' >&2; exit 1"
+    program = tmp_path / "program"
+    program.write_text(f"#!/bin/sh\ncase $PWD in */wk-node3) {refuses};; esac\nexec sleep 600\n")
+    program.chmod(0o755)
+    binaries = [f"-e{name}_binary={program}" for name in ("wukongim", "wkbench")]
+    places = {
+        "data_root": "/tmp/data",
+        "host_dir": "/tmp/files",
+        "runs_dir": str(tmp_path / "runs"),
+    }
+    inventory = bench.inventory(wk_benchmark_host=True, **places)
+    # Longer than the test may take: no host may sit this out.
+    code, said = bench.say("triage", inventory, *binaries, "-eworkload_ready_seconds=3600")
+    assert code == 5, said
+    (bundle,) = (file.parent for file in tmp_path.glob("runs/2*/verdict.json"))
+    verdict = json.loads((bundle / "verdict.json").read_text())
+    assert verdict["nodes"] == ["wk-node3"]
+    assert "roles/stack/templates/processes/node.toml.j2" in verdict["headline"]
+    assert "keeps exiting" in json.loads((bundle / "window.json").read_text())["reason"]
+    assert json.loads((bundle / "manifest.json").read_text())["complete"]

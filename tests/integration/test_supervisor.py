@@ -101,6 +101,9 @@ def test_one_that_ends_by_itself_is_started_again(top: Path) -> None:
     os.kill(first, signal.SIGKILL)
     until(lambda: process.pid() not in (None, first))
     assert f"pid {first} ended with status -9" in do("logs", process).stdout
+    # A stop is no restart.
+    do("stop", process)
+    assert Path(process.path("restarts")).stat().st_size == 1
 
 
 def test_one_that_dies_at_once_was_started_and_one_that_cannot_run_was_not(top: Path) -> None:

@@ -140,7 +140,7 @@ signals:
     title: last words of a simulator that keeps exiting
     unit: "string"
     scope: cluster
-    meaning: What it printed last, if it restarted twice or more and the load never ran; else "none"
+    meaning: What it printed last, if it restarted twice in 25 s and the load never ran; else "none"
     source: logs/compose/wk-sim.log, resources.jsonl, events.jsonl
   - name: sim_last_words_about
     title: setting that the simulator's last words are about
@@ -191,7 +191,7 @@ signals:
     unit: "string"
     scope: node
     meaning: >-
-      Its panic or last line, if it restarted twice or more and the load never ran; else "none".
+      Its panic or last line, if it restarted twice in 25 s and the load never ran; else "none".
       Waiting in vain for a writable cluster does not count
     source: logs/compose/, resources.jsonl, events.jsonl
   - name: node_last_words_about

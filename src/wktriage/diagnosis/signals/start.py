@@ -8,6 +8,7 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from wkcollect.start import RECENT
 from wktriage.bundle.readers import usage
 from wktriage.bundle.readers.usage import SIM
 from wktriage.core.model import Citation
@@ -16,11 +17,11 @@ from wktriage.diagnosis.signals.context import Context, Found, Seen, of_nodes, o
 from wktriage.diagnosis.text import clean
 
 NODE_ENV = "node_env"
-LOOP = 2
-"""Least restarts of a process that keeps exiting."""
 
 WAITED = "cluster write readiness"
 """In the last words of a node that gave up waiting for its peers: it is not at fault itself."""
+
+IN_USE = "address already in use"
 
 QUOTED = 160
 """Characters that are quoted. The middle is left out, since a Go error ends with its cause."""
@@ -35,7 +36,7 @@ _GO_TIME = re.compile(r"^\d{4}/\d\d/\d\d [\d:.]+ ")
 _CRASH = ("panic: ", "fatal error: ")
 _TABLE = re.compile(r"\s*\[\[?([\w.-]{1,80})\]", re.ASCII)
 _KEY = re.compile(r"( *)([\w.-]{1,80}) *[=:](?: +|$|(?=\S))(.*)", re.ASCII)
-_LISTENING = re.compile(r":(\d{2,5})\b.*(?:bind|address already in use)")
+_LISTENING = re.compile(r":(\d{2,5})\b.*bind: ")
 _FILE = re.compile(r"[\w./-]{1,120}", re.ASCII)
 
 
@@ -70,11 +71,11 @@ def _explain(ctx: Context, name: str, config: str) -> tuple[Seen, Seen]:
     if began or ctx.value("sim_ever_running"):
         return (Seen("none", began or ctx.cites("sim_ever_running")),) * 2
     samples = ctx.usage[name].samples if name in ctx.usage else []
-    most = max(samples, key=lambda sample: sample.restart_count or 0, default=None)
-    if most is None or most.restart_count is None:
+    counted = [sample for sample in samples if sample.restart_count is not None]
+    if not counted:
         return Seen(None), Seen(None)
-    restarts = ctx.cite_usage(name, [most], "restart_count")
-    if most.restart_count < LOOP:
+    restarts = ctx.cite_usage(name, counted[-1:], "restart_count")
+    if not _loops(samples):
         return (Seen("none", restarts),) * 2
     log = f"logs/compose/{name}.log"
     line, status = _last_words(ctx, name, log)
@@ -85,6 +86,17 @@ def _explain(ctx: Context, name: str, config: str) -> tuple[Seen, Seen]:
     about, cites = _about(ctx, name, config, text)
     words = _quoted(text, status) if ctx.bundle.exists(log) else "its output was not collected"
     return Seen(words, said + restarts), Seen(about, cites or said or restarts)
+
+
+def _loops(samples: list[usage.UsageSample]) -> bool:
+    """Return whether a process restarted twice in a short time. Earlier restarts don't count."""
+    count, last = samples[0].restart_count or 0, None
+    for sample in samples:
+        if (more := (sample.restart_count or 0) - count) > 0:
+            if more > 1 or (last is not None and sample.time - last < RECENT):
+                return True
+            count, last = count + more, sample.time
+    return False
 
 
 def _last_words(ctx: Context, name: str, log: str) -> tuple[_Line | None, int | None]:
@@ -152,7 +164,8 @@ def _about(ctx: Context, name: str, config: str, words: str) -> tuple[str, list[
         cites = ctx.document("fingerprint.json", f"/inputs/{NODE_ENV}/{setting.name}")[1]
         return f"{setting.name} in {NODE_ENV}", cites
     cite = ctx.bundle.cite(config, line=setting.line.number, excerpt=setting.line.text)
-    return f"{setting.name} in {source}", [cite]
+    remedy = " (stop what holds that port, or set port_offset)" if IN_USE in words else ""
+    return f"{setting.name} in {source}{remedy}", [cite]
 
 
 def _named(words: str, settings: list[_Setting]) -> _Setting | None:
