@@ -105,7 +105,8 @@ class Diagnosis:
         if self.cause is None or self.kind not in ("run", "event") or self.cause.everywhere:
             return ()
         # The peers of a node that does not start give up waiting for it, and exit.
-        if self.cause.element in ("never_ran", "node_keeps_exiting") and self.cause.nodes:
+        holding = (leaf.signal for leaf in self.cause.evaluation.leaves if leaf.result is Tri.YES)
+        if self.cause.nodes and (self.cause.element == "never_ran" or "node_last_words" in holding):
             return ()
         named, failures = set(self.cause.nodes), []
         for state in self.others:
