@@ -30,7 +30,9 @@ class Start:
 
     def follow(self, name: str, restarts: int | None, now: float) -> None:
         """Take the next sample of how often a process was restarted; ``now`` is monotonic."""
-        if restarts is None or restarts <= self._restarts.get(name, 0):
+        # Sampling may begin after the start. When earlier exits were is unknown.
+        before = self._restarts.setdefault(name, restarts or 0)
+        if restarts is None or restarts <= before:
             return
         self._restarts[name] = restarts
         exits = self._exits[name] = [t for t in self._exits.get(name, ()) if now - t < RECENT]

@@ -9,11 +9,12 @@ import pytest
 from wkcollect.start import FAILED_START, Start
 
 EXITS = {
-    "at once, every second": ([0, 1, 2, 3], True),
+    "at once, every second": ([1, 2, 3, 4], True),
     "with the container engine's growing pauses": ([0.2, 0.5, 1, 2, 3.8], True),
     "each time after the cluster has formed": ([6, 12], True),
     "once": ([2], False),
-    "until a port is free again": ([0, 1, 2], False),
+    "until a port is free again": ([1, 2, 3], False),
+    "once before the first sample, and after its next wait": ([-15, 19], False),
     "each time it has waited for slow peers": ([30, 61, 92], False),
 }
 
@@ -32,5 +33,6 @@ def test_a_process_exits(case: str, tmp_path: Path) -> None:
 def test_the_exits_of_several_nodes_do_not_add_up(tmp_path: Path) -> None:
     start = Start(str(tmp_path))
     for number in (1, 2, 3):
+        start.follow(f"wk-node{number}", 0, 0.0)
         start.follow(f"wk-node{number}", 1, 4.0 * number)
     assert not start.failed()
