@@ -1,4 +1,4 @@
-"""Measures how CPU time and memory of a diagnosis grow with nodes, rows, series and files.
+"""Measures how CPU time and memory of a diagnosis grow with nodes, rows, series, files and logs.
 
     python -m tools.cost [--only nodes]
 
@@ -13,6 +13,7 @@ import argparse
 import json
 import os
 import resource
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -23,6 +24,7 @@ from tests.support import hostileplants
 
 PEAK_UNIT = 1 if sys.platform == "darwin" else 1024
 BAR = 30
+LOG = "logs/compose/wk-node1.log"
 NODE_METRICS = "# TYPE go_goroutines gauge\ngo_goroutines 5\n"
 
 
@@ -72,11 +74,40 @@ def files(root: Path, size: int) -> None:
         (directory / f"{n}.log").write_bytes(b"")
 
 
+def log(root: Path, size: int) -> None:
+    """Give a node a log of this many megabytes, with a warning in every 50 lines."""
+    entry = (
+        "2026-01-01 00:00:{second:02}.{n:03}\t{level}\t[delivery]\tapp/online.go:59\tpush ended\t"
+        '{{"event": "internal.app.delivery.push", "channelID": "g{n}", "ownerNodeID": 2{more}}}\n'
+    )
+    failed = {"level": "WARN", "more": ', "error": "push: context deadline exceeded"'}
+    lines = (
+        entry.format(
+            second=n % 60, n=n % 1000, **{"level": "INFO", "more": ""} if n % 50 else failed
+        )
+        for n in range(10_000)
+    )
+    block = "".join(lines).encode()
+    (root / LOG).parent.mkdir(exist_ok=True)
+    with (root / LOG).open("wb") as file:
+        file.writelines([block] * round(size * 1e6 / len(block)))
+
+
+def pasted(root: Path, size: int) -> None:
+    """Replace the bundle by such a log alone."""
+    log(root, size)
+    alone = (root / LOG).rename(root.with_name("alone"))
+    shutil.rmtree(root)
+    alone.rename(root)
+
+
 KINDS: dict[str, tuple[Callable[[Path, int], None], int]] = {
     "nodes": (nodes, 50),
     "rows": (rows, 12_500),
     "series": (series, 6_250),
     "files": (files, 6_250),
+    "log": (log, 125),
+    "pasted": (pasted, 125),
 }
 DOUBLINGS = 4
 

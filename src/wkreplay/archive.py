@@ -47,7 +47,7 @@ _BLOCK = 1 << 20
 _REFUSALS = 1000
 
 # All exceptions that Python's archive readers raise for damaged archives.
-_DAMAGE = (
+DAMAGE = (
     tarfile.TarError,
     EOFError,
     zlib.error,
@@ -97,7 +97,7 @@ def unpack(
             path.parent.mkdir(parents=True, exist_ok=True)
             with path.open("wb") as out:
                 shutil.copyfileobj(cast("IO[bytes]", tar.extractfile(member)), out, _BLOCK)
-    except _DAMAGE as exc:
+    except DAMAGE as exc:
         reason = str(exc)[:200] or type(exc).__name__
         if not any(target.rglob("*")):
             raise ReplayError(f"{archive} cannot be unpacked: {reason}") from exc

@@ -25,6 +25,7 @@ from wktriage.diagnosis.signals.metrics import DELIVERED, FAMILIES
 from wktriage.diagnosis.text import LIKELY
 from wktriage.diagnosis.verdict import verdict_of
 from wktriage.plugin_support.exit_codes import exit_code
+from wktriage.profiles import pprof
 
 FOLDERS = (PROJECT / "incidents", PROJECT / "incidents" / "shared")
 CASES = {case.name: case for folder in FOLDERS for case in score.cases(folder)}
@@ -72,6 +73,16 @@ def forked(bundle: Path) -> None:
         file.write_bytes(gzip.compress(profile, 0))
 
 
+def embedded(bundle: Path) -> None:
+    """Make a fork of the server look like a dependency of some other program."""
+    forked(bundle)
+    for file in bundle.glob("pprof/**/*.pb.gz"):
+        profile = pprof.parse(gzip.decompress(file.read_bytes()))
+        for name in {function.filename for function in profile.function}:
+            profile.string_table[name] = b"fork@v1.0.0/" + profile.string_table[name]
+        file.write_bytes(gzip.compress(profile.SerializeToString(), 0))
+
+
 def damaged(name: str, damage: Damage, tmp_path: Path) -> Path:
     bundle = copied(name, tmp_path / "bundle")
     damage(bundle)
@@ -90,8 +101,8 @@ def due(verdict: Verdict) -> set[str | None]:
         ("rpc-buffer-leak", dropped("pprof/node1-heap-before.pb.gz"), "heap_leaks"),
         ("heapleak", dropped("pprof/*"), "heap_leaks"),
         ("slowdelivery", renamed("wukongim_delivery"), "deliveries"),
-        ("rpc-buffer-leak", forked, "heap_leaks"),
-        ("ticker-leak", forked, "goroutine_leaks"),
+        ("rpc-buffer-leak", embedded, "heap_leaks"),
+        ("ticker-leak", embedded, "goroutine_leaks"),
         ("baseline", dropped("window.json"), "run"),
         ("baseline", dropped("metrics/node2-before.prom"), "sends"),
         ("healthy", dropped("metrics/series/node2/*"), "connections"),
@@ -104,6 +115,13 @@ def test_a_check_that_was_due_and_not_made_is_inconclusive(
     verdict = verdict_of(damaged(name, damage, tmp_path))
     assert exit_code(verdict) == 4
     assert check in due(verdict)
+
+
+@pytest.mark.parametrize("name", ["rpc-buffer-leak", "ticker-leak", "healthy"])
+def test_a_fork_gets_the_verdict_of_the_original(name: str, tmp_path: Path) -> None:
+    fork, original = verdict_of(damaged(name, forked, tmp_path)), verdict_of(recorded(name))
+    assert (exit_code(fork), fork["headline"]) == (exit_code(original), original["headline"])
+    assert fork["code_locations"][0]["file"] == original["code_locations"][0]["file"]
 
 
 def test_a_bundle_of_ours_without_its_record_is_not_taken_for_another_tools(tmp_path: Path) -> None:

@@ -68,7 +68,8 @@ def write(path: Path, stacks: Mapping[str, int], second: int, *kinds: str) -> No
         for word in stack.split():
             name, _, line = word.partition(":")
             number, function = len(message.function) + 1, CALLS.get(word, f"{MODULE}pkg/p.{name}")
-            message.function.add(id=number, name=text(function), filename=text(f"pkg/p/{name}.go"))
+            file = f"{'store@v1.0.0' if word in CALLS else 'pkg/p'}/{name}.go"
+            message.function.add(id=number, name=text(function), filename=text(file))
             message.location.add(id=number).line.add(function_id=number, line=int(line or 1))
             sample.location_id.append(number)
     path.parent.mkdir(parents=True, exist_ok=True)

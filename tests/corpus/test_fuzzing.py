@@ -12,6 +12,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import (
     health,
     host_cpu,
+    log_entries,
     logs,
     prom,
     status,
@@ -19,7 +20,7 @@ from wktriage.bundle.readers import (
 )
 from wktriage.core import yaml_files
 from wktriage.diagnosis.signals.metrics import FAMILIES
-from wktriage.profiles import dumps, pprof
+from wktriage.profiles import dumps, pprof, top
 
 FRESH = [HealthCheck.function_scoped_fixture]
 BYTES = st.binary(max_size=300) | st.lists(
@@ -41,7 +42,7 @@ BYTES = st.binary(max_size=300) | st.lists(
 YAML = ("&a ", "*a", "<<: ", "[", "]", "{", "}", ": ", "- ", "\n", "a", "1", "!!set ", "!!int ")
 
 
-@settings(max_examples=10, derandomize=True, suppress_health_check=FRESH)
+@settings(max_examples=16, derandomize=True, suppress_health_check=FRESH)
 @given(st.integers(0, 10**9))
 def test_no_damage_makes_a_command_raise(tmp_path: Path, number: int) -> None:
     assert fuzzing.trial(number, tmp_path / str(number)) == []
@@ -79,6 +80,8 @@ def test_no_bytes_make_a_reader_raise(tmp_path: Path, data: bytes) -> None:
     logs.starts(opened, "wk-node1")
     pprof.decode(data, [pprof.CPU])
     dumps.parse(enumerate(data.splitlines()))
+    top.parse(enumerate(data.splitlines()))
+    log_entries.parse(data)
     prom.parse(b"# TYPE go_goroutines gauge\n" + data, FAMILIES)
 
 

@@ -18,7 +18,7 @@ def test_every_goroutine_of_a_dump_is_counted_even_if_it_is_cut() -> None:
     data = (recorded("mutex") / "pprof/node1-goroutine.txt").read_bytes()
     for part in (data, data[: len(data) // 3], data[len(data) // 3 :]):
         entries = (b"\n" + part).count(b"\ngoroutine ")
-        assert entries - dumps.parse(enumerate(part.splitlines())).total in (0, 1)
+        assert entries - dumps.parse(enumerate(part.splitlines())).dumps[0].total in (0, 1)
 
 
 @pytest.mark.parametrize(

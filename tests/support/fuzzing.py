@@ -1,4 +1,4 @@
-"""Random damage of bundles, and what judging one must never do: raise anything but its own errors.
+"""Random damage of bundles and of pasted files: judging them must raise only its own errors.
 
 A trial is fully given by its number: the same number is the same damage on any machine.
 """
@@ -9,11 +9,13 @@ import contextlib
 import json
 import random
 import shutil
+import tarfile
 from pathlib import Path
 from typing import Any
 
 import click
 from click.testing import CliRunner
+from tests.support import wrappings
 
 from wktriage.bundle import manifest
 from wktriage.cli import main
@@ -56,6 +58,11 @@ TOKENS = (
     b"\x1b[2J",
     "\u202e".encode(),
     b"\x80" * 20,
+    b"\ngoroutine 1 [running]:\n",
+    b"\npanic: ",
+    b"\nWARNING: DATA RACE\n",
+    b"\n\t/a.go:1 (0x1)\n",
+    b"\\ud800",
 )
 
 VALUES: tuple[Any, ...] = (
@@ -151,6 +158,21 @@ def damage(root: Path, source: random.Random) -> None:
         path.write_bytes((damaged_text if structured else damaged_bytes)(data, source))
 
 
+def pasted(root: Path, source: random.Random) -> None:
+    """Write one to three files in random wrappings, damaged before or after they are packed."""
+    root.mkdir(parents=True)
+    with tarfile.open(FIXTURES / "pasted.tar.xz") as labelled:
+        files = [file.read() for member in labelled if (file := labelled.extractfile(member))]
+    files += [wrappings.real(name).encode()[:20_000] for name in wrappings.REAL]
+    for n in range(source.randint(1, 3)):
+        text = source.choice(files).decode(errors="replace")
+        for form in source.sample(list(wrappings.FORMS.values()), source.randint(0, 2)):
+            text = form(text)
+        data = damaged_bytes(text.encode(source.choice(wrappings.ENCODINGS[:3])), source)
+        data = source.choice(list(wrappings.PACKINGS.values()))(data)
+        (root / str(n)).write_bytes(damaged_bytes(data, source) if source.random() < 0.3 else data)
+
+
 def run(words: list[str]) -> str | None:
     """Run ``wktriage``; return None when it ended as it may, else what it raised."""
     error = CliRunner().invoke(main.group, words, standalone_mode=False).exception
@@ -160,22 +182,27 @@ def run(words: list[str]) -> str | None:
 
 
 def trial(number: int, where: Path) -> list[str]:
-    """Damage a bundle, give it to the commands, and return what they raised: nothing, if well.
+    """Damage evidence, give it to the commands, and return what they raised: nothing, if well.
 
-    ``where`` is a new directory; it is removed.
+    Odd numbers damage pasted files, even ones a bundle. The new directory ``where`` is removed.
     """
     source = random.Random(number)
     root = where / "bundle"
-    shutil.copytree(FIXTURES / source.choice(SOURCES), root)
     try:
-        damage(root, source)
-        if source.random() < 0.7:
-            # Otherwise nearly all of it would be left out as tampered with.
-            with contextlib.suppress(TriageError, KeyError, TypeError):
-                manifest.reseal(root)
+        if number % 2:
+            pasted(root, source)
+            given = sorted(map(str, root.iterdir()))
+        else:
+            shutil.copytree(FIXTURES / source.choice(SOURCES), root)
+            damage(root, source)
+            given = [str(root)]
+            if source.random() < 0.7:
+                # Otherwise nearly all of it would be left out as tampered with.
+                with contextlib.suppress(TriageError, KeyError, TypeError):
+                    manifest.reseal(root)
         raised = [
-            run(["classify", str(root), "--out", str(where / "out")]),
-            run([*source.choice(COMMANDS).split(), str(root)]),
+            run(["classify", *given, "--out", str(where / "out")]),
+            run([*source.choice(COMMANDS).split(), given[0]]),
         ]
     finally:
         shutil.rmtree(where, ignore_errors=True)

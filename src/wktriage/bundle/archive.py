@@ -1,19 +1,31 @@
-"""Unpacks archives of bundles."""
+"""Opens what a user gives as evidence: a bundle, an archive, loose files or a pipe."""
 
 from __future__ import annotations
 
 import hashlib
+import io
+import shutil
+import stat
+import sys
 import tarfile
 import tempfile
-from collections.abc import Iterator
-from contextlib import contextmanager
-from pathlib import Path
+import zipfile
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, nullcontext, suppress
+from dataclasses import replace
+from pathlib import Path, PurePosixPath
 
 from wkreplay import archive as archives
 from wkreplay.errors import ReplayError
-from wktriage.bundle import single_file
+from wktriage.bundle import layout, pasted
+from wktriage.bundle.bundle import has_loose_files
 from wktriage.core import private_files
 from wktriage.core.errors import UsageError
+
+STDIN = Path("-")
+_BLOCK, _INDEX_CAP = 1 << 20, 8 << 20
+_ZIP_RATIO = 500
+"""Largest compression ratio of a large zip. A flood of one error has 300, a file of zeros 1000."""
 
 
 def unpack_bundle(archive: Path, target: Path) -> Path:
@@ -28,18 +40,19 @@ def unpack_bundle(archive: Path, target: Path) -> Path:
         raise UsageError(str(exc)) from exc
 
 
-def _is_archive(file: Path) -> bool:
+def _is_tar(file: Path) -> bool:
     if {".tar", ".tgz"} & set(file.suffixes):
         return True
     try:
-        return tarfile.is_tarfile(file)
+        # To Python, a log that starts with zeros is an empty archive.
+        return private_files.read(file, 1, follow=True) != b"\0" and tarfile.is_tarfile(file)
     except (OSError, EOFError):
         return False
 
 
 @contextmanager
 def opened(bundle: Path) -> Iterator[Path]:
-    """Yield a bundle's directory; an archive or a single file becomes a temporary one.
+    """Yield a bundle's directory; an archive or another file becomes a temporary one.
 
     Raises UsageError when the archive is damaged or unsafe.
     """
@@ -47,7 +60,22 @@ def opened(bundle: Path) -> Iterator[Path]:
         yield bundle
         return
     with tempfile.TemporaryDirectory(prefix="wktriage-") as temporary:
-        yield _to_bundle(bundle, Path(temporary) / "bundle")
+        yield _to_bundle([bundle], Path(temporary))
+
+
+@contextmanager
+def gathered(paths: Sequence[Path]) -> Iterator[Path]:
+    """Like :func:`opened`, but also for several files, folders of them, pipes and ``STDIN``."""
+    if (
+        len(paths) == 1
+        and paths[0] != STDIN
+        and paths[0].is_dir()
+        and not has_loose_files(paths[0])
+    ):
+        yield paths[0]
+        return
+    with tempfile.TemporaryDirectory(prefix="wktriage-") as temporary:
+        yield _to_bundle(paths, Path(temporary))
 
 
 def unpack_cached(archive: Path, cache: Path) -> Path:
@@ -61,7 +89,7 @@ def unpack_cached(archive: Path, cache: Path) -> Path:
     if not target.is_dir():
         private_files.directory(cache)
         with tempfile.TemporaryDirectory(dir=cache) as temporary:
-            whole = _to_bundle(archive, Path(temporary) / "bundle")
+            whole = _to_bundle([archive], Path(temporary))
             try:
                 whole.rename(target)
             except OSError:
@@ -71,6 +99,100 @@ def unpack_cached(archive: Path, cache: Path) -> Path:
     return target
 
 
-def _to_bundle(file: Path, target: Path) -> Path:
-    convert = unpack_bundle if _is_archive(file) else single_file.to_bundle
-    return convert(file, target)
+def _to_bundle(paths: Sequence[Path], work: Path) -> Path:
+    """Return a bundle below the empty directory ``work``."""
+    loose, room = [], archives.BUNDLE_LIMITS.total_bytes
+    for position, given in enumerate(paths):
+        path, folder = given, work / str(position)
+        if path == STDIN or not (path.is_file() or path.is_dir()):
+            path = _saved(path, private_files.directory(folder) / "stdin")
+        if path.is_file() and (_is_zip(path) or _is_tar(path)):
+            path = _unpacked(path, private_files.directory(folder / "unpacked"), room)
+            room -= sum(size for _, size in layout.walk(path))
+        if path.is_dir() and not has_loose_files(path):
+            if len(paths) > 1:
+                raise UsageError(f"{given} is a whole run, not loose files: give it alone")
+            return path
+        loose.append(path)
+    return pasted.to_bundle(loose, work / "bundle")
+
+
+def _saved(pipe: Path, target: Path) -> Path:
+    """Save what comes through a pipe. One that never ends is cut off."""
+    if pipe == STDIN and sys.stdin.isatty():
+        raise UsageError("- reads a pipe, such as: docker logs NAME 2>&1 | wktriage classify -")
+    try:
+        with (
+            nullcontext(sys.stdin.buffer) if pipe == STDIN else pipe.open("rb") as source,
+            target.open("xb") as out,
+        ):
+            while out.tell() <= pasted.SIZE_CAP and (block := source.read(_BLOCK)):
+                out.write(block)
+    except OSError as error:
+        raise UsageError(f"{pipe} cannot be read: {error}") from error
+    return target
+
+
+def _unpacked(archive: Path, target: Path, room: int) -> Path:
+    """Unpack at most ``room`` bytes; return the top directory if there is just one."""
+    limits = replace(archives.BUNDLE_LIMITS, total_bytes=room)
+    try:
+        refused = (_unzip if _is_zip(archive) else archives.unpack)(archive, target, limits)
+    except ReplayError as exc:
+        raise UsageError(str(exc)) from exc
+    if refused:
+        raise UsageError(f"{archive.name}: {refused[0]}")
+    tops = [top for top in target.iterdir() if top.name != "__MACOSX"]
+    alone = len(tops) == 1 and tops[0].is_dir() and tops[0].name != "logs"
+    return tops[0] if alone else target
+
+
+def _is_zip(file: Path) -> bool:
+    with suppress(OSError):
+        return private_files.read(file, 4, follow=True) == b"PK\x03\x04"
+    return False
+
+
+class _SmallReads(io.FileIO):
+    """Python reads a zip's whole index at once, and then needs ten times its size."""
+
+    def read(self, size: int | None = -1) -> bytes:
+        if size is not None and size > _INDEX_CAP:
+            raise zipfile.BadZipFile("it has too many files")
+        return super().read(size)
+
+
+def _unzip(archive: Path, target: Path, limits: archives.Limits) -> list[str]:
+    """Unpack a zip within the limits of a tar archive, or return why it is refused."""
+    most = min(limits.total_bytes, max(archives.SMALL, _ZIP_RATIO * archive.stat().st_size))
+    try:
+        with _SmallReads(archive) as raw, zipfile.ZipFile(raw) as packed:
+            members = {
+                PurePosixPath(member.filename.replace("\\", "/")): member
+                for member in packed.infolist()
+                if not member.filename.endswith(("/", "\\"))
+            }
+            # No member yields more than the size that it states.
+            size = sum(member.file_size for member in members.values())
+            if sum(len(name.parts) for name in members) > limits.members or size > most:
+                return ["the archive is too large"]
+            for name, member in members.items():
+                if reason := _unsafe(name, member):
+                    return [f"{str(name)[:120]!r}: {reason}"]
+                (target / name).parent.mkdir(parents=True, exist_ok=True)
+                with packed.open(member) as source, (target / name).open("wb") as out:
+                    shutil.copyfileobj(source, out, _BLOCK)
+    except (*archives.DAMAGE, zipfile.BadZipFile, RuntimeError) as error:
+        return [f"it cannot be unpacked: {str(error)[:200]}"]
+    return []
+
+
+def _unsafe(name: PurePosixPath, member: zipfile.ZipInfo) -> str:
+    if name.is_absolute() or ".." in name.parts or len(name.parts) > archives.DEPTH_CAP:
+        return "outside the archive, or too deep in it"
+    if stat.S_ISLNK(member.external_attr >> 16):
+        return "not a regular file"
+    # Python unpacks the other methods without a limit on memory.
+    if member.compress_type not in (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED):
+        return "packed with an unusual method: unpack it yourself"
+    return ""

@@ -38,13 +38,22 @@ def is_bundle(directory: Path) -> bool:
     return any((directory / mark).exists() for mark in _MARKS)
 
 
+def has_loose_files(directory: Path) -> bool:
+    """Return whether a directory is neither a bundle nor a case, and holds no bundles either."""
+    # Any server may have a folder "logs"; that of a bundle has one for each kind.
+    kinds = (f"logs/{kind}" for kind in ("compose", "app", "error", "warn", "pasted"))
+    marks = {*_MARKS, *kinds, "case.json"} - {"logs"}
+    ours = any((directory / mark).exists() for mark in marks)
+    return not ours and not any(directory.glob(f"*/{layout.MANIFEST}"))
+
+
 @dataclass
 class Bundle(EvidenceFiles):
     """One bundle, opened with :meth:`open`; nothing in it is ever written.
 
     ``window`` is (start, end) in epoch seconds, None when unknown. ``inferred`` lists what the
     bundle does not say itself, ``problems`` what is damaged. ``added`` are files that the manifest
-    does not list; they are ignored. ``single_file``: it was made of one dump, profile or log.
+    does not list; they are ignored. ``pasted``: it was made of loose logs, dumps and profiles.
     """
 
     manifest: dict[str, Any] | None = None
@@ -55,7 +64,7 @@ class Bundle(EvidenceFiles):
     workload: dict[str, Any] = field(default_factory=dict)
     window: tuple[float, float] | None = None
     added: tuple[str, ...] = ()
-    single_file: bool = False
+    pasted: bool = False
 
     @classmethod
     def open(cls, path: Path, budget: Budget | None = None) -> Bundle:
@@ -79,6 +88,11 @@ class Bundle(EvidenceFiles):
         bundle = cls(root=root, budget=budget or Budget())
         bundle._load()
         return bundle
+
+    @cached_property
+    def texts(self) -> list[str]:
+        """The pasted texts in their order. Each may have log lines, stacks and pprof's table."""
+        return [file for file in self.files if self.pasted and file.startswith(f"{layout.PASTED}/")]
 
     # -- identity and citations ---------------------------------------------------------------
 
@@ -241,7 +255,7 @@ class Bundle(EvidenceFiles):
         topology = self.topology
         self.driver = self._text(manifest, "driver") or topology.driver or "unknown"
         self.replay_of = self._text(manifest, "replay_of") or topology.replay_of or None
-        self.single_file = topology.single_file
+        self.pasted = topology.pasted and bool(topology.nodes)
         self.nodes = self._find_nodes()
         self._load_workload(manifest)
         self._load_window()

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import itertools
-import re
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -42,6 +41,19 @@ _LINES, _BLOCK = 64, 256 * 1024
 
 CONFIGS_CAP, CONFIG_CAP = 64, 1024 * 1024
 """Limits for the configuration files searched for secrets: number of files, bytes of each."""
+
+
+def _lines_with(block: bytes, size: int, texts: Iterable[bytes]) -> list[int]:
+    """Return where those lines of ``block[:size]`` begin that have one of the texts."""
+    begins = set()
+    for text in texts:
+        found = block.find(text, 0, size)
+        while found >= 0:
+            begin = block.rfind(b"\n", 0, found) + 1
+            if found + len(text) <= begin + LINE_CAP:
+                begins.add(begin)
+            found = block.find(text, block.index(b"\n", found) + 1, size)
+    return sorted(begins)
 
 
 @dataclass
@@ -166,10 +178,13 @@ class EvidenceFiles:
                     line = handle.readline(LINE_CAP)
                 yield number, text
 
-    def grep(self, rel: str, *texts: bytes) -> Iterator[tuple[int, bytes]]:
+    def grep(
+        self, rel: str, *texts: bytes, wants_next: Callable[[], bool] = bool
+    ) -> Iterator[tuple[int, bytes]]:
         """Yield the lines with one of the texts, like :meth:`lines`, but much faster.
 
-        Large logs have few such lines, so whole blocks are searched first.
+        Large logs have few such lines, so whole blocks are searched first. While ``wants_next``
+        returns true, no line is left out.
         """
         if not self.exists(rel):
             return
@@ -179,18 +194,16 @@ class EvidenceFiles:
                 if self.budget.late(rel):
                     return
                 block = rest + (read or b"\n")
-                block, rest = block[: block.rfind(b"\n") + 1], block[block.rfind(b"\n") + 1 :]
-                rest = rest[:LINE_CAP]
-                present = [re.escape(text) for text in texts if text in block]
-                search = re.compile(b"|".join(present)).search
-                start = 0
-                while present and (found := search(block, start)):
-                    begin = block.rfind(b"\n", start, found.start()) + 1 or start
-                    number += block.count(b"\n", start, begin)
-                    start = block.find(b"\n", found.start()) + 1
-                    if found.end() <= begin + LINE_CAP:
-                        yield number, block[begin : min(start, begin + LINE_CAP)].rstrip(b"\r\n")
-                    number += 1
+                size = block.rfind(b"\n") + 1
+                rest, start = block[size : size + LINE_CAP], 0
+                for begin in [*_lines_with(block, size, texts), size]:
+                    while start < size and (wants_next() or start <= begin < size):
+                        if start < begin and not wants_next():
+                            number += block.count(b"\n", start, begin)
+                            start = begin
+                        end = block.index(b"\n", start)
+                        yield number, block[start : min(end, start + LINE_CAP)].rstrip(b"\r")
+                        number, start = number + 1, end + 1
                 number += block.count(b"\n", start)
 
     def shown(self, text: str) -> str:

@@ -26,6 +26,9 @@ DERIVED = frozenset(
 ROWS = tuple(collected.ROWS)
 """The JSON-lines files, each ordered by time."""
 
+PASTED = "logs/pasted"
+"""The folder of the texts in a bundle that was made of loose files."""
+
 CONTROLLER = "controller"
 """The ``host`` of files that the controller adds to a bundle."""
 

@@ -5,17 +5,18 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 from functools import cached_property
+from itertools import islice
 from typing import NamedTuple
 
 from wktriage.bundle.bundle import Bundle
-from wktriage.profiles import dumps, pprof, stacks
+from wktriage.bundle.readers import traces
+from wktriage.profiles import dumps, pprof, stacks, top
 from wktriage.profiles.stacks import Profile
 
 SAMPLES_MAX = 40
 """Most samples of goroutines that are read of a node; of more, they are evenly spaced."""
 
 _SAMPLE = re.compile(r"pprof/series/(node\d+)/(?:before-)?\d+\.pb\.gz\Z")
-_STACK_BYTES, _FRAME_BYTES = 200, 16
 
 
 class Source(NamedTuple):
@@ -28,8 +29,9 @@ class Source(NamedTuple):
 class NodeProfiles:
     """The profiles of one node, read when they are needed. A missing or damaged one is None."""
 
-    def __init__(self, bundle: Bundle, key: str, sample_files: Sequence[str]) -> None:
-        self._bundle, self._key, self._sample_files = bundle, key, sample_files
+    def __init__(self, bundle: Bundle, node: str, sample_files: Sequence[str]) -> None:
+        self._bundle, self._node, self._sample_files = bundle, node, sample_files
+        self._key = bundle.metrics_key(node)
 
     @cached_property
     def cpu(self) -> Source | None:
@@ -43,13 +45,22 @@ class NodeProfiles:
 
     @cached_property
     def dump(self) -> Source | None:
-        """The goroutines as text: at the onset of a problem, else after the window."""
+        """The goroutines as text: at the onset of a problem, else after it, else in a log."""
         for when in ("onset-", ""):
             file = f"pprof/{self._key}-{when}goroutine.txt"
-            profile = dumps.parse(self._bundle.lines(file))
-            if profile.stacks and self._fits(file, profile):
-                return Source(profile, (file,))
-        return None
+            for profile in dumps.parse(self._bundle.lines(file)).dumps[-1:]:
+                if self._fits(file, profile):
+                    return Source(profile, (file,))
+        return self._logged[-1] if self._logged else None
+
+    @cached_property
+    def _logged(self) -> list[Source]:
+        """The dumps in pasted texts, or those that the node printed, such as after SIGQUIT."""
+        return [
+            Source(profile, (file,))
+            for file in self._bundle.texts or [f"logs/compose/{self._node}.log"]
+            for profile in traces.read(self._bundle, file).dumps
+        ][-SAMPLES_MAX:]
 
     @cached_property
     def samples(self) -> list[Source]:
@@ -58,6 +69,7 @@ class NodeProfiles:
         inside = [file for file in self._sample_files if "/before-" not in file]
         files = [f for part in (before, inside) for f in part[:: -(-len(part) // SAMPLES_MAX) or 1]]
         samples = [s for file in files if (s := self._goroutines(file))]
+        samples += self._logged if self._bundle.pasted else []
         return samples or ([self.dump] if self.dump else [])
 
     @property
@@ -104,7 +116,7 @@ class NodeProfiles:
         return {kind: Source(p, (file,)) for kind, p in profiles.items() if self._fits(file, p)}
 
     def _fits(self, file: str, profile: Profile) -> bool:
-        size = sum(_STACK_BYTES + _FRAME_BYTES * len(stack.frames) for stack in profile.stacks)
+        size = sum(stacks.size_of(stack.frames) for stack in profile.stacks)
         return self._bundle.budget.keep(file, size)
 
 
@@ -116,7 +128,14 @@ def read(bundle: Bundle) -> Mapping[str, NodeProfiles]:
         for file in bundle.files:
             if named := _SAMPLE.match(file):
                 samples.setdefault(named[1], []).append(file)
-        keys = {node: bundle.metrics_key(node) for node in bundle.nodes}
-        return {node: NodeProfiles(bundle, key, samples.get(key, ())) for node, key in keys.items()}
+        files = {node: samples.get(bundle.metrics_key(node), ()) for node in bundle.nodes}
+        return {node: NodeProfiles(bundle, node, of_node) for node, of_node in files.items()}
 
     return bundle.once("profiles", by_node)
+
+
+def table(bundle: Bundle, file: str) -> top.Table:
+    """Return the table of ``pprof -top`` in a pasted text."""
+    return bundle.once(
+        f"table in {file}", lambda: top.parse(islice(bundle.lines(file), traces.IN_FULL))
+    )

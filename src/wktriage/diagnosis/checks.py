@@ -25,7 +25,6 @@ from wktriage.diagnosis.document import Check, Unknown
 from wktriage.diagnosis.signals import families, metrics
 from wktriage.diagnosis.signals.metrics import Metrics
 from wktriage.diagnosis.text import clean, join
-from wktriage.profiles.stacks import MODULE
 
 TITLES: Mapping[Check, str] = {
     "run": "how the run was set up and how it ended",
@@ -89,7 +88,7 @@ class Gap:
 
 def gaps(bundle: Bundle, signal_set: SignalSet) -> list[Gap]:
     """Return the checks that were not made, those that were due first."""
-    if bundle.single_file:
+    if bundle.pasted:
         return []
 
     def on_nodes(check: Check, lacks: Callable[[str], str], *, due: bool) -> Iterator[Gap]:
@@ -288,11 +287,11 @@ class _Evidence:
 
 
 def _other_program(source: Source) -> str:
-    """Only WuKongIM's own code is searched for leaks, so a profile without any can't show one."""
+    """Only the program's own code is searched for leaks, so a profile without any shows none."""
     frames = (frame for stack in source.profile.stacks for frame in stack.frames)
-    if any(frame.function.startswith(MODULE) for frame in frames):
+    if any(frame.own and frame.package != "main" for frame in frames):
         return ""
-    return f"{source.files[0]} has no function of {MODULE.rstrip('/')}"
+    return f"{source.files[0]} has only functions of Go and of dependencies"
 
 
 def _damaged(files: Sequence[str]) -> str:

@@ -39,6 +39,12 @@ _NOT_NAMED = {
     ABSTAIN: "There is not enough evidence to say whether the server has a defect.",
 }
 
+_CRASH = (
+    "Not yet, though this crash is a defect in the code: write a test that repeats it, and fix "
+    "the code once that test fails."
+)
+_ENVIRONMENT = "The message names a cause outside the code. Remove that first."
+
 _OPEN = {
     "experiments": "No experiment has ruled out load and settings yet.",
     "regression_test": "No regression test has been run and seen to fail.",
@@ -56,10 +62,13 @@ def assess(
     confidence: float,
     nodes: Sequence[str],
     code: CodeLocation | None = None,
+    *,
+    by_environment: bool = False,
 ) -> Eligibility:
     """Return the ``fix_eligibility`` part of a verdict, as far as one bundle can show it.
 
-    ``code`` is the line that the verdict names as the cause, if it does.
+    ``code`` is the line that the verdict names as the cause, if it does. ``by_environment``: it
+    only reports something else, such as a full disk.
     """
     in_server = code is not None or (category in SERVERS and component != "none")
     named = in_server and confidence >= POSSIBLE
@@ -75,10 +84,13 @@ def assess(
         *(Condition(id=name, met="unknown", text=text) for name, text in _OPEN.items()),
     ]
     unmet = conditions[1 if named else 0]
+    reason = unmet["text"]
+    if code is not None and code["kind"] == "panic":
+        reason = _ENVIRONMENT if by_environment else _CRASH
     return {
         "eligible": False,
         "code_change_needed": "no",
-        "reason": unmet["text"],
+        "reason": reason,
         "first_unmet": unmet["id"],
         "conditions": conditions,
         "required_regression_test": _test_of(code) if code else _test(category, component, nodes),

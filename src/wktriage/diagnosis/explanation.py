@@ -184,9 +184,6 @@ def headline(
     if diagnosis.code is not None:
         others = (message(state, signal_set)[0].text for state in diagnosis.other_failures)
         return " ".join([diagnosis.code.text, *others])
-    if bundle.single_file:
-        shows = locations[0].text if locations else "It shows no waiting work, error or panic."
-        return f"One file is not enough for a verdict. {shows}"
     if diagnosis.cause is not None:
         states = (diagnosis.cause, *diagnosis.other_failures)
         sentences = " ".join(message(state, signal_set)[0].text for state in states)

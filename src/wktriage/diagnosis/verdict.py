@@ -31,6 +31,7 @@ from wktriage.diagnosis import (
     findings,
     hard_stops,
     next_experiment,
+    pasted,
     predicates,
     settings,
     signals,
@@ -108,7 +109,7 @@ class Reading:
         diagnosis = self.diagnosis
         if diagnosis.code is not None:
             return "code_wait" if diagnosis.code.kind in WAITS else f"code_{diagnosis.code.kind}"
-        if self.bundle.single_file:
+        if self.bundle.pasted:
             return "collect_more"
         if diagnosis.cause is not None:
             return diagnosis.cause.cause.entry.hypothesis
@@ -200,7 +201,7 @@ class Reading:
         never_ran = self.diagnosis.kind == "run" or counts.value("sim_ever_running") is False
         # That the host of a blamed node delivered nothing is the finding, not a doubt about it.
         silent = [node for node in self.diagnosis.nodes if counts.value("node_host_silent", node)]
-        gone = 0.0 if never_ran or bundle.single_file else bundle.lost(silent)
+        gone = 0.0 if never_ran or bundle.pasted else bundle.lost(silent)
         # Notes and other files that somebody put beside the evidence take nothing away from it.
         notes = sum(not layout.is_evidence(file) for file in bundle.added)
         problems = min(0.2 * (len(bundle.problems) + len(bundle.mismatches) - notes), 0.6)
@@ -246,7 +247,7 @@ _KNOWN = ("run", "event", "link")
 def read(bundle: Bundle, healthy: Bundle | None = None) -> Reading:
     """Run all steps of the diagnosis. With a ``healthy`` run, code counts by what it adds to it.
 
-    Raises UsageError if that run has a problem itself.
+    Raises UsageError if that run has a problem itself, or no pasted line is understood.
     """
     signal_set = signals.compute(bundle)
     scenario = bundle.once("scenario", lambda: _scenario(bundle))
@@ -255,6 +256,8 @@ def read(bundle: Bundle, healthy: Bundle | None = None) -> Reading:
     times = breakdown.of(signal_set, stages if isinstance(stages, dict) else {})
     states = drilldown.states(signal_set)
     places = code.find(bundle, signal_set)
+    if bundle.pasted:
+        pasted.require_understood(bundle, places)
     if healthy is not None:
         places = code.beside(places, _usual_places(healthy))
         bundle.inferred.append(f"code: compared with the healthy run {healthy.bundle_id}")
@@ -366,7 +369,12 @@ def judge(bundle: Bundle, healthy: Bundle | None = None) -> Verdict:
         "hypothesis": hypothesis,
         "next_experiment": experiment,
         "fix_eligibility": eligibility.assess(
-            category, component, confidence, nodes, places[0] if diagnosis.code else None
+            category,
+            component,
+            confidence,
+            nodes,
+            places[0] if diagnosis.code else None,
+            by_environment=bool(diagnosis.code and diagnosis.code.remedy),
         ),
         "symptom": reading.symptom.as_dict(),
         "breakdown": reading.breakdown.as_dict(),
@@ -384,6 +392,12 @@ def judge(bundle: Bundle, healthy: Bundle | None = None) -> Verdict:
         "inferred": [*bundle.inferred, *bundle.problems, *bundle.budget.statements()],
         "signals": _signal_table(signal_set),
     }
+    if bundle.pasted:
+        experiment = pasted.next_step(bundle, reading.locations, experiment)
+        verdict["next_experiment"] = experiment
+        verdict["headline"] = pasted.headline(bundle, reading.locations)
+        verdict["reasons"] = pasted.reasons(bundle, reading.locations)
+        verdict["evidence"]["read"] = pasted.how_read(bundle)
     plain: Verdict = _plain(verdict)
     # It has only typed values, and must not be cut off like other long texts.
     plain["next_experiment"]["command"] = experiment["command"]
@@ -444,7 +458,7 @@ def _run(
     inputs = inputs if isinstance(inputs, dict) else {}
     env, rate = inputs.get("node_env"), inputs.get("connect_rate")
     env = env if isinstance(env, dict) else {}
-    attached = inputs.get("mode") == next_experiment.ATTACHED or bundle.single_file
+    attached = inputs.get("mode") == next_experiment.ATTACHED or bundle.pasted
     mode = "accumulated" if accumulated is True else "clean"
     return next_experiment.Run(
         scenario=clean(bundle.scenario, 80),

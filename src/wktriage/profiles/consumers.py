@@ -11,6 +11,9 @@ from wktriage.profiles.stacks import Frame, Frames, Stack, launchers, owner
 HELPERS = 3
 """How many calls deep a function's helpers are. What a dispatcher passes on is done deeper down."""
 
+MOST = 2 / 3
+"""A function of whose cost one callee has this share only passes the work on."""
+
 FORCED_COLLECTION = "runtime.GC"
 
 _COLLECTOR = ("runtime.gcBgMarkWorker", "runtime.bgsweep", "runtime.bgscavenge")

@@ -1,15 +1,28 @@
-"""Reads goroutines from text: ``goroutine?debug=1``, ``debug=2``, and what a panic prints."""
+"""Finds Go's stacks in any text, and tells goroutine dumps from crashes.
+
+It reads ``goroutine?debug=1`` and ``debug=2``, what a signal, a panic or the race detector prints,
+the stack of a logger (in a field or below its line), and gin's recovery output. Indentation and
+unknown prefixes don't matter, and other lines may come in between.
+"""
 
 from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from typing import Literal, NamedTuple
 
-from wktriage.profiles.stacks import DEPTH, Frame, Profile, Stack, frame
+from wktriage.core.unwrap import unwrap
+from wktriage.profiles import stacks
+from wktriage.profiles.stacks import DEPTH, Frame, Frames, Profile, Stack
 
 STACKS_CAP = 5_000
 """Most different stacks of a dump that are kept; a node has about a hundred."""
+
+DUMPS_CAP, CRASHES_CAP, SOURCES_CAP = 8, 1000, 12
+"""Dumps that are kept of a text, crashes after which it is not read on, and containers whose
+lines are kept apart."""
 
 MINUTES = " minutes"
 """Ends the state of goroutines that have been blocked for a minute or more."""
@@ -17,71 +30,358 @@ MINUTES = " minutes"
 UNSTATED = "blocked or running"
 """The state in a ``debug=1`` dump, which omits it along with the frames of the runtime."""
 
-_ONE = re.compile(rb"goroutine \d+ [^\[]{0,80}\[([^,\]]{1,60})(?:, \d+( minutes))?")
-_MANY = re.compile(rb"(\d{1,12}) @ 0x")
-_LINE_CAP = 1000
+MARKS = (b"goroutine ", b"panic", b"PANIC", b"fatal", b"FATAL\t", b"DATA RACE", b"SIG")
+"""A dump or a crash starts with a line that has one of these."""
+
+NEARBY = 40
+"""Most lines between a message and its stack: gin prints the whole request there."""
+
+_LINE_CAP, _IDS_CAP = 1000, 10_000
+_FUNCTION = rb"(?:panic|[\w%~/-]++(?:\.(?:\(\*?[\w.\[\]]++\)|[\w%~/\[\]-]*+))++)"
+_CALL = re.compile(
+    rb"\s*+(%s)$|(?:.*?\s)??(created by )?(%s)(?(2)(?: in goroutine \d+)?|\([^()]*+\))$"
+    % (_FUNCTION, _FUNCTION)
+)
+_SOURCE = re.compile(
+    rb"(?<!\S)(\S+\.(?:go|s)):(\d{1,9})(?: \+0x\w+)?(?: fp=[\w =]+| (\(0x\w+\)))?`*$"
+)
+_GIN_CALL = re.compile(rb"\s*+([\w.()*\[\]]{1,200}): ")
+_GROUPED = re.compile(rb"#\s+0x\w+\s+(\S+)\+0x\w+\s+(\S.*):(\d{1,9})$")
+_ONE = re.compile(rb"\bgoroutine (\d{1,18}) [^\[]{0,80}\[([^,\]]{1,60})(?:, \d+( minutes))?")
+_MANY = re.compile(rb"\s*+(\d{1,12}) @ 0x")
+_NEW_DUMP = re.compile(rb"goroutine profile: total \d|SIGQUIT: quit")
+_CRASH = re.compile(
+    rb"[\s`]*+(?:\S+\.exe : )?"  # PowerShell names the program in its first line of stderr
+    rb"((?:panic|fatal error|SIG(?:SEGV|BUS|ILL|FPE|ABRT)): .*)"
+)
+_RACE = b"WARNING: DATA RACE"
+_AFTER_A_PREFIX = re.compile(rb"\s((?:panic|fatal error): .*)")
+_ACCESS = re.compile(rb"(?i)\b(?:(?:read|write) at 0x\w+ by |(goroutine \d+ \(\w+\) created at))")
+_ALARM = re.compile(rb'(?<![\w-])(?:d?panic|fatal|ftl\b)|runtime error.*"stack"')
+_ENDS = re.compile(
+    rb'(?:level|lvl)"?[=:] ?"?(?:d?panic|fatal)|\b(?:D?PANIC|FATAL|FTL)\b|\s(?:d?panic|fatal)\s'
+    rb'|"stack":|"msg": ?"[^"]{0,200}[Pp]anic'
+)
+"""An entry that is about a crash itself, unlike one that has "panic" as the class of its error."""
+
+_ERROR_FIELD = re.compile(rb'"err(?:or)?": ?"(?:[^"\\]++|\\.)*+"(?!.*"stack")')
+_ASIDE = re.compile(rb"\s*+(?:PC=0x|# labels|\.\.\.|-----$|=====|\w{2,6} +0x\w+$)")
+"""What else Go prints around stacks, such as registers."""
+
+_BREAK = re.compile(rb'(?<!\\)\\++[nr"]|[\n"]')
+_RUN_ON = re.compile(rb"\]: +[^\s(]{1,300}+[^\n]{0,400}?\) +\S{1,300}\.go:\d")
+_LOST_BREAK = re.compile(
+    rb"(goroutine \d++ [^\[]{0,80}+\[[^\]]{1,80}+\]:|(?<!\S)\S{1,300}\.(?:go|s):\d++(?: \+0x\w+)?)"
+)
+_TAB = re.compile(rb"(?<!\\)\\++t")
+_PRINTS_STACK = "runtime/debug.Stack"
+_DUMPS_ITSELF = "runtime/pprof.writeGoroutineStacks"
 
 
-def parse(lines: Iterable[tuple[int, bytes]]) -> Profile:
-    """Return the goroutines in numbered lines, with equal stacks added up.
+class Crash(NamedTuple):
+    """A crash, with the line that announces it, and its frames from the innermost outwards.
 
-    Other lines are skipped, so the dump may be cut off or be part of a log.
+    ``origin`` is who printed it. For Go's ``runtime`` and the ``race`` detector, ``heading`` is the
+    message; for a ``log``, it is the whole entry. ``other`` is the earlier access of a race.
     """
-    counts: Counter[tuple[bytes, tuple[Frame, ...]]] = Counter()
-    first_lines: dict[tuple[bytes, tuple[Frame, ...]], int] = {}
-    for number, state, count, frames in _goroutines(lines):
-        key = state, tuple(frames)
-        if frames and (key in counts or len(counts) < STACKS_CAP):
-            counts[key] += count
-            first_lines.setdefault(key, number)
-    return Profile(
-        [Stack(key[1], count, _text(key[0]), first_lines[key]) for key, count in counts.items()]
-    )
+
+    origin: Literal["runtime", "race", "log"]
+    heading: bytes
+    line: int
+    frames: Frames = ()
+    other: Frames = ()
 
 
-def _goroutines(
-    lines: Iterable[tuple[int, bytes]],
-) -> Iterator[tuple[int, bytes, int, list[Frame]]]:
-    """Yield line number, state, count and frames of each entry."""
-    entry: tuple[int, bytes, int, list[Frame]] | None = None
-    known: dict[tuple[bytes, bytes], Frame | None] = {}
-    call = b""
-    for number, line in lines:
-        line = line[:_LINE_CAP]
-        if line.startswith(b"\t"):
-            source = line
-        elif line.startswith(b"#\t0x"):
-            call, _, source = line[2:].partition(b"\t")[2].lstrip().partition(b"\t")
-            call = call.rpartition(b"+0x")[0]
-        elif header := _ONE.match(line) or _MANY.match(line):
-            if entry:
-                yield entry
-            single = header.re is _ONE
-            entry = (
-                number,
-                b"".join(header.groups(b"")) if single else UNSTATED.encode(),
-                1 if single else int(header[1]),
-                [],
-            )
-            continue
+@dataclass
+class Traces:
+    """The stacks of a text. ``logged`` has the first others, by the line that they belong to.
+
+    ``lines`` are the numbers of those that are nothing but a stack, as far as they were counted.
+    """
+
+    dumps: list[Profile] = field(default_factory=list)
+    crashes: list[Crash] = field(default_factory=list)
+    logged: dict[int, Frames] = field(default_factory=dict)
+    lines: set[int] = field(default_factory=set)
+
+
+def parse(lines: Iterable[tuple[int, bytes]]) -> Traces:
+    """Return the dumps and crashes in numbered lines, which may be wrapped or cut off."""
+    return Reader().read(lines)
+
+
+class Reader:
+    """Reads one text, and wants to see all of its first ``counted`` lines."""
+
+    def __init__(self, counted: int = 0) -> None:
+        self._counted = counted
+        self._traces = Traces()
+        self._streams: dict[bytes, _Stream] = {}
+        self._number = self._until = 0
+
+    def wants_next(self) -> bool:
+        """Return whether the next line matters even without one of the ``MARKS``."""
+        return self._number < max(self._until, self._counted)
+
+    def read(self, lines: Iterable[tuple[int, bytes]]) -> Traces:
+        """Return what is in the lines; those that are not wanted may be left out."""
+        stream = self._streams[b""] = _Stream(self._traces, self._counted)
+        for number, line in lines:
+            self._number = number
+            is_stack = stream.repeats(number, line)
+            if not is_stack:
+                text, source, _ = unwrap(line)
+                if source not in self._streams and len(self._streams) < SOURCES_CAP:
+                    self._streams[source] = _Stream(self._traces, self._counted)
+                stream = self._streams.get(source) or self._streams[b""]
+                is_stack = stream.repeats(number, text) or stream.feed(number, text)
+            if is_stack and number <= self._counted:
+                self._traces.lines.add(number)
+            self._until = max(self._until, stream.until)
+            if len(self._traces.crashes) >= CRASHES_CAP:
+                break
+        for stream in self._streams.values():
+            stream.finish()
+        self._traces.crashes.sort(key=lambda crash: crash.line)
+        # Dumps of different containers can't be compared: keep those of the one with the largest.
+        by_source = (stream.dumps for stream in self._streams.values() if stream.dumps)
+        self._traces.dumps = max(by_source, key=lambda dumps: dumps[-1].total, default=[])
+        return self._traces
+
+
+@dataclass
+class _Entry:
+    """A stack that is being read. Only a goroutine has a ``state``."""
+
+    line: int
+    state: str = ""
+    count: int = 1
+    ignored: bool = False
+    frames: list[Frame] = field(default_factory=list)
+
+
+class _Stream:
+    """Reads what one process wrote. Lines up to number ``until`` may belong to its last stack."""
+
+    def __init__(self, traces: Traces, counted: int) -> None:
+        self.dumps: list[Profile] = []
+        self.until = 0
+        self._traces, self._counted = traces, counted
+        self._entry: _Entry | None = None
+        self._crash: Crash | None = None  # announced, and waiting for its stack
+        self._alarm: Crash | None = None  # a log line that may announce one
+        self._text = (0, b"")  # the last line that was no part of a stack
+        self._call, self._call_line = b"", 0
+        self._after_blank = self._after_gin = False
+        self._counts: Counter[tuple[str, Frames]] = Counter()
+        self._first_lines: dict[tuple[str, Frames], int] = {}
+        self._ids: set[int] = set()
+        self._functions: set[bytes] = set()
+        self._known: dict[tuple[bytes, bytes], Frame] = {}
+
+    def repeats(self, number: int, text: bytes) -> bool:
+        """Read a line if it is a call or source that was seen before, as most of a dump are."""
+        entry = self._entry
+        if entry is None or not entry.state:
+            return False
+        if frame := self._known.get((self._call, text)):
+            self._call = b""
+            if len(entry.frames) < DEPTH:
+                entry.frames.append(frame)
+        elif text.endswith(b")") and (function := text.rpartition(b"(")[0]) in self._functions:
+            self._call = function
         else:
-            call = b"" if line.startswith(b"created by ") else line.rpartition(b"(")[0]
-            continue
-        if entry and call and len(entry[3]) < DEPTH:
-            key = call, source.partition(b" +0x")[0]
-            if key not in known and len(known) < 10 * STACKS_CAP:
-                known[key] = _frame(*key)
-            if found := known.get(key):
-                entry[3].append(found)
-    if entry:
-        yield entry
+            return False
+        self._after_blank, self.until = False, number + NEARBY
+        return True
+
+    def feed(self, number: int, text: bytes) -> bool:
+        """Read a line, and return whether it is a part of a stack or of Go's message."""
+        if number > self.until and (self._crash or self._alarm):
+            self._end_crash()
+        text = text.rstrip()
+        if not text:
+            self._after_blank = True
+            return False
+        if b".go:" in text and b"goroutine " in text and _RUN_ON.search(text, 0, 2 * _LINE_CAP):
+            # Copying has turned the line breaks into spaces.
+            for part in filter(None, map(bytes.strip, _LOST_BREAK.split(text))):
+                self._line(number, part)
+            return True
+        if b".go:" in text and (b"\\n" in text or b"\n" in text):
+            # A logger has put a whole stack into one line.
+            self._other(number, text, ends_stack=True)
+            for part in _BREAK.split(_TAB.sub(b"\t", text)):
+                if part.strip():
+                    self._stack_line(number, part.rstrip()[:_LINE_CAP])
+            self._end_stack()
+            return False
+        return self._line(number, text)
+
+    def finish(self) -> None:
+        """Keep what has been read so far."""
+        self._end_crash()
+        self._end_dump()
+
+    def _line(self, number: int, text: bytes) -> bool:
+        if self._stack_line(number, text[:_LINE_CAP]):
+            self._after_blank = False
+            if self._crash or self._alarm or (self._entry and self._entry.state):
+                self.until = number + NEARBY
+            # A sentence may end like a call: only the source below it shows that it is one.
+            return self._entry is not None or self._call_line != number
+        # A log line may get in between the lines of a goroutine.
+        inside = self._entry and self._entry.state and not self._after_blank
+        self._other(number, text, ends_stack=not inside or number > self.until)
+        return bool(self._crash) or bool(_ASIDE.match(text))
+
+    def _stack_line(self, number: int, text: bytes) -> bool:
+        after_gin, self._after_gin = self._after_gin, False
+        if (b".go:" in text or b".s:" in text) and self._source_line(number, text):
+            return True
+        if after_gin and self._entry and (call := _GIN_CALL.match(text)):
+            last = self._entry.frames[-1]
+            self._entry.frames[-1] = last._replace(function=f"{last.function}.{_decoded(call[1])}")
+        elif crash := _CRASH.match(text):
+            self._announce(number, crash[1])
+        elif text.endswith(_RACE):
+            self._announce(number, _RACE)
+        elif self._crash and self._crash.origin == "race" and (access := _ACCESS.search(text)):
+            self._end_stack()
+            self._entry = _Entry(number, ignored=bool(access[1]))
+        elif b"goroutine " in text and (one := _ONE.search(text)):
+            self._goroutine(number, int(one[1]), _decoded(one[2] + (one[3] or b"")))
+        elif call := _CALL.match(text):
+            self._call, self._call_line = b"" if call[2] else call[1] or call[3], number
+        elif many := _MANY.match(text):
+            self._end_stack()
+            self._entry = _Entry(number, UNSTATED, int(many[1]))
+        elif text.endswith(b"runtime stack:"):
+            self._end_stack()
+            self._entry = _Entry(number, ignored=True)
+        elif _NEW_DUMP.search(text):
+            self.finish()
+            self.until = number + NEARBY
+        else:
+            return False
+        return True
+
+    def _source_line(self, number: int, text: bytes) -> bool:
+        if grouped := _GROUPED.search(text):
+            # Profiles of the heap and of locks have such lines, too, but no such header.
+            if self._entry is None:
+                return False
+            function, file, line = grouped.groups()
+        elif source := _SOURCE.search(text):
+            file, line, gin = source.groups()
+            function, self._call = b"" if gin else self._call, b""
+            if not function and not gin:
+                return self._entry is not None
+        else:
+            return False
+        if self._entry is None and function and self._call_line < number <= self._counted:
+            self._traces.lines.add(self._call_line)
+        self._entry = self._entry or _Entry(number)
+        if self._entry.state and len(self._counts) >= STACKS_CAP:
+            self._entry.ignored = True  # with a new frame it is a new stack, and there is no room
+        elif len(self._entry.frames) < DEPTH:
+            path = _decoded(file)
+            frame = stacks.frame(_decoded(function) or stacks.package_of(path), path, int(line))
+            self._entry.frames.append(frame)
+            self._after_gin = not function
+            if function and len(self._known) < STACKS_CAP:
+                self._known[b"" if grouped else function, text] = frame
+                self._functions.add(function)
+        return True
+
+    def _goroutine(self, number: int, ident: int, state: str) -> None:
+        self._end_stack()
+        if ident in self._ids:
+            self._end_dump()
+        # Number 0 is not a goroutine, but the scheduler's stack on any thread.
+        if ident and len(self._ids) < _IDS_CAP:
+            self._ids.add(ident)
+        self._entry = _Entry(number, state, ignored=not ident)
+
+    def _announce(self, number: int, message: bytes) -> None:
+        self._end_stack()
+        race = message == _RACE
+        # Without a stack in between, it is the same crash: a panic again, or in several threads.
+        if race or self._crash is None or self._crash.origin == "race":
+            self.finish()
+            self._crash = Crash("race" if race else "runtime", message, number)
+        self.until = number + NEARBY
+
+    def _other(self, number: int, text: bytes, *, ends_stack: bool) -> None:
+        if ends_stack:
+            self._end_stack()
+        self._text = number, text[:4000]
+        # An error that mentions a panic may have come a long way: this stack does not show it.
+        small = text[:4000].lower()
+        mentioned = b"panic" in small or b"fatal" in small or b"ftl" in small or b"runtime" in small
+        if mentioned and _ALARM.search(_ERROR_FIELD.sub(b"", small)):
+            self._alarm, self.until = Crash("log", text[:4000], number), number + NEARBY
+
+    def _end_stack(self) -> None:
+        entry, self._entry, self._after_gin = self._entry, None, False
+        if entry is None or entry.ignored or not entry.frames:
+            return
+        frames, crashes = tuple(entry.frames), self._traces.crashes
+        if self._crash and self._crash.origin == "race" and not self._crash.frames:
+            self._crash = self._crash._replace(frames=frames)
+        elif self._crash:
+            first, other = (self._crash.frames, frames) if self._crash.frames else (frames, ())
+            crashes.append(self._crash._replace(frames=first, other=other))
+            self._crash = self._alarm = None
+        elif entry.state in ("", "running") and (crash := self._logged_crash(entry, frames)):
+            # An entry may have two stacks: that of its error, and that of the logger.
+            if not crashes or crashes[-1].line != crash.line:
+                crashes.append(crash)
+        elif entry.state and frames[0].function != _PRINTS_STACK:
+            self._count(entry, frames)
+        elif len(self._traces.logged) < STACKS_CAP:
+            self._traces.logged.setdefault(self._text[0] or entry.line, frames)
+
+    def _logged_crash(self, entry: _Entry, frames: Frames) -> Crash | None:
+        """Return the crash that a stack without Go's own message shows, if it does."""
+        alarm, (line, text) = self._alarm, self._text
+        self._alarm = None
+        if alarm and alarm.heading.endswith(b"panic recovered:"):
+            # gin prints the request in between, with its headers.
+            return alarm._replace(heading=b"panic recovered: " + text, frames=frames)
+        message = alarm and entry.state and _AFTER_A_PREFIX.search(alarm.heading)
+        if alarm and message and frames[0].function != _PRINTS_STACK:
+            return Crash("runtime", message[1], alarm.line, frames)
+        belongs = alarm and alarm.line == line and (entry.state or _ENDS.search(alarm.heading))
+        if alarm and (belongs or stacks.panics(frames)):
+            return alarm._replace(frames=frames)
+        if not stacks.panics(frames):
+            return None
+        near = line and entry.line - line <= 2
+        return Crash("log", text, line, frames) if near else Crash("log", b"", entry.line, frames)
+
+    def _count(self, entry: _Entry, frames: Frames) -> None:
+        if entry.state == "running" and any(f.function == _DUMPS_ITSELF for f in frames[:3]):
+            self._end_dump()
+        key, self._alarm = (entry.state, frames), None
+        if key in self._counts or len(self._counts) < STACKS_CAP:
+            self._counts[key] += entry.count
+            self._first_lines.setdefault(key, entry.line)
+
+    def _end_crash(self) -> None:
+        self._end_stack()
+        self._traces.crashes += [self._crash] if self._crash else []
+        self._crash = self._alarm = None
+
+    def _end_dump(self) -> None:
+        if self._counts:
+            lines = self._first_lines
+            dump = [Stack(key[1], n, key[0], lines[key]) for key, n in self._counts.items()]
+            self.dumps.append(Profile(stacks.with_main_module(dump)))
+            # The first one shows what has grown since.
+            del self.dumps[1 : 1 + max(0, len(self.dumps) - DUMPS_CAP)]
+        self._counts, self._first_lines, self._ids = Counter(), {}, set()
 
 
-def _frame(function: bytes, source: bytes) -> Frame | None:
-    file, _, line = source.strip().rpartition(b":")
-    valid = line.isdigit() and len(line) < 10
-    return frame(_text(function), _text(file), int(line)) if valid else None
-
-
-def _text(data: bytes) -> str:
+def _decoded(data: bytes) -> str:
     return data.decode("utf-8", "replace")

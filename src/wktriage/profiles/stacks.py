@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import re
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from functools import lru_cache
+from itertools import dropwhile, pairwise
 from typing import NamedTuple
 
 MODULE = "github.com/WuKongIM/WuKongIM/"
-"""The Go module of the server. Work in libraries counts for the function of it that called them."""
+"""WuKongIM's Go module, which is the program's own code even where another one embeds it."""
 
 DEPTH, NAME_CAP = 128, 300
 """Frames kept of a stack (as many as Go records), and characters kept of a name."""
@@ -18,8 +19,33 @@ DEPTH, NAME_CAP = 128, 300
 LAUNCHED = 5
 """A function that starts so many different ones is a wrapper around ``go``, not a worker."""
 
+WRAPPERS = 5
+"""Most frames that a logger and its wrappers put on top of the line that called them."""
+
 _CLOSURE = re.compile(r"(?:\.(?:func|gowrap|deferwrap)\d|-fm$|-range\d).*")
 _IN_MODULE = re.compile(r"(?:^|/)((?:internal\w*|pkg|cmd)/.*)")
+_STANDARD = (
+    "archive|bufio|bytes|cmp|compress|container|context|crypto|database|debug|embed|encoding|errors"
+    "|expvar|flag|fmt|go|hash|html|image|index|internal|io|iter|log|maps|math|mime|net|os|path"
+    "|plugin|reflect|regexp|runtime|slices|sort|strconv|strings|structs|sync|syscall|testing|text"
+    "|time|unicode|unique|unsafe|vendor|weak"
+)
+"""The top folders of Go's standard library. A module's name may lack a dot, too."""
+
+_OF_GO = re.compile(rf"(?:{_STANDARD}|type)(?:[/:]|\.(?![\w.-]*/)|$)|golang\.org/|[^./]*$")
+"""Functions of Go itself; those in assembly or C have no package."""
+
+_IN_GOROOT = re.compile(
+    rf"(?i)(?:^|/(?:go(?:lang|root)?|go-?1[^/]*|toolchain@[^/]*|libexec|x64|arm64)/src/)"
+    rf"((?:{_STANDARD})(?:/.*)?)$"
+)
+_VERSION = re.compile(r"@v\d[^/]*")
+_DEPENDENCY = re.compile(r"@v\d|(?:^|/)vendor/")
+"""Go keeps a dependency in a folder with its version, also with -trimpath, or under vendor/."""
+
+_RAISES = re.compile(r"(?i)\.(?:log|must|do)?(?:d?panic|fatal)(?:[fw]|ln|(?:on|if|with)\w+)?$")
+_HELPS = re.compile(r"(?i)\.(?:(?:error|warn|log|assert|throw)(?:[fw]|ln)?|must|check(?:err\w*)?)$")
+"""Names of a logger's wrapper and of a helper, which only pass on what their caller has found."""
 
 
 class Frame(NamedTuple):
@@ -104,15 +130,44 @@ def _declaration(function: str) -> str:
 
 @lru_cache(maxsize=20_000)
 def _names(function: str, file: str) -> tuple[str, str, bool]:
-    own = function.startswith((MODULE, "main."))
-    if own:
+    # The program's own code is what is neither Go's nor a dependency.
+    own = function.startswith((MODULE, "main.")) or not (
+        _OF_GO.match(function) or _DEPENDENCY.search(file)
+    )
+    if own and file:
         folder, _, base = file.rpartition("/")
         package = Frame(function, "", 0, own).package.removeprefix(MODULE)
-        if folder.endswith(package):
+        if function.startswith(MODULE) and folder.endswith(package):
             file = f"{package}/{base}"
-        elif inside := _IN_MODULE.search(file.rpartition(MODULE)[2]):
+        elif inside := _IN_MODULE.search(_VERSION.split(file.rpartition(MODULE)[2])[-1]):
             file = inside[1]
     return function, file, own
+
+
+def package_of(file: str) -> str:
+    """Return what stands for the import path of a source file: gin's stacks have no other."""
+    folder = file.rpartition("/")[0]
+    standard = _IN_GOROOT.search(folder)
+    return standard[1] if standard else _VERSION.sub("", folder)
+
+
+def with_main_module(stacks: list[Stack]) -> list[Stack]:
+    """Make the module of package main the program's own: ``go install`` gives it a version, too."""
+    frames = {frame for stack in stacks for frame in stack.frames}
+    if any(frame.own and frame.package != "main" for frame in frames):
+        return stacks
+    # main.main is at the root, and what it calls is the program.
+    called = (
+        inner.file[: version.end()]
+        for stack in stacks
+        for inner, outer in pairwise(stack.frames)
+        if outer.function == "main.main" and (version := _VERSION.search(inner.file))
+    )
+    module = next(called, None)
+    if module is None:
+        return stacks
+    ours = {f: f._replace(own=True) if f.file.startswith(module) else f for f in frames}
+    return [stack._replace(frames=tuple(map(ours.__getitem__, stack.frames))) for stack in stacks]
 
 
 def frame(function: str, file: str, line: int) -> Frame:
@@ -132,6 +187,40 @@ def owner(frames: Frames) -> Frame | None:
     return None
 
 
+def panics(frames: Frames) -> bool:
+    """Return whether a stack is inside a panic, or inside a logger's Panic or Fatal."""
+    return in_panic(frames) or any(_RAISES.search(frame.function) for frame in frames)
+
+
+def in_panic(frames: Frames) -> bool:
+    """Return whether a stack is inside a panic, as that of a function that recovers one is."""
+    return any(map(_is_panic, frames))
+
+
+def _is_panic(frame: Frame) -> bool:
+    if frame.file.endswith("runtime/panic.go"):
+        return not any(word in frame.function.lower() for word in ("defer", "goexit"))
+    return frame.function == "panic"
+
+
+def blamed(frames: Frames, message: str) -> Frames:
+    """Return the frames of a crash from the one that is to blame outwards; none if all are Go's.
+
+    That is the program's innermost line, or a dependency's if the program is not on the stack.
+    """
+    # Above the call of panic are the deferred functions that caught it.
+    frames = frames[max((n for n, f in enumerate(frames) if _is_panic(f)), default=0) :]
+    suspects = [f for f in frames if f.own] or [f for f in frames if not _OF_GO.match(f.function)]
+    if "stack overflow" in message:
+        # The last call is only the one that found no room.
+        suspects = [frame for frame, _ in Counter(suspects).most_common(1)]
+    elif "runtime error" not in message:
+        raising = (n + 1 for n, f in enumerate(suspects[:WRAPPERS]) if _RAISES.search(f.function))
+        outside = suspects[max(raising, default=0) :]
+        suspects = list(dropwhile(lambda f: _HELPS.search(f.function), outside)) or suspects
+    return frames[frames.index(suspects[0]) :] if suspects else ()
+
+
 def launchers(stacks: Iterable[Sequence[Frame]]) -> set[str]:
     """Return the wrappers around ``go``, given the server's own frames of many stacks."""
     launched: dict[str, set[str]] = defaultdict(set)
@@ -140,6 +229,11 @@ def launchers(stacks: Iterable[Sequence[Frame]]) -> set[str]:
         first = next((f for f in reversed(frames) if f.declaration != root), None)
         launched[root].update([first.package] if first else [])
     return {root for root, packages in launched.items() if len(packages) >= LAUNCHED}
+
+
+def size_of(frames: Frames) -> int:
+    """Return the bytes of memory that a stack takes, roughly."""
+    return 200 + 16 * len(frames)
 
 
 def merged(stacks: Iterable[Stack]) -> list[Stack]:

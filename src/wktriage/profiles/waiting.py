@@ -44,6 +44,7 @@ _SIGNS: tuple[tuple[Activity, tuple[str, ...]], ...] = (
     ("running", ("runnable", "running", "GC assist", "runtime.mallocgc", "runtime.gcStart")),
     ("lock", ("sync.runtime_SemacquireMutex", "sync.runtime_SemacquireRWMutex")),
     ("lock", ("internal/sync.runtime_SemacquireMutex",)),
+    ("lock", ("sync.Mutex.Lock", "sync.RWMutex.")),
     ("sleep", ("time.Sleep", "syscall.Nanosleep", "golang.org/x/time/rate.(*Limiter).wait")),
     ("full_channel", ("chan send", "runtime.chansend")),
     ("network", ("IO wait", "internal/poll.runtime_pollWait", "net.(")),

@@ -275,6 +275,7 @@ def rows(verdict: Verdict, source: Sequence[tuple[str, str]] = ()) -> list[tuple
         ("where", where(verdict)),
         *source,
         ("since", since(verdict)),
+        ("read", verdict["evidence"].get("read")),
         ("how sure", confidence_word(verdict["confidence"])),
         ("do now", next_step(verdict).change),
         ("checked by", f"{_condition(check)}, in the next run" if check else None),

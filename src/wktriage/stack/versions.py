@@ -6,7 +6,7 @@ from pathlib import Path
 
 V2 = (
     "is WuKongIM v2, which has no simulator, so no scenario can be run on it: use the branch main. "
-    "For a v2 server, `wktriage classify FILE` still reads a goroutine dump, a profile or a panic"
+    "For a v2 server, `wktriage classify FILE` still reads logs, goroutine dumps and profiles"
 )
 
 

@@ -1,4 +1,4 @@
-"""Node logs in WuKongIM's console and JSON formats, reduced to message templates."""
+"""Node logs, reduced to message templates and errors."""
 
 from __future__ import annotations
 
@@ -7,39 +7,42 @@ import re
 from dataclasses import dataclass, field
 from functools import lru_cache
 from itertools import islice
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
+from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.files import EXCERPT_CAP, OMISSION, EvidenceFiles
-from wktriage.core.json_files import parse_object
+from wktriage.bundle.readers import log_entries, traces
+from wktriage.bundle.readers.log_entries import ERROR, GUESSED, Entry
 from wktriage.core.times import parse_time
-from wktriage.profiles import dumps
-from wktriage.profiles.stacks import Frames
+from wktriage.core.unwrap import unwrap
 
-_PREFIX = rb"^(?:[\w.-]+ +\| ?)?(?:\d{4}-\d\d-\d\dT[\d:.]+Z )?"
-_ENGINE_TIME = re.compile(rb"^(?:[\w.-]+ +\| ?)?(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3})\d*Z ")
-_CONSOLE = re.compile(
-    _PREFIX + rb"(\d{4}-\d\d-\d\d[ T]\d\d:\d\d:\d\d[.,]\d{3})\t([A-Z]+)\t(?:\[([^\]\t]*)\]\t)?"
-    rb"(?:([^\t]*\.go:\d+)\t)?([^\t]*)(?:\t(\{.*))?"
-)
-_JSON = re.compile(_PREFIX + rb"(\{.*\})\s*$")
 SEVERE = ("WARN", "ERROR", "DPANIC", "PANIC", "FATAL")
-_SEVERE_TEXTS = (b"\tWARN\t", b"\tERROR\t", b"PANIC\t", b"\tFATAL\t", b'"level":')
+_SEVERE_TEXTS = (b"WARN", b"ERROR", b"PANIC", b"FATAL", b'"level')
+_PASTED_TEXTS = (
+    *(b"WARN", b"warn", b"ERR", b"rror", b"FATAL", b"fatal", b"[FTL]"),
+    *(b"too many open files", b"no space left on", b"already in use", b"permission denied"),
+)
+"""What is searched for in the rest of a long text of any logger."""
+
 _EVENT_TEXTS = (b"internal.app.sta", b"internal.app.lifecycle_start_failed", b"raft.log")
 _STARTING = b"internal.app.starting"
 _EVENT = re.compile(rb'"event": ?"([^"]{1,120})"')
 _DETAIL = re.compile(rb'"(component|errorClass|errorCode|phase|result|raftEvent)": ?"([^"]{1,60})"')
 _TARGET = re.compile(rb'"(?:ownerNodeID|targetNodeID|targetNode|peerNodeID)": ?"?(\d+)')
 _NUMBER = re.compile(rb"\d+")
-_TEMPLATE_CAP = 500
-_ERROR = re.compile(rb'"(?:error|err|panic)": ?"((?:[^"\\]+|\\.)++)')
+_TEMPLATE_CAP, _SEEN_CAP = 500, 100_000
 _SITE = re.compile(rb"[\w./@-]{1,200}\.go:\d{1,9}")
 _MESSAGE = re.compile(rb'\b\w{1,30}\.go:\d{1,6}\t[^\t]{1,60}(?:\t\{)?|"msg": ?"[^"]{1,60}"?')
 _COMPONENT = re.compile(rb'"component": ?"[^"]{1,30}"')
 _ASIDE = re.compile(rb" ?\([^()]*\)")
 _ZEROS = bytes.maketrans(b"123456789", b"0" * 9)
-_LINE_PREFIX = re.compile(_PREFIX)
-_PANIC = re.compile(rb'(?:panic|fatal error)(?:: |": ?")([^"]*)')
-_PANIC_LINES = 400
+_VARIES = re.compile(rb'(?<==)(?:"[^"]*"|\S+)|\b[0-9a-f-]{8,}\b|0[\w.:]*')
+_ADDRESS = re.compile(rb"(?<![\w.-])(?:\d+(?:\.\d+){3}|[a-z][\w.-]{0,80}+(?<!\.go)):\d{2,5}\b")
+_NAMES_A_PART = re.compile(
+    r"(?i)slot|group|shard|partition|region|peer|node|member|leader|remote|target|addr|host"
+    r"|channel|topic|stream|table|path|file|uid|user|^to$|^from$"
+)
+"""Fields whose value tells which part of a cluster an error is about."""
 
 _CRASHES = (b"panic: ", b"fatal error: ", b"SIGSEGV: ")
 _CANCELED = b"append waiter canceled"
@@ -63,8 +66,46 @@ _STDERR_TEXTS = tuple(dict.fromkeys(marks[0] for _, *marks in _PLAIN_KEYS))
 
 
 @dataclass
+class Repeats:
+    """What the entries of one error have in common, and when they were logged (as written).
+
+    ``shared`` has words such as "slot 4" by the text that all entries have. ``last_words``: the
+    text ends with it, and it is what a program prints past its logger when it exits.
+    """
+
+    entry: Entry
+    first: bytes
+    last: bytes
+    shared: dict[bytes, str]
+    last_words: bool = False
+
+    @classmethod
+    def of(cls, entry: Entry, stamp: bytes) -> Repeats:
+        """Start with the first entry."""
+        shared = {
+            written: f"{name} {value}"
+            for name, value, written in log_entries.fields(entry.fields)
+            if _NAMES_A_PART.search(name) and 0 < len(value) <= 80
+        }
+        shared |= {a: _text(a) for a in _ADDRESS.findall(entry.message + b" " + entry.error)}
+        return cls(entry, stamp, stamp, dict(islice(shared.items(), 10)))
+
+    def add(self, entry: Entry, stamp: bytes) -> None:
+        """Take another entry into account."""
+        if stamp:
+            self.first, self.last = min(self.first or stamp, stamp), max(self.last, stamp)
+        for written in list(self.shared):
+            _, found, after = (entry.fields + b" " + entry.message).partition(written)
+            if not found or after[:1].isalnum():
+                del self.shared[written]
+
+
+@dataclass
 class Template:
-    """One message template in a node's logs: its count and first occurrence."""
+    """One message template in a node's logs: its count and first occurrence.
+
+    Only the errors of pasted logs have ``repeats``.
+    """
 
     key: str
     level: str
@@ -77,6 +118,7 @@ class Template:
     first_in_window: float | None = None
     window_line: int = 0
     window_excerpt: str = ""
+    repeats: Repeats | None = None
 
 
 @dataclass
@@ -109,43 +151,8 @@ def starts(bundle: EvidenceFiles, node: str) -> list[tuple[float, str, int]]:
     return sorted(by_time.values())
 
 
-class Panic(NamedTuple):
-    """A panic or fatal error in a log, with the frames from the one that raised it outwards."""
-
-    message: str
-    frames: Frames
-    file: str
-    line: int
-
-
-def panic(bundle: EvidenceFiles, node: str) -> Panic | None:
-    """Return the node's first panic, recovered or not; its frames may be unknown."""
-    for file in (f"logs/{kind}/{node}.log" for kind in ("compose", "error")):
-        for number, line in islice(bundle.grep(file, b" [running"), 1):
-            # The message comes up to five lines earlier; a logger puts all of it into one line.
-            nearby = islice(bundle.lines(file), max(0, number - 6), number + _PANIC_LINES)
-            lines = [(at, _LINE_PREFIX.sub(b"", text)) for at, text in nearby]
-            messages = [
-                (m[1], at) for at, text in lines if at <= number and (m := _PANIC.search(text))
-            ]
-            if b"\\n" in line:
-                escaped = line[line.rfind(b"goroutine ", 0, line.find(b" [running")) :]
-                lines = list(enumerate(escaped.replace(b"\\t", b"\t").split(b"\\n")))
-            for stack in dumps.parse(lines).stacks[:1]:
-                # Above the call of panic are the deferred functions that caught it.
-                calls = [n for n, frame in enumerate(stack.frames) if frame.function == "panic"]
-                if messages or calls:
-                    message, at = next(iter(messages), (b"", number))
-                    return Panic(_text(message), stack.frames[max(calls, default=0) :], file, at)
-    file = f"logs/compose/{node}.log"
-    for number, line in bundle.grep(file, *_CRASHES):
-        if (text := _LINE_PREFIX.sub(b"", line)).startswith(_CRASHES):
-            return Panic(_text(text), (), file, number)
-    return None
-
-
 def scan(
-    bundle: EvidenceFiles, node: str, window: tuple[float, float] | None, utc_offset: float = 0.0
+    bundle: Bundle, node: str, window: tuple[float, float] | None, utc_offset: float = 0.0
 ) -> NodeLogs:
     """Count the messages in the logs of one node (or of wk-sim).
 
@@ -157,6 +164,8 @@ def scan(
     app and compose logs.
     """
     logs = NodeLogs()
+    if bundle.pasted:
+        return _scan_pasted(bundle) if node in bundle.nodes else logs
     severe = [f for k in ("warn", "error") if bundle.exists(f := f"logs/{k}/{node}.log")]
     others = [f for k in ("app", "compose") if bundle.exists(f := f"logs/{k}/{node}.log")]
     if not severe and others:
@@ -169,6 +178,57 @@ def scan(
         texts = _EVENT_TEXTS + (_STDERR_TEXTS if rel.startswith("logs/compose/") else ())
         _scan_file(bundle, rel, texts, logs, window, utc_offset, seen)
     return logs
+
+
+def _scan_pasted(bundle: Bundle) -> NodeLogs:
+    """Count the errors of any logger: warnings and lines without a level, too."""
+    logs, earlier, number = NodeLogs(), set[int](), 0
+
+    def wants_next() -> bool:
+        return number < traces.IN_FULL
+
+    for file in bundle.texts:
+        in_stacks, here, number = traces.read(bundle, file).lines, set[int](), 0
+        ending = _last_words(bundle.tail(file) or b"")
+        for number, line in bundle.grep(file, *_PASTED_TEXTS, *ending, wants_next=wants_next):
+            text, _, stamp = unwrap(line)
+            # What a server prints, it also writes into its files.
+            if number in in_stacks or hash(text) in earlier:
+                continue
+            entry = log_entries.parse(text)
+            if entry.level not in (*SEVERE, GUESSED):
+                continue
+            # Beyond the counted lines, one without a level may be a part of a stack.
+            if entry.level == GUESSED and not wants_next() and b"(0x" in text:
+                continue
+            if entry.stamp and len(earlier) + len(here) < _SEEN_CAP:
+                here.add(hash(text))
+            key, stamp = _error_of(entry), entry.stamp or stamp.replace(b"T", b" ")
+            if known := logs.errors.get(key):
+                known.count += 1
+                if known.repeats:
+                    known.repeats.add(entry, stamp)
+            elif len(logs.errors) < _TEMPLATE_CAP * (1 + (entry.level not in ("WARN", GUESSED))):
+                excerpt = _excerpt(bundle.shown(_text(line)))
+                logs.errors[key] = Template(key, entry.level, file, number, None, excerpt, 1)
+                # Redact the whole line: only a field's name shows that its value is a secret.
+                shown = log_entries.parse(bundle.shown(_text(text)).encode(errors="replace"))
+                logs.errors[key].repeats = Repeats.of(shown, stamp)
+            if line in ending and key in logs.errors and (repeats := logs.errors[key].repeats):
+                repeats.last_words = True
+        earlier |= here
+    return logs
+
+
+def _last_words(tail: bytes) -> list[bytes]:
+    """Return the last line of a text, if it is a wrapped error that no logger gave a level."""
+    for line in reversed(tail.splitlines()[-10:]):
+        text = unwrap(line).text.strip(b" \t`")
+        if text and not log_entries.SUPERVISOR.match(text):
+            entry = log_entries.parse(text)
+            bare = entry.level == GUESSED or (entry.level == "ERROR" and not entry.stamp)
+            return [line] if bare and b": " in text and not entry.structured else []
+    return []
 
 
 def _scan_file(
@@ -187,10 +247,10 @@ def _scan_file(
             continue
         if seen is not None and record.level:
             # The compose log repeats the app log; count each line once.
-            text = line[record.begins : record.begins + 400]
+            text = record.text[:400]
             if text in seen:
                 continue
-            if len(seen) < 100_000:
+            if len(seen) < _SEEN_CAP:
                 seen.add(text)
         time = _time(record.stamp)
         if time is not None and record.level:
@@ -222,8 +282,10 @@ def _excerpt(line: str) -> str:
     """Shorten a line to its message and its error, which loggers put after many other fields."""
     if len(line) <= EXCERPT_CAP:
         return line
-    data = _LINE_PREFIX.sub(b"", line.encode(errors="replace"))
-    message, found = _MESSAGE.search(data), _ERROR.search(data)
+    data = line.encode(errors="replace")
+    # An excerpt must be in the line as it is, so only prefixes can be left out.
+    data = text if (text := unwrap(data).text) in data else data
+    message, found = _MESSAGE.search(data), ERROR.search(data)
     if found is None:
         return _text(data[message.start() if message else 0 :])[:EXCERPT_CAP]
     head = "".join(_text(m[0]) + OMISSION for m in (message, _COMPONENT.search(data)) if m)
@@ -238,14 +300,14 @@ def _excerpt(line: str) -> str:
 class _Record(NamedTuple):
     """A classified line. ``level`` is "" for lines not written by the logger (panic, log.Print).
 
-    The logger's own text starts at ``begins``, after prefixes; its ``stamp`` is local time.
+    ``text`` is the logger's own, without wrappings; its ``stamp`` is local time.
     """
 
     stamp: bytes = b""
     level: str = ""
     key: str = ""
     target: str = ""
-    begins: int = 0
+    text: bytes = b""
     error: str = ""
 
 
@@ -255,36 +317,35 @@ def _text(data: bytes) -> str:
 
 def _classify(line: bytes) -> _Record:
     """Parse a log line: time, level, template key, WuKongIM id of the node it complains about."""
-    if console := _CONSOLE.match(line):
-        stamp, level, _, site, message, rest = console.groups(default=b"")
-        begins = console.start(1)
-    elif (found := _JSON.match(line)) and (data := _logged(found[1])):
-        stamp, level, site, message = (
-            str(data.get(k, "")).encode(errors="replace")
-            for k in ("time", "level", "caller", "msg")
-        )
-        rest, begins = found[1], found.start(1)
-    else:
+    text, _, wrapped_at = unwrap(line)
+    entry = log_entries.parse(text)
+    if not entry.structured:
         # Panics, and lines of the standard library's logger.
-        engine = _ENGINE_TIME.match(line)
-        key = next((key for key, *marks in _PLAIN_KEYS if all(m in line for m in marks)), "")
-        return _Record(engine[1] if engine else b"", key=key)
-    rest = rest[:4000]
-    target, error = _TARGET.search(rest), _ERROR.search(rest)
+        key = next((key for key, *marks in _PLAIN_KEYS if all(m in text for m in marks)), "")
+        return _Record(wrapped_at if wrapped_at.endswith(b"Z") else b"", key=key)
+    target = _TARGET.search(entry.fields)
     return _Record(
-        stamp,
-        _text(level).upper(),
-        _key(_NUMBER.sub(b"N", message[:200]), rest.translate(None, b"0123456789")),
+        entry.stamp,
+        entry.level,
+        _key(_NUMBER.sub(b"N", entry.message[:200]), entry.fields.translate(None, b"0123456789")),
         _text(target[1]) if target and target[1] != b"0" else "",
-        begins,
-        _error_key(site, error[1].translate(_ZEROS)) if error else "",
+        text,
+        _error_of(entry) if entry.error or entry.level in SEVERE[1:] else "",
     )
 
 
+def _error_of(entry: Entry) -> str:
+    """Return the key of an entry's error; without such a field, its message is the error."""
+    if entry.error:
+        return _error_key(entry.site, entry.error.translate(_ZEROS), wrapped=True)
+    return _error_key(entry.site, entry.message[:200].translate(_ZEROS), wrapped=False)
+
+
 @lru_cache(maxsize=2000)
-def _error_key(site: bytes, error: bytes) -> str:
+def _error_key(site: bytes, error: bytes, *, wrapped: bool) -> str:
     """Return call site and innermost error, without ids; an unknown site is ":0"."""
-    return _text((site if _SITE.fullmatch(site) else b":0") + b"\t" + innermost_error(error))
+    error = innermost_error(error) if wrapped else b" ".join(_VARIES.sub(b"N", error).split())
+    return _text((site if _SITE.fullmatch(site) else b":0") + b"\t" + error)
 
 
 def innermost_error(error: bytes) -> bytes:
@@ -322,12 +383,6 @@ def _key(message: bytes, rest: bytes) -> str:
     if b"dial tcp: lookup " in rest:
         parts.append("name lookup failed")
     return " ".join(parts)
-
-
-def _logged(text: bytes) -> dict[str, Any] | None:
-    """Parse a JSON log entry; None for other JSON."""
-    data = parse_object(text)
-    return data if data and isinstance(data.get("time"), str) else None
 
 
 @lru_cache(maxsize=10_000)

@@ -38,12 +38,16 @@ class RecordedNode(msgspec.Struct, frozen=True):
 
 
 class RecordedTopology(msgspec.Struct, frozen=True):
-    """The cluster of a bundle. ``single_file``: it was made up for one dump, profile or log."""
+    """The cluster of a bundle.
+
+    ``pasted``: it was made up for loose files, and ``unread`` says which were left out, and why.
+    """
 
     driver: str = ""
     project: str = ""
     replay_of: str = ""
-    single_file: bool = False
+    pasted: bool = False
+    unread: tuple[str, ...] = ()
     nodes: tuple[RecordedNode, ...] = ()
     sim: RecordedNode = RecordedNode()
 

@@ -13,7 +13,7 @@ from pathlib import Path
 import click
 import msgspec
 
-from wktriage.bundle.archive import opened
+from wktriage.bundle.archive import STDIN, gathered, opened
 from wktriage.bundle.bundle import Bundle, is_bundle
 from wktriage.bundle.layout import MANIFEST
 from wktriage.cli.arguments import BUNDLE, DIRECTORY, JSON, RUN, directory, moment
@@ -34,8 +34,12 @@ COMPARISONS = 30
 """Maximum comparisons to print per cause, as a hostile bundle may have thousands of nodes."""
 
 
+def _evidence(name: str) -> Path:
+    return STDIN if name == "-" else run_path(name)
+
+
 @click.command()
-@RUN(metavar="[BUNDLE]", required=False)
+@RUN(metavar="[BUNDLE | FILE...]", nargs=-1, type=_evidence)
 @click.option("--prometheus", metavar="URL", help="Judge a past window from this Prometheus.")
 @click.option("--selector", default="", help='Labels of one cluster in it, such as job="prod".')
 @click.option("--from", "start", type=moment, help="When it began: a time (UTC), or 20m ago.")
@@ -70,7 +74,7 @@ COMPARISONS = 30
     help="Memory for reading the bundle.",
 )
 def classify(
-    bundle: Path | None,
+    bundle: Sequence[Path],
     prometheus: str | None,
     selector: str,
     start: float | None,
@@ -93,6 +97,10 @@ def classify(
     it is in your runs directory; --out writes them elsewhere. What can't be read within the budget
     counts as unknown.
 
+    FILE is a log, a panic, a goroutine dump, a profile or the text of pprof -top, of any version of
+    WuKongIM or of another Go program. Give several, a folder or a zip of them, or - for a pipe:
+    docker logs NAME 2>&1 | wktriage classify -
+
     With --healthy, code counts by what it costs per message above that run. Such reports are only
     written with --out, because a run's own verdict depends on its evidence alone.
 
@@ -109,21 +117,21 @@ def classify(
     if healthy and out and is_bundle(out):
         raise UsageError(f"{out} is a run, which keeps its own verdict: choose another --out")
     if prometheus is not None:
-        bundle = _past(prometheus, selector, start, end, good, runs_dir)
+        bundle = [_past(prometheus, selector, start, end, good, runs_dir)]
     elif selector or (start, end, good) != (None, None, None):
         raise UsageError("--selector, --from, --to and --good need --prometheus URL")
-    bundle = bundle or run_path(LATEST, None if runs_dir == paths.runs_dir() else runs_dir)
-    if bundle.is_dir() and not (bundle / MANIFEST).exists():
+    run, *more = bundle or [run_path(LATEST, None if runs_dir == paths.runs_dir() else runs_dir)]
+    if not more and run != STDIN and run.is_dir() and not (run / MANIFEST).exists():
         from wktriage.bundle import foreign
 
-        bundle = foreign.left(bundle, runs_dir) or bundle
-    with opened(bundle) as folder, opened(healthy) if healthy else nullcontext() as other:
+        run = foreign.left(run, runs_dir) or run
+    with gathered([run, *more]) as folder, opened(healthy) if healthy else nullcontext() as other:
         evidence = Bundle.open(folder, budget.Budget(budget_seconds, budget_mb))
         usual = Bundle.open(other, budget.Budget(budget_seconds, budget_mb)) if other else None
         verdict = judge(evidence, usual)
         code = source.read(evidence, verdict, checkout, revision)
-        ours = usual is None and verdict_files.is_ours(bundle, runs_dir)
-        target = out or (bundle if bundle.is_dir() and ours else None)
+        ours = usual is None and verdict_files.is_ours(run, runs_dir)
+        target = out or (run if folder == run and ours else None)
         if target is not None:
             _write(evidence, verdict, target, runs_dir, code, usual)
     if as_json:
@@ -131,7 +139,7 @@ def classify(
         return exit_codes.exit_code(verdict, fail_on)
     width = shutil.get_terminal_size((100, 24)).columns
     say("\n".join(console.verdict_lines(verdict, width, code.rows(verdict))))
-    for line in console.command_lines(verdict, console.checkout_options(verdict, checkout), bundle):
+    for line in console.command_lines(verdict, console.checkout_options(verdict, checkout), run):
         say(line)
     say(f"Reports: {target or 'not written; add --out DIR to get them'}")
     return exit_codes.exit_code(verdict, fail_on)

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import SignalSet
-from wktriage.diagnosis.code import costs, errors, leaks, waits
+from wktriage.diagnosis.code import costs, crashes, errors, leaks, waits
 from wktriage.diagnosis.code.location import LISTED, WAITS, Load, Location, Proof
 from wktriage.diagnosis.text import show
 
@@ -20,7 +20,8 @@ def find(bundle: Bundle, signals: SignalSet) -> list[Location]:
     """Return all places with their evidence, those that stand out most first."""
     load = Load.of(signals)
     found = [
-        *errors.find(bundle, signals),
+        *crashes.find(bundle),
+        *(errors.of_pasted(bundle) if bundle.pasted else errors.find(bundle, signals)),
         *waits.find(bundle, load),
         *costs.find(bundle, load),
         *leaks.find(bundle, load),

@@ -15,7 +15,7 @@ from wktriage.diagnosis.code.location import EXPLAINS, Gain, Load, Location, Pro
 from wktriage.diagnosis.document import Kind
 from wktriage.diagnosis.text import counted, join, show
 from wktriage.profiles import consumers, pprof
-from wktriage.profiles.consumers import Consumer
+from wktriage.profiles.consumers import MOST, Consumer
 from wktriage.profiles.stacks import Stack, scaled
 
 EXAMINED = 30
@@ -30,9 +30,15 @@ ONE_CORE = 0.6
 SIBLINGS = 3
 """So many methods of one type are added up if none of them has half of their sum."""
 
-MOST = 2 / 3
-"""A function of whose cost one callee has this share only passes the work on."""
+LIVE_FIRST = 5.0
+"""Prominence of a function that has all allocations. Pasted live memory comes before that."""
 
+_SAMPLE_TYPES: dict[str, Kind] = {
+    pprof.CPU: "cpu",
+    pprof.LIVE: "heap",
+    pprof.ALLOCATED: "allocated_bytes",
+    pprof.ALLOCATIONS: "allocations",
+}
 _KINDS: dict[Kind, tuple[str, str, float]] = {
     "cpu": ("uses {share} of the CPU time", "s", 0.15),
     "allocated_bytes": ("allocates {share} of the bytes", "bytes", 0.2),
@@ -114,9 +120,43 @@ def find(bundle: Bundle, load: Load) -> Iterator[Location]:
                 :EXAMINED
             ]
         ]
+        if bundle.pasted and cost.kind == "heap":
+            # Whoever sends a heap profile asks what holds the memory, not what made garbage.
+            places = [
+                replace(place, prominence=place.share + LIVE_FIRST) for place in places[:1]
+            ] + places[1:]
         yield from places
         if places and (first := max(places, key=lambda place: place.prominence)).stands_out:
-            yield from _caller(bundle, load, cost, first)
+            yield from _caller(bundle, load, cost, first) if cost.kind != "heap" else ()
+    for file in bundle.texts:
+        yield from _of_table(bundle, file)
+
+
+def _of_table(bundle: Bundle, file: str) -> Iterator[Location]:
+    """Yield the largest functions in the text of ``pprof -top``, the program's own first."""
+    table = profiles.table(bundle, file)
+    kind = _SAMPLE_TYPES.get(table.kind)
+    if kind is None or not bundle.sha256(file):
+        return
+    words, _, usual = _KINDS[kind]
+    largest = sorted(table.rows, key=lambda row: -row.flat)[: location.LISTED]
+    own = table.responsible
+    # What Go does in the background, such as collecting garbage, has no caller in the program.
+    first = [own] if own and own.cum >= MOST * largest[0].flat else []
+    for position, row in enumerate(dict.fromkeys([*first, *largest])):
+        calls = row in first and row.flat < MOST * row.cum
+        share = row.cum if calls else row.flat
+        text = named(row.frame) + ", with the functions that it calls," * calls
+        if share:
+            yield Location(
+                kind,
+                row.frame,
+                share,
+                f"{text} {words.format(share=show(share, 'share'))}.",
+                (bundle.cite(file, line=row.line),),
+                max(r.flat for r in largest) / usual / (1 + position)
+                + LIVE_FIRST * (kind == "heap"),
+            )
 
 
 def _consumers(cost: Cost, allocated: Cost) -> list[Consumer]:

@@ -1,4 +1,4 @@
-"""Finds the errors that account for failed messages, and the lines that panicked."""
+"""Finds the errors that account for failed messages, or that stand out in a pasted log."""
 
 from __future__ import annotations
 
@@ -7,16 +7,17 @@ from collections import defaultdict
 from collections.abc import Iterator
 
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.readers import logs
-from wktriage.bundle.readers.logs import Template
+from wktriage.bundle.readers import log_entries, traces
+from wktriage.bundle.readers.logs import Repeats, Template
 from wktriage.core.model import SignalSet
 from wktriage.diagnosis.code import location
-from wktriage.diagnosis.code.location import Load, Location, Proof, named
+from wktriage.diagnosis.code.location import Load, Location, Proof
 from wktriage.diagnosis.signals import Context
 from wktriage.diagnosis.signals.plain import SLOW_S
 from wktriage.diagnosis.symptom import number
 from wktriage.diagnosis.text import clean, counted, join
-from wktriage.profiles.stacks import Frame, owner
+from wktriage.profiles import stacks
+from wktriage.profiles.stacks import Frame
 
 FEW = 5
 """Least number of equal errors that prove anything."""
@@ -27,6 +28,12 @@ RETRIES = 2
 PROMINENCE = 6.0
 """An error that accounts for all failures ranks like a line with 90 % of a message's time."""
 
+WEIGHTS = {"WARN": 0.3, log_entries.GUESSED: 0.3}
+"""What an entry of a pasted log counts beside one of level ERROR."""
+
+EXAMINED = 30
+"""Most errors of a pasted log that are put into words."""
+
 _CONSEQUENCE = re.compile(
     r"(?i)deadline|time ?out|timed out|cancel|connection|dial|EOF|broken pipe|closed|stopped"
     r"|busy|backpressur|\bfull\b|too many|not ready|unavailable|leader|quorum|stale|expire"
@@ -35,8 +42,7 @@ _CONSEQUENCE = re.compile(
 
 
 def find(bundle: Bundle, signals: SignalSet) -> Iterator[Location]:
-    """Yield the panics, and the errors grouped by their text."""
-    yield from _panics(bundle)
+    """Yield the errors grouped by their text."""
     context = Context(bundle)
     counts = (number(signals, name) for name in ("send_errors", "sendack_errors", "recv_errors"))
     failures = max((count for count in counts if count), default=None)
@@ -82,25 +88,75 @@ def find(bundle: Bundle, signals: SignalSet) -> Iterator[Location]:
         )
 
 
-def _panics(bundle: Bundle) -> Iterator[Location]:
-    by_line: dict[Frame, dict[str, logs.Panic]] = defaultdict(dict)
-    for node in bundle.nodes:
-        panic = logs.panic(bundle, node)
-        if panic and bundle.sha256(panic.file):
-            by_line[owner(panic.frames) or Frame("", "", 0, False)][node] = panic
-    for frame, by_node in by_line.items():
-        panics = list(by_node.values())[: location.CITED]
-        message = clean(bundle.shown(panics[0].message), 200)
-        where = f" in {named(frame)}" if frame.own else ""
+def of_pasted(bundle: Bundle) -> Iterator[Location]:
+    """Yield the errors of logs without metrics: last words, the system's errors, then floods."""
+    node = bundle.nodes[0]
+    crashes = {(crash.file, crash.line): crash.message for crash in traces.crashes(bundle, node)}
+    messages = " ".join(set(crashes.values()))
+    errors = [
+        (template, template.repeats)
+        for template in Context(bundle).logs[node].errors.values()
+        if template.repeats
+        and (template.file, template.line) not in crashes
+        and template.repeats.entry.words not in messages
+    ]
+    logged = sum(template.count for template, _ in errors)
+    weighed = [
+        (_weigh(template, repeats, logged), template, repeats) for template, repeats in errors
+    ]
+    weighed.sort(key=lambda row: -row[0][0])
+    for (prominence, remedy), template, repeats in weighed[:EXAMINED]:
+        if not bundle.sha256(template.file):
+            continue
+        site, _, error = template.key.partition("\t")
+        error = clean(bundle.shown(error) if repeats.entry.error else repeats.entry.words, 200)
+        file, _, line = site.rpartition(":")
+        frames = stacks.blamed(traces.read(bundle, template.file).logged.get(template.line, ()), "")
+        frame = frames[0] if frames and not file else Frame("", file, int(line), True)
         yield Location(
-            "panic",
+            "error",
             frame,
-            1.0,
-            f"{join(by_node)} panicked{where}" + (f': "{message}".' if message else "."),
-            tuple(bundle.cite(panic.file, line=panic.line) for panic in panics),
-            2 * PROMINENCE,
-            Proof.FIRM if frame.own else Proof.NONE,
-            nodes=location.affected(bundle, dict.fromkeys(by_node, 1.0)),
-            frames=panics[0].frames,
-            error=message or None,
+            template.count / logged,
+            _sentences(error, template, repeats, frame),
+            (bundle.cite(template.file, line=template.line, excerpt=template.excerpt),),
+            prominence,
+            Proof.WEAK if remedy else Proof.NONE,
+            frames=frames,
+            error=error,
+            remedy=remedy,
         )
+
+
+def _weigh(template: Template, repeats: Repeats, logged: int) -> tuple[float, str]:
+    """Return the prominence of a pasted error, and its remedy if it has one."""
+    share, words = template.count / logged, repeats.entry.words
+    remedy = log_entries.os_error(words.encode(errors="replace"))
+    if template.level in ("PANIC", "FATAL"):
+        return PROMINENCE * (1.5 + share / 4), remedy or "gave_up"
+    if repeats.last_words:
+        return PROMINENCE * (0.75 + share / 2), remedy
+    if remedy:
+        return PROMINENCE * (0.5 * WEIGHTS.get(template.level, 1.0) + share), remedy
+    weight = WEIGHTS.get(template.level, 1.0) * min(1.0, template.count / FEW)
+    return share * weight * (0.2 if _CONSEQUENCE.search(template.key) else PROMINENCE), ""
+
+
+def _sentences(error: str, template: Template, repeats: Repeats, frame: Frame) -> str:
+    """Say what was logged, how often, since when, and what its entries share."""
+    words, many = clean(repeats.entry.words, 300), template.count > 1
+    # The entries of one error may have different messages and callers.
+    grouped = many and bool(repeats.entry.error) and error != words
+    kind = {"WARN": "warning", "FATAL": "fatal error", "PANIC": "fatal error"}.get(template.level)
+    text = f'The {kind or "error"} "{error if grouped else words}" occurs '
+    text += (counted(template.count, "time") if many else "once") + (
+        f" at {frame.position}" if frame.file else ""
+    )
+    first, last = (stamp[:19].decode(errors="replace") for stamp in (repeats.first, repeats.last))
+    if first != last:
+        day = first.rpartition(" ")[0]
+        text += f", from {first} to {last.removeprefix(f'{day} ')}"
+    elif first:
+        text += f", on {first}"
+    if many and repeats.shared:
+        text += f". All are about {join(list(dict.fromkeys(repeats.shared.values()))[:3])}"
+    return f'{text}. It began with "{words}".' if grouped else f"{text}."

@@ -126,20 +126,27 @@ def _goroutines(bundle: Bundle, nodes: list[str], load: Load, seconds: float) ->
 def _crowds(bundle: Bundle, load: Load) -> Iterator[Location]:
     """Yield the line with most goroutines of a node that has only one dump, if they are many.
 
-    They may be idle workers or serve one connection each, so that is no proof.
+    They may be idle workers or serve one connection each, so that is no proof. Of several pasted
+    dumps, the last is compared with the first.
     """
     for node, of in profiles.read(bundle).items():
-        if len(of.samples) != 1:
+        if not of.samples or (of.samples[1:] and not bundle.pasted):
             continue
-        dump, files = of.samples[0]
-        crowd = next(iter(consumers.by_function({node: dump.stacks}).values()), Consumer())
-        if crowd.value >= max(_least(CROWD, load), dump.total / 2):
+        dump, files = of.samples[-1]
+        before, now = (consumers.by_function({node: of.samples[n].profile.stacks}) for n in (0, -1))
+        grown = {name: c.value - before.get(name, Consumer()).value for name, c in now.items()}
+        name = max(now, key=lambda name: (grown[name] >= GOROUTINES, now[name].value), default="")
+        crowd, more = now.get(name, Consumer()), grown.get(name, 0)
+        trend = "Another dump would show whether they pile up."
+        if of.samples[1:]:
+            trend = f"The first dump had {show(crowd.value - more)}."
+        if more >= GOROUTINES or crowd.value >= max(_least(CROWD, load), dump.total / 2):
             yield Location(
                 "goroutine_leak",
                 crowd.frame,
                 crowd.value / dump.total,
                 f"{show(crowd.value)} of {show(dump.total)} goroutines are in "
-                f"{named(crowd.frame)}. Another dump would show whether they pile up.",
+                f"{named(crowd.frame)}. {trend}",
                 location.cite(bundle, files, crowd.frame),
                 PROMINENCE / 2,
                 nodes=location.affected(bundle, crowd.nodes),

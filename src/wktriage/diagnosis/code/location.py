@@ -72,7 +72,8 @@ class Location:
     places of different kinds: 1 is as much as the largest place in a healthy server has. ``nodes``
     is empty if all are affected. ``frames`` is the most frequent way to the line. For an error,
     ``frame`` is where it was logged, and ``error`` its text. ``gain`` is None if there are too few
-    samples, or if the place only waits for another one.
+    samples, or if the place only waits for another one. ``remedy`` names what to do about an error
+    that is no defect in the code (``diagnosis/pasted.yml``).
     """
 
     kind: Kind
@@ -87,6 +88,7 @@ class Location:
     frames: Frames = ()
     error: str | None = None
     gain: Gain | None = None
+    remedy: str = ""
 
     @property
     def stands_out(self) -> bool:
@@ -157,7 +159,7 @@ def first_of(locations: Sequence[Location], *groups: Sequence[Kind]) -> list[Loc
 
 def named(frame: Frame) -> str:
     """Return function and line for a sentence: ``message.(*App).Send (send.go:488)``."""
-    return f"{frame.name} ({frame.position})"
+    return f"{frame.name} ({frame.position})" if frame.file else frame.name
 
 
 def affected(bundle: Bundle, by_node: Mapping[str, float]) -> tuple[str, ...]:

@@ -51,6 +51,10 @@ LEAD = 1.4
 """The prominence of a wait that may be the end of a chain of waits: above all places of a healthy
 server, and below one that stands out."""
 
+JAM = 2.0
+"""Least prominence of a jam in a pasted dump, which may be an excerpt: it stands out."""
+
+_POLLS = re.compile(r"^(?:unix|syscall)\.(?:EpollWait|Kevent)")
 _HANDS_OVER = re.compile(r"(?i)wait|future|call|rpc|submit|poll")
 """How Go programmers name what hands work to another goroutine and waits for its result."""
 
@@ -82,10 +86,14 @@ def places(bundle: Bundle) -> list[Place]:
 def find(bundle: Bundle, load: Load) -> Iterator[Location]:
     """Yield the lines at which work waits."""
     examined = places(bundle)[:EXAMINED]
+    if bundle.pasted:
+        # In a run, the sample before the load shows that event loops are idle.
+        examined = [p for p in examined if not any(map(_POLLS.search, _called(p)))]
     blocked = [
         p
         for p in examined
-        if p.activity in ("lock", "full_channel", "result") and _seen(p) >= STILL
+        if p.activity in ("lock", "full_channel", "result")
+        and (_seen(p) >= STILL or (bundle.pasted and p.activity == "lock"))
     ]
     with_work = sum(place.goroutines for place in examined)
     holders = [(place, waiting.holder(place, examined)) for place in blocked]
@@ -105,7 +113,7 @@ def find(bundle: Bundle, load: Load) -> Iterator[Location]:
         inside = [holder] if holder and _same_function(place, holder) else []
         together = [place, *inside, *behind]
         pile = _pile(bundle, load, together)
-        if with_work >= SEEN and (inside or place.activity not in PASSIVE):
+        if with_work >= SEEN and not bundle.pasted and (inside or place.activity not in PASSIVE):
             pile = _stalling(_saturating(pile, together), place, examined)
         if holder is not None:
             pile = _behind_holder(bundle, load, pile, place, holder)
@@ -125,7 +133,19 @@ def find(bundle: Bundle, load: Load) -> Iterator[Location]:
             if not ends_chain or pile.share < EXPLAINS:
                 pile = _of_workers(pile, place, _occupied(place))
             pile = replace(pile, prominence=LEAD)
+        if bundle.pasted and _is_jam(place):
+            pile = replace(pile, prominence=max(pile.prominence, JAM + pile.share))
         yield pile if ends_chain else replace(pile, gain=None)
+
+
+def _called(place: Place) -> list[str]:
+    return [frame.name for frame in takewhile(lambda frame: not frame.own, place.frames)]
+
+
+def _is_jam(place: Place) -> bool:
+    """Return whether several goroutines, or one for minutes, are held up in the last dump."""
+    several = any(counts[-1] > 1 for counts in place.counts.values())
+    return place.activity in ("lock", "full_channel") and (several or place.for_minutes)
 
 
 def _unserved(examined: list[Place]) -> Place | None:
@@ -186,7 +206,11 @@ def _pile(bundle: Bundle, load: Load, together: list[Place]) -> Location:
     )
     who, whole = ("Deliveries", load.delivery) if delivers else ("Sends", load.send)
     where = f"{how} in {named(place.frame)}"
-    text = f"{_goroutines(goroutines)} waited {where}."
+    # The holder's time is a part of a message's, but the holder is no waiter.
+    waiters = [p for p in together if p is place or not _same_function(place, p)]
+    text = f"{_goroutines(sum(each.goroutines for each in waiters))} waited {where}."
+    if bundle.pasted:
+        text = _by_dump(waiters, where)
     if seconds and whole:
         share = min(1.0, seconds / whole)
         if seconds <= whole:
@@ -220,6 +244,20 @@ def _pile(bundle: Bundle, load: Load, together: list[Place]) -> Location:
         frames=place.frames,
         gain=Gain(budget, share) if measured else None,
     )
+
+
+def _by_dump(waiters: list[Place], where: str) -> str:
+    """Say how many goroutines wait in each of the pasted dumps, which are never added up."""
+    series = (counts for place in waiters for counts in place.counts.values())
+    first, *later = map(sum, zip(*series, strict=True))
+    text = f"{_goroutines(later[-1] if later else first)} waited {where}"
+    text += ", some of them for minutes" * any(place.for_minutes for place in waiters)
+    if not later:
+        return f"{text}."
+    change = "grew" if later[-1] > first else "fell"
+    trend = f"{change} from {show(first)} to {show(later[-1])}"
+    trend = f"was {show(first)} in the first, too" if later[-1] == first else trend
+    return f"{text}, in the last of {len(later) + 1} dumps. Their number {trend}."
 
 
 def _saturating(pile: Location, together: list[Place]) -> Location:
@@ -379,8 +417,9 @@ def citations(bundle: Bundle, place: Place) -> tuple[Citation, ...]:
     for node in ordered:
         counts, of = place.counts[node], nodes[node]
         sample = of.samples[counts.index(max(counts))]
-        files += sample.files if sample is not of.dump else ()
-        if of.dump and bundle.sha256(of.dump.files[0]):
-            here = (s.line for s in of.dump.profile.stacks if owner(s.frames) == place.frame)
-            lines += [bundle.cite(of.dump.files[0], line=line) for line in here][:1]
+        is_text = sample.profile.stacks[0].line is not None
+        files += () if is_text else sample.files
+        if (dump := sample if is_text else of.dump) and bundle.sha256(dump.files[0]):
+            here = (s.line for s in dump.profile.stacks if owner(s.frames) == place.frame)
+            lines += [bundle.cite(dump.files[0], line=line) for line in here][:1]
     return (*lines[:1], *location.cite(bundle, files, place.frame), *lines[1:])[: location.CITED]

@@ -179,8 +179,8 @@ def _refuse_v2(urls: Iterable[str]) -> None:
             if "server_id" in http.get_object(url, "/varz", PROBE_SECONDS):
                 raise UsageError(
                     "this cluster runs WuKongIM v2, which lacks the health checks and metrics that "
-                    "a verdict needs. A goroutine dump, CPU profile or heap profile of a node can "
-                    "still be read: wktriage classify FILE"
+                    "a verdict needs. Start with a node's log; the answer says how to get its "
+                    "profiles: wktriage classify FILE"
                 )
 
 

@@ -1,0 +1,153 @@
+"""Makes a bundle of loose logs, dumps and profiles, so that they are judged like any evidence."""
+
+from __future__ import annotations
+
+import codecs
+import gzip
+import re
+import zlib
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from itertools import islice
+from pathlib import Path
+
+from wktriage.bundle import layout
+from wktriage.core import private_files
+from wktriage.core.errors import UsageError
+from wktriage.core.json_files import write_object
+from wktriage.profiles import pprof
+
+NODE = "node"
+SIZE_CAP, FILES_CAP = 1 << 30, 200
+"""Bytes that are read of all files together, after decompression, and the most files."""
+
+DECODED_CAP = 4 * pprof.CAP
+"""Bytes of binary files that are tried as profiles: the largest one takes seconds."""
+
+KINDS = "a bundle, logs, goroutine dumps, CPU or heap profiles, or the text of pprof -top"
+"""What can be judged, for error messages."""
+
+_PROFILES = {
+    pprof.CPU: ["pprof/node1-cpu.pb.gz"],
+    pprof.LIVE: ["pprof/node1-heap-before.pb.gz", "pprof/node1-heap.pb.gz"],
+    pprof.GOROUTINES: [f"pprof/series/node1/{n:02}.pb.gz" for n in range(40)],
+}
+"""The names that a bundle has for each kind of profile; the latest gets the last."""
+
+_NO_EVIDENCE = re.compile(r"(?i)\.(?:ya?ml|toml|conf|ini|env|pem|key|go|sh)$")
+"""Settings and source often lie beside logs, and would be searched for errors."""
+
+_CONTROL = bytes(set(range(1, 32)) - set(b"\t\n\r\x1b"))
+_BLOCK = 1 << 20
+
+
+def to_bundle(given: Sequence[Path], target: Path) -> Path:
+    """Copy files and the files in folders into the new bundle ``target``, and return that.
+
+    Text is unzipped and turned into UTF-8, and keeps its lines. Raises UsageError if there are too
+    many files, or if none can be read.
+    """
+    files, room, decoded = _files(given), SIZE_CAP, 0
+    unread: list[str] = []
+    profiles: dict[str, list[tuple[float, int, Path]]] = defaultdict(list)
+    private_files.directory(target / layout.PASTED)
+    for position, file in enumerate(files):
+        try:
+            if len(files) > 1 and _NO_EVIDENCE.search(file.name):
+                unread.append(f"{file.name} is no log")
+            elif _is_text(start := next(_blocks(file), b"")[:4096]):
+                name = _name(file.name, position if len(files) > 1 else None)
+                room -= _copy(_as_utf8(_blocks(file), start), target / layout.PASTED / name, room)
+            elif decoded < DECODED_CAP:
+                data = b"".join(islice(_blocks(file), pprof.CAP // _BLOCK + 1))
+                decoded, found = decoded + len(data), pprof.decode(data, _PROFILES)
+                for kind, profile in found.items():
+                    profiles[kind].append((profile.time, position, file))
+                unread += [] if found else [f"{file.name} is empty, damaged, or of an unknown kind"]
+            else:
+                unread.append(f"{file.name} is left out: there are too many binary files")
+        except (OSError, EOFError, zlib.error) as error:
+            unread.append(f"{file.name} cannot be read to its end: {error}")
+        if room <= 0:
+            unread.append(f"more than 1 GiB: the rest is left out, from within {file.name} on")
+            break
+    for kind, taken in profiles.items():
+        names, taken = _PROFILES[kind], sorted(taken)
+        unread += [f"{file.name} is older than the others" for *_, file in taken[: -len(names)]]
+        for name, (*_, file) in zip(reversed(names), reversed(taken), strict=False):
+            packed = gzip.compress(b"".join(_blocks(file)), 1, mtime=0)
+            private_files.write(target / name, packed, synced=False)
+    if not any(size for _, size in layout.walk(target)):
+        raise UsageError(f"{unread[0] if unread else 'there is no file'}: give {KINDS}")
+    topology = {"pasted": True, "unread": unread, "nodes": [{"name": NODE, "id": 1}]}
+    write_object(target / "topology.json", topology)
+    return target
+
+
+def _files(given: Sequence[Path]) -> list[Path]:
+    """Return the files in the order given; those of a folder by name, with 9 before 10."""
+    files: list[Path] = []
+    for path in given:
+        if not path.is_dir():
+            files.append(path)
+            continue
+        names = (name for name, _ in layout.walk(path) if "/." not in f"/{name}")
+        found = sorted(islice(names, FILES_CAP + 1), key=_in_natural_order)
+        files += [path / name for name in found]
+    if len(files) > FILES_CAP:
+        raise UsageError(f"there are more than {FILES_CAP} files: name those that matter")
+    return files
+
+
+def _in_natural_order(name: str) -> str:
+    return re.sub(r"\d+", lambda digits: digits[0].zfill(20), name)
+
+
+def _name(original: str, position: int | None) -> str:
+    """Return a safe name that keeps the order, and tells the redaction that this is text."""
+    name = re.sub(r"[^A-Za-z0-9_.-]+", "_", original.removesuffix(".gz"))[-80:].lstrip(".")
+    name += "" if name.endswith((".log", ".txt")) else ".log"
+    return name if position is None else f"{position + 1:03}-{name}"
+
+
+def _blocks(file: Path) -> Iterator[bytes]:
+    with private_files.opened(file, follow=True) as raw:
+        packed = raw.read(2) == b"\x1f\x8b"
+        raw.seek(0)
+        source = gzip.GzipFile(fileobj=raw) if packed else raw
+        try:
+            while block := source.read(_BLOCK):
+                yield block
+        finally:
+            source.close()
+
+
+def _utf16(start: bytes) -> str | None:
+    """Return the encoding if it is UTF-16, as from PowerShell's ``>``; its mark may be lost."""
+    if start.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        return "utf-16"
+    even, odd = (start[n::2].count(0) / max(1, len(start) / 2) for n in (0, 1))
+    return "utf-16-le" if odd > 0.5 > even else "utf-16-be" if even > 0.5 > odd else None
+
+
+def _is_text(start: bytes) -> bool:
+    # Zeros don't count: a log that was rotated while it was open starts with them.
+    control = len(start) - len(start.translate(None, _CONTROL))
+    return bool(start.strip()) and (_utf16(start) is not None or control < 0.05 * len(start))
+
+
+def _as_utf8(blocks: Iterator[bytes], start: bytes) -> Iterator[bytes]:
+    encoding = _utf16(start)
+    if encoding is None:
+        return blocks
+    texts = codecs.iterdecode(blocks, encoding, "replace")
+    return (text.encode(errors="replace") for text in texts)
+
+
+def _copy(blocks: Iterator[bytes], target: Path, room: int) -> int:
+    with target.open("xb") as out:
+        for block in blocks:
+            out.write(block)
+            if out.tell() >= room:
+                break
+        return out.tell()

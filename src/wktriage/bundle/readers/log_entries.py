@@ -1,0 +1,197 @@
+"""Splits a log line into time, level, message and error, whichever Go logger wrote it."""
+
+from __future__ import annotations
+
+import json
+import re
+from typing import NamedTuple
+
+from wktriage.core.times import iso
+
+ERROR = re.compile(rb'"(?:error|err|panic)": ?"((?:[^"\\]+|\\.)++)')
+"""The error among the fields of an entry in JSON."""
+
+GUESSED = "GUESSED"
+"""The level of a line that has none, but reads like an error."""
+
+OS_ERRORS = {
+    "too many open files": "descriptors",
+    "no space left on device": "disk_space",
+    "disk quota exceeded": "disk_space",
+    "not enough space on the disk": "disk_space",
+    "address already in use": "port",
+    "Only one usage of each socket address": "port",
+    "cannot assign requested address": "address",
+    "permission denied": "permission",
+    "operation not permitted": "permission",
+    "Access is denied": "permission",
+    "forbidden by its access permissions": "permission",
+    "read-only file system": "read_only",
+    "input/output error": "disk",
+    "out of memory": "memory",
+    "cannot allocate memory": "memory",
+    "oom-kill": "memory",
+    "OOMKilled": "memory",
+}
+"""Errors of Linux and Windows, each with the name of its remedy."""
+
+_FIELDS_CAP = 4000
+_OS_ERROR = re.compile("|".join(OS_ERRORS).lower().encode())
+_REMEDIES = {text.lower().encode(): name for text, name in OS_ERRORS.items()}
+_CONSOLE = re.compile(
+    rb"(\d{4}-\d\d-\d\d[ T]\d\d:\d\d:\d\d[.,]\d{3})\t([A-Z]+)\t(?:\[[^\]\t]*\]\t)?"
+    rb"(?:([^\t]*\.go:\d+)\t)?([^\t]*)(?:\t(\{.*))?"
+)
+_VALUE = rb'"(?:[^"\\]++|\\.)*+"?|[^\s,{}\[\]"]++'
+_JSON_FIELD = re.compile(rb'"@?([\w.-]{1,40}+)": ?(%s)' % _VALUE)
+_TEXT_FIELD = re.compile(rb'(?<![^\s\[])([\w.-]{1,40}+)=("(?:[^"\\]++|\\.)*+"?|[^\s\]]++)')
+_TIME = re.compile(rb"(\d{4})[-/](\d\d)[-/](\d\d)(?:[ T]| - )(\d\d:\d\d:\d\d(?:[.,]\d{3})?)\S*")
+_KLOG = re.compile(rb"([IWEF])(\d{4,6} \d\d:\d\d:\d\d)\S* +(?:\d+ +)?")
+_NAMES = {
+    "DEBUG": b"TRACE TRC DEBUG DEBU DBG D T",
+    "INFO": b"INFO INF NOTICE I",
+    "WARN": b"WARNING WARN WRN W",
+    "ERROR": b"ERROR ERRO EROR ERR E",
+    "DPANIC": b"DPANIC",
+    "PANIC": b"PANIC PANI PNC",
+    "FATAL": b"FATAL FATA FTL CRITICAL CRIT F C",
+}
+_LEVELS = {word: level for level, words in _NAMES.items() for word in words.split()}
+_WORDS = b"|".join(word for word in _LEVELS if len(word) > 1)
+_LEVEL = re.compile(
+    rb"(?<![\w/.=-])(%s)(?:\[[^\]]{0,40}\]|(?![\w/.=-]))[\]:]?|\[((?i:%s)|[DTIWEFC])\]"
+    rb"|(?:^|\t|  )((?i:%s))(?::|\t|  )|\b([DIWEC]) \| " % (_WORDS, _WORDS, _WORDS)
+)
+_LEVEL_WITHIN = 100
+"""Bytes that time, process, name and source take before the level."""
+
+_SITE = re.compile(rb"\s*+(?:\[[^\]\s]{1,60}\]\s++)??[\[<]?([\w./@-]{1,200}\.go:\d{1,9})[\]>:]?")
+_QUOTED = re.compile(rb'\s*+\[?"((?:[^"\\]++|\\.)++)"')
+_TROUBLE = re.compile(
+    rb"(?i)\b(?:error|err[:=]|fail(?:s|ed|ure)?\b|fatal|cannot|can't|could ?n[o']t|unable to"
+    rb"|invalid|unknown|refused|no such|not found|timed out|i/o timeout|exceeded|corrupt"
+    rb"|unavailable|denied|mismatch|illegal|unexpected|exhausted|too (?:many|large)|is required"
+    rb"|not (?:supported|exist|allowed)|reset by peer|broken pipe|EOF\b)|"
+    + "失败|错误|异常".encode()
+)
+SUPERVISOR = re.compile(
+    rb"\S+\.service: |(?:Failed to start|Stopped) .*\.$|exit status |\S+ exited with"
+)
+"""systemd, Compose and go run say that a program has ended, but not why."""
+
+
+class Entry(NamedTuple):
+    """A log entry; what it lacks is empty. ``fields`` is the text that has its other fields.
+
+    ``structured``: it is in JSON or in WuKongIM's console format, and not in free text.
+    """
+
+    stamp: bytes = b""
+    level: str = ""
+    site: bytes = b""
+    message: bytes = b""
+    error: bytes = b""
+    fields: bytes = b""
+    structured: bool = False
+
+    @property
+    def words(self) -> str:
+        """Message and error, as one would quote them."""
+        parts = dict.fromkeys(filter(None, (self.message, _unquoted(b'"%s"' % self.error))))
+        return b": ".join(parts).decode("utf-8", "replace")
+
+
+def parse(text: bytes) -> Entry:
+    """Return the entry in an unwrapped line; without time and level if it is none."""
+    if console := _CONSOLE.match(text):
+        stamp, level, site, message, rest = console.groups(default=b"")
+        rest = rest[:_FIELDS_CAP]
+        error = ERROR.search(rest)
+        return Entry(stamp, level.decode(), site, message, error[1] if error else b"", rest, True)
+    text = text[:_FIELDS_CAP].strip()
+    start = text.find(b'{"', 0, _LEVEL_WITHIN)
+    if start >= 0 and (entry := _of_fields(text[start:], _JSON_FIELD)).level:
+        return entry._replace(structured=True)
+    if (b"level=" in text or b"lvl=" in text) and (entry := _of_fields(text, _TEXT_FIELD)).level:
+        return entry
+    return _of_text(text)
+
+
+def os_error(text: bytes) -> str:
+    """Return the remedy's name for an error of the operating system in a text, or ""."""
+    found = _OS_ERROR.search(text.lower())
+    name = _REMEDIES[found[0]] if found else ""
+    # Servers deny their users things in the same words, but name no path or port.
+    return "" if name == "permission" and not re.search(rb"[/\\]|bind|listen", text) else name
+
+
+def fields(text: bytes) -> list[tuple[str, str, bytes]]:
+    """Return name and value of the fields in a text, and how each is written."""
+    return [
+        (m[1].decode(), _unquoted(m[2]).decode("utf-8", "replace"), m[0])
+        for pattern in (_JSON_FIELD, _TEXT_FIELD)
+        for m in pattern.finditer(text)
+    ]
+
+
+def _of_fields(text: bytes, pattern: re.Pattern[bytes]) -> Entry:
+    """Read JSON or logfmt by its keys, so that a line that is cut off still counts."""
+    values = dict(reversed(pattern.findall(text)))
+
+    def first(*keys: bytes) -> bytes:
+        return next((_unquoted(values[key]) for key in keys if key in values), b"")
+
+    quoted, error = ERROR.search(text), first(b"error", b"err")
+    return Entry(
+        _stamp(first(b"time", b"ts", b"timestamp", b"t", b"T")),
+        _LEVELS.get(first(b"level", b"lvl", b"severity", b"L").upper(), ""),
+        first(b"caller", b"linenum", b"source"),
+        first(b"msg", b"message", b"M"),
+        quoted[1] if quoted else b"" if error in (b"null", b"<nil>") else error,
+        text,
+    )
+
+
+def _of_text(text: bytes) -> Entry:
+    if klog := _KLOG.match(text):
+        stamp, level, rest = klog[2], _LEVELS[klog[1]], text[klog.end() :]
+    else:
+        time = _TIME.search(text, 0, _LEVEL_WITHIN // 2 + 20)
+        stamp, rest = (_stamp(time[0]), text[time.end() :]) if time else (b"", text)
+        if word := _LEVEL.search(text, 0, _LEVEL_WITHIN):
+            level = _LEVELS[word[word.lastindex or 0].upper()]
+            rest = min(rest, text[word.end() :], key=len)
+        else:
+            reads_so = _TROUBLE.search(rest) and not SUPERVISOR.match(rest)
+            level = GUESSED if reads_so or os_error(rest) else ""
+    site = _SITE.match(rest)
+    rest = rest[site.end() :] if site else rest.removeprefix(b"]")
+    tail = _of_fields(rest, _JSON_FIELD if b'{"' in rest else _TEXT_FIELD)
+    # Values are a part of the message, unless the error is one of them.
+    starts = rest.find(b'{"')
+    if starts < 0 and tail.error and (first := _TEXT_FIELD.search(rest)):
+        starts = first.start()
+    quoted = _QUOTED.match(rest)
+    message = quoted[1] if quoted else (rest[:starts] if starts > 0 else rest).strip(b" \t:,")
+    return Entry(stamp, level, site[1] if site else b"", message, tail.error, rest)
+
+
+def _stamp(text: bytes) -> bytes:
+    """Return a time as "2026-03-04 09:10:00.123", in the zone that it was written in."""
+    if time := _TIME.match(text):
+        return b"%s-%s-%s %s" % time.groups()
+    whole = text.partition(b".")[0]
+    if whole.isdigit() and len(whole) in (10, 13):
+        return str(iso(int(whole[:10]))).replace("T", " ")[:19].encode()
+    return b""
+
+
+def _unquoted(value: bytes) -> bytes:
+    if not value.startswith(b'"'):
+        return value
+    if b"\\" in value:
+        try:
+            return str(json.loads(value)).encode(errors="replace")
+        except ValueError:
+            pass
+    return value[1:].removesuffix(b'"')

@@ -1,0 +1,71 @@
+"""The goroutine dumps and the crashes in a bundle's logs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.readers import log_entries
+from wktriage.profiles import dumps, stacks
+from wktriage.profiles.stacks import Frames
+
+IN_FULL = 10_000
+"""Lines of a pasted text that are read one by one. The rest is searched, which is much faster."""
+
+
+class Crash(NamedTuple):
+    """A panic, fatal error or data race. ``frames`` go from the line to blame outwards, if known.
+
+    ``other`` is the same for the earlier access of a race. ``stack`` has all frames. ``origin`` is
+    that of :class:`dumps.Crash`, or "exit" if the program ended itself with a logger's Fatal.
+    """
+
+    origin: str
+    message: str
+    frames: Frames
+    other: Frames
+    stack: Frames
+    file: str
+    line: int
+
+
+def read(bundle: Bundle, file: str) -> dumps.Traces:
+    """Return the stacks in a log; it is only searched once."""
+
+    def search() -> dumps.Traces:
+        reader = dumps.Reader(IN_FULL if bundle.pasted else 0)
+        traces = reader.read(bundle.grep(file, *dumps.MARKS, wants_next=reader.wants_next))
+        kept = [
+            *(stack.frames for dump in traces.dumps for stack in dump.stacks),
+            *(crash.frames for crash in traces.crashes),
+            *traces.logged.values(),
+        ]
+        size = sum(map(stacks.size_of, kept)) + sum(len(c.heading) for c in traces.crashes)
+        return traces if bundle.budget.keep(file, size) else dumps.Traces()
+
+    return bundle.once(f"stacks in {file}", search)
+
+
+def crashes(bundle: Bundle, node: str) -> list[Crash]:
+    """Return the crashes of a node, recovered or not, in the order of its logs."""
+    return bundle.once(f"crashes of {node}", lambda: list(_crashes(bundle, node)))
+
+
+def _crashes(bundle: Bundle, node: str) -> Iterator[Crash]:
+    for file in bundle.texts or [f"logs/{kind}/{node}.log" for kind in ("compose", "error")]:
+        found = read(bundle, file).crashes
+        for origin, heading, line, frames, other in found:
+            if bundle.budget.late(file):
+                return
+            message, kind = bundle.shown(heading.decode("utf-8", "replace")), str(origin)
+            if origin == "log" and not message.startswith("panic recovered: "):
+                entry = log_entries.parse(message.encode(errors="replace"))
+                message = entry.words.partition("\n")[0]
+                kind = "exit" if entry.level == "FATAL" and not stacks.in_panic(frames) else kind
+            message = message.removeprefix("panic: ")
+            blamed, earlier = stacks.blamed(frames, message), stacks.blamed(other, message)
+            yield Crash(kind, message, blamed, earlier, frames, file, line)
+        # The compose log repeats the error log.
+        if not bundle.pasted and any(crash.frames for crash in found):
+            return

@@ -1,0 +1,65 @@
+"""Removes what was added to a program's line on its way: prefixes, colours, Docker's JSON."""
+
+from __future__ import annotations
+
+import re
+from typing import NamedTuple
+
+from wktriage.core.json_files import parse_object
+
+_ISO = rb"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d\d:?\d\d)"
+_SYSLOG = rb"(?:[A-Z][a-z]{2}|\d\d?\xe6\x9c\x88) [ \d]\d \d\d:\d\d:\d\d(?:\.\d{1,9})?"
+"""The month is "Mar", or "3月" on a Chinese host."""
+
+_PREFIXES = re.compile(
+    rb"(?:%s){0,6}+"
+    % b"|".join(
+        (
+            # Docker and kubectl with --timestamps, CRI, and journald with -o short-iso.
+            rb"(?P<time>%s)(?: std(?:out|err) [FP]| \S{1,80}+ [\w.@/-]{1,80}+\[\d+\]:)?(?: |$)"
+            % _ISO,
+            rb"(?P<service>[\w.@-]{1,99}+) ++\| ?",
+            rb"\[(?P<pod>pod/[^\] ]{1,200})\] ?",
+            rb"(?P<day>%s) \S{1,80}+ [\w.@/-]{1,80}+(?:\[\d+\])?: ?" % _SYSLOG,
+            rb"> ?",  # a quotation in Markdown or mail
+            rb"\xef\xbb\xbf",  # byte order mark
+        )
+    )
+)
+_COLOUR = re.compile(rb"(?:\x1b|#033|\^\[)\[[\d;]{0,20}[mK]")
+_REPLACED = ((b"#011", b"\t"), (b"#012", b"\n"), (b"\xc2\xa0", b" "))
+"""How rsyslog writes tab and newline, and the space that a web page leaves."""
+
+
+class Line(NamedTuple):
+    """What the program wrote, with the container and the time that the wrapping named, if any."""
+
+    text: bytes
+    source: bytes = b""
+    stamp: bytes = b""
+
+
+def unwrap(line: bytes) -> Line:
+    """Return a line without its wrappings, which may be nested."""
+    source = stamp = b""
+    for _ in range(3):
+        if (
+            0x1B in line or 0x23 in line or 0x5E in line or 0xC2 in line
+        ):  # ESC, #, ^, no-break space
+            line = _COLOUR.sub(b"", line)
+            for written, meant in _REPLACED:
+                line = line.replace(written, meant)
+        if (prefix := _PREFIXES.match(line)) and prefix.end():
+            source = source or prefix["service"] or prefix["pod"] or b""
+            stamp = stamp or prefix["time"] or prefix["day"] or b""
+            line = line[prefix.end() :]
+        if not line.startswith(b"{") or not (b'"stream":' in line or b'"MESSAGE":' in line):
+            break
+        # Docker's log file, or journalctl -o json.
+        envelope = parse_object(line) or {}
+        inner = envelope.get("log", envelope.get("MESSAGE"))
+        if not isinstance(inner, str):
+            break
+        line = inner.encode(errors="replace").rstrip(b"\r\n")
+        stamp = stamp or str(envelope.get("time", ""))[:40].encode(errors="replace")
+    return Line(line, source, stamp)

@@ -1,0 +1,46 @@
+---
+# What to do next about loose logs, dumps and profiles (pasted.py). {place} is the line of code.
+
+# For the errors of the operating system in bundle/readers/log_entries.py.
+descriptors: >-
+  The process has used up its file descriptors. Compare "ls /proc/PID/fd | wc -l" with "Max open files" in
+  /proc/PID/limits. Raise the limit (ulimit -n, LimitNOFILE in systemd, --ulimit nofile in Docker). If their number
+  grows while that of the clients does not, they leak.
+disk_space: >-
+  The disk is full. Check space and inodes of the data and log directories with "df -h" and "df -i". Free some or
+  enlarge the volume, then start it again. Don't delete files in the data directory.
+port: >-
+  The port is in use. Find the process that has it with "ss -ltnp" ("netstat -ano" on Windows). Stop that one, which may
+  be an earlier instance, or configure another port.
+address: >-
+  If it listens, this host or container does not have that address: listen on 0.0.0.0. If it dials, it has run out of
+  local ports: count its connections with "ss -s", and reuse them.
+permission: >-
+  The process lacks a permission. Compare its user with owner and mode of that path ("ls -ld"); in a container, check
+  the volume and SELinux. A port below 1024 needs CAP_NET_BIND_SERVICE.
+read_only: >-
+  The file system is read-only. Check how the volume is mounted, and look in "dmesg" for a disk error after which the
+  kernel remounted it.
+disk: The disk or its volume fails. Look in "dmesg", and copy the data elsewhere before you start it again.
+memory: >-
+  It ran out of memory. Compare its limit (container, systemd, ulimit -v) with what it needs. The allocation that failed
+  may only be the last one: save /debug/pprof/heap while memory is high, and classify that.
+
+gave_up: The process ended itself with this error. Correct the setting, file or peer that it names, and start it again.
+panic: >-
+  Read {place} in the version that ran. Write a test that repeats the crash, then fix it, or send this log and the
+  version to those who maintain the code.
+race: >-
+  Read {place} and the other line in the version that ran. Guard both with the same lock, and repeat the run with -race.
+no_stack: Get the lines that follow this message on stderr, such as with "docker logs NAME 2>&1", and classify them.
+error: If it exits or does not start, correct what this error names. If it runs, find out what it is doing.
+report_v2: A later release may have the fix already.
+stderr: If it crashed, check that this has its stderr, where Go prints panics ("docker logs NAME 2>&1").
+profiles_v2: >-
+  On WuKongIM v2, which this seems to be, set "pprofOn: true" in wk.yaml (or WK_PPROFON=true) and restart the node. While the
+  problem lasts, save http://NODE:5001/debug/pprof/goroutine?debug=2 twice, a minute apart, and /debug/pprof/profile
+  (CPU) and /debug/pprof/heap once. Classify these files together. They need no password, so keep that port private.
+profiles_other: >-
+  While the problem lasts, save /debug/pprof/goroutine?debug=2 twice, a minute apart, and /debug/pprof/profile (CPU) and
+  /debug/pprof/heap once. Classify these files together. Without pprof, "kill -QUIT PID" prints the goroutines to
+  stderr, but ends the process.

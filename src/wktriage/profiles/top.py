@@ -1,0 +1,75 @@
+"""Reads the table that ``go tool pprof -top`` prints. It has functions, but no stacks."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from wktriage.core.unwrap import unwrap
+from wktriage.profiles.consumers import MOST
+from wktriage.profiles.stacks import MODULE, Frame, frame
+
+_VALUE = rb"(-?[\d.]{1,20}[^\s\d]{0,5}) +(-?\d{1,3}(?:\.\d{1,9})?(?:e-\d\d)?)%"
+_ROW = re.compile(
+    rb"\s*%s +\S{1,20}%% +%s +(\S.*?)(?: (\S+\.\w+):(\d{1,9}))?(?: \((?:partial-)?inline\))?$"
+    % (_VALUE, _VALUE)
+)
+_HEAD = re.compile(
+    rb"\s*(?:Type: (\w{1,30})$|(?:File|Build ID|Time|Duration): |Showing |Dropped |flat +flat%)"
+)
+
+
+class Row(NamedTuple):
+    """A function with its share (0 to 1): ``flat`` by itself, ``cum`` with what it calls."""
+
+    frame: Frame
+    flat: float
+    cum: float
+    line: int
+
+
+class Table(NamedTuple):
+    """``kind`` is pprof's sample type; ``lines`` are those that belong to the table."""
+
+    kind: str
+    rows: list[Row]
+    lines: set[int]
+
+    @property
+    def responsible(self) -> Row | None:
+        """The innermost function of the program that most of the program's cost goes through."""
+        own = [row for row in self.rows if row.frame.own and row.cum > 0]
+        least = MOST * max((row.cum for row in own), default=0)
+        return min(
+            (row for row in own if row.cum >= least),
+            key=lambda row: (row.flat < row.cum / 2, row.cum),
+            default=None,
+        )
+
+
+def parse(lines: Iterable[tuple[int, bytes]]) -> Table:
+    """Return the first table in numbered lines; it has no rows if there is none."""
+    kind, rows, numbers = "", list[Row](), set[int]()
+    for number, line in lines:
+        text = unwrap(line[:1000]).text.rstrip()
+        if head := _HEAD.match(text):
+            if rows:
+                break
+            kind = head[1].decode() if head[1] else kind
+        elif b"%" in text and (row := _ROW.match(text)):
+            function, file = (part.decode("utf-8", "replace") for part in (row[5], row[6] or b""))
+            flat, cum = (min(1.0, max(0.0, float(row[n]) / 100)) for n in (2, 4))
+            rows.append(Row(frame(function, file, int(row[7] or 0)), flat, cum, number))
+            if not kind and row[3].endswith((b"s", b"B")):
+                kind = "cpu" if row[3].endswith(b"s") else "inuse_space"
+        else:
+            continue
+        numbers.add(number)
+    # Without file names, a dependency looks like the program, unless that is WuKongIM.
+    if any(row.frame.function.startswith(MODULE) for row in rows):
+        rows = [
+            row._replace(frame=row.frame._replace(own=row.frame.function.startswith(MODULE)))
+            for row in rows
+        ]
+    return Table(kind, rows, numbers if rows else set())

@@ -1,0 +1,271 @@
+"""Logs, stacks and profiles as people paste them get their line or error."""
+
+from __future__ import annotations
+
+import functools
+import json
+import os
+import tempfile
+import zipfile
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+from hypothesis import given, settings
+from hypothesis import strategies as st
+from tests.support import schemas, wrappings
+from tests.support.incidents import copied, recorded, wktriage
+from tests.support.wrappings import FIXTURES, INFO, REAL, real
+from tools import pasted_score
+
+from wktriage.bundle import manifest
+from wktriage.bundle.archive import gathered, unpack_bundle
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.citations import verify_citation
+from wktriage.bundle.readers import traces
+from wktriage.cli import main
+from wktriage.core.budget import Budget
+from wktriage.core.errors import UsageError
+from wktriage.core.model import Citation
+from wktriage.diagnosis.document import Verdict
+from wktriage.diagnosis.verdict import judge, verdict_of
+
+PANIC = real("go/panic.log")
+
+
+def of_files(*paths: Path) -> Verdict:
+    """Return the verdict, whose citations must hold."""
+    with gathered(paths) as folder:
+        bundle = Bundle.open(folder)
+        verdict = judge(bundle)
+        for place in verdict["code_locations"]:
+            assert not any(verify_citation(bundle, Citation(**c)) for c in place["citations"])
+    return verdict
+
+
+def of_text(*texts: str | bytes) -> Verdict:
+    with tempfile.TemporaryDirectory() as folder:
+        for n, text in enumerate(texts):
+            Path(folder, f"{n}.log").write_bytes(text.encode() if isinstance(text, str) else text)
+        return of_files(Path(folder))
+
+
+def first_line(verdict: Verdict) -> str:
+    place = verdict["code_locations"][0]
+    return f"{Path(place['file']).name}:{place['line']}"
+
+
+def entries(count: int, level: str = "error", **fields: object) -> str:
+    rows = ({"level": level, "time": f"2026-03-04T09:10:{n % 60:02}Z"} for n in range(count))
+    return "".join(json.dumps(row | fields) + "\n" for row in rows)
+
+
+def test_every_labelled_file_gets_its_answer(tmp_path: Path) -> None:
+    folder = unpack_bundle(FIXTURES / "pasted.tar.xz", tmp_path / "pasted")
+    scores = list(pasted_score.scores(folder))
+    assert len(scores) > 30
+    assert [row for row in scores if row[1] != "right"] == []
+    other_line = pasted_score.Label("race.txt", ("book.go:89",))
+    assert pasted_score.score(folder / "race.txt", other_line)[0] == "wrong"
+
+
+@functools.cache
+def unwrapped(name: str) -> Verdict:
+    return of_text(real(name))
+
+
+@pytest.mark.parametrize("name", REAL)
+def test_real_output_gets_its_line(name: str) -> None:
+    verdict = unwrapped(name)
+    schemas.validate("verdict", verdict)
+    assert first_line(verdict) == REAL[name]
+
+
+@settings(max_examples=40, derandomize=True, deadline=None)
+@given(
+    name=st.sampled_from(list(REAL)),
+    log_lines=st.integers(0, 3),
+    engine=st.lists(st.sampled_from(list(wrappings.ENGINES)), max_size=1),
+    prefixes=st.lists(st.sampled_from(list(wrappings.PREFIXES)), max_size=3, unique=True),
+    edits=st.lists(st.sampled_from(list(wrappings.EDITS)), max_size=3, unique=True),
+    encoding=st.sampled_from(wrappings.ENCODINGS),
+    packing=st.sampled_from(list(wrappings.PACKINGS)),
+)
+def test_no_wrapping_changes_the_answer(
+    name: str,
+    log_lines: int,
+    engine: list[str],
+    prefixes: list[str],
+    edits: list[str],
+    encoding: str,
+    packing: str,
+) -> None:
+    text = f"{INFO}\n" * log_lines + real(name)
+    for form in (*engine, *prefixes, *edits):
+        text = wrappings.FORMS[form](text)
+    with tempfile.TemporaryDirectory() as folder:
+        file = Path(folder, "pasted")
+        file.write_bytes(wrappings.PACKINGS[packing](text.encode(encoding)))
+        assert of_files(file)["headline"] == unwrapped(name)["headline"]
+
+
+@pytest.mark.parametrize(
+    "form",
+    [wrappings.each_line("web.1 app[3] {}".format), lambda text: " ".join(text.split())],
+    ids=["an unknown prefix", "all in one line"],
+)
+def test_a_panic_is_read_in_forms_that_nobody_unwraps(form: Callable[[str], str]) -> None:
+    assert of_text(form(PANIC))["headline"] == unwrapped("go/panic.log")["headline"]
+
+
+def test_the_lines_of_two_containers_are_kept_apart() -> None:
+    pairs = zip(PANIC.splitlines(), real("go-crashes/deadlock.txt").splitlines(), strict=False)
+    both = "".join(f"a-1  | {one}\nb-1  | {other}\n" for one, other in pairs)
+    assert of_text(both)["headline"] == unwrapped("go/panic.log")["headline"]
+
+
+@pytest.mark.parametrize(
+    "ending", [PANIC, entries(1, "fatal", msg="no"), "load config: unknown key: a.b\n"], ids=len
+)
+def test_the_end_of_a_long_log_is_found_and_cited(ending: str) -> None:
+    lines = traces.IN_FULL + 5000
+    verdict = of_text(entries(9, "warn", msg="slow") + f"{INFO}\n" * (lines - 9) + ending)
+    assert verdict["code_locations"][0]["citations"][0]["line"] == lines + 1
+
+
+def test_a_wrapped_panic_in_a_bundle_gets_its_line(tmp_path: Path) -> None:
+    root = copied("healthy", tmp_path / "run")
+    with (root / "logs/compose/wk-node2.log").open("a") as log:
+        log.write(wrappings.ENGINES["docker's file"](real("go-crashes/http.txt")))
+    manifest.reseal(root)
+    verdict = verdict_of(root)
+    assert (first_line(verdict), verdict["nodes"]) == ("cart.go:37", ["wk-node2"])
+
+
+@pytest.mark.parametrize(
+    ("line", "error"),
+    [
+        ('time="2026-01-05T10:00:01Z" level=error msg="sync failed" error="bad checksum"', "bad"),
+        ("E0304 09:10:01.123456       1 watch.go:138] lost the lease", "lost the lease"),
+        ("[1] 2026/01/05 10:00:00.123456 [ERR] lost the lease", "lost the lease"),
+        ('[2026/01/05 10:00:00.123 +08:00] [ERROR] [a.go:9] ["no"] [error="bad epoch"]', "bad"),
+        ('2026-01-05T10:00:00.123+0800    error    a/b.go:4    no    {"error": "bad"}', "bad"),
+        ('{"level":"error","ts":1672912802.123,"msg":"cut off in the mid', "cut off"),
+        ("2026/01/05 10:00:00 cannot get past db.Open()", "cannot get"),
+    ],
+)
+def test_the_error_of_any_logger_counts(line: str, error: str) -> None:
+    assert str(of_text(f"{line}\n")["code_locations"][0]["error"]).startswith(error)
+
+
+def test_errors_say_what_all_of_them_share_and_nothing_else() -> None:
+    log = entries(6, msg="no vote", slot=4, peer="n2") + entries(
+        6, msg="no vote", slot=41, peer="n2"
+    )
+    headline = of_text(log)["headline"]
+    assert all(text in headline for text in ("12", "peer n2", "09:10:00", "09:10:05"))
+    assert "slot" not in headline
+
+
+def test_a_line_in_two_files_counts_once() -> None:
+    errors = entries(7, msg="no vote")
+    assert of_text(f"{INFO}\n{errors}", errors)["headline"] == of_text(errors)["headline"]
+
+
+@pytest.mark.parametrize(
+    ("error", "tool"),
+    [
+        ("accept4: too many open files", "ulimit"),
+        ("write /data/1.log: no space left on device", "df "),
+        ("listen tcp :5100: bind: address already in use", "ss "),
+        ("mkdir /data: permission denied", "ls -ld"),
+    ],
+)
+def test_an_error_of_the_system_comes_before_timeouts_and_gets_its_remedy(
+    error: str, tool: str
+) -> None:
+    flood = entries(200, msg="send", error="context deadline exceeded")
+    crash = PANIC.replace(PANIC.partition("\n")[0], f"panic: {error}")
+    for text in (flood + entries(1, msg="open", error=error), crash):
+        assert tool in str(of_text(text)["next_experiment"]["action"])
+
+
+def test_a_stack_below_an_error_that_only_mentions_a_panic_is_no_crash() -> None:
+    stack = "shop/cart.Add\n\t/src/cart/cart.go:25\n"
+    verdict = of_text(entries(1, msg="send failed", errorClass="panic", stacktrace=stack))
+    assert (verdict["code_locations"][0]["kind"], first_line(verdict)) == ("error", "cart.go:25")
+
+
+def test_secrets_in_fields_are_not_quoted() -> None:
+    secret = "hunter2-Zx81"
+    verdict = of_text(entries(6, msg="refused", userPassword=secret))
+    assert secret not in json.dumps(verdict)
+
+
+@pytest.mark.parametrize(
+    ("text", "attach"),
+    [
+        (entries(6, msg="【Server】send", error="EOF"), False),
+        (entries(6, msg="send", error="EOF"), False),
+        (entries(6, msg="send", error="EOF", event="internal.app.send"), True),
+    ],
+    ids=["v2", "another server", "main"],
+)
+def test_only_the_main_branch_is_sent_to_attach(text: str, attach: bool) -> None:
+    assert ("--attach" in json.dumps(of_text(text)["next_experiment"])) is attach
+
+
+def test_nothing_found_needs_a_file_that_was_understood(tmp_path: Path) -> None:
+    quiet = f"{INFO}\n" * 5
+    nothing = of_text(quiet)["headline"]
+    assert of_text(quiet + "at Main.run(Main.java)\n" * 5)["headline"] != nothing
+    assert of_text(quiet, os.urandom(5000))["headline"] != nothing
+    with pytest.raises(UsageError):
+        of_text("at Main.run(Main.java)\n")
+    (tmp_path / "a.log").write_text(quiet)
+    with gathered([tmp_path]) as folder:
+        now = [0.0]
+        bundle = Bundle.open(folder, Budget(1, 500, lambda: now[0]))
+        now[0] = 2.0
+        assert judge(bundle)["headline"] != nothing
+
+
+def test_two_real_dumps_are_compared() -> None:
+    dump = (recorded("mutex") / "pprof/node1-goroutine.txt").read_text()
+    one, *twice = of_text(dump), of_text(dump, dump), of_text(dump + dump)
+    waiters = one["headline"].split()[0]
+    assert twice[0]["headline"] == twice[1]["headline"] != one["headline"]
+    assert twice[0]["headline"].split()[0] == waiters
+
+
+def test_the_event_loops_of_an_idle_v2_node_are_not_accused() -> None:
+    verdict = of_files(FIXTURES / "v2.2.5/sigquit.log.gz")
+    assert {place["kind"] for place in verdict["code_locations"]} <= {"wait"}
+    assert "pprofOn" in str(verdict["next_experiment"]["action"])
+
+
+def test_of_two_floods_of_a_v2_node_the_systems_error_comes_first() -> None:
+    verdict = of_files(FIXTURES / "v2.2.5/descriptors.log.gz")
+    assert verdict["code_locations"][0]["error"] == "too many open files"
+
+
+def test_a_heap_profile_leads_with_live_memory() -> None:
+    verdict = of_files(recorded("healthy") / "pprof/node1-heap.pb.gz")
+    assert verdict["code_locations"][0]["kind"] == "heap"
+
+
+def test_a_pipe_and_several_arguments(tmp_path: Path) -> None:
+    (tmp_path / "info.log").write_text(f"{INFO}\n")
+    words = ["classify", str(tmp_path / "info.log"), "-", "--out", str(tmp_path / "out")]
+    ended = CliRunner().invoke(main.group, words, input=PANIC, standalone_mode=False)
+    assert (ended.return_value, "main.go:4" in ended.output) == (3, True)
+    assert "main.route" in (tmp_path / "out/report.html").read_text()
+
+
+def test_a_zip_of_a_bundle_is_that_bundle(tmp_path: Path) -> None:
+    root = FIXTURES / "replay/full"
+    with zipfile.ZipFile(tmp_path / "run.zip", "w") as archive:
+        for file in root.rglob("*"):
+            archive.write(file, file.relative_to(root.parent))
+    assert json.loads(wktriage("classify", tmp_path / "run.zip", "--json")[1]) == verdict_of(root)
