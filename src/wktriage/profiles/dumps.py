@@ -231,9 +231,10 @@ class _Stream:
             # A sentence may end like a call: only the source below it shows that it is one.
             return self._entry is not None or self._call_line != number
         # A log line may get in between the lines of a goroutine.
-        inside = self._entry and self._entry.state and not self._after_blank
+        aside = bool(_ASIDE.match(text))
+        inside = self._entry and self._entry.state and (aside or not self._after_blank)
         self._other(number, text, ends_stack=not inside or number > self.until)
-        return bool(self._crash) or bool(_ASIDE.match(text))
+        return bool(self._crash) or aside
 
     def _stack_line(self, number: int, text: bytes) -> bool:
         after_gin, self._after_gin = self._after_gin, False
