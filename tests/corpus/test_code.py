@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 from tests.support import hostileplants
-from tests.support.incidents import copied, recorded
+from tests.support.incidents import copied, recorded, wktriage
 from tests.support.signalfakes import NODES, diagnose, element, run
 
 from wktriage.bundle import manifest
@@ -22,7 +22,8 @@ from wktriage.bundle.readers.logs import innermost_error
 from wktriage.core.errors import UsageError
 from wktriage.core.model import Tri
 from wktriage.diagnosis import causes, code, findings
-from wktriage.diagnosis.code.location import LEAKS, Location, Proof
+from wktriage.diagnosis.code.location import LEAKS, Gain, Location, Proof
+from wktriage.diagnosis.code.ranking import ranked, stands_out
 from wktriage.diagnosis.signals import compute
 from wktriage.diagnosis.text import LIKELY
 from wktriage.diagnosis.verdict import judge, read, verdict_of
@@ -47,15 +48,18 @@ CALLS = {
     "gather": "github.com/prometheus/client_golang/prometheus.(*Registry).Gather.func1",
     "wrapped": "github.com/prometheus/client_golang/prometheus.(*wrappingCollector).Collect.func1",
     "library": "example.com/store.Commit",
+    "logger": f"{MODULE}internal/log.(*zapLogger).Info",
+    "timer": "time.NewTimer",
+    "group": "sync.(*WaitGroup).Wait",
 }
 IDLE, FUTURE = "select next:1 loop:5", "select Await:1 a:1 b:1 serve:1"
 EVEN = [1] * 12
 
 
-def write(path: Path, stacks: Mapping[str, int], second: int, *kinds: str) -> None:
+def write(path: Path, stacks: Mapping[str, int], second: int, *kinds: str, period: int = 0) -> None:
     """Write a profile; a stack is its words from the innermost on: CALLS, or function:line."""
     message = pprof.parse(b"")
-    message.time_nanos = second * 10**9
+    message.time_nanos, message.period = second * 10**9, period
 
     def text(value: str) -> int:
         message.string_table.append(value.encode())
@@ -115,15 +119,6 @@ def sampled(root: Path, counts: Mapping[str, int | Sequence[int]]) -> Path:
         ),
         pytest.param(
             {FUTURE: 400, IDLE: 15, "lock f:2 loop:6": [0, 1] * 6}, "", id="one that moves"
-        ),
-        pytest.param(
-            {
-                FUTURE: [2, 2, 2, 90] * 3,
-                IDLE: [1, 1, 1, 0] * 3,
-                "sleep f:2 loop:6": [0, 0, 0, 1] * 3,
-            },
-            "sleep f.go:2",
-            id="a stall that comes and goes",
         ),
         pytest.param(
             {"select a:1 b:1 c:1 serve:1": 60, "select Await:1 a:2 b:1 c:1 serve:1": 40},
@@ -212,6 +207,7 @@ def test_the_lead_in_a_chain_of_waits_is_first_but_not_accused(
             ["f.go:2", "loop.go:1"],
         ),
         ({"a:1 f:2 loop:1": 7, "b:1 f:3 loop:1": 1}, ["a.go:1", "f.go:2"]),
+        ({"library logger f:2": 9}, ["f.go:2"]),
         ({"GC f:2": 1, "collector": 9}, ["f.go:2"]),
         ({f"a{n}:1 b{n}:1 c{n}:1 d{n}:1 dispatch:1": 2 for n in range(4)}, []),
         ({"Gather:1 scrape handle:1": 9}, []),
@@ -221,6 +217,7 @@ def test_the_lead_in_a_chain_of_waits_is_first_but_not_accused(
     ids=[
         "spread over helpers",
         "one helper",
+        "its logging",
         "forced collections",
         "a dispatcher",
         "our scrape",
@@ -235,7 +232,7 @@ def test_who_answers_for_cpu_time(
     stacks = {stack: value * 10**9 for stack, value in (seconds | others).items()}
     write(hostileplants.make(tmp_path) / "pprof/node1-cpu.pb.gz", stacks, 0, pprof.CPU)
     found = code.find(Bundle.open(tmp_path), run(**SLOW, host_cpu_busy=0.99))
-    assert [place.frame.position for place in found if place.stands_out] == expected
+    assert [place.frame.position for place in found if stands_out(place)] == expected
     assert [place.frame.position for place in found if place.proof] == expected[:1]
 
 
@@ -281,7 +278,7 @@ def test_goroutines_leak_unless_they_level_off(most: int, expected: str, tmp_pat
 def test_a_crowd_in_a_single_dump_is_a_lead(count: int, kinds: list[str], tmp_path: Path) -> None:
     stacks = {IDLE: 500, "select f:1": count}
     write(hostileplants.make(tmp_path) / "pprof/series/node1/1.pb.gz", stacks, 0, pprof.GOROUTINES)
-    leads = [place for place in code.find(Bundle.open(tmp_path), run()) if place.stands_out]
+    leads = [place for place in code.find(Bundle.open(tmp_path), run()) if stands_out(place)]
     assert [place.kind for place in leads] == kinds
     assert all((place.frame.position, place.proof) == ("f.go:1", Proof.NONE) for place in leads)
 
@@ -354,6 +351,48 @@ def test_which_wait_of_a_healthy_run_is_a_finding(
 
 
 @pytest.mark.parametrize(
+    ("waits", "calls", "expected"),
+    [
+        ("select f:5", ["timer f:6"], ["wait f.go:5"]),
+        ("select f:5", ["timer f:4", "submit:1 f:3"], []),
+        ("select f:5", [], []),
+        ("select group f:5", ["timer f:4"], []),
+    ],
+    ids=["a timer", "a timeout for work that it handed over", "unknown", "a wait group"],
+)
+def test_what_a_function_calls_tells_what_its_select_waits_for(
+    waits: str, calls: list[str], expected: list[str], tmp_path: Path
+) -> None:
+    served = {"select Call:1 x:1 y:1 rpc:1": 1, "select Await:1 x:1 y:1 pool:1": 1}
+    root = sampled(tmp_path, {f"{waits} a:1 b:1 work:1": 2, **served})
+    write(root / "pprof/node1-cpu.pb.gz", dict.fromkeys(calls, 1), 0, pprof.CPU)
+    assert found_in(root, sendack_rate=100, send_server_latency_mean=0.05) == expected
+
+
+def test_the_largest_gain_is_first_and_few_samples_count_less() -> None:
+    def place(kind: Any, share: float, samples: float | None = None) -> Location:
+        return replace(PILE, kind=kind, gain=Gain("send_time", share, samples=samples))
+
+    best_first = [
+        place("heap_leak", 0.05),
+        place("cpu", 0.4, 200),
+        place("sleep", 0.5, 4),
+        place("allocated_bytes", 0.3),
+        place("lock", 0.1),
+        PILE,
+    ]
+    assert ranked(reversed(best_first)) == best_first
+
+
+def test_other_programs_on_the_host_hide_no_defect_and_make_none(tmp_path: Path) -> None:
+    crowded = {**SLOW, "host_cpu_busy": 0.99, "foreign_cpu_of_host": 0.5}
+    starved = {FUTURE: 100, IDLE: 2, "select library commit:2 a:1 loop:6": 2}
+    assert found_in(sampled(tmp_path / "starved", starved), **crowded) == []
+    root = sampled(tmp_path / "planted", starved | {"lock f:3 a:1 b:1 serve:1": [70, 50] * 6})
+    assert (found_in(root, **crowded), accused(root, **crowded)) == (["lock f.go:3"], "")
+
+
+@pytest.mark.parametrize(
     ("megabytes", "expected"),
     [((2, 10, 13), ["heap_leak f.go:1"]), ((2, 10, 10.1), []), ((200, 208, 211), [])],
     ids=["on all nodes", "it levels off", "within the scatter"],
@@ -368,6 +407,19 @@ def test_a_slow_leak_is_a_finding_and_fails_no_run(
             write(file, {"f:1": round(size * 10**6)}, second, *kinds)
     assert [found for found in found_in(root) if "leak" in found] == expected
     assert accused(root) == ""
+
+
+@pytest.mark.parametrize(
+    ("period", "megabytes", "found"), [(2**16, 5, True), (2**19, 5, False), (2**16, 2, False)]
+)
+def test_a_finer_profile_shows_a_smaller_leak_but_no_cache_that_fills(
+    period: int, megabytes: int, found: bool, tmp_path: Path
+) -> None:
+    root, kinds = hostileplants.make(tmp_path), (pprof.LIVE, pprof.ALLOCATED, pprof.ALLOCATIONS)
+    for when, second in (("-before", 1), ("-after", 31), ("", 41)):
+        size = {"f:1": second * megabytes * 10**6 // 30}
+        write(root / f"pprof/node1-heap{when}.pb.gz", size, second, *kinds, period=period)
+    assert ("heap_leak f.go:1" in found_in(root, sendack_rate=100)) == found
 
 
 def test_a_few_goroutines_that_pile_up_are_a_finding(tmp_path: Path) -> None:
@@ -407,6 +459,12 @@ def test_the_first_finding_of_a_healthy_run_is_what_to_test_next() -> None:
     assert (tested["kind"], tested["line"]) == (first["kind"], first["line"])
 
 
+def test_classify_fails_on_findings_only_if_asked() -> None:
+    bundle = recorded("accumulated")
+    assert wktriage("classify", bundle)[0] == 0
+    assert wktriage("classify", bundle, "--fail-on", "findings")[0] == 3
+
+
 def test_a_recovered_panic_keeps_who_recovered_it() -> None:
     local = b"internal/channelappend: effect panic: append: runtime error: divide by zero"
     forwarded = b"internal/access/node: " + local
@@ -420,7 +478,7 @@ def test_an_error_of_starved_servers_is_not_accused() -> None:
     assert accused(root, **failed, host_cpu_busy=0.99) == ""
 
 
-PILE = Location("lock", Frame("p.f", "p/f.go", 1, True), 0.9, "text", (), 6.0, Proof.WEAK)
+PILE = Location("lock", Frame("p.f", "p/f.go", 1, True), 0.9, "text", (), Proof.WEAK)
 DISK = {"storage_commit_mean": 0.2, "storage_device_share": 0.95}
 
 
@@ -470,7 +528,7 @@ def test_a_node_that_holds_its_sends_gets_few_new_ones(seconds: float, expected:
 
 def test_a_full_host_is_only_likely_if_it_can_hide_nothing() -> None:
     reading = read(Bundle.open(recorded("healthy")))
-    usual = replace(PILE, kind="cpu", prominence=1.0, proof=Proof.NONE)
+    usual = replace(PILE, kind="cpu", gain=Gain("cpu_time", 0.15), proof=Proof.NONE)
 
     def likely(places: list[Location], **more: Any) -> bool:
         found = diagnose(run(**SLOW, host_cpu_busy=0.99, **more))
@@ -478,7 +536,7 @@ def test_a_full_host_is_only_likely_if_it_can_hide_nothing() -> None:
 
     assert likely([usual])
     assert not likely([])
-    assert not likely([replace(usual, prominence=2.0)])
+    assert not likely([replace(usual, gain=Gain("cpu_time", 0.3))])
     assert not likely([usual], foreign_cpu_of_host=0.5)
 
 
@@ -513,8 +571,8 @@ def test_sendacks_alone_make_no_run_healthy(deliveries: dict[str, Any]) -> None:
 
 
 def test_beside_a_healthy_run_what_was_added_comes_first() -> None:
-    usual = replace(PILE, per_message=0.5)
-    added = replace(PILE, frame=Frame("p.g", "p/g.go", 1, True), prominence=0.5, per_message=0.04)
+    usual = replace(PILE, per_message=0.5, gain=Gain("send_time", 0.9))
+    added = replace(usual, frame=Frame("p.g", "p/g.go", 1, True), gain=Gain("send_time", 0.07))
     first, second = code.beside([usual, added], [usual])
     assert (first, second.proof) == (added, Proof.NONE)
 

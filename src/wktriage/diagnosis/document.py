@@ -10,7 +10,17 @@ from wktriage.core.model import Cited, Value
 Text = Annotated[str, Meta(min_length=1)]
 Time = Annotated[str, Meta(pattern=r"^\d{4}-\d\d-\d\dT[0-9:.]+Z$")]
 Share = Annotated[float, Meta(ge=0, le=1)]
-Budget = Literal["send_time", "delivery_time", "worker_time", "cpu_time", "memory", "goroutines"]
+Budget = Literal[
+    "send_time",
+    "delivery_time",
+    "worker_time",
+    "cpu_time",
+    "allocated_bytes",
+    "allocations",
+    "memory",
+    "goroutines",
+    "failures",
+]
 Level = Literal["symptom", "stage", "resource", "code"]
 Kind = Literal[
     "lock",
@@ -70,10 +80,14 @@ class CodeLocation(TypedDict):
 
 
 class MostGain(TypedDict):
-    """The most that removing a finding could save (Amdahl), as a share of one budget."""
+    """The most that removing a finding could save (Amdahl), as a share of one budget.
+
+    per_message is the same in seconds, bytes or a count; null if that is unknown.
+    """
 
     of: Budget
     share: Share
+    per_message: float | None
     text: Text
 
 
@@ -81,7 +95,7 @@ class Finding(TypedDict):
     """Something worth fixing, which a healthy run can have, too.
 
     Share and per_message are as in its entry of code_locations. The command tests it; there is
-    none if the run can't be repeated by this tool, or if a hard stop comes first.
+    none if the run can't be repeated by this tool, if a hard stop comes first, or for an error.
     """
 
     kind: Kind

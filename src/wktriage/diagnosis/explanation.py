@@ -21,6 +21,7 @@ from wktriage.diagnosis.breakdown import Breakdown
 from wktriage.diagnosis.causes import Clause, State
 from wktriage.diagnosis.checks import Gap
 from wktriage.diagnosis.code.location import WAITS, Location, first_of
+from wktriage.diagnosis.code.ranking import stands_out
 from wktriage.diagnosis.document import (
     Alternative,
     CheckedCause,
@@ -268,7 +269,7 @@ def worth_a_look(
     if diagnosis.category == HEALTHY or (diagnosis.category != "local_capacity" and diagnosis.kind):
         return []
     largest = first_of(locations, () if diagnosis.kind else WAITS, ["cpu"], ["allocated_bytes"])
-    largest = [p for p in locations[:1] if p.stands_out and p not in largest] + largest
+    largest = [p for p in locations[:1] if stands_out(p) and p not in largest] + largest
     shown = [p for p in (largest if diagnosis.path else locations[:OTHERS]) if p not in findings]
     return [_reason("profiles", [Sentence(f"Worth a look: {p.text}", p.citations)]) for p in shown]
 

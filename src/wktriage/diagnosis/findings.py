@@ -1,12 +1,13 @@
-"""What is worth fixing, whether or not the run fails. Detectors measure; this ranks by the gain."""
+"""What is worth fixing, whether or not the run fails; code/ranking.py has the order."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from wktriage.core.categories import ABSTAIN
-from wktriage.diagnosis.code.location import LEAKS, WAITS, Gain, Location, Proof
-from wktriage.diagnosis.document import Budget, Finding, Kind
+from wktriage.core.categories import ABSTAIN, HEALTHY
+from wktriage.diagnosis.code.location import EXPLAINS, GARBAGE, LEAKS, WAITS, Gain, Location, Proof
+from wktriage.diagnosis.code.ranking import is_finding, ranked, stands_out
+from wktriage.diagnosis.document import Budget, Finding
 from wktriage.diagnosis.drilldown import Diagnosis
 from wktriage.diagnosis.text import show
 from wktriage.profiles.consumers import HELPERS
@@ -14,55 +15,51 @@ from wktriage.profiles.consumers import HELPERS
 MOST = 5
 """Findings that a verdict lists."""
 
-LEAST: Mapping[Kind, float] = {
-    **dict.fromkeys((*WAITS, "cpu", "allocated_bytes"), 0.15),
-    "allocations": 0.3,
-    **dict.fromkeys(LEAKS, 0.0),
+_BUDGETS: Mapping[Budget, tuple[str, str]] = {
+    "send_time": ("a send's time", "s"),
+    "delivery_time": ("a delivery's time", "s"),
+    "worker_time": ("these workers' time", "s"),
+    "cpu_time": ("the CPU time", "s"),
+    "allocated_bytes": ("the allocated bytes", "bytes"),
+    "allocations": ("the allocations", "count"),
+    "memory": ("the live heap", "bytes"),
+    "goroutines": ("the goroutines", "count"),
+    "failures": ("the failures", "count"),
 }
-"""The share from which a place is a finding. A flat profile has up to 10 % in one function. Counts
-of allocations scatter more, as one sample of a small object stands for thousands."""
-
-_BUDGETS: Mapping[Budget, str] = {
-    "send_time": "a send's time",
-    "delivery_time": "a delivery's time",
-    "worker_time": "these workers' time",
-    "cpu_time": "the CPU time",
-    "memory": "the live heap",
-    "goroutines": "the goroutines",
-}
+"""The words for each budget, and the unit of an amount of it."""
 
 
 def of(diagnosis: Diagnosis, places: Sequence[Location]) -> list[Location]:
-    """Return the findings among the places: the cause, leaks, then the largest gain first.
+    """Return the findings among the ranked places, the cause first.
 
-    A leak comes before any share, because it grows without end. There are none if an event, a
-    limit, a link, a disk or another program is the cause: profiles then show its consequences.
+    There are none if an event, a limit, a link or a disk is the cause: profiles then show its
+    consequences. Other programs make every wait long, but they make no function sleep or compute.
     """
-    cause = diagnosis.code
-    if diagnosis.category == ABSTAIN or (diagnosis.cause and not diagnosis.by_load):
+    cause, state = diagnosis.code, diagnosis.cause
+    crowded = state is not None and state.element == "other_processes"
+    if diagnosis.category == ABSTAIN or (state and not diagnosis.by_load and not crowded):
         return []
-    found = [cause] if cause and cause.gain else []
-    for place in places:
-        large = place.gain and place.kind in LEAST and place.share >= LEAST[place.kind]
+    # An error or a panic is a finding only in a failed run that it is not known to explain.
+    if cause or diagnosis.category == HEALTHY:
+        places = [place for place in places if place.kind not in ("error", "panic")]
+    found = [cause] if cause and cause.gain and cause in places else []
+    # Of two measurements of one function, the one in time says more.
+    for place in sorted(places, key=lambda place: place.kind in GARBAGE):
         # Behind a defect, messages wait in many places, and their memory piles up.
-        victim = bool(cause) and place.kind in (*WAITS, *LEAKS) and place.proof is not Proof.FIRM
-        if not large or victim:
-            continue
-        if not any(_overlap(place, other) for other in found):
+        follows = place.kind in (*WAITS, *LEAKS) and place.proof is not Proof.FIRM
+        victim = (follows and cause) or (crowded and not _despite_crowd(place))
+        if is_finding(place) and not victim and not any(_overlap(place, p) for p in found):
             found.append(place)
-        else:
-            # Of two measurements of one function, only the larger gain is an upper bound.
-            found = [place if p is not cause and _outweighs(place, p) else p for p in found]
-    return sorted(found, key=lambda p: (p is not cause, p.kind not in LEAKS, -_gain(p)))[:MOST]
+    return sorted(ranked(found), key=lambda place: place is not cause)[:MOST]
 
 
-def _gain(place: Location) -> float:
-    return place.gain.share if place.gain else 0.0
-
-
-def _outweighs(one: Location, other: Location) -> bool:
-    same = one.frame.declaration == other.frame.declaration and _overlap(one, other)
-    return same and _gain(one) > _gain(other)
+def _despite_crowd(place: Location) -> bool:
+    """Return whether a place is more than a lack of CPU explains, which spreads over all waits."""
+    if place.proof or place.kind == "sleep":
+        return True
+    if place.kind in WAITS:
+        return bool(place.gain and place.gain.budget != "worker_time" and place.share >= EXPLAINS)
+    return place.kind in ("cpu", *GARBAGE) and stands_out(place)
 
 
 def _overlap(one: Location, other: Location) -> bool:
@@ -73,6 +70,8 @@ def _overlap(one: Location, other: Location) -> bool:
 
     if (one.kind in LEAKS) != (other.kind in LEAKS):
         return False
+    if "error" in (one.kind, other.kind):
+        return one is other
     names = one.frame.declaration, other.frame.declaration
     consumers = not {one.kind, other.kind} & {*WAITS, *LEAKS}
     calls = names[0] in callers(other) or names[1] in callers(one)
@@ -81,9 +80,10 @@ def _overlap(one: Location, other: Location) -> bool:
 
 def as_dict(place: Location, gain: Gain) -> Finding:
     """Return a finding's entry in verdict.json, still without its command."""
-    budget, share = gain
-    part = f"{show(share, 'share')} of {_BUDGETS[budget]}"
-    text = f"Removing it saves at most {part}."
+    words, unit = _BUDGETS[gain.budget]
+    part = f"{show(gain.share, 'share')} of {words}"
+    each = f": {show(gain.amount, unit)} per message" if gain.amount else ""
+    text = f"Removing it saves at most {part}{each}."
     if place.kind in LEAKS:
         text = f"Removing it saves {part} so far, and more with every message."
     return {
@@ -95,7 +95,7 @@ def as_dict(place: Location, gain: Gain) -> Finding:
         "share": place.share,
         "per_message": place.per_message,
         "text": place.text,
-        "gain": {"of": budget, "share": share, "text": text},
+        "gain": {"of": gain.budget, "share": gain.share, "per_message": gain.amount, "text": text},
         "command": None,
         "citations": [citation.as_dict() for citation in place.citations],
     }

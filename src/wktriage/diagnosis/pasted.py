@@ -22,6 +22,7 @@ from wktriage.core.yaml_files import read_mapping
 from wktriage.diagnosis import explanation
 from wktriage.diagnosis.code import crashes
 from wktriage.diagnosis.code.location import LISTED, WAITS, Location, named
+from wktriage.diagnosis.code.ranking import stands_out
 from wktriage.diagnosis.document import Experiment, Reason
 from wktriage.diagnosis.text import clean, counted, join, show
 from wktriage.profiles import stacks
@@ -106,7 +107,7 @@ def headline(bundle: Bundle, locations: Sequence[Location]) -> str:
     goroutines = counted(sum(stack.value for stack in seen), "goroutine")
     if locations:
         first = locations[0]
-        minor = first.kind in WAITS and not first.stands_out and len(seen) > EXCERPT
+        minor = first.kind in WAITS and not stands_out(first) and len(seen) > EXCERPT
         return f"No large pile of work is among {goroutines}. " * minor + first.text
     logged = [
         frames for file in bundle.texts for frames in traces.read(bundle, file).logged.values()

@@ -40,6 +40,7 @@ from wktriage.diagnosis import (
 from wktriage.diagnosis.breakdown import Breakdown
 from wktriage.diagnosis.causes import State
 from wktriage.diagnosis.code.location import WAITS, Location, named
+from wktriage.diagnosis.code.ranking import stands_out
 from wktriage.diagnosis.document import Finding, HardStop, Measurement, Verdict
 from wktriage.diagnosis.drilldown import Diagnosis
 from wktriage.diagnosis.evidence_summary import evidence_lines
@@ -185,7 +186,7 @@ class Reading:
             not self.diagnosis.by_load
             or self.symptom.missed[symptom.FAILED_SENDS] is Tri.YES
             or not any(place.kind == "cpu" for place in self.locations)
-            or any(place.stands_out for place in self.locations)
+            or any(map(stands_out, self.locations))
         )
 
     @property
@@ -267,9 +268,7 @@ def read(bundle: Bundle, healthy: Bundle | None = None) -> Reading:
         user_impact, times, signal_set, states, places, all_checked=all_checked
     )
     found = findings.of(diagnosis, places)
-    places = code.listed(
-        places, diagnosis.code, waits_first=bool(diagnosis.stage and not diagnosis.kind)
-    )
+    places = code.listed(places, diagnosis.code)
     places += [place for place in found if place not in places]
     run = _run(bundle, signal_set, scenario)
     return Reading(
@@ -421,7 +420,7 @@ def _findings(reading: Reading, stops: Sequence[HardStop]) -> list[Finding]:
         [findings.as_dict(p, p.gain) for p in reading.findings if p.gain]
     )
     for entry, place in zip(entries, reading.findings, strict=True):
-        if testable:
+        if testable and place.kind not in ("error", "panic"):
             entry["command"] = next_experiment.investigation(reading.run, place.frame.name)
     return entries
 

@@ -16,6 +16,9 @@ CPU, GOROUTINES = "cpu", "goroutine"
 ALLOCATED, ALLOCATIONS, LIVE = "alloc_space", "alloc_objects", "inuse_space"
 """Sample types: nanoseconds, goroutines, bytes and objects since the start, and bytes in use."""
 
+DEFAULT_PERIOD, CPU_PERIOD = 512 * 1024, 10**7
+"""Go's defaults: bytes for one sample of the heap profiler, nanoseconds for one of the CPU's."""
+
 CAP = 8 * 1024 * 1024
 """Largest uncompressed profile that is decoded, in bytes; one of 30 s has about 1 MB."""
 
@@ -33,6 +36,7 @@ _MESSAGES = {
         ("string_table", 6, "repeated bytes"),
         ("time_nanos", 9, "int64"),
         ("duration_nanos", 10, "int64"),
+        ("period", 12, "uint64"),
     ),
     "ValueType": (("type", 1, "uint64"),),
     "Sample": (
@@ -121,5 +125,5 @@ def _decode(message: Any, wanted: Collection[str]) -> dict[str, Profile]:
                     lines = chain.from_iterable(map(inlined, sample.location_id[:DEPTH]))
                     frames = tuple(islice(lines, DEPTH))
                 stacks.append(Stack(frames, value))
-    times = message.time_nanos / 1e9, message.duration_nanos / 1e9
-    return {types[column]: Profile(stacks, *times) for column, stacks in columns.items()}
+    about = message.time_nanos / 1e9, message.duration_nanos / 1e9, message.period
+    return {types[column]: Profile(stacks, *about) for column, stacks in columns.items()}

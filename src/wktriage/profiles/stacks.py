@@ -23,6 +23,8 @@ WRAPPERS = 5
 """Most frames that a logger and its wrappers put on top of the line that called them."""
 
 _CLOSURE = re.compile(r"(?:\.(?:func|gowrap|deferwrap)\d|-fm$|-range\d).*")
+# A logger counts as a library: what it costs is the doing of the function that logs.
+_LOGGER = re.compile(r"/(?:wk)?log\.[^/]*\Z")
 _IN_MODULE = re.compile(r"(?:^|/)((?:internal\w*|pkg|cmd)/.*)")
 _STANDARD = (
     "archive|bufio|bytes|cmp|compress|container|context|crypto|database|debug|embed|encoding|errors"
@@ -111,11 +113,15 @@ class Stack(NamedTuple):
 
 @dataclass(frozen=True)
 class Profile:
-    """The stacks of one process. ``time`` (epoch) and ``duration`` are seconds, 0 if unknown."""
+    """The stacks of one process. ``time`` (epoch) and ``duration`` are seconds, 0 if unknown.
+
+    One sample of a heap or CPU profile stands for ``period`` bytes or nanoseconds; 0 if unknown.
+    """
 
     stacks: Sequence[Stack]
     time: float = 0.0
     duration: float = 0.0
+    period: int = 0
 
     @property
     def total(self) -> float:
@@ -134,6 +140,7 @@ def _names(function: str, file: str) -> tuple[str, str, bool]:
     own = function.startswith((MODULE, "main.")) or not (
         _OF_GO.match(function) or _DEPENDENCY.search(file)
     )
+    own = own and not _LOGGER.search(function)
     if own and file:
         folder, _, base = file.rpartition("/")
         package = Frame(function, "", 0, own).package.removeprefix(MODULE)
@@ -252,4 +259,4 @@ def scaled(stacks: Iterable[Stack], factor: float) -> list[Stack]:
 def difference(before: Profile, after: Profile) -> Profile:
     """Return what was added between two profiles of one process; what shrank is negative."""
     stacks = merged([*after.stacks, *scaled(before.stacks, -1)])
-    return Profile(stacks, before.time, after.time - before.time)
+    return Profile(stacks, before.time, after.time - before.time, after.period)

@@ -47,7 +47,9 @@ _SIGNS: tuple[tuple[Activity, tuple[str, ...]], ...] = (
     ("lock", ("sync.Mutex.Lock", "sync.RWMutex.")),
     ("sleep", ("time.Sleep", "syscall.Nanosleep", "golang.org/x/time/rate.(*Limiter).wait")),
     ("full_channel", ("chan send", "runtime.chansend")),
-    ("network", ("IO wait", "internal/poll.runtime_pollWait", "net.(")),
+    ("network", ("IO wait", "internal/poll.runtime_pollWait")),
+    # Go's sockets never block in a system call, so that is CPU time.
+    ("running", ("net.(",)),
     ("system_call", ("syscall", "golang.org/x/sys/unix.")),
     ("result", ("select", "chan receive", "runtime.gopark", "sync.runtime_", UNSTATED)),
 )

@@ -9,7 +9,8 @@ from dataclasses import replace
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import SignalSet
 from wktriage.diagnosis.code import costs, crashes, errors, leaks, waits
-from wktriage.diagnosis.code.location import LISTED, WAITS, Load, Location, Proof
+from wktriage.diagnosis.code.location import LISTED, Load, Location, Proof
+from wktriage.diagnosis.code.ranking import is_finding, ranked
 from wktriage.diagnosis.text import show
 
 WORTH_A_LOOK = 0.01
@@ -17,7 +18,7 @@ WORTH_A_LOOK = 0.01
 
 
 def find(bundle: Bundle, signals: SignalSet) -> list[Location]:
-    """Return all places with their evidence, those that stand out most first."""
+    """Return all places with their evidence, the largest gain first."""
     load = Load.of(signals)
     found = [
         *crashes.find(bundle),
@@ -26,7 +27,12 @@ def find(bundle: Bundle, signals: SignalSet) -> list[Location]:
         *costs.find(bundle, load),
         *leaks.find(bundle, load),
     ]
-    return _ranked([place for place in found if place.citations])
+    places = ranked([place for place in found if place.citations])
+    if not bundle.pasted:
+        return places
+    # Whoever sends a heap profile asks what holds the memory, not what made garbage.
+    live = next((place for place in places if place.kind == "heap"), None)
+    return sorted(places, key=lambda place: not is_finding(place) and place is not live)
 
 
 def beside(found: Sequence[Location], healthy: Sequence[Location]) -> list[Location]:
@@ -42,26 +48,19 @@ def beside(found: Sequence[Location], healthy: Sequence[Location]) -> list[Locat
     for place in found:
         if before := usual.get((place.kind, place.frame.declaration)):
             times = _amount(place) / before
+            gain = place.gain if times >= 2 else None
             place = replace(
                 place,
                 text=f"{place.text} That is {show(times, 'ratio')} times the healthy run.",
-                prominence=place.prominence * (1 - 1 / max(1.0, times)),
                 proof=place.proof if times >= 2 else Proof.NONE,
-                gain=place.gain if times >= 2 else None,
+                gain=gain and gain._replace(share=gain.share * (1 - 1 / times)),
             )
         compared.append(place)
-    return _ranked(compared)
+    return ranked(compared)
 
 
-def listed(
-    found: Sequence[Location], cause: Location | None, *, waits_first: bool
-) -> list[Location]:
-    """Return the places that a verdict lists: the cause, then the first few of each kind.
-
-    ``waits_first`` is for slow messages without a cause: where they wait matters most then.
-    """
-    if waits_first:
-        found = sorted(found, key=lambda p: -p.prominence * (2 if p.kind in WAITS else 1))
+def listed(found: Sequence[Location], cause: Location | None) -> list[Location]:
+    """Return the places that a verdict lists: the cause, then the first few of each kind."""
     kept, kinds = [cause] if cause else [], Counter([cause.kind] if cause else [])
     for place in found:
         matters = place.proof or place.share >= WORTH_A_LOOK
@@ -73,7 +72,3 @@ def listed(
 
 def _amount(place: Location) -> float:
     return place.share if place.kind == "heap" else place.per_message or 0.0
-
-
-def _ranked(found: Sequence[Location]) -> list[Location]:
-    return sorted(found, key=lambda place: (-place.prominence, -place.share, place.frame))

@@ -12,6 +12,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.profiles import Source
 from wktriage.diagnosis.code import location
 from wktriage.diagnosis.code.location import EXPLAINS, Gain, Load, Location, Proof, named
+from wktriage.diagnosis.code.ranking import LEAST, ranked, stands_out
 from wktriage.diagnosis.document import Kind
 from wktriage.diagnosis.text import counted, join, show
 from wktriage.profiles import consumers, pprof
@@ -21,17 +22,11 @@ from wktriage.profiles.stacks import Stack, scaled
 EXAMINED = 30
 """The largest functions of each kind that are examined."""
 
-CPU_SAMPLES = 0.5e9
-"""Least CPU time of a function that proves anything, in nanoseconds: 50 samples."""
-
 ONE_CORE = 0.6
 """From so many cores on, the work of a single goroutine queues up (M/M/1)."""
 
 SIBLINGS = 3
 """So many methods of one type are added up if none of them has half of their sum."""
-
-LIVE_FIRST = 5.0
-"""Prominence of a function that has all allocations. Pasted live memory comes before that."""
 
 _SAMPLE_TYPES: dict[str, Kind] = {
     pprof.CPU: "cpu",
@@ -39,14 +34,13 @@ _SAMPLE_TYPES: dict[str, Kind] = {
     pprof.ALLOCATED: "allocated_bytes",
     pprof.ALLOCATIONS: "allocations",
 }
-_KINDS: dict[Kind, tuple[str, str, float]] = {
-    "cpu": ("uses {share} of the CPU time", "s", 0.15),
-    "allocated_bytes": ("allocates {share} of the bytes", "bytes", 0.2),
-    "allocations": ("makes {share} of the allocations", "count", 0.2),
-    "heap": ("holds {share} of the live heap", "bytes", 1.0),
+_KINDS: dict[Kind, tuple[str, str]] = {
+    "cpu": ("uses {share} of the CPU time", "s"),
+    "allocated_bytes": ("allocates {share} of the bytes", "bytes"),
+    "allocations": ("makes {share} of the allocations", "count"),
+    "heap": ("holds {share} of the live heap", "bytes"),
 }
-"""For each kind: its words, its unit, and the share of the largest function in a healthy server.
-One cache may well be the whole heap."""
+"""For each kind: its words and its unit."""
 
 
 @dataclass(frozen=True)
@@ -70,13 +64,6 @@ class Cost:
     def totals(self) -> dict[str, float]:
         """What each node uses."""
         return {node: source.profile.total for node, source in self.sources.items()}
-
-    @cached_property
-    def managing_memory(self) -> float:
-        """The share of the CPU time that allocating and collecting garbage take; 0 if unknown."""
-        stacks = (stack for source in self.sources.values() for stack in source.profile.stacks)
-        spent = consumers.collecting(stacks, with_allocating=True)
-        return min(1.0, spent / sum(self.totals.values())) if spent > 0 else 0.0
 
     @property
     def seconds(self) -> float:
@@ -120,14 +107,9 @@ def find(bundle: Bundle, load: Load) -> Iterator[Location]:
                 :EXAMINED
             ]
         ]
-        if bundle.pasted and cost.kind == "heap":
-            # Whoever sends a heap profile asks what holds the memory, not what made garbage.
-            places = [
-                replace(place, prominence=place.share + LIVE_FIRST) for place in places[:1]
-            ] + places[1:]
         yield from places
-        if places and (first := max(places, key=lambda place: place.prominence)).stands_out:
-            yield from _caller(bundle, load, cost, first) if cost.kind != "heap" else ()
+        if places and stands_out(first := ranked(places)[0]):
+            yield from _caller(bundle, load, cost, first)
     for file in bundle.texts:
         yield from _of_table(bundle, file)
 
@@ -138,15 +120,17 @@ def _of_table(bundle: Bundle, file: str) -> Iterator[Location]:
     kind = _SAMPLE_TYPES.get(table.kind)
     if kind is None or not bundle.sha256(file):
         return
-    words, _, usual = _KINDS[kind]
+    words, _ = _KINDS[kind]
     largest = sorted(table.rows, key=lambda row: -row.flat)[: location.LISTED]
     own = table.responsible
     # What Go does in the background, such as collecting garbage, has no caller in the program.
     first = [own] if own and own.cum >= MOST * largest[0].flat else []
-    for position, row in enumerate(dict.fromkeys([*first, *largest])):
+    for row in dict.fromkeys([*first, *largest]):
         calls = row in first and row.flat < MOST * row.cum
         share = row.cum if calls else row.flat
         text = named(row.frame) + ", with the functions that it calls," * calls
+        # The program's own function answers for the largest one.
+        most = max(share, largest[0].flat) if row in first else share
         if share:
             yield Location(
                 kind,
@@ -154,8 +138,9 @@ def _of_table(bundle: Bundle, file: str) -> Iterator[Location]:
                 share,
                 f"{text} {words.format(share=show(share, 'share'))}.",
                 (bundle.cite(file, line=row.line),),
-                max(r.flat for r in largest) / usual / (1 + position)
-                + LIVE_FIRST * (kind == "heap"),
+                gain=None
+                if kind == "heap"
+                else Gain("cpu_time" if kind == "cpu" else "allocated_bytes", most),
             )
 
 
@@ -197,7 +182,8 @@ def _caller(bundle: Bundle, load: Load, cost: Cost, place: Location) -> Iterator
         ):
             found = _location(bundle, load, cost, caller, [])
             text = f"{found.text} It may call {place.frame.name} too often."
-            yield replace(found, text=text, prominence=0.99 * place.prominence, proof=Proof.NONE)
+            # No more than what the place costs can be saved by calling it less often.
+            yield replace(found, text=text, proof=Proof.NONE, gain=place.gain)
 
 
 def _grouped(functions: list[Consumer]) -> list[tuple[Consumer, list[Consumer]]]:
@@ -221,11 +207,15 @@ def _grouped(functions: list[Consumer]) -> list[tuple[Consumer, list[Consumer]]]
 def _location(
     bundle: Bundle, load: Load, cost: Cost, consumer: Consumer, siblings: list[Consumer]
 ) -> Location:
-    words, unit, usual = _KINDS[cost.kind]
+    words, unit = _KINDS[cost.kind]
     frame, value = consumer.frame, sum(each.value for each in (consumer, *siblings))
     nodes = location.affected(bundle, consumer.nodes)
     # A small function is missing on some nodes by chance.
-    if siblings or value < usual * sum(cost.totals.get(node, 0) for node in nodes):
+    if (
+        siblings
+        or cost.kind == "heap"
+        or value < LEAST * sum(cost.totals.get(node, 0) for node in nodes)
+    ):
         nodes = ()
     share = min(1.0, value / sum(cost.totals[node] for node in nodes or cost.totals))
     per_message = cost.per_message(value, load)
@@ -241,8 +231,8 @@ def _location(
         text += f": {show(value, unit)}"
     elif cost.seconds <= 0:
         text += " since the start"
-    proof = Proof.NONE
-    if cost.kind == "cpu" and share >= EXPLAINS and value >= CPU_SAMPLES and not siblings:
+    proof, gain = Proof.NONE, _gain(read(bundle), cost, consumer, value, share, per_message)
+    if cost.kind == "cpu" and gain and gain.sure >= EXPLAINS and not siblings:
         on_one_core = 0 < ONE_CORE * cost.seconds * 1e9 <= max(consumer.nodes.values())
         delays = bool(per_message and load.send and per_message >= EXPLAINS * load.send)
         proof = Proof.FIRM if load.host_busy or on_one_core or delays else Proof.NONE
@@ -254,21 +244,31 @@ def _location(
         share,
         f"{text}.",
         location.cite(bundle, files, frame),
-        share / usual,
         proof,
         per_message,
         nodes,
         consumer.heaviest.frames,
-        gain=_gain(read(bundle), cost.kind, value, share),
+        gain=gain,
     )
 
 
-def _gain(costs: Mapping[Kind, Cost], kind: Kind, value: float, share: float) -> Gain | None:
-    """Return the CPU time that a consumer costs; for allocations, their part of managing memory."""
-    if kind == "cpu":
-        return Gain("cpu_time", share) if value >= CPU_SAMPLES else None
+def _gain(
+    costs: Mapping[Kind, Cost],
+    cost: Cost,
+    consumer: Consumer,
+    value: float,
+    share: float,
+    per_message: float | None,
+) -> Gain | None:
+    """Return what a consumer costs, with the number of samples that show it."""
+    if cost.kind == "cpu":
+        return Gain("cpu_time", share, per_message, value / pprof.CPU_PERIOD)
     # What was allocated since the start has the start in it.
-    if kind == "heap" or costs[kind].seconds <= 0:
+    if cost.kind == "heap" or cost.seconds <= 0:
         return None
-    # Without a CPU profile, only the upper bound is known.
-    return Gain("cpu_time", share * (costs["cpu"].managing_memory or 1.0))
+    # Samples are taken by bytes, so one of a small object stands for thousands of allocations.
+    period = max(s.profile.period for s in cost.sources.values()) or pprof.DEFAULT_PERIOD
+    if cost.kind == "allocated_bytes":
+        return Gain("allocated_bytes", share, per_message, value / period)
+    sizes = costs["allocated_bytes"].with_helpers.get(consumer.frame.declaration, Consumer())
+    return Gain("allocations", share, per_message, sizes.value / period)

@@ -10,8 +10,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import log_entries, traces
 from wktriage.bundle.readers.traces import Crash
 from wktriage.diagnosis.code import location
-from wktriage.diagnosis.code.errors import PROMINENCE
-from wktriage.diagnosis.code.location import Location, Proof, named
+from wktriage.diagnosis.code.location import Gain, Location, Proof, named
 from wktriage.diagnosis.text import clean, counted, join
 from wktriage.profiles import stacks
 from wktriage.profiles.dumps import CRASHES_CAP
@@ -40,7 +39,7 @@ def find(bundle: Bundle) -> Iterator[Location]:
         origins = {crash.origin for crashes in by_line[line].values() for crash in crashes}
         return not line, "runtime" not in origins
 
-    for position, line in enumerate(sorted(by_line, key=rank)[:EXAMINED]):
+    for line in sorted(by_line, key=rank)[:EXAMINED]:
         by_node = by_line[line]
         firsts = [crashes[0] for crashes in by_node.values()][: location.CITED]
         message = RACE if firsts[0].origin == "race" else clean(firsts[0].message, 300)
@@ -55,12 +54,12 @@ def find(bundle: Bundle) -> Iterator[Location]:
                 1.0,
                 text,
                 tuple(bundle.cite(crash.file, line=crash.line) for crash in firsts),
-                2 * PROMINENCE - (position + 0.5 * (frames is firsts[0].other)) / EXAMINED,
                 # In a run, what made a node give up is the cause, not the line that says so.
                 Proof.FIRM if frame.own and (bundle.pasted or not exited) else Proof.NONE,
                 nodes=location.affected(bundle, dict.fromkeys(by_node, 1.0)),
                 frames=frames,
                 error=message or None,
+                gain=Gain("failures", 1.0),
                 remedy=log_entries.os_error(message.encode(errors="replace")) or "gave_up" * exited,
             )
 

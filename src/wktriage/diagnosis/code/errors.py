@@ -11,7 +11,7 @@ from wktriage.bundle.readers import log_entries, traces
 from wktriage.bundle.readers.logs import Repeats, Template
 from wktriage.core.model import SignalSet
 from wktriage.diagnosis.code import location
-from wktriage.diagnosis.code.location import Load, Location, Proof
+from wktriage.diagnosis.code.location import Gain, Load, Location, Proof
 from wktriage.diagnosis.signals import Context
 from wktriage.diagnosis.signals.plain import SLOW_S
 from wktriage.diagnosis.symptom import number
@@ -25,11 +25,11 @@ FEW = 5
 RETRIES = 2
 """How often one call site may log the error of a single message."""
 
-PROMINENCE = 6.0
-"""An error that accounts for all failures ranks like a line with 90 % of a message's time."""
-
 WEIGHTS = {"WARN": 0.3, log_entries.GUESSED: 0.3}
 """What an entry of a pasted log counts beside one of level ERROR."""
+
+CONSEQUENCE = 0.03
+"""What a pasted error counts that only reports a delay or an overload: less than any pile."""
 
 EXAMINED = 30
 """Most errors of a pasted log that are put into words."""
@@ -81,10 +81,10 @@ def find(bundle: Bundle, signals: SignalSet) -> Iterator[Location]:
             share,
             f"{text}, while {counted(failures, 'message')} failed." if failures else f"{text}.",
             tuple(context.cite_templates(cited, window=bool(bundle.window))),
-            share * (PROMINENCE if explains or refused else 0.2),
             proof if explains and share >= 0.5 and count >= FEW else Proof.NONE,
             nodes=location.affected(bundle, {n: lines(t) for n, t in sites[site].items()}),
             error=error,
+            gain=Gain("failures", share, samples=count) if explains or refused else None,
         )
 
 
@@ -105,7 +105,7 @@ def of_pasted(bundle: Bundle) -> Iterator[Location]:
         (_weigh(template, repeats, logged), template, repeats) for template, repeats in errors
     ]
     weighed.sort(key=lambda row: -row[0][0])
-    for (prominence, remedy), template, repeats in weighed[:EXAMINED]:
+    for (weight, remedy), template, repeats in weighed[:EXAMINED]:
         if not bundle.sha256(template.file):
             continue
         site, _, error = template.key.partition("\t")
@@ -119,26 +119,29 @@ def of_pasted(bundle: Bundle) -> Iterator[Location]:
             template.count / logged,
             _sentences(error, template, repeats, frame),
             (bundle.cite(template.file, line=template.line, excerpt=template.excerpt),),
-            prominence,
             Proof.WEAK if remedy else Proof.NONE,
             frames=frames,
             error=error,
+            gain=Gain("failures", min(1.0, weight)),
             remedy=remedy,
         )
 
 
 def _weigh(template: Template, repeats: Repeats, logged: int) -> tuple[float, str]:
-    """Return the prominence of a pasted error, and its remedy if it has one."""
+    """Return how much of the trouble a pasted error explains, and its remedy if it has one.
+
+    What ended the process has more than 1, so that it comes first.
+    """
     share, words = template.count / logged, repeats.entry.words
     remedy = log_entries.os_error(words.encode(errors="replace"))
     if template.level in ("PANIC", "FATAL"):
-        return PROMINENCE * (1.5 + share / 4), remedy or "gave_up"
+        return 1.5 + share / 4, remedy or "gave_up"
     if repeats.last_words:
-        return PROMINENCE * (0.75 + share / 2), remedy
+        return 0.75 + share / 2, remedy
     if remedy:
-        return PROMINENCE * (0.5 * WEIGHTS.get(template.level, 1.0) + share), remedy
+        return 0.5 * WEIGHTS.get(template.level, 1.0) + share, remedy
     weight = WEIGHTS.get(template.level, 1.0) * min(1.0, template.count / FEW)
-    return share * weight * (0.2 if _CONSEQUENCE.search(template.key) else PROMINENCE), ""
+    return share * weight * (CONSEQUENCE if _CONSEQUENCE.search(template.key) else 1.0), ""
 
 
 def _sentences(error: str, template: Template, repeats: Repeats, frame: Frame) -> str:

@@ -18,7 +18,7 @@ from wktriage.diagnosis.code import location
 from wktriage.diagnosis.code.location import Gain, Load, Location, Proof, named
 from wktriage.diagnosis.signals.metrics import ACTIVE, HEAP, Metrics
 from wktriage.diagnosis.text import show
-from wktriage.profiles import consumers
+from wktriage.profiles import consumers, pprof
 from wktriage.profiles.consumers import Consumer
 from wktriage.profiles.stacks import Frame, Frames, difference, owner
 
@@ -32,17 +32,14 @@ SHORTEST = 15.0
 """Least seconds of growth for a leak: timeouts keep work alive for up to 10 s."""
 
 GOROUTINES, BYTES = 100, 16e6
-"""Least growth on a node. That is a worker pool, or 32 samples of the heap profiler."""
+"""Least growth on a node. That is a worker pool, or 32 samples at the default rate of Go."""
 
-SAMPLE, SIGMAS = 512 * 1024, 4
+SIGMAS, KEPT = 4, 1000
 """Less growth than that fails no run, but is a finding if it is so many standard deviations above
-chance. Go's heap profiler takes one sample for so many bytes."""
+chance, and so many bytes a message. The caches of unchanged code keep up to 300 while they fill."""
 
 CROWD = 1000
 """Least goroutines in one function of a single dump. A healthy node has about 600 in all."""
-
-PROMINENCE = 4.0
-"""A healthy server has no leak, so one ranks like a function with 60 % of the CPU."""
 
 
 def find(bundle: Bundle, load: Load) -> Iterator[Location]:
@@ -107,6 +104,7 @@ def _goroutines(bundle: Bundle, nodes: list[str], load: Load, seconds: float) ->
         alive = sum(of[node].through_window[-1].profile.total for node in by_node)
         files = [of[node].through_window[end].files[0] for node in by_node for end in (0, -1)]
         share, large = added / max(added, alive), max(by_node.values()) >= GOROUTINES
+        per_message = added / seconds / load.rate if load.rate else None
         yield Location(
             "goroutine_leak",
             frame,
@@ -114,12 +112,11 @@ def _goroutines(bundle: Bundle, nodes: list[str], load: Load, seconds: float) ->
             f"Goroutines pile up in {named(frame)}: {show(added)} more at the end of the window, "
             "and their number still grows.",
             location.cite(bundle, files, frame),
-            PROMINENCE if large else PROMINENCE / 2,
             Proof.FIRM if large else Proof.NONE,
-            added / seconds / load.rate if load.rate else None,
+            per_message,
             location.affected(bundle, by_node),
             ways[frame],
-            gain=Gain("goroutines", share),
+            gain=Gain("goroutines", share, per_message),
         )
 
 
@@ -148,9 +145,9 @@ def _crowds(bundle: Bundle, load: Load) -> Iterator[Location]:
                 f"{show(crowd.value)} of {show(dump.total)} goroutines are in "
                 f"{named(crowd.frame)}. {trend}",
                 location.cite(bundle, files, crowd.frame),
-                PROMINENCE / 2,
                 nodes=location.affected(bundle, crowd.nodes),
                 frames=crowd.heaviest.frames,
+                gain=Gain("goroutines", crowd.value / dump.total),
             )
 
 
@@ -190,12 +187,11 @@ def _heap(bundle: Bundle, nodes: list[str], load: Load, seconds: float) -> Itera
             f"Memory {'leaks' if name in large else 'may leak'} in {named(frame)}: the live heap "
             f"grows by {show(60 * speed, 'bytes')} a minute{each}, and does not level off.",
             location.cite(bundle, files, frame),
-            PROMINENCE if name in large else PROMINENCE / 2,
             Proof.FIRM if name in large else Proof.NONE,
             per_message,
             location.affected(bundle, by_node),
             holders[name].heaviest.frames,
-            gain=Gain("memory", share),
+            gain=Gain("memory", share, per_message),
         )
 
 
@@ -211,12 +207,13 @@ def _on_all_nodes(heaps: Mapping[str, Sequence[Source]], load: Load) -> dict[str
         consumers.by_function({node: profile.stacks for node, profile in part.items()})
         for part in ({node: of[0] for node, of in whole.items()}, during, after)
     )
-    found = {}
+    found, sample = {}, max(of[0].period for of in whole.values()) or pprof.DEFAULT_PERIOD
     for name, consumer in grown.items():
-        before = start.get(name, Consumer()).value / SAMPLE
+        before = start.get(name, Consumer()).value / sample
         goes_on = later.get(name, Consumer()).value / more >= GOES_ON * consumer.value / seconds
-        grew = _beyond_chance(before, before + consumer.value / SAMPLE, load)
-        if grew and goes_on and not consumer.in_library:
+        grew = _beyond_chance(before, before + consumer.value / sample, load)
+        kept = consumer.value >= KEPT * seconds * (load.rate or 0.0)
+        if grew and kept and goes_on and not consumer.in_library:
             found[name] = consumer
     return found
 

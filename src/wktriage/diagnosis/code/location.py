@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from enum import IntEnum
@@ -18,6 +19,7 @@ from wktriage.profiles.stacks import Frame, Frames
 
 WAITS: tuple[Kind, ...] = ("lock", "sleep", "full_channel", "system_call", "stuck", "wait")
 LEAKS: tuple[Kind, ...] = ("heap_leak", "goroutine_leak")
+GARBAGE: tuple[Kind, ...] = ("allocated_bytes", "allocations")
 
 LISTED, CITED, CALLERS = 3, 4, 5
 """Places of each kind that a verdict lists, and citations and callers of each."""
@@ -57,10 +59,23 @@ class Proof(IntEnum):
 
 
 class Gain(NamedTuple):
-    """The most that removing a place could save: a share (0 to 1) of a budget."""
+    """The most that removing a place could save: a share (0 to 1) of a budget.
+
+    ``amount`` is that for one message, in seconds, bytes or a count; None if it is unknown.
+    ``samples`` is how often a profiler saw the place; None if it was counted, not sampled.
+    """
 
     budget: Budget
     share: float
+    amount: float | None = None
+    samples: float | None = None
+
+    @property
+    def sure(self) -> float:
+        """The share less one standard deviation: a count scatters by its square root."""
+        if self.samples is None:
+            return self.share
+        return self.share * (1 - 1 / math.sqrt(max(1.0, self.samples)))
 
 
 @dataclass(frozen=True)
@@ -68,12 +83,11 @@ class Location:
     """A line of code with its measurement.
 
     ``share`` (0 to 1) is of a message's time, of the CPU, of the memory or of the failures,
-    depending on ``kind``. ``per_message`` is in seconds, bytes or a count. ``prominence`` orders
-    places of different kinds: 1 is as much as the largest place in a healthy server has. ``nodes``
-    is empty if all are affected. ``frames`` is the most frequent way to the line. For an error,
-    ``frame`` is where it was logged, and ``error`` its text. ``gain`` is None if there are too few
-    samples, or if the place only waits for another one. ``remedy`` names what to do about an error
-    that is no defect in the code (``diagnosis/pasted.yml``).
+    depending on ``kind``. ``per_message`` is in seconds, bytes or a count. ``nodes`` is empty if
+    all are affected. ``frames`` is the most frequent way to the line. For an error, ``frame`` is
+    where it was logged, and ``error`` its text. ``gain`` is None if the place only shows the
+    consequences of another one, or if removing it saves nothing per message. ``remedy`` names what
+    to do about an error that is no defect in the code (``diagnosis/pasted.yml``).
     """
 
     kind: Kind
@@ -81,7 +95,6 @@ class Location:
     share: float
     text: str
     citations: tuple[Citation, ...]
-    prominence: float
     proof: Proof = Proof.NONE
     per_message: float | None = None
     nodes: tuple[str, ...] = ()
@@ -89,11 +102,6 @@ class Location:
     error: str | None = None
     gain: Gain | None = None
     remedy: str = ""
-
-    @property
-    def stands_out(self) -> bool:
-        """Whether it is half as large again as any place in a healthy server."""
-        return self.prominence >= 1.5
 
     @property
     def component(self) -> str:

@@ -1,62 +1,59 @@
-"""Finds the line at which messages wait.
+"""Measures how long messages wait at each line, and how much of that the line itself costs.
 
 By Little's law, the mean number of goroutines at a line, divided by the messages per second, is how
 long a message waits there. The largest pile is often a victim, though: it waits for a future, a
-call or a lock whose server is slow. So such waits are passed on to what ends them.
+call or a lock whose server is slow. Only the end of such a chain of waits has a gain.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
-from dataclasses import replace
-from itertools import takewhile
-from statistics import median
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, replace
+from functools import cached_property
+from itertools import pairwise, takewhile
 
 from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import Citation
-from wktriage.diagnosis.code import location
+from wktriage.diagnosis.code import costs, location
 from wktriage.diagnosis.code.location import EXPLAINS, Gain, Load, Location, Proof, named
+from wktriage.diagnosis.code.ranking import LEAST
 from wktriage.diagnosis.document import Budget, Kind
 from wktriage.diagnosis.text import counted, show
 from wktriage.profiles import waiting
-from wktriage.profiles.stacks import owner
+from wktriage.profiles.consumers import HELPERS
+from wktriage.profiles.stacks import Frame, owner
 from wktriage.profiles.waiting import PASSIVE, Activity, Place
 
 EXAMINED = 60
 """The largest piles that are examined; a node has about 20 places with work."""
 
 SEEN = 8
-"""Least number of goroutines in all samples together for a pile: fewer are there by chance."""
+"""Least number of goroutines in all samples together that prove anything."""
 
 STILL = 4
-"""A goroutine that waits at one line in so many samples in a row is stuck. On a busy host,
-where locks are contended, it takes two more."""
-
-STALLS = 3
-"""A stall is seen in at least so many samples, with so many times the usual work piled up."""
-
-USUAL = 0.15
-"""Share of a message's time at the largest sleep or lock of a healthy server."""
+"""A goroutine that waits at one line in so many samples in a row is stuck. On a busy host, where
+locks are contended, it takes two more."""
 
 LINGERS = 0.1
 """Workers that spend less of their time in a wait in their loop just give a batch time to fill.
-In a healthy server they spend 1 to 3 % there."""
+In a healthy server they spend 1 to 8 % there."""
 
-SATURATED = 0.65
-"""From this share of a pool's time on, work waits twice as long for it as it takes (M/M/1)."""
+_ALL = Gain("worker_time", 1.0)
+"""What a wait costs that never ends."""
 
-LEAD = 1.4
-"""The prominence of a wait that may be the end of a chain of waits: above all places of a healthy
-server, and below one that stands out."""
-
-JAM = 2.0
-"""Least prominence of a jam in a pasted dump, which may be an excerpt: it stands out."""
+JAM = 2 * LEAST
+"""Least gain of a jam in a pasted dump, which may be an excerpt: it stands out."""
 
 _POLLS = re.compile(r"^(?:unix|syscall)\.(?:EpollWait|Kevent)")
-_HANDS_OVER = re.compile(r"(?i)wait|future|call|rpc|submit|poll")
-"""How Go programmers name what hands work to another goroutine and waits for its result."""
+
+_HANDS_OVER = re.compile(r"(?i)future|call|rpc|submit|enqueue|poll|\.(a?wait)$")
+"""How Go programmers name what hands work to another goroutine, or waits for its result."""
+
+_WAIT_GROUP = "sync.(*WaitGroup).Wait"
+_TIMERS = ("time.NewTimer", "time.After", "time.NewTicker", "time.Tick", "time.(*Timer).Reset")
 
 _KINDS: dict[Activity, tuple[Kind, str, str]] = {
     "lock": ("lock", "for a lock", "waits for another lock"),
@@ -89,53 +86,15 @@ def find(bundle: Bundle, load: Load) -> Iterator[Location]:
     if bundle.pasted:
         # In a run, the sample before the load shows that event loops are idle.
         examined = [p for p in examined if not any(map(_POLLS.search, _called(p)))]
-    blocked = [
-        p
-        for p in examined
-        if p.activity in ("lock", "full_channel", "result")
-        and (_seen(p) >= STILL or (bundle.pasted and p.activity == "lock"))
-    ]
-    with_work = sum(place.goroutines for place in examined)
-    holders = [(place, waiting.holder(place, examined)) for place in blocked]
-    narrowest = _narrowest(examined) if load.is_slow and with_work >= SEEN else None
-    # In a single dump, a holder that waits for a result may be waiting for one that is stuck.
-    victims = [
-        waiters
-        for waiters, holder in holders
-        if holder and holder.activity in PASSIVE and any(map(_lone_waiter, examined))
-    ]
-    timer = None if load.host_busy else _unserved(examined)
-    for place in examined:
-        holder = next((holder for waiters, holder in holders if waiters is place), None)
-        behind = [waiters for waiters, holder in holders if holder is place]
-        if place.activity == "running" or any(_same_function(place, w) for w in behind):
-            continue
-        inside = [holder] if holder and _same_function(place, holder) else []
-        together = [place, *inside, *behind]
-        pile = _pile(bundle, load, together)
-        if with_work >= SEEN and not bundle.pasted and (inside or place.activity not in PASSIVE):
-            pile = _stalling(_saturating(pile, together), place, examined)
-        if holder is not None:
-            pile = _behind_holder(bundle, load, pile, place, holder)
-            if place in victims and not inside:
-                pile = replace(pile, prominence=min(pile.prominence, 1.0))
-        elif place.activity in PASSIVE:
-            pile = _for_result(pile, place, [other for other in examined if other is not place])
-        elif with_work >= SEEN and _lone_waiter(place) and not place.for_minutes:
-            text = f"{pile.text} Another dump would show whether it is stuck."
-            prominence = LEAD if victims else 0.5
-            pile = replace(pile, text=text, share=_occupied(place), prominence=prominence)
-        else:
-            pile = _blocked(pile, place, load, queued=with_work >= SEEN)
-        ends_chain = pile.prominence >= 1 or place.in_library or place is timer
-        if place is narrowest and pile.prominence < LEAD:
-            ends_chain |= place.activity not in PASSIVE
-            if not ends_chain or pile.share < EXPLAINS:
-                pile = _of_workers(pile, place, _occupied(place))
-            pile = replace(pile, prominence=LEAD)
-        if bundle.pasted and _is_jam(place):
-            pile = replace(pile, prominence=max(pile.prominence, JAM + pile.share))
-        yield pile if ends_chain else replace(pile, gain=None)
+    piles = _Piles(bundle, load, examined)
+    for place in piles.examined:
+        merged = any(_same_function(place, waiters) for waiters in piles.behind(place))
+        if place.activity != "running" and not merged:
+            pile = piles.measure(place)
+            jam = Gain("worker_time", JAM + LEAST * pile.share)
+            if bundle.pasted and _is_jam(place) and not (pile.gain and pile.gain.sure > jam.sure):
+                pile = replace(pile, gain=jam)
+            yield pile
 
 
 def _called(place: Place) -> list[str]:
@@ -148,102 +107,222 @@ def _is_jam(place: Place) -> bool:
     return place.activity in ("lock", "full_channel") and (several or place.for_minutes)
 
 
-def _unserved(examined: list[Place]) -> Place | None:
-    """Return the wait for a result that is too large for all the work that could be serving it.
+@dataclass(frozen=True)
+class _Piles:
+    """The places with work of one run, the largest first, and how they wait for each other."""
 
-    Piles shrink along a chain of waits. One that is larger than all smaller ones together waits for
-    a timer, unless a few workers that are taken up by a wait of their own serve it in batches.
-    """
-    for position, place in reversed(list(enumerate(examined))):
-        if _seen(place) < SEEN or not place.takes_work:
-            continue
-        if place.activity not in PASSIVE or place.in_library:
-            if place.activity != "running" and _occupied(place) >= EXPLAINS:
-                return None
-        elif place.goroutines > sum(other.goroutines for other in examined[position + 1 :]):
-            return None if _HANDS_OVER.search(place.frame.name) else place
-    return None
+    bundle: Bundle
+    load: Load
+    examined: list[Place]
 
-
-def _narrowest(examined: list[Place]) -> Place | None:
-    """Return the wait that takes up the smallest pool of workers, or that one of them never leaves.
-
-    A select does not show whether it waits for a timer. But piles shrink along a chain of waits,
-    since each pool lets only a few through, so the smallest one is nearest to the cause. A sleep,
-    lock or system call with enough goroutines to account for that pile is nearer still.
-    """
-    waits = [
-        place
-        for place in examined
-        if place.activity in PASSIVE
-        and place.takes_work
-        and _seen(place) >= SEEN
-        and not _HANDS_OVER.search(place.frame.name)
-        and _occupied(place) >= (USUAL if _never_leave(place, SEEN) else SATURATED)
-    ]
-    last = min(waits, key=lambda place: place.goroutines, default=None)
-    served_by = (
-        place
-        for place in examined
-        if last
-        and place.activity not in (*PASSIVE, "running")
-        and place.goroutines >= EXPLAINS * last.goroutines
-        and _occupied(place) >= USUAL
-        and _seen(place) >= SEEN
-    )
-    return next(served_by, last)
-
-
-def _pile(bundle: Bundle, load: Load, together: list[Place]) -> Location:
-    """Weigh the goroutines at the first place, together with those at the same lock."""
-    place = together[0]
-    kind, how, _ = _KINDS[place.activity]
-    goroutines = sum(each.goroutines for each in together)
-    seconds = goroutines / load.rate if load.rate else None
-    # A wait belongs to the sends, unless they are too fast for it.
-    delivers = bool(
-        seconds and load.send and load.delivery and min(seconds, load.delivery) > 2 * load.send
-    )
-    who, whole = ("Deliveries", load.delivery) if delivers else ("Sends", load.send)
-    where = f"{how} in {named(place.frame)}"
-    # The holder's time is a part of a message's, but the holder is no waiter.
-    waiters = [p for p in together if p is place or not _same_function(place, p)]
-    text = f"{_goroutines(sum(each.goroutines for each in waiters))} waited {where}."
-    if bundle.pasted:
-        text = _by_dump(waiters, where)
-    if seconds and whole:
-        share = min(1.0, seconds / whole)
-        if seconds <= whole:
-            text = f"{who} wait {show(seconds, 's')} of their {show(whole, 's')} {where}."
-        else:
-            text += f" {who} take {show(whole, 's')}."
-    else:
-        # Without metrics, the largest pile is the best estimate of the messages in flight.
-        share = min(1.0, goroutines / max(places(bundle)[0].goroutines, SEEN))
-    if len(together) > 1 and not _same_function(place, together[-1]):
-        text += (
-            f" That includes waiting in {named(together[-1].frame)} for a lock that is held there."
+    @cached_property
+    def holders(self) -> list[tuple[Place, Place]]:
+        """The waiters for a lock or semaphore whose holder is in sight, each with the holder."""
+        found = (
+            (place, waiting.holder(place, self.examined))
+            for place in self.examined
+            if place.activity in ("lock", "full_channel", "result")
+            if _seen(place) >= STILL or (self.bundle.pasted and place.activity == "lock")
         )
-    seen = sum(map(_seen, together))
-    weight = 1.0 if seen >= SEEN else USUAL * seen / SEEN
-    if len(together) == 1 and place.depth < waiting.LOOP_DEPTH:
-        weight *= min(1.0, _occupied(place) / LINGERS) ** 2
-    # A count scatters by its square root; the share must be large without that.
-    measured = seconds and whole and seen >= SEEN and share * (1 - seen**-0.5) >= USUAL
-    budget: Budget = "delivery_time" if delivers else "send_time"
-    return Location(
-        kind,
-        place.frame,
-        share,
-        text,
-        citations(bundle, place),
-        prominence=weight * share / USUAL,
-        proof=Proof.WEAK if share >= EXPLAINS and weight == 1 else Proof.NONE,
-        per_message=seconds,
-        nodes=location.affected(bundle, place.nodes),
-        frames=place.frames,
-        gain=Gain(budget, share) if measured else None,
-    )
+        return [(place, holder) for place, holder in found if holder]
+
+    def behind(self, place: Place) -> list[Place]:
+        """Return those who wait for a lock that is held at a place."""
+        return [waiters for waiters, holder in self.holders if holder is place]
+
+    @cached_property
+    def queued(self) -> bool:
+        """Whether work piles up anywhere."""
+        return sum(place.goroutines for place in self.examined) >= SEEN
+
+    @cached_property
+    def ends(self) -> list[Place]:
+        """The places that don't just wait for another goroutine, but use the time themselves."""
+        found = [
+            place
+            for place in self.examined
+            if place.activity != "result" or place.in_library or self._waits_for_nobody(place)
+        ]
+        last = self._unserved()
+        larger = last and all(last.goroutines > place.goroutines for place in found)
+        return [last, *found] if last and larger and not self._hands_over(last) else found
+
+    def _hands_over(self, place: Place) -> bool:
+        """Return whether a function is named for handing work over, or has just done so."""
+        in_group = any(frame.function == _WAIT_GROUP for frame in place.frames)
+        return in_group or bool(_HANDS_OVER.search(place.frame.name)) or self._has_submitted(place)
+
+    def _has_submitted(self, place: Place) -> bool:
+        calls = self._calls.get(place.frame.declaration, set())
+        earlier = (callee for line, callee in calls if callee.own and line <= place.frame.line)
+        return any(_HANDS_OVER.search(callee.name) for callee in earlier)
+
+    def _waits_for_nobody(self, place: Place) -> bool:
+        """Return whether a select or receive waits for a timer or a turn, and not for a result.
+
+        Its stack does not say. But no result is due before the work was handed over, and the other
+        profiles show what its function calls.
+        """
+        if any(frame.function == _WAIT_GROUP for frame in place.frames):
+            return False
+        if self._comes_before_work(place, 1):
+            return True
+        if self._has_submitted(place):
+            return False
+        calls = self._calls.get(place.frame.declaration, set())
+        timer = any(callee.function in _TIMERS for _, callee in calls)
+        step = self._comes_before_work(place, HELPERS)
+        if _HANDS_OVER.search(place.frame.name):
+            return timer and step
+        return timer or step
+
+    def _comes_before_work(self, place: Place, depth: int) -> bool:
+        """Return whether others wait at a later line of one of its innermost functions."""
+        own = [frame for frame in place.frames if frame.own][:depth]
+        later = sum(
+            len(other.samples[way])
+            for other in self.examined
+            if other is not place and other.activity in (*PASSIVE, "sleep", "http")
+            for way in other.stacks
+            if any(frame.follows(line) for line in own for frame in way if frame.own)
+        )
+        return later >= STILL and place.depth > waiting.LOOP_DEPTH
+
+    @cached_property
+    def _calls(self) -> dict[str, set[tuple[int, Frame]]]:
+        """For each function with waiters: the lines at which it calls another, and that one."""
+        wanted = {place.frame.declaration for place in self.examined if place.activity == "result"}
+        calls = defaultdict(set)
+        for kind in ("cpu", "allocated_bytes"):
+            for source in costs.read(self.bundle)[kind].sources.values():
+                for stack in source.profile.stacks:
+                    for callee, caller in pairwise(stack.frames):
+                        if caller.own and caller.declaration in wanted:
+                            calls[caller.declaration].add((caller.line, callee))
+        return calls
+
+    def _unserved(self) -> Place | None:
+        """Return the wait for a result that is too large for all the work that could be serving it.
+
+        Piles shrink along a chain of waits. One that is larger than all smaller ones together waits
+        for a timer, unless a few workers that are taken up by a wait of their own serve it in
+        batches. On a busy host, its servers may just not get their turn.
+        """
+        for position, place in reversed(list(enumerate(self.examined))):
+            if _seen(place) < SEEN or not place.takes_work or self.load.host_busy:
+                continue
+            if place.activity not in PASSIVE or place.in_library:
+                taken_up = _occupied(place) >= (EXPLAINS if place.in_library else LEAST)
+                if taken_up and place.activity != "running":
+                    return None
+            elif place.goroutines > _goroutines_at(self.examined[position + 1 :]):
+                return place
+        return None
+
+    def measure(self, place: Place) -> Location:
+        """Measure the goroutines at a place, together with those at the same lock."""
+        holder = next((holder for waiters, holder in self.holders if waiters is place), None)
+        inside = [holder] if holder and _same_function(place, holder) else []
+        together = [place, *inside, *self.behind(place)]
+        pile = self._of_messages(together)
+        passive = place.activity in PASSIVE and not inside
+        # In a single dump, a holder that waits for a result may be waiting for one that is stuck.
+        kept = ("running",) if any(map(_lone_waiter, self.examined)) else (*PASSIVE, "running")
+        passed_on = holder and not inside and holder.activity not in kept
+        if passed_on or not (inside or any(end is place for end in self.ends)):
+            return _with_holder(self.bundle, replace(pile, gain=None), place, holder)
+        if self.queued and self.load.is_slow and not self.bundle.pasted:
+            pile = _of_workers(pile, together)
+        if place.activity == "lock" and not holder:
+            pile = self._of_deadlock(pile, place)
+        if pile.proof:
+            return _with_holder(self.bundle, pile, place, holder)
+        proof = Proof.NONE
+        if pile.gain and pile.gain.share >= EXPLAINS and sum(map(_seen, together)) >= SEEN:
+            proof = self._proof(place, next(iter(inside), None), pile.gain)
+        elif inside and inside[0].activity == "sleep" and _seen(place) >= SEEN:
+            # No load makes a holder sleep, even if a full host hides how much that costs.
+            proof = Proof.WEAK
+        elif self.queued and place.activity == "full_channel" and _stuck(place, self.load):
+            text = f"A worker never gets past a full channel in {named(place.frame)}."
+            pile, proof = replace(pile, text=text, gain=_ALL), Proof.WEAK
+        if passive and proof:
+            pile = replace(pile, text=f"{pile.text} No goroutine works for them meanwhile.")
+        return _with_holder(self.bundle, replace(pile, proof=proof), place, holder)
+
+    def _proof(self, place: Place, holder: Place | None, gain: Gain) -> Proof:
+        """Return what a wait proves that is large enough to be the cause."""
+        if holder:
+            deadlock = holder.activity == "lock" and _stuck(holder, self.load) is Proof.FIRM
+            return Proof.FIRM if deadlock or holder.activity in ("sleep", "result") else Proof.WEAK
+        if place.activity not in PASSIVE:
+            by_messages = gain.budget != "worker_time"
+            return Proof.FIRM if place.activity == "sleep" and by_messages else Proof.WEAK
+        if place.in_library or _HANDS_OVER.search(place.frame.name):
+            # It may wait for the disk, or for room in a queue whose server is slow.
+            return Proof.NONE
+        others = _goroutines_at(self.examined) - place.goroutines
+        alone = others < LEAST * place.goroutines or self._comes_before_work(place, 1)
+        return Proof.WEAK if alone else Proof.NONE
+
+    def _of_messages(self, together: list[Place]) -> Location:
+        """Measure a wait as a part of a message's time."""
+        place, load = together[0], self.load
+        kind, how, _ = _KINDS[place.activity]
+        goroutines = _goroutines_at(together)
+        seconds = goroutines / load.rate if load.rate else None
+        # A wait belongs to the sends, unless they are too fast for it.
+        delivers = bool(
+            seconds and load.send and load.delivery and min(seconds, load.delivery) > 2 * load.send
+        )
+        who, whole = ("Deliveries", load.delivery) if delivers else ("Sends", load.send)
+        where = f"{how} in {named(place.frame)}"
+        # The holder's time is a part of a message's, but the holder is no waiter.
+        waiters = [p for p in together if p is place or not _same_function(place, p)]
+        text = f"{_goroutines(_goroutines_at(waiters))} waited {where}."
+        if self.bundle.pasted:
+            text = _by_dump(waiters, where)
+        if seconds and whole:
+            share = min(1.0, seconds / whole)
+            if seconds <= whole:
+                text = f"{who} wait {show(seconds, 's')} of their {show(whole, 's')} {where}."
+            else:
+                text += f" {who} take {show(whole, 's')}."
+        else:
+            # Without metrics, the largest pile is the best estimate of the messages in flight.
+            share = min(1.0, goroutines / max(self.examined[0].goroutines, SEEN))
+        if len(together) > 1 and not _same_function(place, together[-1]):
+            behind = named(together[-1].frame)
+            text += f" That includes waiting in {behind} for a lock that is held there."
+        # Replicas and connections work at the same time, but all gains add up to one message.
+        own = min(share, goroutines / max(goroutines, _goroutines_at(self.ends)))
+        if len(together) == 1 and place.depth < waiting.LOOP_DEPTH:
+            own *= min(1.0, _occupied(place) / LINGERS)
+        budget: Budget = "delivery_time" if delivers else "send_time"
+        return Location(
+            kind,
+            place.frame,
+            share,
+            text,
+            citations(self.bundle, place),
+            per_message=seconds,
+            nodes=location.affected(self.bundle, place.nodes),
+            frames=place.frames,
+            gain=Gain(budget, own, own * whole if whole else None, sum(map(_seen, together))),
+        )
+
+    def _of_deadlock(self, pile: Location, place: Place) -> Location:
+        """Measure a lock without a holder in sight. If it is never released, it costs all."""
+        if self.queued and (proof := _stuck(place, self.load)):
+            stuck = _goroutines(sum(counts[-1] for counts in place.counts.values()))
+            text = f"{stuck} got stuck on a lock in {named(place.frame)}. No holder is in sight."
+            return replace(pile, kind="stuck", text=text, proof=proof, gain=_ALL)
+        if self.queued and _lone_waiter(place):
+            # The best lead, but too little for a finding.
+            text = f"{pile.text} Another dump would show whether it is stuck."
+            lead = Gain("worker_time", LEAST)
+            return replace(pile, text=text, share=min(1.0, _occupied(place)), gain=lead)
+        return pile
 
 
 def _by_dump(waiters: list[Place], where: str) -> str:
@@ -260,117 +339,37 @@ def _by_dump(waiters: list[Place], where: str) -> str:
     return f"{text}, in the last of {len(later) + 1} dumps. Their number {trend}."
 
 
-def _saturating(pile: Location, together: list[Place]) -> Location:
-    """Weigh a small pile by the share of its pool that it takes.
+def _of_workers(pile: Location, together: list[Place]) -> Location:
+    """Measure a small pile by the share of its pool that it takes.
 
     A few workers can hold up all messages, which then wait in a queue and not at this line.
     """
-    place, occupied = together[0], max(map(_occupied, together))
-    workers = any(each.takes_work for each in together)
-    if pile.proof or not workers or occupied < EXPLAINS or sum(map(_seen, together)) < SEEN:
+    place, share = together[0], min(1.0, max(map(_occupied, together)))
+    workers = any(each.takes_work for each in together) and sum(map(_seen, together)) >= SEEN
+    if not workers or share < EXPLAINS or (pile.gain and pile.gain.share >= EXPLAINS):
         return pile
-    return replace(
-        _of_workers(pile, place, occupied), prominence=occupied / USUAL, proof=Proof.WEAK
-    )
-
-
-def _of_workers(pile: Location, place: Place, occupied: float) -> Location:
     text = (
-        f"Work queues up while workers spend {show(occupied, 'share')} of their time waiting "
+        f"Work queues up while workers spend {show(share, 'share')} of their time waiting "
         f"{_KINDS[place.activity][1]} in {named(place.frame)}."
     )
-    share = min(1.0, occupied)
-    return replace(pile, text=text, share=share, gain=Gain("worker_time", share))
+    gain = Gain("worker_time", share, pile.per_message, sum(map(_seen, together)))
+    return replace(pile, text=text, share=share, gain=gain)
 
 
-def _stalling(pile: Location, place: Place, examined: list[Place]) -> Location:
-    """Weigh a wait that comes and goes by how much more work piles up while a worker is in it."""
-    during, between = [], []
-    for node, counts in place.counts.items():
-        piles = zip(*(p.counts[node] for p in examined if node in p.counts), strict=True)
-        for here, all_places in zip(counts, piles, strict=True):
-            if not here:
-                between.append(sum(all_places))
-            elif here >= USUAL * place.workers[node]:
-                during.append(sum(all_places))
-    if pile.proof or min(len(during), len(between)) < STALLS:
+def _with_holder(bundle: Bundle, pile: Location, place: Place, holder: Place | None) -> Location:
+    if holder is None:
         return pile
-    high, low = median(during), median(between)
-    share = (sum(during) - low * len(during)) / (sum(during) + sum(between))
-    if high < STALLS * max(low, SEEN) or share < EXPLAINS:
-        return pile
-    text = (
-        f"Work stalls whenever a worker waits {_KINDS[place.activity][1]} in {named(place.frame)}: "
-        f"then {_goroutines(high)} of its node wait, and otherwise {show(low)}."
-    )
-    stall = replace(pile, text=text, share=share, gain=Gain("send_time", share))
-    return replace(stall, prominence=share / USUAL, proof=Proof.WEAK)
-
-
-def _behind_holder(
-    bundle: Bundle, load: Load, pile: Location, place: Place, holder: Place
-) -> Location:
-    """Name the holder of a lock. If that is in another function, it may be a victim itself."""
     inside = _same_function(place, holder)
     at = f"at {holder.frame.position}" if inside else f"in {named(holder.frame)}"
-    deadlock = holder.activity == "lock" and _stuck(holder, load) is Proof.FIRM
-    firm = pile.proof and inside and (deadlock or holder.activity in ("sleep", "result"))
-    if not pile.proof and inside and holder.activity == "sleep" and _seen(place) >= SEEN:
-        # No load makes a holder sleep, even if a full host hides how much that costs.
-        pile = replace(pile, prominence=EXPLAINS / USUAL, proof=Proof.WEAK)
     return replace(
         pile,
         text=f"{pile.text} Its holder {_KINDS[holder.activity][2]} {at}.",
         citations=pile.citations[: location.CITED - 1] + citations(bundle, holder)[:1],
-        prominence=pile.prominence * (1 if inside else 0.5),
-        proof=Proof.FIRM if firm else pile.proof,
     )
 
 
-def _for_result(pile: Location, place: Place, others: list[Place]) -> Location:
-    """Weigh a wait for a result: every message does that nearly all the time, in any server.
-
-    It only stands out if nobody can be serving it: the function hands its work on only afterwards,
-    or there is hardly any work at the ``others``.
-    """
-    frequent = [other for other in others if _seen(other) >= STILL]
-    callers = {f for other in frequent for f in other.frames if f.own and f != other.frame}
-    if _HANDS_OVER.search(place.frame.name):
-        if pile.proof and any(other.frame.follows(place.frame) for other in frequent):
-            # No proof: it may wait for room in a queue whose server is slow.
-            text = f"{pile.text} That is before it waits for the result."
-            return replace(pile, text=text, prominence=EXPLAINS / USUAL, proof=Proof.NONE)
-        return replace(pile, prominence=pile.prominence * USUAL * 0.3, proof=Proof.NONE)
-    if place.depth > waiting.LOOP_DEPTH and any(frame.follows(place.frame) for frame in callers):
-        return replace(pile, text=f"{pile.text} Their work only begins after that.")
-    serving = sum(other.goroutines for other in others)
-    unserved = place.goroutines >= SEEN and serving < USUAL * place.goroutines
-    if unserved and (pile.proof or _occupied(place) >= EXPLAINS):
-        text = f"{pile.text} No goroutine works for them meanwhile."
-        return replace(pile, text=text, prominence=EXPLAINS / USUAL, proof=Proof.WEAK)
-    lines = {frame.function: frame.line for frame in place.frames if frame.own}
-    elsewhere = (frame for other in frequent for way in other.stacks for frame in way)
-    if place.depth > waiting.LOOP_DEPTH and any(
-        f.line > lines.get(f.function, f.line) for f in elsewhere
-    ):
-        # A step on the way to the wait for the result.
-        return replace(pile, prominence=min(pile.prominence, LEAD), proof=Proof.NONE)
-    return replace(pile, prominence=pile.prominence * USUAL * 0.9, proof=Proof.NONE)
-
-
-def _blocked(pile: Location, place: Place, load: Load, *, queued: bool) -> Location:
-    """Weigh a wait that ends the search. ``queued``: work piles up, here or elsewhere."""
-    if queued and place.activity == "lock" and (proof := _stuck(place, load)):
-        stuck = _goroutines(sum(counts[-1] for counts in place.counts.values()))
-        text = f"{stuck} got stuck on a lock in {named(place.frame)}. No holder is in sight."
-        return replace(pile, kind="stuck", text=text, prominence=1 / USUAL, proof=proof)
-    if queued and place.activity == "full_channel" and not pile.proof and _stuck(place, load):
-        # A slow receiver keeps a channel full, too.
-        text = f"A worker never gets past a full channel in {named(place.frame)}."
-        return replace(
-            pile, text=text, share=_occupied(place), prominence=EXPLAINS / USUAL, proof=Proof.WEAK
-        )
-    return replace(pile, proof=Proof.FIRM) if pile.proof and place.activity == "sleep" else pile
+def _goroutines_at(found: Iterable[Place]) -> float:
+    return sum(place.goroutines for place in found)
 
 
 def _seen(place: Place) -> float:
