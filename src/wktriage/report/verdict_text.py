@@ -136,7 +136,8 @@ def cause(verdict: Verdict) -> CodeLocation | None:
 def by_position(verdict: Verdict) -> dict[int, Finding]:
     """Return the findings in their order, by the index of their entry in ``code_locations``."""
     key = itemgetter("kind", "function", "line")
-    positions = {key(place): n for n, place in enumerate(verdict["code_locations"])}
+    # One line may log several errors; the finding is the first of them.
+    positions = {key(p): n for n, p in reversed(list(enumerate(verdict["code_locations"])))}
     return {positions[key(f)]: f for f in verdict["findings"] if key(f) in positions}
 
 
