@@ -60,7 +60,10 @@ def value_of(
         longer = loaded_seconds(bundle, dimension) / cost.seconds if cost.seconds else 1.0
         return runs_of(cost, nodes, same_build=same_build) / longer
     meter = next(meter for meter in window.METERS if meter.kind == cost.kind)
-    measured = meter.read(bundle, lambda frame: frame.declaration == cost.function)
+    measured = meter.read(
+        bundle,
+        lambda frames: next((f for f in frames if f.declaration == cost.function), frames[0]),
+    )
     return None if measured is None else measured.values.get(cost.label or cost.function, 0.0)
 
 
@@ -86,20 +89,34 @@ def fit(runs: Runs) -> Fit:
 
 
 def _ranked(found: list[Cost]) -> tuple[Cost, ...]:
-    """Return one finding for each function. What else it costs is added to its text."""
-    merged: list[Cost] = []
-    weights: list[float] = []
-    for cost in found:
-        owners = (
-            n for n, each in enumerate(merged) if cost.function in (each.function, *each.helpers)
-        )
-        known = next(owners, None) if cost.function and cost.kind != "statements" else None
-        if known is None:
-            merged.append(cost)
-            weights.append(cost.weight)
-            continue
-        first = merged[known]
-        text, citations = f"{first.text} {cost.text}", first.citations + cost.citations
-        merged[known] = replace(first, text=text, citations=citations)
-        weights[known] = max(weights[known], cost.weight)
-    return tuple(merged[n] for n in sorted(range(len(merged)), key=lambda n: -weights[n]))
+    """Return the findings by their weight. One cause may show as several kinds: those become one."""
+    groups: list[list[Cost]] = []
+    for cost in sorted(found, key=lambda cost: -cost.weight):
+        known = (group for group in groups if _same_cause(cost, group))
+        if group := next(known, None):
+            group.append(cost)
+        else:
+            groups.append([cost])
+    return tuple(map(_merged, groups))
+
+
+def _same_cause(cost: Cost, group: list[Cost]) -> bool:
+    return all(cost.kind != other.kind for other in group) and any(
+        one.function and one.function in (other.function, *other.helpers)
+        for member in group
+        for one, other in ((cost, member), (member, cost))
+    )
+
+
+def _merged(group: list[Cost]) -> Cost:
+    """Return the heaviest with the evidence of all. Of one function, exact counts come first."""
+    exact = (c for c in group if c.kind == "statements" and c.function == group[0].function)
+    first = next(exact, group[0])
+    others = [cost for cost in group if cost is not first]
+    helpers = [name for cost in (first, *others) for name in (cost.function, *cost.helpers)]
+    return replace(
+        first,
+        text=" ".join(cost.text for cost in (first, *others)),
+        helpers=tuple(name for name in dict.fromkeys(helpers) if name not in ("", first.function)),
+        citations=tuple(cited for cost in (first, *others) for cited in cost.citations),
+    )

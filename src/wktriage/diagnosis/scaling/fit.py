@@ -24,6 +24,9 @@ Kind = Literal["statements", "allocated_bytes", "cpu", "waiting", "calls", "comm
 EXCESS = 0.5
 """An exponent is too high from so much above the expected one on: halfway to the next power."""
 
+FLATTENED = 0.15
+"""From this difference on, a steeper last step is no chance: runs differ by less than a fifth."""
+
 JUMP = 1.5
 """No slope of a growth is so much steeper than that before: a square after linear work has 1."""
 
@@ -37,15 +40,20 @@ class Runs:
     bundles: Sequence[Bundle]
     short: Bundle | None = None
 
-    def exponent(self, values: Sequence[float], least: float = 0.0) -> float | None:
-        """Return the exponent of a value for each size; None without the two largest.
+    def fitted(self, values: Sequence[float], least: float = 0.0) -> list[tuple[int, float]]:
+        """Return the sizes and values that show an exponent; none without the two largest.
 
-        Values up to ``least`` are left out, since they are mostly chance.
+        Values up to ``least`` are mostly chance. And where constant work hides the growth at the
+        small sizes, only the largest show it.
         """
         if min(values[-2:]) <= least:
-            return None
+            return []
         points = [(s, v) for s, v in zip(self.sizes, values, strict=True) if v > least]
-        return _slope(points)
+        return points[-2:] if _slope(points[-2:]) - _slope(points) > FLATTENED else points
+
+    def exponent(self, values: Sequence[float], least: float = 0.0) -> float | None:
+        """Return the exponent of a value for each size; None if too few are above ``least``."""
+        return _slope(points) if (points := self.fitted(values, least)) else None
 
     def exceeds(self, values: Sequence[float], exponent: float, least: float = 0.0) -> bool:
         """Return whether values grow like a power with at least this exponent.
@@ -142,8 +150,8 @@ def amount(value: float, unit: str) -> str:
 
 def times(values: Sequence[float], runs: Runs, least: float = 0.0) -> str:
     """Return "61 times as much for 8 times the users", from the first value above ``least``."""
-    first = next(n for n, value in enumerate(values) if value > least)
-    much, larger = values[-1] / values[first], runs.sizes[-1] / runs.sizes[first]
+    first, *_, last = runs.fitted(values, least)
+    much, larger = last[1] / first[1], last[0] / first[0]
     return f"{_ratio(much)} times as much for {_ratio(larger)} times the {runs.dimension.items}"
 
 

@@ -29,7 +29,7 @@ from wktriage.diagnosis.scaling.fit import (
 from wktriage.diagnosis.signals.metrics import SENDACKS, Metrics
 from wktriage.diagnosis.text import counted, show
 from wktriage.profiles import pprof
-from wktriage.profiles.stacks import Frame
+from wktriage.profiles.stacks import Frame, Frames
 
 FEW, MANY = 20, 300
 """A count up to FEW is mostly chance. One below MANY at the largest size costs nothing."""
@@ -41,6 +41,9 @@ logarithm in the cost of sorting or of a tree adds at these sizes."""
 LEAST_SHARE = 1e-4
 """A finding has this share of all statements, at least. A square then needs a hundred times the
 size to cost as much as the rest."""
+
+LATER = 1.4
+"""A function ran up to so many times as often as a counter says, which is read before the end."""
 
 SAME = 0.03
 """Counts that differ by less are taken for the same calls. Other callers add a few."""
@@ -134,7 +137,8 @@ class Statements:
         # A branch that is taken more often, such as a cache miss, is no loop.
         repeats = counts[self._largest] > 2 * function.calls[self._largest]
         loops = repeats and exponent - of_calls >= EXCESS
-        suspect = too_fast or (steady and self._for_all(function, counts))
+        in_proportion = exponent >= 1 - EXCESS / 2
+        suspect = too_fast or (steady and in_proportion and self._for_all(function, counts))
         return Growth(function, block, values, exponent, steady, loops, suspect)
 
     def _goes_on(self, counts: Sequence[int]) -> bool:
@@ -186,7 +190,7 @@ class Statements:
     def _callers(self) -> dict[Function, Counter[Function]]:
         """For each function, the growing ones above it in the profiles of the largest run.
 
-        The nearest counts most.
+        The nearest counts most. Functions that are in no profile are missing.
         """
         stacks = set()
         for node in profiles.read(self._runs.bundles[-1]).values():
@@ -201,10 +205,34 @@ class Statements:
                 callers[function].update({each: len(above) - n for n, each in enumerate(above)})
         return callers
 
-    def loops_at(self, frame: Frame) -> bool:
-        """Return whether each call of a profile's function does more at a larger size."""
-        function = self._at(frame)
-        return function in self._growing and self._growing[function].loops
+    @cached_property
+    def _resident(self) -> set[Function | None]:
+        """The functions that goroutines were in before the load: loops that wait for work."""
+        nodes = profiles.read(self._runs.bundles[-1]).values()
+        stacks = (stack for node in nodes if node.idle for stack in node.idle.profile.stacks)
+        return {self._at(frame) for stack in stacks for frame in stack.frames if frame.own}
+
+    def _goes_through_items(self, growth: Growth) -> bool:
+        called = growth.function.calls[self._largest] > FEW
+        return growth.loops and called and growth.function not in self._resident
+
+    def _is_origin(self, growth: Growth) -> bool:
+        """Return whether a function makes its own work grow.
+
+        One that is hardly called, and is no worker, has only made closures that others call.
+        """
+        called = growth.function.calls[self._largest] > len(self._nodes[self._largest])
+        return growth.loops and (called or growth.function in self._resident)
+
+    def responsible(self, frames: Frames) -> Frame:
+        """Return the frame of a stack that makes its work grow.
+
+        That is the innermost loop over more items, or else the outermost that is called more often.
+        """
+        growing = [(f, self._growing[at]) for f in frames if (at := self._at(f)) in self._growing]
+        loops = [frame for frame, growth in growing if self._goes_through_items(growth)]
+        called = [frame for frame, growth in reversed(growing) if not growth.loops]
+        return [*loops, *called, frames[0]][0]
 
     def _caller(self, helper: Growth, suspects: Sequence[Growth]) -> Growth | None:
         """Return the suspect that a function follows, as far as that is known.
@@ -212,9 +240,9 @@ class Statements:
         That is one above it in a profile, or else one with a block that ran as often as it was
         called, or else a larger one or a loop in its package.
         """
-        if helper.loops:
+        if self._is_origin(helper):
             return None
-        for function, _ in self._callers[helper.function].most_common():
+        for function, _ in self._callers.get(helper.function, Counter()).most_common():
             above = self._growing[function]
             idle = above.steady and self._runs.dimension.idle_calls
             if (above.suspect or idle) and above.power <= helper.power:
@@ -231,7 +259,13 @@ class Statements:
                     ranked.append(
                         ((as_often, near, other.function.frame.file == frame.file), other)
                     )
-        return max(ranked, key=lambda entry: entry[0])[1] if ranked else None
+        if ranked:
+            return max(ranked, key=lambda entry: entry[0])[1]
+        if helper.function in self._callers or not helper.steady:
+            return None
+        # No profile has it, so it is a leaf: it follows the largest idle work of its shape.
+        idle = (other for other in suspects if other.steady and other.function in self._callers)
+        return next((o for o in idle if abs(o.exponent - helper.exponent) < EXCESS / 2), None)
 
     # -- results
 
@@ -269,25 +303,32 @@ class Statements:
         linear = (g for g in self._growing.values() if not g.suspect and abs(g.exponent - 1) < 0.1)
         return [self._cost(growth, [], 1) for growth in list(linear)[:most]]
 
-    def making(
-        self, totals: Sequence[float], words: Iterable[str], tolerance: float
-    ) -> list[Frame]:
-        """Return the function that makes so many calls at each size, after the loop that calls it.
+    def making(self, totals: Sequence[float], words: Iterable[str]) -> list[Frame]:
+        """Return the functions that make the calls or commits of a counter.
 
-        Of the functions that ran as often, it is the one with most of these words in its name.
+        They ran as often as it says, and have most of these words in their names. The loop that
+        calls one of them comes first.
         """
         words = tuple(words)
         alike = {
             function: sum(len(word) for word in words if word in function.frame.name.lower())
             for function in self._functions.values()
-            if _alike(function.calls, totals, tolerance)
+            if all(
+                total - FEW <= calls <= LATER * total + FEW
+                for calls, total in zip(function.calls, totals, strict=False)
+            )
         }
-        for function in sorted(alike, key=lambda each: (-alike[each], each.frame)):
-            above = (self._growing[each] for each, _ in self._callers[function].most_common())
-            if loop := next((growth for growth in above if growth.loops), None):
-                return [loop.function.frame._replace(line=loop.block[0]), function.frame]
-        named = sorted(filter(alike.get, alike), key=lambda each: (-alike[each], each.frame))
-        return [function.frame for function in named[:1]]
+        best = max(alike.values(), default=0)
+        named = sorted((f for f in alike if alike[f] == best > 0), key=lambda f: f.frame)
+        frames = [function.frame for function in named]
+        for function in named:
+            above = (
+                self._growing[each]
+                for each, _ in self._callers.get(function, Counter()).most_common()
+            )
+            if loop := next(filter(self._goes_through_items, above), None):
+                return [loop.function.frame._replace(line=loop.block[0]), *frames]
+        return frames
 
     def _cost(self, growth: Growth, helpers: Sequence[Function], expected: int) -> Cost:
         function, runs = growth.function, self._runs

@@ -20,7 +20,7 @@ from wktriage.diagnosis.scaling.statements import Statements
 from wktriage.diagnosis.signals.metrics import RPC, Metrics, P
 from wktriage.diagnosis.text import show
 from wktriage.profiles import consumers, pprof, waiting
-from wktriage.profiles.stacks import Frame, scaled
+from wktriage.profiles.stacks import Frame, Frames, scaled
 
 COMMITS = P + "storage_commit_batch_duration_seconds"
 
@@ -30,23 +30,21 @@ LEAST_SHARE = 0.05
 SAMPLES = 30
 """Fewest samples at the largest size; their count then scatters by less than a fifth (Poisson)."""
 
-AS_OFTEN = 0.15
-"""A function may be called so much more often than a counter says, which is read before the end."""
-
-Loops = Callable[[Frame], bool]
-"""Tells whether each call of a function does more at a larger size."""
+Blame = Callable[[Frames], Frame]
+"""Returns the frame of a stack that a wait is counted for."""
 
 
 @dataclass
 class Measured:
     """One kind of cost in one run, on all nodes: by function, or by the label of a counter.
 
-    ``sample`` is the value of one observation. ``totals`` has a counter's value since the start.
+    ``sample`` is the value of one observation. ``frames`` has a function's line, followed by what it
+    calls there. ``totals`` has a counter's value since the start.
     """
 
     values: dict[str, float] = field(default_factory=lambda: defaultdict(float))
     sample: float = 0.0
-    frames: dict[str, Frame] = field(default_factory=dict)
+    frames: dict[str, Frames] = field(default_factory=dict)
     files: list[str] = field(default_factory=list)
     series: dict[str, Citation] = field(default_factory=dict)
     totals: dict[str, float] = field(default_factory=lambda: defaultdict(float))
@@ -66,7 +64,7 @@ def _profiled(
         measured.files.append(found.files[-1])
         for name, consumer in consumers.by_function({node: found.profile.stacks}).items():
             measured.values[name] += consumer.value / seconds
-            measured.frames.setdefault(name, consumer.frame)
+            measured.frames.setdefault(name, (consumer.frame,))
     return measured
 
 
@@ -77,8 +75,8 @@ def _cpu_samples(node: NodeProfiles) -> Source | None:
     return Source(replace(profile, stacks=scaled(profile.stacks, 1e-7)), node.cpu.files)
 
 
-def _waiting(bundle: Bundle, loops: Loops) -> Measured | None:
-    """Return how many goroutines wait, by the function whose loop they are in, or else their own.
+def _waiting(bundle: Bundle, blame: Blame) -> Measured | None:
+    """Return how many goroutines wait, by the function that is to blame.
 
     By Little's law, that is the seconds of waiting in each second.
     """
@@ -89,12 +87,12 @@ def _waiting(bundle: Bundle, loops: Loops) -> Measured | None:
     measured = Measured(sample=1 / min(map(len, samples.values())))
     measured.files = [each.samples[-1].files[0] for each in nodes.values()]
     idle = [each.idle.profile for each in nodes.values() if each.idle]
-    for stack in waiting.busy_stacks(waiting.places(samples, idle)):
-        own = [frame for frame in stack.frames if frame.own]
+    for stack in sorted(waiting.busy_stacks(waiting.places(samples, idle)), key=lambda s: -s.value):
+        own = tuple(frame for frame in stack.frames if frame.own)
         if own and stack.state != "running":
-            frame = next((frame for frame in own if loops(frame)), own[0])
+            frame = blame(own)
             measured.values[frame.declaration] += stack.value
-            measured.frames.setdefault(frame.declaration, frame)
+            measured.frames.setdefault(frame.declaration, own[own.index(frame) :: -1])
     return measured
 
 
@@ -126,7 +124,7 @@ class Meter:
     does: str
     of: str
     unit: str
-    read: Callable[[Bundle, Loops], Measured | None]
+    read: Callable[[Bundle, Blame], Measured | None]
 
 
 def _heap_sample(bundle: Bundle) -> float:
@@ -193,8 +191,8 @@ def expected_of(kind: Kind, runs: Runs) -> int:
 
 def findings(meter: Meter, runs: Runs, statements: Statements | None) -> list[Cost] | None:
     """Return the costs of one kind that grow faster than they should; None if a run lacks them."""
-    loops = statements.loops_at if statements else lambda _: False
-    read = [meter.read(bundle, loops) for bundle in (*runs.bundles, runs.short) if bundle]
+    blame: Blame = statements.responsible if statements else lambda frames: frames[0]
+    read = [meter.read(bundle, blame) for bundle in (*runs.bundles, runs.short) if bundle]
     measured = [each for each in read if each is not None]
     if len(measured) < len(read):
         return None
@@ -216,7 +214,7 @@ def _growing(
         if not (large and goes_on and runs.exceeds(values, expected + EXCESS)):
             continue
         known = largest.frames.get(name)
-        frames = [known] if known else _making(name, by_size, statements)
+        frames = known or _making(name, by_size, statements)
         frame = next(iter(frames), None)
         label = "" if known else name
         exponent = runs.exponent(values) or 0.0
@@ -236,7 +234,7 @@ def _growing(
             value / total,
             text,
             label=label,
-            helpers=tuple(helper.function for helper in frames[1:]),
+            helpers=tuple(dict.fromkeys(helper.declaration for helper in frames[1:])),
             citations=tuple(_cited(name, zip(runs.bundles, by_size, strict=True))),
         )
 
@@ -245,7 +243,7 @@ def _making(label: str, by_size: list[Measured], statements: Statements | None) 
     """Return the functions that make the calls or commits of a counter, if counts show them."""
     totals = [each.totals.get(label, 0.0) for each in by_size]
     words = re.findall("[a-z]+", label.lower())
-    return statements.making(totals, words, AS_OFTEN) if statements else []
+    return statements.making(totals, words) if statements else []
 
 
 def _cited(name: str, runs: Iterable[tuple[Bundle, Measured]]) -> Iterator[Evidence]:
