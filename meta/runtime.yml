@@ -13,3 +13,5 @@ plugin_routing:
       action_plugin: wukongim.triage.wk_on_host
     wk_simulator:
       action_plugin: wukongim.triage.wk_on_host
+    wk_stop:
+      action_plugin: wukongim.triage.wk_on_host

@@ -17,8 +17,7 @@ from typing import Any
 import click
 import yaml
 
-from wktriage.bundle import clocks, collected, fingerprint, manifest, redaction
-from wktriage.bundle.readers import counts
+from wktriage.bundle import clocks, collected, counts, fingerprint, manifest, redaction
 from wktriage.core import topology
 from wktriage.core.categories import MEANINGS
 from wktriage.core.declarations import schema

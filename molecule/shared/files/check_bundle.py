@@ -9,8 +9,8 @@ import json
 import sys
 from pathlib import Path
 
+from wktriage.bundle import counts
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.readers import counts
 
 FILES = (
     "window.json",

@@ -7,8 +7,8 @@ import math
 import msgspec
 from msgspec.structs import replace
 
+from wktriage.bundle import counts
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.readers import counts
 from wktriage.diagnosis.scaling import window
 from wktriage.diagnosis.scaling.fit import Cost, Runs, loaded_seconds
 from wktriage.diagnosis.scaling.statements import Statements, runs_of

@@ -15,7 +15,7 @@ from functools import cached_property
 
 from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.readers.counts import Counts
+from wktriage.bundle.counts import Counts
 from wktriage.diagnosis.scaling.fit import (
     EXCESS,
     Cost,

@@ -9,9 +9,9 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from wktriage.bundle import counts
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.comparability import fingerprint_of
-from wktriage.bundle.readers import counts
 from wktriage.case.document import UNSEEN_SERIES, Answer, Growth, GrowthTest, Rules, Run
 from wktriage.case.registration import Side
 from wktriage.case.results import Outcome
