@@ -2,6 +2,17 @@
 # Limits of the simulator itself. They come first: no server is blamed while one of them holds.
 schema_version: 1
 causes:
+  - element: client_worker_lost
+    title: a lost worker of the load generator
+    component: client
+    when: seen(workers_lost != 'none')
+    category: {any: client_bottleneck}
+    message:
+      - "The load generator lost a worker: {workers_lost}."
+      - "Its messages and latencies are missing, so this run says nothing against the servers."
+    incidents: [lost-worker]
+    hypothesis: keep_workers
+
   - element: client_channels
     title: too few channels for the rate
     component: client
@@ -39,6 +50,7 @@ causes:
     category: {failed_sends: client_bottleneck, failed_receives: client_bottleneck, capacity: client_bottleneck}
     message:
       - "The simulator has used up its CPU limit ({sim_cpu_of_limit})."
+      - "Its slowest worker is {slowest_worker}."
       - "It was throttled in {sim_throttled_ratio} of the CPU periods."
       - "A send takes only {send_server_latency_mean} in the servers."
     incidents: [quota-sim, s20261124-19]

@@ -108,6 +108,7 @@ causes:
       - {if: not seen(host_cpu_busy < 0.9), say: "{host} has no CPU left."}
       - "{host_cpu_busy} of the CPU is in use."
       - "The nodes and the simulator use {containers_cpu_of_host}."
+      - "{sent_rate} of the {offered_rate} offered were carried, and a message costs the nodes {cost_cpu} of CPU."
       - {if: foreign_cpu_of_host >= 0.03, say: "Other processes use {foreign_cpu_of_host}."}
       - {if: host_cpu_steal >= 0.01, say: "The hypervisor takes {host_cpu_steal}."}
       - if: store_task_mean >= 0.03 and storage_commit_mean < 0.03
@@ -129,6 +130,7 @@ causes:
       - >-
         {cycle_share_outside_servers} of a message's time passes outside the servers, which take only
         {send_server_latency_mean} for a send.
+      - "The slowest worker is {slowest_worker}, with {slowest_worker_latency_mean}."
     incidents: [s20261225-01]
     hypothesis: client_network
 

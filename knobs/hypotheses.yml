@@ -180,6 +180,18 @@ hypotheses:
       check: sim_cpu_of_limit <= 0.7
     expected_result: At least 95 % of the load is sent, and the servers are as fast as before.
     stop_condition: Stop at the first error.
+  keep_workers:
+    statement: A worker of the load generator was lost. The servers are not the limit.
+    falsification_test: All workers run to the end, and as little is sent as before.
+    experiment:
+      kind: state
+      variable: workers of the load generator
+      from: one is lost
+      to: all run to the end
+      person: Find out why the worker ended, from its log in logs/compose and from its host.
+      check: workers_lost == 'none'
+    expected_result: At least 95 % of the load is sent.
+    stop_condition: Stop at the first error.
   more_client_sockets:
     statement: The simulator has no file descriptor or port left. The servers are not the limit.
     falsification_test: Descriptors and ports are free, and it sends as little as before.
@@ -470,7 +482,7 @@ hypotheses:
       variable: free CPU of the host
       from: none
       to: a tenth or more
-      person: Reduce the load, or use a host with more CPU.
+      person: Reduce the load, or use a host with more CPU. To see how much this one carries, run wktriage capacity.
       check: host_cpu_busy <= 0.85
     expected_result: At least 95 % of the load is sent, and a send takes less than 250 ms.
     stop_condition: Stop at the first error on a host that has CPU left.

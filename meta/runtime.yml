@@ -15,3 +15,5 @@ plugin_routing:
       action_plugin: wukongim.triage.wk_on_host
     wk_stop:
       action_plugin: wukongim.triage.wk_on_host
+    wk_wkbench:
+      action_plugin: wukongim.triage.wk_on_host

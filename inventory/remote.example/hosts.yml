@@ -19,6 +19,9 @@ wk_stack:
       hosts:
         bench-sim:
           ansible_host: 10.0.0.14
+        # Scenarios of wkbench run have a worker on each of these hosts:
+        # bench-sim2:
+        #   ansible_host: 10.0.0.15
     # Optional: hosts from which a fault may load the network or the cluster.
     wk_load:
       hosts: {}

@@ -108,7 +108,7 @@ class ActionModule(TriageAction):
 
     def _start(self, settings: Mapping[str, Any]) -> dict[str, Any]:
         stack = topology.load(self.paths.topology_file)
-        if self._host not in {stack.lead, *(node.host for node in stack.nodes)}:
+        if self._host not in stack.hosts:
             return {"changed": False}
         clock = self._read_clock("before")
         spec = json.dumps(collector.spec(self.request, stack, self._host, clock, settings))

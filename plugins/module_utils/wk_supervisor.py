@@ -84,18 +84,19 @@ class Process:
         finally:
             os.close(directory)
 
-    def start(self) -> bool:
+    def start(self, secrets: dict[str, str] | None = None) -> bool:
         """Start the process if it isn't running; return whether it was started.
 
+        ``secrets`` are variables for its environment that are written to no file.
         Raises ProcessError if it can't be executed. Dying at once is evidence, not an error.
         """
         with self._turn():
             if self.alive():
                 return False
-            self._launch()
+            self._launch(secrets or {})
         return True
 
-    def _launch(self) -> None:
+    def _launch(self, secrets: dict[str, str]) -> None:
         program = os.path.join(os.path.dirname(self.directory), PROGRAM)
         done = subprocess.run(
             [sys.executable, program, "supervise", self.directory],
@@ -104,7 +105,7 @@ class Process:
             stderr=subprocess.STDOUT,
             start_new_session=True,
             cwd="/",
-            env={name: os.environ[name] for name in PASSED if name in os.environ},
+            env=dict({name: os.environ[name] for name in PASSED if name in os.environ}, **secrets),
             check=False,
         )
         if done.stdout:

@@ -89,6 +89,7 @@ def main() -> None:
     files = {
         os.path.join(top, entry["name"], entry["config_file"]): asked["configs"][entry["name"]]
         for entry in asked["processes"]
+        if entry["config_file"]
     }
     try:
         programs = {path: module.sha256(path) for path in asked["programs"]}

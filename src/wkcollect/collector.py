@@ -9,7 +9,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from wkcollect import logs, samplers
+from wkcollect import client, logs, samplers
 from wkcollect.clock import Cadence
 from wkcollect.evidence import SCHEMA_VERSION, compact_json, write_atomic
 from wkcollect.http import describe
@@ -98,6 +98,7 @@ class Collector:
                 "phase": window.phase,
                 "failed_start": run.start.failure,
                 "sim_state": one_line(status.get("state")),
+                "step_rate": number(status.get("step_rate")),
                 "users_connected": users,
                 "users_total": number((status.get("config") or {}).get("total_users")),
                 "messages_sent": number(status.get("messages_sent")),
@@ -158,7 +159,7 @@ class Collector:
                     return
                 if window.running_at is not None and now > window.running_at + settle:
                     window.open_unmoved(settle)
-                elif window.running_at is None and now > ready:
+                elif window.running_at is None and (now > ready or client.over(window.latest)):
                     state = one_line(window.latest.get("state")) or "unknown: /status unanswered"
                     if window.latest.get("last_error"):
                         state += f", last_error: {one_line(window.latest['last_error'])}"
@@ -211,6 +212,7 @@ class Collector:
         samplers.scrape_all(run, "metrics", "")
         if run.quiet and run.window.opened and run.stop_reason is None:
             run.for_all("nodes", run.nodes, self._profiles.close_quiet_window)
+        client.collect(run)
         self._profiles.after_window()
         run.enter("heap")
         self._profiles.fetch(DUMPS)

@@ -33,6 +33,7 @@ RECORDED = (
     "config/workload.json",
     "config/dev-sim.yaml",
     "fingerprint.json",
+    "load.json",
 )
 RECORDED_OF_NODE = ("config/node{}.toml", "counts/node{}.jsonl")
 

@@ -37,7 +37,7 @@ class Run:
         self.lead = bool(spec.get("lead"))
         self.nodes: list[Target] = spec.get("nodes") or []
         self.sim: Target | None = spec.get("sim") if self.lead else None
-        self.targets = [*self.nodes, self.sim] if self.sim else self.nodes
+        self.targets = [*self.nodes, *([self.sim] if self.sim else []), *spec.get("workers", [])]
         for target in self.targets:
             target["handle"] = target.get("handle") or {}
         self.interval = float(spec.get("interval", 1.0))

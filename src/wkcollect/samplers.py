@@ -86,7 +86,17 @@ def sample_status(run: Run, slot: Slot) -> None:
         run.heard(run.sim, status is not None)
     if run.lead:
         run.add_sample("status", row, began, error)
+    ended = run.window.latest.get("steps_ended", 0)
+    if status is not None and status.get("steps_ended", 0) != ended:
+        # Nothing is sent between two steps of a capacity search, so these scrapes divide them.
+        for node in run.nodes:
+            run.spawn("metrics-series", _scrape_step, run, node, int(status["steps_ended"]))
     run.window.follow(status, slot.due, began, slot.lateness)
+
+
+def _scrape_step(run: Run, node: Target, number: int) -> None:
+    name = f"metrics/steps/node{node['id']}/{number}.prom.gz"
+    run.evidence.store("metrics-series", name, lambda: gzip.compress(scrape(run, node), 1))
 
 
 def sample_health(

@@ -155,6 +155,9 @@ class Window:
         """Mark the window as invalid if the simulator restarted, or mostly did not answer."""
         if self._restarted:
             self.invalidate("the simulator restarted in the window: " + self._restarted)
+        ended = "measuring" in self.latest and self.latest.get("state") != "running"
+        if ended and not self.latest.get("last_error"):
+            self.invalidate("the load ended before the window did")
         if 2 * self._unanswered > len(self.lateness):
             self.invalidate(
                 f"the simulator did not answer {self._unanswered} of {len(self.lateness)} "

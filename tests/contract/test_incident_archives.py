@@ -38,7 +38,10 @@ def test_archive_names_no_directory_of_its_machine(incident: library.Incident) -
         assert b"/root/" not in path.read_bytes()
 
 
-@pytest.mark.parametrize("name", sorted(set(scenarios.names()) - {"attached", "custom"}))
+PRESETS = {name for name in scenarios.names() if not scenarios.load(name).wkbench}
+
+
+@pytest.mark.parametrize("name", sorted(PRESETS - {"attached", "custom"}))
 def test_every_scenario_with_a_preset_replays_by_name(name: str) -> None:
     request = library.replay_request(ROOT, {"scenario": name})
     assert (request["scenario"], request["mode"]) == (name, scenarios.load(name).mode)

@@ -5,6 +5,8 @@ argument_specs:
     description:
       - Role C(stack) must have started the nodes with the same request, whose scenario is the simulator's preset.
         The load runs until the stack is removed.
+      - For a scenario of C(wkbench run), it starts a worker on each load host and their coordinators on the first,
+        with the files in C(templates/wkbench.yml.j2).
     options:
       workload_request: &request
         type: dict

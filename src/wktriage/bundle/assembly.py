@@ -113,7 +113,7 @@ def _hosts(
     if run.refused:
         return []
     names = {str(host) for host in tars}
-    names |= {part.host for part in (*topology.nodes, topology.sim) if part}
+    names |= topology.hosts
     hosts = []
     for number, name in enumerate(sorted(names)):
         why = host_evidence.known_problem(name, clocks)
@@ -241,7 +241,8 @@ class ControllerFiles(Evidence):
         configs = run.node_configs
         for node in topology.nodes:
             self.copy("config", f"config/node{node.id}.toml", configs.get(node.name))
-        self.copy("config", "config/dev-sim.yaml", run.sim_config)
+        if run.load is None:
+            self.copy("config", "config/dev-sim.yaml", run.sim_config)
         self.document("topology", topology.as_dict())
         for name, source in sorted(references.items()):
             if not re.fullmatch(r"[a-z][a-z0-9-]*", name):

@@ -31,10 +31,12 @@ class Inputs(TypedDict):
     """What the user chose. Older bundles have a boolean for profiled.
 
     memprofilerate is the rate of the nodes' heap profiler in bytes, if the harness set it.
+    Only runs whose load wkbench run made have load, so they differ from all runs of dev-sim.
     """
 
     scenario: str | None
     workload: dict[str, Any]
+    load: NotRequired[dict[str, Any]]
     node_env: dict[str, Any]
     node_config_sha256: str | None
     mode: str | None
@@ -142,7 +144,9 @@ def inputs_of(run: RunRecord, driver: str, hosts: Iterable[str]) -> dict[str, An
     ``hosts`` count if the stack has not reported its own.
     """
     workload = run.workload
+    load = {name: value for name, value in (run.load or {}).items() if value is not None}
     return {
+        **({"load": load} if load else {}),
         "scenario": run.scenario,
         "workload": {k: workload.get(k) for k in KEYS},
         "node_env": Redactor().settings(run.node_env),

@@ -41,10 +41,10 @@ LOAD_TOOL = "load-tool"
 _EVIDENCE = re.compile(
     r"(?:"
     + "|".join(re.escape(name) for name in ROWS)
-    + r"|window\.json|fingerprint\.json|env\.txt|git\.txt|compose-config\.yml"
+    + r"|window\.json|load\.json|fingerprint\.json|env\.txt|git\.txt|compose-config\.yml"
     r"|config/(?:workload\.json|node\d+\.toml|dev-sim\.yaml)"
     r"|metrics/node\d+(?:-before)?\.prom"
-    r"|metrics/(?:series|idle)/node\d+/\d+\.prom(?:\.gz)?"
+    r"|metrics/(?:series|idle|steps)/node\d+/\d+\.prom(?:\.gz)?"
     r"|pprof/node\d+-(?:cpu\.pb\.gz|heap(?:-before|-after)?\.pb\.gz"
     r"|(?:onset-)?goroutine\.txt|goroutine-summary\.json)"
     r"|pprof/series/node\d+/(?:(?:before-)?\d+|idle)\.pb\.gz"

@@ -82,6 +82,15 @@ class Sim(Declared, frozen=True):
     verbs: Verbs = msgspec.field(default_factory=dict)
 
 
+class Worker(Declared, frozen=True):
+    """A worker of ``wkbench run``, with the URL of its control API. The first is the simulator."""
+
+    name: Name
+    host: str
+    url: Url
+    handle: Handle
+
+
 class Topology(Declared, frozen=True):
     """A stack as its driver exports it.
 
@@ -94,12 +103,18 @@ class Topology(Declared, frozen=True):
     nodes: tuple[Node, ...]
     sim: Sim | None
     replay_of: str | None = None
+    workers: tuple[Worker, ...] = ()
     schema_version: Literal[1] = 1
 
     @property
     def lead(self) -> str:
         """The host whose collector opens the window: the simulator's, if there is one."""
         return (self.sim or self.nodes[0]).host
+
+    @property
+    def hosts(self) -> set[str]:
+        """The hosts that have a collector."""
+        return {self.lead, *(n.host for n in self.nodes), *(w.host for w in self.workers)}
 
     def write(self, path: Path) -> None:
         """Write topology.json."""

@@ -1,6 +1,7 @@
 """The latency breakdown: how many seconds a message spends in each stage, in all and by node.
 
-The total is the time inside the servers. If the simulator can't send as fast as it should, it is
+The total is the clients' time, if the load generator measures it. Else it is the time inside the
+servers, or if the simulator can't send as fast as it should,
 the whole cycle of a message (Little's law: messages in flight / rate). Time that no histogram
 covers has its own stages, so that all stages sum up to the total. A stage without evidence is
 unknown, never zero, and so are stages that are computed from it.
@@ -172,7 +173,7 @@ def _account(signal_set: SignalSet, node: str | None) -> Account:
     servers = number(signal_set, "send_server_latency_mean", node)
     append = number(signal_set, "append_mean", node)
     # Little's law needs a simulator that always has the maximum in flight: only one that can't keep
-    # up does.
+    # up does. Otherwise the share is only known where the clients measured their time.
     outside = number(signal_set, "cycle_share_outside_servers")
     cycle = number(signal_set, "send_cycle_time") if outside is not None else None
     client = None

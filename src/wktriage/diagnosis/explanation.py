@@ -332,6 +332,7 @@ def _healthy(signal_set: SignalSet) -> Reason:
         for text in (
             "The simulator sent {sent_rate} of the {offered_rate} offered, and nothing failed.",
             "A send took {send_server_latency_mean} (p99 {send_server_latency_p99}).",
+            "Clients waited {client_latency_mean} for it (p99 {client_latency_p99}).",
         )
     ]
     return _reason(HEALTHY, [s for s in sentences if s is not None])

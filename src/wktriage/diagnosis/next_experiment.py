@@ -332,9 +332,10 @@ def _command(
         return commands.line("wktriage", "triage", duration=duration) + " --attach CLUSTER"
     name = scenario or run.scenario
     workload: dict[str, Any] = {}
-    if change or (scenario is None and run.definition is None) or name == scenarios.CUSTOM:
-        # Only a custom scenario can have another workload, and it needs all values.
-        name, workload = scenarios.CUSTOM, workloads.valid({**run.workload, **(change or {})})
+    adjustable = scenarios.adjustable(name)
+    if change or (scenario is None and run.definition is None) or name == adjustable:
+        # Only such a scenario can have another workload, and it needs all values.
+        name, workload = adjustable, workloads.valid({**run.workload, **(change or {})})
     kept = {k: v for k, v in run.node_env.items() if k != unset and node_settings.is_known(k, v)}
     return _on_stack(
         run,

@@ -86,6 +86,6 @@ def parts(bundle: Bundle) -> list[Part]:
         return [Part(n, n, msgspec.structs.asdict(load)) for n, load in workloads.items()]
     kinds = {"person": "group_channels", "group": "person_channels"}
     return [
-        Part(f"{kind} traffic", scenarios.CUSTOM, {**run.workload, other: 0})
+        Part(f"{kind} traffic", scenarios.adjustable(run.scenario), {**run.workload, other: 0})
         for kind, other in kinds.items()
     ]

@@ -74,7 +74,7 @@ def differing(
                     knob.affects if knob else "",
                 )
             )
-    if scenario is not None and scenario.name != scenarios.CUSTOM:
+    if scenario is not None and scenario.name != scenarios.CUSTOM and not scenario.wkbench:
         own = msgspec.structs.asdict(scenario.workload)
         for key in KEYS:
             ran = workload.get(key)

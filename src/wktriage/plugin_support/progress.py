@@ -38,6 +38,8 @@ def parts(state: Mapping[str, Any]) -> list[str]:
         return [_phase(state), visible(str(state["failed_start"]))[:80]]
     pieces, waits = [_phase(state)], state.get("phase") in ("starting", "waiting")
     users, total, sent = (state.get(k) for k in ("users_connected", "users_total", "messages_sent"))
+    if waits and (step := state.get("step_rate")):
+        return [f"trying {step:g} msg/s", elapsed(state.get("elapsed_s") or 0)]
     if waits:
         sim = state.get("sim_state")
         pieces.append(f"simulator {visible(str(sim))[:20]}" if sim else "simulator not answering")

@@ -16,13 +16,14 @@ from statistics import median
 from typing import Any
 
 from wktriage.bundle.bundle import Bundle
-from wktriage.case import history
+from wktriage.case import capacity, history
 from wktriage.case.document import LIMITS, WEAK, experiment_series
 from wktriage.case.registration import BundleRef, Registration, Side
 from wktriage.case.results import Effect, known
 from wktriage.case.store import Case, readable
 from wktriage.core import json_files, private_files
 from wktriage.diagnosis import verdict_files
+from wktriage.diagnosis.breakdown import STAGES
 from wktriage.diagnosis.signals import catalogue, title
 from wktriage.diagnosis.text import show
 from wktriage.diagnosis.verdict import judge
@@ -55,6 +56,7 @@ def write(case: Case) -> Path:
         "g": growth.variables(case),
         "style": style,
         "style_hash": style_hash,
+        "capacity": _capacity(case),
         **_revisions(case),
     }
     for kind in ("html", "md"):
@@ -162,6 +164,33 @@ def _revisions(case: Case) -> dict[str, Any]:
         "revisions": [(r, r.bundle and _href(case, bundles[r.bundle])) for r in kept.rows],
         "across": Scale(-0.5, len(kept.rows) - 0.5),
         "courses": courses,
+    }
+
+
+def _capacity(case: Case) -> dict[str, Any] | None:
+    """Return the template variables of a capacity search. Latencies are on a logarithmic scale."""
+    found = case.kept(capacity.NAME, capacity.Capacity)
+    if found is None or not found.points:
+        return None
+    points = sorted(found.points, key=lambda point: (point.rate, point.clean))
+    across, limit = Scale.of([0.0, points[-1].rate]), math.log10(found.p99)
+    latencies = [math.log10(p.p99) if p.p99 and p.p99 > 0 else None for p in points]
+    up = Scale.of([limit - 0.3, limit + 0.3, *known(latencies)])
+    round_times = (n * 10.0**power for power in range(-4, 3) for n in (1, 2, 5))
+    return {
+        "found": found,
+        "points": points,
+        "across": across,
+        "rate_ticks": [(rate, show(rate, "1/s")) for rate in across.ticks(4)],
+        "up": up,
+        "limit": limit,
+        "latencies": latencies,
+        "latency_ticks": [
+            (math.log10(t), show(t, "s")) for t in round_times if up.low <= math.log10(t) <= up.high
+        ],
+        "stages": STAGES,
+        "longest": max(sum(point.stages.values()) for point in points),
+        "links": {bundle.bundle_id: _href(case, bundle) for bundle in case.bundles()},
     }
 
 

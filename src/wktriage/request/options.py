@@ -24,6 +24,7 @@ LOAD = (
     "code",
     "bundle_id",
     "counters",
+    "steps_up_to",
     *KEYS,
 )
 """Extra vars that define the run itself. The others describe the stack."""

@@ -27,7 +27,8 @@ from wktriage.core.text import HIDDEN
 from wktriage.request import code as codes
 from wktriage.request import scenarios
 from wktriage.request.code import Code
-from wktriage.request.workload import INTEGERS, KEYS
+from wktriage.request.load import CHURN_SECONDS, P99, Load, Steps
+from wktriage.request.workload import INTEGERS, KEYS, offered
 
 MODES = ("clean", "accumulated")
 BUILDS = ("auto", "always", "never")
@@ -83,12 +84,16 @@ OTHER = (
     "idle_seconds",
     "quiet_window",
     "counters",
+    "steps_up_to",
     "keep_stack",
     "incident",
     "bundle_id",
 )
 LIMITS = (
     "achieved_rate_ratio",
+    "client_latency_p99",
+    "client_receive_p99",
+    "client_unsent_ratio",
     "recv_errors",
     "send_errors",
     "send_server_latency_mean",
@@ -198,6 +203,9 @@ class Request(Declared, frozen=True):
     port_offset: int = 0
     """Added to every host port of the stack, so that several stacks can run side by side."""
 
+    load: Load | None = None
+    """What ``wkbench run`` does; None if ``dev-sim`` makes the load."""
+
     @property
     def memprofilerate(self) -> int:
         """The rate of the nodes' heap profiler in bytes: the one in ``node_env``, or ours."""
@@ -265,6 +273,7 @@ HOST_SETTINGS = (
     "wk_benchmark_host",
     "wk_node_count",
     "wk_first_port",
+    "wk_worker_count",
 )
 
 
@@ -398,7 +407,9 @@ class Asked:
                 "as benchmark hosts: if they are, set wk_benchmark_host: true there"
             )
         limits = self.limits()
-        scenarios.limited(scenario, limits)
+        workload = scenarios.effective_workload(scenario.name, self.workload())
+        duration = self.integer("duration", scenario.duration, MIN_DURATION, MAX_DURATION)
+        load = self._load(scenarios.limited(scenario, limits), offered(workload), duration)
         snapshot = self.values.get("data_snapshot")
         if snapshot is not None and mode != "accumulated":
             raise UsageError("data_snapshot needs mode=accumulated: a clean run has no old data")
@@ -407,13 +418,14 @@ class Asked:
         return Request(
             data_snapshot=None if snapshot is None else str(snapshot),
             scenario=scenario.name,
-            duration=self.integer("duration", scenario.duration, MIN_DURATION, MAX_DURATION),
+            duration=duration,
             mode=mode,
             driver=driver,
             stack_build=self.choice("stack_build", BUILDS, "auto"),
             node_env=self.node_env(),
             connect_rate=self.connect_rate(),
-            workload=scenarios.effective_workload(scenario.name, self.workload()),
+            workload=workload,
+            load=load,
             checkout=checkout,
             incident=None,
             limits=limits,
@@ -422,6 +434,25 @@ class Asked:
             counters=self.boolean("counters"),
             **self.shared(scenario.name, project=project),
         )
+
+    def _load(self, scenario: scenarios.Scenario, offer: float, seconds: int) -> Load | None:
+        most = self.values.get("steps_up_to")
+        if not scenario.wkbench:
+            if most is not None:
+                raise UsageError("steps_up_to needs a scenario of wkbench, such as client-latency")
+            return None
+        steps, churn = None, CHURN_SECONDS * bool(scenario.wkbench.churn)
+        if churn and (most is not None or seconds < churn):
+            raise UsageError(
+                f"users reconnect every {churn:g} s in {scenario.name}, so it has no short steps "
+                "or windows: choose another scenario, or a longer duration"
+            )
+        if most is not None:
+            p99 = next(leaf["value"] for leaf in scenario.success["all"] if leaf["signal"] == P99)
+            steps = Steps(_as_number("steps_up_to", most), float(p99))
+            if steps.max_rate < round(offer, 4):
+                raise UsageError(f"steps_up_to={most}: the load has {offer:g} messages/s already")
+        return Load(**scenario.wkbench.as_dict(), steps=steps)
 
     def _text(self, name: str, default: str, kind: Any) -> str:
         return str(convert(str(self.values.get(name, default)), kind, name))

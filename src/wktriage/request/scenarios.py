@@ -15,6 +15,7 @@ from wktriage.core.paths import PROJECT
 from wktriage.core.suggestions import require_known
 from wktriage.core.yaml_files import load_typed
 from wktriage.request import workload as workloads
+from wktriage.request.load import Shape
 from wktriage.request.workload import Workload
 
 DIRECTORY = PROJECT / "scenarios"
@@ -28,7 +29,7 @@ class Scenario(Declared, frozen=True):
 
     ``duration`` is the default length of the window in seconds, ``mode`` the default mode.
     ``success`` is a predicate over signals. ``isolates`` are the simpler scenarios to try when this
-    one mixes traffic and fails.
+    one mixes traffic and fails. With ``wkbench``, ``wkbench run`` makes the load, not ``dev-sim``.
     """
 
     name: Name
@@ -38,6 +39,7 @@ class Scenario(Declared, frozen=True):
     workload: Workload
     success: PredicateTree
     mode: Literal["clean", "accumulated"] = "clean"
+    wkbench: Shape | msgspec.UnsetType = msgspec.UNSET
 
 
 def names(directory: Path = DIRECTORY) -> list[str]:
@@ -60,6 +62,11 @@ def load(name: str, directory: Path = DIRECTORY) -> Scenario:
     for position, other in enumerate(scenario.isolates):
         require_known(other, known, f"{shown(path)}: at /isolates/{position}: unknown scenario")
     return scenario
+
+
+def adjustable(name: str) -> str:
+    """Return the scenario that runs another workload with the load generator of this one."""
+    return name if name in names() and load(name).wkbench else CUSTOM
 
 
 def limited(scenario: Scenario, limits: Mapping[str, float]) -> Scenario:
@@ -85,11 +92,11 @@ def limited(scenario: Scenario, limits: Mapping[str, float]) -> Scenario:
 def effective_workload(name: str, overrides: Mapping[str, Any]) -> dict[str, Any]:
     """Return the eight workload values of a run.
 
-    Only ``custom`` accepts overrides, and it needs ``users`` and a kind of channel. Raises
-    UsageError for overrides of another scenario, and for values that the simulator would refuse.
+    Only ``custom``, which needs ``users`` and a kind of channel, and scenarios of ``wkbench run``
+    accept overrides. Raises UsageError for those of another, and for values that would be refused.
     """
     scenario = load(name)
-    if overrides and name != CUSTOM:
+    if overrides and name != CUSTOM and not scenario.wkbench:
         names = ", ".join(sorted(overrides))
         raise UsageError(
             f"{names}: scenario {name} has its own workload; use -e scenario=custom to set it"

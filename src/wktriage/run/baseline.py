@@ -132,7 +132,9 @@ def needed(request: Request, purpose: str) -> bool:
         return True
     own, usual = request.workload, scenarios.effective_workload(BASELINE_SCENARIO, {})
     larger = any(own[name] > usual[name] for name in ("users", "group_members"))
-    return (larger and purpose != SCALE) or workload.offered(own) >= workload.offered(usual)
+    steps = request.load and request.load.steps
+    most = steps.max_rate if steps else workload.offered(own)
+    return (larger and purpose != SCALE) or most >= workload.offered(usual)
 
 
 def missed_closely(verdict: Verdict) -> bool:

@@ -18,6 +18,7 @@ from wktriage.core.git import git_state
 from wktriage.request import code as codes
 from wktriage.request import node_settings, scenarios
 from wktriage.request.code import Code
+from wktriage.request.load import P99
 from wktriage.request.options import RunOptions
 from wktriage.request.request import SIMULATOR_RATE, Request, StackHost, new_bundle_id
 from wktriage.request.workload import KEYS
@@ -146,15 +147,17 @@ def scenario_of(inputs: Mapping[str, Any]) -> str:
     own = msgspec.structs.asdict(scenarios.load(name).workload)
     workload = inputs.get("workload") or {}
     same = all(str(workload.get(key)) == str(own[key]) for key in KEYS)
-    return name if same else scenarios.CUSTOM
+    return name if same else scenarios.adjustable(name)
 
 
 def request_of(inputs: Mapping[str, Any]) -> dict[str, Any]:
     """Return the extra vars of a run with these fingerprint inputs."""
     name = scenario_of(inputs)
     request = {"scenario": name, "mode": inputs.get("mode"), codes.CODE: codes.built(inputs)}
-    if name == scenarios.CUSTOM:
+    if name == scenarios.adjustable(name):
         request |= {key: (inputs.get("workload") or {}).get(key) for key in KEYS}
+    if steps := (inputs.get("load") or {}).get("steps"):
+        request |= {"steps_up_to": steps.get("max_rate"), P99: steps.get("p99")}
     request |= {"node_env": inputs.get("node_env") or None}
     request |= {"counters": True if inputs.get("counters") is True else None}
     request |= {CONNECT_RATE: inputs.get(CONNECT_RATE) or SIMULATOR_RATE}

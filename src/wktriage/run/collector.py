@@ -82,6 +82,7 @@ class Spec(TypedDict):
     nodes: list[Any]
     sim: dict[str, Any] | None
     status_url: Url | None
+    workers: NotRequired[list[Any]]
     window: WindowSpec
     project: NotRequired[str | None]
     stack_started_at: NotRequired[Timestamp | None]
@@ -134,6 +135,8 @@ def spec(
         "lead": lead,
         "nodes": [node.as_dict() for node in topology.nodes if node.host == host],
         "sim": topology.sim.as_dict() if lead and topology.sim else None,
+        # The first one is the simulator.
+        "workers": [each.as_dict() for each in topology.workers[1:] if each.host == host],
         "project": topology.project,
         # Older log lines belong to an earlier run.
         "stack_started_at": utc_now(),

@@ -24,6 +24,7 @@ SHIPPED_CONNECT_RATE = 10.0  # users/s, docker/sim/dev-sim.yaml of WuKongIM
 READINESS_SECONDS = 120.0  # the simulator's own readiness_timeout
 COUNTER_SECONDS = 10.0  # interval at which it updates its counters
 RETRY_SECONDS = 5.0  # its restart_backoff
+STEPS_SECONDS = 70.0  # six steps of a capacity search; sixteen slow ones take ten times as long
 
 
 def workload(request: Request) -> dict[str, Any]:
@@ -54,6 +55,7 @@ def baseline_request(request: Request) -> Request:
         data_root=str(data_root / "baseline" if request.mode == "accumulated" else data_root),
         data_snapshot=None,
         limits={},
+        load=None,
         keep_stack=False,
         bundle_id=new_bundle_id(BASELINE_SCENARIO),
     )
@@ -65,7 +67,12 @@ def ready_timeout(request: Request) -> float:
     This is the sum of its own readiness timeout, the time to connect all users twice (as it may
     restart once), warm-up, one restart pause and one counter interval.
     """
-    return READINESS_SECONDS + _connecting(request) + RETRY_SECONDS + _before_window(request)
+    starting = READINESS_SECONDS + _connecting(request) + RETRY_SECONDS
+    return starting + _before_window(request) + 10 * _steps(request)
+
+
+def _steps(request: Request) -> float:
+    return STEPS_SECONDS + 6 * _connecting(request) if request.load and request.load.steps else 0.0
 
 
 def _connecting(request: Request) -> float:
@@ -81,7 +88,7 @@ def expected_seconds(request: Request) -> float:
     """Estimate how long a run takes up to its report, without a build or a baseline."""
     # Otherwise the cluster runs already, or is a recording.
     starts_load = drivers.named(request.driver).runs_baselines
-    waiting = _before_window(request) if starts_load else 0.0
+    waiting = _before_window(request) + _steps(request) if starts_load else 0.0
     measured = max if request.profile == "during" else sum
     return SETUP_SECONDS + waiting + measured([request.duration, request.profile_seconds])
 
@@ -98,7 +105,11 @@ def run_document(request: Request, *, purpose: str, boot_id: str | None) -> dict
     """Return the first version of run.json, with the request. The stack's facts are added later."""
     definition, git = None, None
     if request.scenario in scenarios.names():  # a recording may have an unknown one
-        definition = scenarios.limited(scenarios.load(request.scenario), request.limits).as_dict()
+        scenario = scenarios.limited(scenarios.load(request.scenario), request.limits)
+        if scenario.wkbench and request.workload["verify_recv"] == "none":
+            checked = [c for c in scenario.success["all"] if c["signal"] != "client_receive_p99"]
+            scenario = replace(scenario, success={"all": checked})
+        definition = scenario.as_dict()
     if code := request.code:
         git = GitState(code.ref, code.commit, "", CLEAN_DIFF)
     elif request.checkout:

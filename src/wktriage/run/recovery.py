@@ -89,7 +89,7 @@ def _directories(paths: RunPaths) -> dict[str, str]:
         return {}
     stack = topologies.load(paths.topology_file)
     top = str(record.facts(paths).host_dir or paths.runs_dir)
-    hosts = sorted({stack.lead, *(node.host for node in stack.nodes)})
+    hosts = sorted(stack.hosts)
     return {host: directory_in(top, paths.bundle_id, host) for host in hosts}
 
 

@@ -13,7 +13,7 @@ from typing import Any
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.redaction import Redactor, redact_text
 from wktriage.core.errors import TriageError, UsageError
-from wktriage.core.topology import Node, Sim, Topology
+from wktriage.core.topology import Node, Sim, Topology, Worker
 from wktriage.request.code import Code
 from wktriage.request.request import MAX_PORT, Asked, Request
 from wktriage.stack.reports import HostReport
@@ -108,7 +108,12 @@ def shifted(port: int, offset: int) -> int:
 
 
 def write_topology(
-    request: Request, site: Site, nodes: Iterable[Node], sim: Sim | None, data_root: str | None
+    request: Request,
+    site: Site,
+    nodes: Iterable[Node],
+    sim: Sim | None,
+    data_root: str | None,
+    workers: Iterable[Worker] = (),
 ) -> None:
     """Write topology.json; ``data_root`` is None if the harness doesn't manage the data."""
     Topology(
@@ -118,6 +123,7 @@ def write_topology(
         data_root=data_root,
         nodes=tuple(nodes),
         sim=sim,
+        workers=tuple(workers),
     ).write(site.work_dir / "topology.json")
 
 

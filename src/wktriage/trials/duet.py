@@ -36,6 +36,10 @@ SHARED = frozenset({"storage_commit", "host"})
 def beside(bench: Bench, values: Mapping[str, Any]) -> dict[str, Any]:
     """Return the extra vars of a run, moved to the second stack. Raises UsageError."""
     request = bench.check(values)
+    if request.load:
+        raise UsageError(
+            f"runs of {request.scenario} can't be side by side: add --schedule in-turn"
+        )
     return {
         **values,
         "stack_project": f"{request.project}{SUFFIX}",

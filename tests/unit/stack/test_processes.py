@@ -82,7 +82,6 @@ def test_an_address_is_bound_and_a_name_is_not() -> None:
         (here(wk_node_count="many"), "wk_node_count='many'"),
         (here(wk_node_count=True), "wk_node_count=True"),
         (here(wk_first_port=65000), "wk_first_port=65000"),
-        ([*remote(1), replace(remote(1)[1], name="sim2")], "wk_sim has sim, sim2: only one host"),
     ],
 )
 def test_what_cannot_be_placed_is_said(hosts: list[StackHost], says: str) -> None:

@@ -50,12 +50,15 @@ class RecordedTopology(msgspec.Struct, frozen=True):
     unread: tuple[str, ...] = ()
     nodes: tuple[RecordedNode, ...] = ()
     sim: RecordedNode = RecordedNode()
+    workers: tuple[RecordedNode, ...] = ()
 
 
 def read(files: EvidenceFiles) -> RecordedTopology:
     """Return what is valid in a bundle's topology; nodes without a valid name are left out."""
     document = files.read_json("topology.json") or {}
     entries, sim = document.pop("nodes", None), document.pop("sim", None)
+    workers = document.pop("workers", None)
+    workers = workers[:NODES_CAP] if isinstance(workers, list) else []
     entries = islice(entries, NODES_CAP) if isinstance(entries, list) else ()
     nodes = (salvage(entry, RecordedNode) for entry in entries)
     topology = salvage(document, RecordedTopology)
@@ -65,4 +68,5 @@ def read(files: EvidenceFiles) -> RecordedTopology:
         replay_of=topology.replay_of[:EXCERPT_CAP],
         nodes=tuple(node for node in nodes if 0 < len(node.name) <= NAME_CAP),
         sim=salvage(sim, RecordedNode),
+        workers=tuple(salvage(worker, RecordedNode) for worker in workers),
     )

@@ -11,11 +11,12 @@ from typing import TypeVar
 
 from wktriage.bundle.collected import KernelCounters
 from wktriage.bundle.files import EvidenceFiles
-from wktriage.bundle.readers import container_stats
+from wktriage.bundle.readers import container_stats, topology
 from wktriage.bundle.readers.jsonl import Row, number, rows
 
 T = TypeVar("T")
 SIM = "wk-sim"
+_WORKER = re.compile(r"wk-sim\d{1,4}")
 _NAME_CAP = 128
 """Characters that are used of a container's name."""
 
@@ -98,6 +99,16 @@ def owner(name: str, known: frozenset[str]) -> str | None:
     return max(inside, key=len, default=None)
 
 
+def senders(bundle: EvidenceFiles) -> tuple[str, ...]:
+    """Return the names of the load generator's processes: ``wk-sim``, and any further workers."""
+
+    def names() -> tuple[str, ...]:
+        workers = (worker.name for worker in topology.read(bundle).workers)
+        return tuple(dict.fromkeys((SIM, *(n for n in workers if _WORKER.fullmatch(n)))))
+
+    return bundle.once("senders", names)
+
+
 def read(bundle: EvidenceFiles, nodes: Iterable[str]) -> dict[str, Usage]:
     """Return the usage of ``nodes`` and ``wk-sim`` by name.
 
@@ -139,7 +150,7 @@ def _read(bundle: EvidenceFiles, nodes: Iterable[str]) -> dict[str, Usage]:
         return _sample(row, cores(name, row.time or 0.0, number(row.data.get("cpu_seconds"))))
 
     if bundle.size(file := "resources.jsonl"):
-        by_name = _by_name(rows(bundle, file, whole=False), nodes, resources)
+        by_name = _by_name(rows(bundle, file, whole=False), (*nodes, *senders(bundle)), resources)
         return {name: Usage(file, samples) for name, samples in by_name.items()}
     usage: dict[str, Usage] = {}
     known = frozenset((*nodes, SIM))

@@ -9,6 +9,7 @@ from __future__ import annotations
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import SignalSet
 from wktriage.diagnosis.signals import (
+    client,
     growth,
     hosts,
     logs,
@@ -25,7 +26,7 @@ from wktriage.diagnosis.signals.context import Context
 
 __all__ = ["Context", "catalogue", "compute", "title"]
 
-AREAS = (window, plain, traffic, logs, start, nodes, hosts, servers, peers, growth)
+AREAS = (window, plain, traffic, client, logs, start, nodes, hosts, servers, peers, growth)
 """Importing these modules registers their signals."""
 
 

@@ -358,13 +358,57 @@ signals:
     meaning: >-
       Upper limit of messages in flight: the sum over all streams of min(concurrency, channels)
     source: status.jsonl
+  - name: client_latency_mean
+    title: send latency at the clients (mean)
+    unit: "s"
+    scope: cluster
+    meaning: From a send to its acknowledgement, in the window and a few seconds around it
+    source: load.json
+  - name: client_latency_p99
+    title: send latency at the clients (p99)
+    unit: "s"
+    scope: cluster
+    meaning: >-
+      From a send to its acknowledgement; the largest p99 of any worker and kind of channel. A
+      message's wait for a free sender is not in it: see client_unsent_ratio
+    source: load.json
+  - name: client_receive_p99
+    title: wait for a delivery at the clients (p99)
+    unit: "s"
+    scope: cluster
+    meaning: From the acknowledgement of a send until the checked receiver has the message
+    source: load.json
+  - name: client_unsent_ratio
+    title: share of the offered messages that were never sent
+    unit: "share"
+    scope: cluster
+    meaning: Messages that were due but still waited for a free sender when the run ended
+    source: load.json
+  - name: workers_lost
+    title: lost workers of the load generator
+    unit: "string"
+    scope: cluster
+    meaning: Workers that died or did not answer at the end of the run, with their hosts; or "none"
+    source: load.json
+  - name: slowest_worker
+    title: slowest worker of the load generator
+    unit: "string"
+    scope: cluster
+    meaning: Of several workers, the one with the highest mean send latency, and its host
+    source: load.json
+  - name: slowest_worker_latency_mean
+    title: send latency at the slowest worker (mean)
+    unit: "s"
+    scope: cluster
+    meaning: The highest client_latency_mean of several workers
+    source: load.json
   - name: send_cycle_time
     title: time that the simulator's limit leaves for each message
     unit: "s"
     scope: cluster
     meaning: >-
       in_flight_limit / attempted_rate: how long a message may take before the simulator's limit
-      slows down the load
+      slows down the load; client_latency_mean where that is measured
     source: status.jsonl
   - name: cycle_share_outside_servers
     title: share of each message's time outside the servers
@@ -372,7 +416,7 @@ signals:
     scope: cluster
     meaning: >-
       1 - send_server_latency_mean / send_cycle_time; only if the simulator could not keep up with
-      the offered rate
+      the offered rate, or if it measures its latency; then that of the slowest worker
     source: status.jsonl, metrics/
   - name: in_flight_limit_binds
     title: a limit on messages in flight that is too low for the offer

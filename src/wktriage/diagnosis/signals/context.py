@@ -144,6 +144,11 @@ class Context:
         return usage.read(self.bundle, self.bundle.nodes)
 
     @cached_property
+    def senders(self) -> tuple[str, ...]:
+        """The processes of the load generator."""
+        return usage.senders(self.bundle)
+
+    @cached_property
     def hosts(self) -> list[host_cpu.HostSamples]:
         """The samples of each host."""
         return host_cpu.read(self.bundle, self.span)

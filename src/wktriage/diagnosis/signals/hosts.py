@@ -58,10 +58,18 @@ Reader = Callable[[Context, str], Found]
 
 
 def _of_each(name: str, *, cluster: str = "max", why: str = MISSING) -> Callable[[Reader], Reader]:
-    """Register a function for a signal of each node (node_...) and of the simulator (sim_...)."""
+    """Register a function for a signal of each node (node_...) and of the simulator (sim_...).
+
+    Of several workers, the one with the highest value stands for the simulator.
+    """
 
     def register(read: Reader) -> Reader:
-        of_run(f"sim_{name}", why=why)(lambda ctx: read(ctx, SIM))
+        def highest(ctx: Context) -> Found:
+            found = [read(ctx, name) for name in ctx.senders]
+            known = [each for each in found if isinstance(each, Seen) and each.value is not None]
+            return max(known, key=lambda seen: float(seen.value or 0), default=found[0])
+
+        of_run(f"sim_{name}", why=why)(highest)
         return of_nodes(f"node_{name}", cluster=cluster, why=why)(read)
 
     return register
@@ -92,7 +100,7 @@ def _mean(ctx: Context, entity: str) -> Seen:
 @_of_each("cpu_cores", cluster="sum", why=NO_CPU)
 def _cores(ctx: Context, entity: str) -> Found:
     mean = _mean(ctx, entity)
-    if mean.value is not None or entity == SIM or ctx.window is None:
+    if mean.value is not None or entity in ctx.senders or ctx.window is None:
         return mean
     family = "process_cpu_seconds_total"
     grown = ctx.metrics.increase(entity, family)
@@ -125,6 +133,11 @@ def _limit(ctx: Context, entity: str) -> Seen:
             return Seen(cpus, [ctx.bundle.cite("compose-config.yml")])
     free = [s for s in samples if s.cpu_limited is False][-1:]
     host = ctx.seen("host_ncpu")
+    if entity in ctx.senders and ctx.bundle.topology.workers:
+        # Load hosts are often smaller than the others.
+        for own in (each for each in ctx.hosts if each.name == _places(ctx).get(entity)):
+            for cpus, row in list(own.values("ncpu"))[:1]:
+                host = Seen(cpus, [ctx.cite_row("host.jsonl", row, "/ncpu")])
     return Seen(host.value if free else None, [*host.cites, *ctx.cite_usage(entity, free)])
 
 
@@ -143,7 +156,7 @@ def _services(ctx: Context) -> dict[str, Any]:
 
 @_of_each("cpu_of_limit", why="the CPU or its limit is not recorded")
 def _of_limit(ctx: Context, entity: str) -> Found:
-    used = ctx.seen("sim_cpu_cores") if entity == SIM else ctx.seen("node_cpu_cores", entity)
+    used = _mean(ctx, entity) if entity in ctx.senders else ctx.seen("node_cpu_cores", entity)
     limit = _limit(ctx, entity)
     share = ratio(number(used.value), number(limit.value))
     return Seen(share, [*used.cites[:2], *limit.cites])
@@ -189,7 +202,7 @@ def _written(ctx: Context, node: str) -> Found:
 
 @of_run("containers_cpu_cores", why=NO_CPU)
 def _stack(ctx: Context) -> Found:
-    means = [mean for e in (*ctx.nodes, SIM) if (mean := _mean(ctx, e)).value is not None]
+    means = [mean for e in (*ctx.nodes, *ctx.senders) if (mean := _mean(ctx, e)).value is not None]
     total = exact_sum(float(mean.value or 0) for mean in means)
     return Seen(total, [c for mean in means for c in mean.cites[:1]])
 
@@ -278,7 +291,7 @@ def _other_programs(ctx: Context) -> Found:
     cores = {
         clean(name, NAME_MAX): ((number(used) or 0.0) - (number(first.get(name)) or 0.0)) / span
         for name, used in last.items()
-        if span > 0 and name not in (*ctx.nodes, SIM)
+        if span > 0 and name not in (*ctx.nodes, *ctx.senders)
     }
     largest = sorted((n for n in cores if cores[n] >= WORTH_NAMING), key=lambda n: -cores[n])
     cites = [ctx.bundle.cite("host.jsonl", line=row.line) for row in (before, after)]
@@ -326,14 +339,16 @@ def _highest(shares: list[tuple[float | None, _Load]]) -> list[tuple[float, _Loa
 
 def _places(ctx: Context) -> dict[str, str]:
     """Return the host of each node and of the simulator."""
-    places = {e.name: str(e.host) for e in ctx.bundle.topology.nodes}
+    places = {
+        e.name: str(e.host) for e in (*ctx.bundle.topology.workers, *ctx.bundle.topology.nodes)
+    }
     return {SIM: str(ctx.bundle.topology.sim.host), **places}
 
 
 def _load(ctx: Context, host: HostSamples) -> _Load:
     alone = len(ctx.hosts) == 1
     places = _places(ctx)
-    entities = [e for e in (*ctx.nodes, SIM) if alone or places.get(e) == host.name]
+    entities = [e for e in (*ctx.nodes, *ctx.senders) if alone or places.get(e) == host.name]
     known = [mean for e in entities if (mean := _mean(ctx, e)).value is not None]
     stack = exact_sum(float(m.value or 0) for m in known) if known or not entities else None
     cpus, busy, foreign = next((n for n, _ in host.values("ncpu")), None), host.busy(), None
@@ -502,7 +517,7 @@ def _descriptors_used(ctx: Context, entity: str) -> Found:
 
     readings = [_most(ctx, entity, _samples(ctx, entity, *names), share)]
     # A node without free descriptors can't answer scrapes, so use the higher of both values.
-    for scrape in ctx.metrics.scrapes(entity, OPEN_FILES) if entity != SIM else ():
+    for scrape in ctx.metrics.scrapes(entity, OPEN_FILES) if entity not in ctx.senders else ():
         used, allowed = scrape.first(OPEN_FILES), scrape.first(MOST_FILES)
         if used is not None and allowed is not None and allowed.value > 0:
             cites = [ctx.metrics.cite(scrape, point) for point in (used, allowed)]

@@ -12,6 +12,7 @@ from wktriage.bundle.readers.usage import SIM
 from wktriage.core.durations import parse_duration, parse_rate
 from wktriage.core.errors import UsageError
 from wktriage.core.model import Citation
+from wktriage.diagnosis.signals import client
 from wktriage.diagnosis.signals.context import Context, Found, Seen, of_run, ratio, within
 from wktriage.diagnosis.text import clean
 from wktriage.request.workload import INTEGERS, KEYS, STATUS_NAMES, check
@@ -292,6 +293,12 @@ def _errors(ctx: Context) -> Found:
         share = ratio(total, sent + total)
         both = [*cites[:2], *ctx.cite_status("messages_sent", *ends)]
         found[name.replace("errors", "error_ratio")] = Seen(share, both, *times)
+    if client.reports_at_end(counted[-1].last):
+        # Such a load generator tells its failed receives only at the end.
+        failed = client.measured(ctx, "recv_errors")
+        count = number(failed.value)
+        found["recv_errors"] = failed
+        found["recv_error_ratio"] = Seen(ratio(count, sent + (count or 0.0)), failed.cites)
     return found
 
 
@@ -380,7 +387,8 @@ def _cite_workload(ctx: Context, *fields: str) -> list[Citation]:
     """Cite fields of the workload that the simulator reports, or else the requested workload."""
     for sample in [s for s in ctx.samples if s.config][:1]:
         pointers = [f"/status/config/{field}" for field in fields if field in sample.config]
-        return [ctx.cite_row("status.jsonl", sample.row, pointer) for pointer in pointers]
+        if pointers or not fields:
+            return [ctx.cite_row("status.jsonl", sample.row, pointer) for pointer in pointers]
     files = [f for f in ("config/workload.json", "env.txt") if ctx.bundle.exists(f)]
     return [ctx.bundle.cite(file) for file in files[:1]]
 
@@ -462,7 +470,10 @@ def _in_flight(ctx: Context) -> Found:
     each = max(1.0, concurrency)
     channels = [number(ctx.asked(f"{kind}_channels")) for kind in ("person", "group")]
     total = exact_sum(min(each, n or 0.0) for n in channels) if None not in channels else None
-    cites = _cite_workload(ctx, "concurrency", "person_channels", "group_channels")
+    total = number(ctx.config.get("in_flight_limit")) or total
+    cites = _cite_workload(
+        ctx, "concurrency", "person_channels", "group_channels", "in_flight_limit"
+    )
     return {"concurrency": Seen(each, cites[:1]), "in_flight_limit": Seen(total or None, cites)}
 
 
@@ -476,14 +487,18 @@ def _cycle(ctx: Context) -> Found:
     """Return how long a message is in flight, and which share of that is outside the servers."""
     total, offered = ctx.number("in_flight_limit"), ctx.number("offered_rate")
     cycle = ratio(total, ctx.number("attempted_rate"))
+    if (timed := ctx.number("client_latency_mean")) is not None:
+        cycle = timed
     attempted = ctx.number("attempted_rate_ratio")
     short = attempted is not None and attempted < MET
-    inside = ratio(ctx.number("send_server_latency_mean"), cycle)
-    outside = max(0.0, 1 - inside) if inside is not None and short else None
+    # One weak worker must not hide behind the others.
+    slowest = ctx.number("slowest_worker_latency_mean") or cycle
+    inside = ratio(ctx.number("send_server_latency_mean"), slowest)
+    outside = max(0.0, 1 - inside) if inside is not None and (short or timed) else None
     binds = None
     if total is not None and offered is not None and attempted is not None:
         binds = short and offered * ROUND_TRIP_S > total
-    sources = ("concurrency", "attempted_rate", "send_server_latency_mean")
+    sources = ("client_latency_mean", "concurrency", "attempted_rate", "send_server_latency_mean")
     cites = [c for name in sources for c in ctx.cites(name)[:2]]
     return {
         "send_cycle_time": Seen(cycle, cites),

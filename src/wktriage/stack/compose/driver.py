@@ -81,6 +81,11 @@ class ComposeDriver(Driver):
         request = asked.live(driver=self.name, project=PROJECT, checkout=None)
         if not asked.needs_stack:
             return request
+        if request.load:
+            raise UsageError(
+                f"scenario {request.scenario} needs wkbench run, which only runs as processes: add "
+                "-i processes -e wukongim_binary=FILE -e wkbench_binary=FILE"
+            )
         hosts = [host for host in asked.hosts if host.in_play]
         if len(hosts) > 1:
             names = ", ".join(host.name for host in hosts)

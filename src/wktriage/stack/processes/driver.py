@@ -17,8 +17,9 @@ from msgspec.structs import replace
 
 from wktriage.core.declarations import Declared, convert
 from wktriage.core.errors import InfraError, UsageError
-from wktriage.core.topology import Handle, Node, Sim
+from wktriage.core.topology import Handle, Node, Sim, Worker
 from wktriage.request.code import Code
+from wktriage.request.load import check_split
 from wktriage.request.request import Asked, Request
 from wktriage.stack import data_root
 from wktriage.stack.driver import (
@@ -30,7 +31,7 @@ from wktriage.stack.driver import (
     held_ports,
     write_topology,
 )
-from wktriage.stack.processes.placement import Place, layout, peers
+from wktriage.stack.processes.placement import Place, layout, peers, workers
 from wktriage.stack.reports import HostReport
 
 PROJECT = "wktriage"
@@ -56,13 +57,15 @@ class Layout(Declared, frozen=True):
     """The driver's own part of a request.
 
     The last of the ``places`` is the simulator's. ``local`` has the hosts that are the controller
-    itself, ``undeclared`` those that aren't declared as benchmark hosts.
+    itself, ``undeclared`` those that aren't declared as benchmark hosts. ``workers`` are those of
+    ``wkbench run``, which only run in its scenarios.
     """
 
     places: tuple[Place, ...]
     local: tuple[str, ...]
     undeclared: tuple[str, ...]
     programs: dict[str, Program]
+    workers: tuple[Place, ...] = ()
 
     @classmethod
     def of(cls, request: Request) -> Layout:
@@ -76,8 +79,16 @@ class Layout(Declared, frozen=True):
 
     @property
     def hosts(self) -> list[str]:
-        """Names of the hosts that run a process."""
-        return list(dict.fromkeys(place.host for place in self.places))
+        """Names of the hosts that run a process in some scenario."""
+        return list(dict.fromkeys(place.host for place in (*self.places, *self.workers)))
+
+    def listening(self, request: Request) -> tuple[Place, ...]:
+        """Return the places whose ports this run needs."""
+        return (*self.places, *(self.workers if request.load else ()))
+
+    def running(self, request: Request) -> tuple[Place, ...]:
+        """Return the places of this run's processes: the nodes, then simulator or workers."""
+        return (*self.nodes, *self.workers) if request.load else self.places
 
 
 class ProcessesDriver(Driver):
@@ -97,7 +108,13 @@ class ProcessesDriver(Driver):
                 "-e wukongim_binary=FILE -e wkbench_binary=FILE (or a git ref with -e code=REF)"
             )
         places = tuple(place.moved(request.port_offset) for place in layout(asked.hosts))
-        needed = [host for host in asked.hosts if host.name in {place.host for place in places}]
+        senders = tuple(place.moved(request.port_offset) for place in workers(asked.hosts))
+        if request.load:
+            load = replace(request.load, workers=len(senders))
+            check_split(load, request.workload)
+            request = replace(request, load=load)
+        used = {place.host for place in (*places, *senders)}
+        needed = [host for host in asked.hosts if host.name in used]
         if left_out := [host.name for host in needed if not host.in_play]:
             raise UsageError(
                 f"--limit excludes {', '.join(left_out)}, but the stack needs all of its hosts: "
@@ -114,17 +131,17 @@ class ProcessesDriver(Driver):
             for name in PROGRAMS
             if not asked.only_check or f"{name}_binary" in asked.values
         }
-        own = Layout(places, tuple(local), tuple(undeclared), programs)
+        own = Layout(places, tuple(local), tuple(undeclared), programs, senders)
         return replace(request, own=own.as_dict())
 
     def ports(self, request: Request) -> list[int]:
         """Return the ports of all processes on all hosts."""
-        places = Layout.of(request).places if request.own else ()
+        places = Layout.of(request).listening(request) if request.own else ()
         return sorted({port for place in places for port in place.ports.values()})
 
     def peers(self, request: Request) -> list[str]:
         """Return one port per host. A refused connection also shows that a host can be reached."""
-        return list(peers(Layout.of(request).places)) if request.own else []
+        return list(peers(Layout.of(request).listening(request))) if request.own else []
 
     def preflight(
         self, request: Request, probes: Mapping[str, Mapping[str, Any]], findings: Findings
@@ -136,14 +153,14 @@ class ProcessesDriver(Driver):
         for host in own.undeclared:
             findings.add(host, UsageError(UNDECLARED))
         for host, probe in probes.items():
-            here = [place for place in own.places if place.host == host]
+            here = [place for place in own.listening(request) if place.host == host]
             if probe.get("data_root_problem") and any(place.id for place in here):
                 findings.add(host, UsageError(probe["data_root_problem"]))
             ports = {str(port) for place in here for port in place.ports.values()}
             taken = {port: who for port, who in probe["taken"].items() if port in ports}
             for line in held_ports(taken):
                 findings.add(host, InfraError(f"{line}: stop it, or set wk_first_port"))
-        _check_ways(peers(own.places), probes, findings)
+        _check_ways(peers(own.listening(request)), probes, findings)
 
     def identify(self, request: Request, site: Site) -> dict[str, Any]:
         """Return the facts of the stack, given the configuration that the role has recorded."""
@@ -184,10 +201,14 @@ class ProcessesDriver(Driver):
         top = _directory(request.host_dir, request.project)
         processes: dict[str, list[dict[str, Any]]] = {host: [] for host in own.hosts}
         copies: dict[str, list[dict[str, str]]] = {}
-        for place in own.places:
-            if place.id is None:
+        for place in own.running(request):
+            env: Mapping[str, str]
+            if place in own.workers:
+                name, env, config = "wkbench", {}, None
+                arguments = ["worker", "--listen", place.bound("control")]
+            elif place.id is None:
                 name, env, config = "wkbench", site.sim_env, "dev-sim.yaml"
-                arguments = ["dev-sim", "--config", config]
+                arguments = ["dev-sim", "--config", "dev-sim.yaml"]
             else:
                 name, config = "wukongim", "wukongim.toml"
                 env = {**request.node_env, "GODEBUG": request.godebug()}
@@ -315,7 +336,8 @@ def _hash(name: str, program: Program, reports: Mapping[str, HostReport]) -> str
 
 def _write_topology(request: Request, site: Site, own: Layout) -> None:
     top, nodes, sim = _directory(request.host_dir, request.project), [], None
-    for place in own.places:
+    senders = []
+    for place in own.running(request):
         directory, python = str(top / place.name), site.reports[place.host].python
         handle = Handle(
             kind="process",
@@ -328,14 +350,16 @@ def _write_topology(request: Request, site: Site, own: Layout) -> None:
         verbs = {verb: [python, str(top / SUPERVISOR), verb, directory] for verb in VERBS}
         process: dict[str, Any] = {"name": place.name, "host": place.host, "handle": handle}
         process["verbs"] = verbs
-        url, data = f"http://{place.at()}", f"{request.data_root}/node{place.id}"
+        if place in own.workers:
+            senders.append(Worker(place.name, place.host, f"http://{place.at('control')}", handle))
         if place.id is None:
-            sim = Sim(status_url=f"{url}/status", **process)
+            sim = sim or Sim(status_url=f"http://{own.places[-1].at()}/status", **process)
         else:
+            url, data = f"http://{place.at()}", f"{request.data_root}/node{place.id}"
             logs = f"{data}/logs"
             process["counts_dir"] = directory if request.counters else None
             nodes.append(Node(id=place.id, api_url=url, data_dir=data, log_dir=logs, **process))
-    write_topology(request, site, nodes, sim, request.data_root)
+    write_topology(request, site, nodes, sim, request.data_root, senders)
 
 
 def _check_ways(

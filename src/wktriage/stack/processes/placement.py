@@ -55,18 +55,14 @@ def _endpoint(address: str, port: int) -> str:
 
 
 def layout(hosts: Sequence[StackHost]) -> tuple[Place, ...]:
-    """Place nodes on the hosts of group wk_nodes, and the simulator (last) on the one of wk_sim.
+    """Place nodes on the hosts of group wk_nodes, and the simulator (last) on the first of wk_sim.
 
     Without these groups, nodes run on all hosts and the simulator on the first. Each host runs
     ``wk_node_count`` nodes (default 1). Raises UsageError if the groups don't allow a placement.
     """
-    node_hosts = [host for host in hosts if NODE_GROUP in host.groups] or hosts
-    sim_hosts = [host for host in hosts if SIM_GROUP in host.groups] or node_hosts[:1]
+    node_hosts, sim_hosts = _groups(hosts)
     if not node_hosts:
         raise UsageError("no hosts for nodes: the inventory's group wk_stack is empty")
-    if len(sim_hosts) > 1:
-        names = ", ".join(host.name for host in sim_hosts)
-        raise UsageError(f"group {SIM_GROUP} has {names}: only one host can run the simulator")
     nodes: list[Place] = []
     for host in node_hosts:
         for number in range(1, _number(host, "wk_node_count", 1, MAX_NODES_A_HOST) + 1):
@@ -76,6 +72,25 @@ def layout(hosts: Sequence[StackHost]) -> tuple[Place, ...]:
             nodes.append(Place(name, host.name, host.address, ports, len(nodes) + 1))
     sim = sim_hosts[0]
     return (*nodes, Place("wk-sim", sim.name, sim.address, {"api": _first_port(sim)}))
+
+
+def workers(hosts: Sequence[StackHost]) -> tuple[Place, ...]:
+    """Place ``wk_worker_count`` workers (default 1) of ``wkbench run`` on each host of wk_sim.
+
+    The first takes the simulator's name. Raises UsageError.
+    """
+    places: list[Place] = []
+    for host in _groups(hosts)[1]:
+        for number in range(1, _number(host, "wk_worker_count", 1, PORTS_A_NODE - 1) + 1):
+            name = f"wk-sim{len(places) + 1}" if places else "wk-sim"
+            ports = {"control": _first_port(host) + number}
+            places.append(Place(name, host.name, host.address, ports))
+    return tuple(places)
+
+
+def _groups(hosts: Sequence[StackHost]) -> tuple[Sequence[StackHost], Sequence[StackHost]]:
+    nodes = [host for host in hosts if NODE_GROUP in host.groups] or hosts
+    return nodes, [host for host in hosts if SIM_GROUP in host.groups] or nodes[:1]
 
 
 def peers(places: Iterable[Place]) -> dict[str, Place]:

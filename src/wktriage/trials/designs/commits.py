@@ -193,7 +193,7 @@ def _plan(
     if question.expect is None:  # an expectation may need the timeline of the metrics
         values = {"quiet_window": True, **values}
     if current.share < 1:
-        values |= {**load, "scenario": scenarios.CUSTOM}
+        values |= {**load, "scenario": scenarios.adjustable(request.scenario)}
     if current.together and not series.runs and case.document.comparisons.index(current) == 0:
         values = {"idle_seconds": IDLE_SECONDS, **values}
     commits = {Side.CONTROL: current.base, Side.TREATMENT: current.head}

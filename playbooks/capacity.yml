@@ -1,0 +1,10 @@
+---
+# How many messages a second does the cluster carry, and what gives first? -e p99=200ms -e max_rate=5000
+- name: Find the capacity
+  hosts: wk_stack
+  gather_facts: false
+  vars:
+    search_name: capacity
+  tasks:
+    - name: Do the trials that are due
+      ansible.builtin.include_tasks: tasks/trials.yml

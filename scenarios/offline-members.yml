@@ -1,0 +1,29 @@
+---
+name: offline-members
+purpose: >-
+  Groups in which nine of ten members are offline.
+isolates: []
+duration: 30
+mode: clean
+workload:
+  users: 400
+  person_channels: 0
+  group_channels: 100
+  group_members: 100
+  rate: "0.5/s"
+  concurrency: 256
+  warmup: 5s
+  verify_recv: sampled
+wkbench: {offline_users: 3600, members_online: 0.1}
+success:
+  all:
+    - {signal: sim_ever_running, op: "==", value: true}
+    - {signal: counters_moved, op: "==", value: true}
+    - {signal: send_errors, op: "==", value: 0}
+    - {signal: recv_errors, op: "==", value: 0}
+    - {signal: achieved_rate_ratio, op: ">=", value: 0.952}
+    - {signal: worst_achieved_rate_ratio, op: ">=", value: 0.8}
+    - {signal: client_unsent_ratio, op: "<=", value: 0.048}
+    # The limits of WuKongIM's own cloud scenarios (docker/sim/cloud-small.yaml), in seconds.
+    - {signal: client_latency_p99, op: "<=", value: 1.0}
+    - {signal: client_receive_p99, op: "<=", value: 2.0}

@@ -1,0 +1,50 @@
+"""Fetches what the clients of ``wkbench run`` measured. Their status has the key ``measuring``."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+from typing import Any
+
+from wkcollect import limits
+from wkcollect.http import Unanswered, get_body, get_object
+from wkcollect.run import Run
+
+END_SECONDS = 60.0
+"""Longest wait for the end of the measured run: its last seconds, and 30 s of cool-down."""
+
+RESTART_SECONDS = 30.0
+"""Longest wait for the load that follows it, under which the profiles are taken."""
+
+
+def over(status: dict[str, Any]) -> bool:
+    """Return whether the measured run has ended, or will never begin."""
+    return status.get("measuring") is False
+
+
+def collect(run: Run) -> None:
+    """Store load.json when the measured run has ended, and wait until the load runs again."""
+    replayed = any(target["handle"].get("bundle_url") for target in run.targets)
+    if replayed or "measuring" not in run.window.latest:
+        return
+    if run.window.opened:
+        _wait(run, END_SECONDS, over)
+    if run.lead:
+        server = run.spec["status_url"].rpartition("/")[0]
+        run.evidence.store(
+            "load", "load.json", lambda: get_body(server, "/result", 10.0, limits.FILE_BYTES)
+        )
+    if run.window.opened and run.spec.get("profile_seconds"):
+        _wait(run, RESTART_SECONDS, lambda status: status.get("state") in ("running", "stopped"))
+
+
+def _wait(run: Run, seconds: float, condition: Callable[[dict[str, Any]], bool]) -> None:
+    end, silent = time.monotonic() + seconds, 0
+    while time.monotonic() < end and run.stop_reason is None and silent < 5:
+        try:
+            if condition(get_object(run.spec["status_url"], "", limits.STATUS_TIMEOUT)):
+                return
+            silent = 0
+        except Unanswered:
+            silent += 1
+        time.sleep(0.25)

@@ -1,0 +1,73 @@
+"""Signals of load.json: what the workers of ``wkbench run`` measured, as clients."""
+
+from __future__ import annotations
+
+from wktriage.bundle.readers.jsonl import number
+from wktriage.bundle.readers.status import Sample
+from wktriage.diagnosis.signals.context import Context, Found, Seen, of_run, pointed, ratio
+from wktriage.diagnosis.text import clean, join
+
+FILE = "load.json"
+NOT_MEASURED = "the load generator did not report it"
+NAMED = 10
+
+
+def reports_at_end(sample: Sample) -> bool:
+    """Return whether an answered status is that of a load generator which leaves load.json."""
+    return "measuring" in sample.row.data["status"]
+
+
+def measured(ctx: Context, pointer: str) -> Seen:
+    """Return a number of the measured run; it is unknown if it is missing or negative."""
+    value, cites = ctx.document(FILE, f"/run/{pointer}")
+    amount = number(value)
+    return Seen(amount if amount is not None and amount >= 0 else None, cites)
+
+
+@of_run("client_latency_mean", "client_latency_p99", "client_receive_p99", why=NOT_MEASURED)
+def _latencies(ctx: Context) -> Found:
+    return {
+        "client_latency_mean": measured(ctx, "sendack/mean"),
+        "client_latency_p99": measured(ctx, "sendack/p99"),
+        "client_receive_p99": measured(ctx, "receive/p99"),
+    }
+
+
+@of_run("client_unsent_ratio", why=NOT_MEASURED)
+def _unsent(ctx: Context) -> Found:
+    unsent, sent = measured(ctx, "unsent"), measured(ctx, "sent")
+    if unsent.value is None or sent.value is None:
+        return NOT_MEASURED
+    share = ratio(float(unsent.value), float(unsent.value) + float(sent.value))
+    return Seen(share, [*unsent.cites, *sent.cites])
+
+
+@of_run("workers_lost", why=NOT_MEASURED)
+def _lost(ctx: Context) -> Found:
+    if ctx.answered and not reports_at_end(ctx.answered[-1]):
+        # This load generator is one process.
+        return Seen("none", ctx.cite_status("state", ctx.answered[0]))
+    lost = pointed(ctx.bundle.read_json(FILE), "/run/lost")
+    if not isinstance(lost, list):
+        return NOT_MEASURED
+    names = [str(name) for name in lost[:NAMED]]
+    cites = [ctx.bundle.cite(FILE, pointer=f"/run/lost/{n}", value=v) for n, v in enumerate(names)]
+    return Seen(join(_named(ctx, n) for n in names) or "none", cites or measured(ctx, "sent").cites)
+
+
+@of_run("slowest_worker", "slowest_worker_latency_mean", why="the load had fewer than two workers")
+def _slowest(ctx: Context) -> Found:
+    means = {name: measured(ctx, f"workers/{name}/sendack/mean") for name in ctx.senders}
+    known = {name: seen for name, seen in means.items() if seen.value is not None}
+    if len(known) < 2:
+        return Seen(None)
+    name = max(known, key=lambda each: float(known[each].value or 0))
+    return {
+        "slowest_worker": Seen(_named(ctx, name), known[name].cites),
+        "slowest_worker_latency_mean": known[name],
+    }
+
+
+def _named(ctx: Context, worker: str) -> str:
+    host = next((each.host for each in ctx.bundle.topology.workers if each.name == worker), None)
+    return clean(f"{worker} on {host}" if host else worker, 120)
