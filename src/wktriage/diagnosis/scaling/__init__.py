@@ -89,7 +89,7 @@ def fit(runs: Runs) -> Fit:
 
 
 def _ranked(found: list[Cost]) -> tuple[Cost, ...]:
-    """Return the findings by their weight. One cause may show as several kinds: those become one."""
+    """Return the findings by their weight. The kinds of cost that one cause has become one."""
     groups: list[list[Cost]] = []
     for cost in sorted(found, key=lambda cost: -cost.weight):
         known = (group for group in groups if _same_cause(cost, group))

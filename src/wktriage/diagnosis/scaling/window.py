@@ -38,7 +38,7 @@ Blame = Callable[[Frames], Frame]
 class Measured:
     """One kind of cost in one run, on all nodes: by function, or by the label of a counter.
 
-    ``sample`` is the value of one observation. ``frames`` has a function's line, followed by what it
+    ``sample`` is the value of one observation. ``frames`` has a function's line, and then what it
     calls there. ``totals`` has a counter's value since the start.
     """
 
