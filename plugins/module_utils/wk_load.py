@@ -56,7 +56,7 @@ PAUSE_SECONDS = 1.5
 #: In its place, after a run whose sends or deliveries did not end within its cool-down.
 BACKLOG_SECONDS = 15.0
 #: A coordinator asks for the status every 25 ms, and its worker sorts all latencies each time: that
-#: took 0.15 cores at 20 messages/s. So answers are held back, well below its timeout of 1 s.
+#: took 0.07 cores at 20 messages/s. So answers are held back, well below its timeout of 1 s.
 HOLD_SECONDS = 0.3
 ATTEMPTS = 3
 INVALID_SCENARIO = 1  # an exit code of wkbench

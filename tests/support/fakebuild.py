@@ -121,15 +121,15 @@ class Node:
             case "/pprof/goroutine" if query:
                 return "goroutine 1 [select]:\nmain.main()\n\t/src/main.go:1 +0x1\n"
             case "/pprof/goroutine":
-                return _profile({"goroutine/count": 1}, "runtime.selectgo", ALLOCATING)
+                return profile({"goroutine/count": 1}, "runtime.selectgo", ALLOCATING)
             case "/pprof/heap":
                 objects = round(1000 * self._factor * (1 + sent))
                 allocated = {"alloc_objects/count": objects, "alloc_space/bytes": 64 * objects}
                 live = {"inuse_objects/count": 1, "inuse_space/bytes": 64}
-                return _profile(allocated | live, ALLOCATING)
+                return profile(allocated | live, ALLOCATING)
             case "/pprof/profile":
                 time.sleep(int(query["seconds"]))
-                return _profile({"samples/count": 100, "cpu/nanoseconds": 10**9}, ALLOCATING)
+                return profile({"samples/count": 100, "cpu/nanoseconds": 10**9}, ALLOCATING)
         return None
 
 
@@ -159,7 +159,7 @@ def _series(recording: Path, factor: int) -> Iterator[tuple[str, float, float]]:
             yield (name, first.get(name, 0), each) if each else (f"{line}\n", 0, 0)
 
 
-def _profile(values: dict[str, int], *stack: str) -> bytes:
+def profile(values: dict[str, int], *stack: str) -> bytes:
     """Return a pprof profile with one sample; the innermost function comes first."""
     names = [part for kind in values for part in kind.split("/")]
     texts = ["", *stack, "/src/internal/gateway/encode.go", *names]

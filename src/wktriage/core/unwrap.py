@@ -11,9 +11,12 @@ _ISO = rb"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d\d:?\d\d)"
 _SYSLOG = rb"(?:[A-Z][a-z]{2}|\d\d?\xe6\x9c\x88) [ \d]\d \d\d:\d\d:\d\d(?:\.\d{1,9})?"
 """The month is "Mar", or "3月" on a Chinese host."""
 
-_PREFIXES = re.compile(
-    rb"(?:%s){0,6}+"
-    % b"|".join(
+_NESTED = 6
+"""Most prefixes of a line. They are matched one by one: Python 3.11 loses the groups of a
+possessive repetition."""
+
+_PREFIX = re.compile(
+    b"|".join(
         (
             # Docker and kubectl with --timestamps, CRI, and journald with -o short-iso.
             rb"(?P<time>%s)(?: std(?:out|err) [FP]| \S{1,80}+ [\w.@/-]{1,80}+\[\d+\]:)?(?: |$)"
@@ -49,7 +52,9 @@ def unwrap(line: bytes) -> Line:
             line = _COLOUR.sub(b"", line)
             for written, meant in _REPLACED:
                 line = line.replace(written, meant)
-        if (prefix := _PREFIXES.match(line)) and prefix.end():
+        for _ in range(_NESTED):
+            if (prefix := _PREFIX.match(line)) is None:
+                break
             source = source or prefix["service"] or prefix["pod"] or b""
             stamp = stamp or prefix["time"] or prefix["day"] or b""
             line = line[prefix.end() :]

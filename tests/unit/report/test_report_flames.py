@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from tests.support import fakebuild
 from tests.support.recorded import Scenario
 
 from wktriage.diagnosis.verdict import judge
@@ -59,8 +60,11 @@ def test_a_huge_profile_keeps_its_total_and_its_widest_boxes() -> None:
 def test_hostile_names_stay_text_and_lose_their_secrets(tmp_path: Path) -> None:
     secret = "ghp_" + "aB3dE6gH9" * 4
     name = f"evil<img src=x>\x1b\u202e {secret}"
-    dump = f"goroutine 1 [chan send]:\nmain.{name}()\n\t/{name}.go:7 +0x1\n"
-    bundle = Scenario(tmp_path, files={"pprof/node1-goroutine.txt": dump}).bundle()
+    cpu = fakebuild.profile({"samples/count": 100, "cpu/nanoseconds": 10**9}, f"main.{name}")
+    run = Scenario(tmp_path)
+    (tmp_path / "pprof").mkdir()
+    (tmp_path / "pprof" / "node1-cpu.pb.gz").write_bytes(cpu)
+    bundle = run.bundle()
     verdict = dict(judge(bundle))
     assert "evil" in json.dumps(flames.read(bundle, verdict, None)["graphs"])
     text = page.render(bundle, verdict)

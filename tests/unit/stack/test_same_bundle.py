@@ -31,6 +31,8 @@ COMPOSE = {
     "git_revision": "a" * 40,
     "git_diff_sha256": "b" * 64,
     "node_config_sha256": "c" * 64,
+    "memprofilerate": 65536,
+    "config_sources": {"wk-node1": "node1.toml"},
     "hosts": ["localhost"],
     "data_bytes_at_start": 0,
     "mode_measured": "clean",

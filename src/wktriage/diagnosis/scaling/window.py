@@ -13,7 +13,6 @@ from dataclasses import dataclass, field, replace
 from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.profiles import NodeProfiles, Source
-from wktriage.bundle.readers.jsonl import number
 from wktriage.core.model import Citation
 from wktriage.diagnosis.scaling.fit import EXCESS, Cost, Evidence, Kind, Runs, proportion, times
 from wktriage.diagnosis.scaling.statements import Statements
@@ -51,7 +50,7 @@ class Measured:
 
 
 def _profiled(
-    bundle: Bundle, source: Callable[[NodeProfiles], Source | None], unit: float, *, rate: bool
+    bundle: Bundle, source: Callable[[NodeProfiles], Source | None], *, rate: bool
 ) -> Measured | None:
     """Add up one profile of each node by function; as a ``rate``, per second."""
     measured = Measured()
@@ -60,7 +59,7 @@ def _profiled(
         if found is None or (rate and found.profile.duration <= 0):
             return None
         seconds = found.profile.duration if rate else 1.0
-        measured.sample = unit / seconds
+        measured.sample = (found.profile.period or pprof.DEFAULT_PERIOD) / seconds
         measured.files.append(found.files[-1])
         for name, consumer in consumers.by_function({node: found.profile.stacks}).items():
             measured.values[name] += consumer.value / seconds
@@ -71,8 +70,8 @@ def _profiled(
 def _cpu_samples(node: NodeProfiles) -> Source | None:
     if node.cpu is None:
         return None
-    profile = node.cpu.profile
-    return Source(replace(profile, stacks=scaled(profile.stacks, 1e-7)), node.cpu.files)
+    samples = scaled(node.cpu.profile.stacks, 1 / pprof.CPU_PERIOD)
+    return Source(replace(node.cpu.profile, stacks=samples, period=1), node.cpu.files)
 
 
 def _waiting(bundle: Bundle, blame: Blame) -> Measured | None:
@@ -127,12 +126,6 @@ class Meter:
     read: Callable[[Bundle, Blame], Measured | None]
 
 
-def _heap_sample(bundle: Bundle) -> float:
-    """Return the bytes that a sample of a heap profile stands for; by default, Go's 512 kB."""
-    inputs = (bundle.read_json("fingerprint.json") or {}).get("inputs")
-    return number(inputs.get("memprofilerate") if isinstance(inputs, dict) else None) or 512 * 1024
-
-
 METERS = (
     Meter(
         "allocated_bytes",
@@ -141,7 +134,7 @@ METERS = (
         "the allocated bytes",
         "bytes per second",
         lambda bundle, _: _profiled(
-            bundle, lambda node: node.allocated(pprof.ALLOCATED), _heap_sample(bundle), rate=True
+            bundle, lambda node: node.allocated(pprof.ALLOCATED), rate=True
         ),
     ),
     Meter(
@@ -150,7 +143,7 @@ METERS = (
         "computes",
         "the CPU time",
         "samples of 10 ms per second",
-        lambda bundle, _: _profiled(bundle, _cpu_samples, 1, rate=True),
+        lambda bundle, _: _profiled(bundle, _cpu_samples, rate=True),
     ),
     Meter(
         "heap",
@@ -159,7 +152,7 @@ METERS = (
         "the live heap",
         "bytes",
         lambda bundle, _: _profiled(
-            bundle, lambda node: next(reversed(node.heaps), None), _heap_sample(bundle), rate=False
+            bundle, lambda node: next(reversed(node.heaps), None), rate=False
         ),
     ),
     Meter("waiting", "Waiting grows", "waits", "all waiting", "waiting goroutines", _waiting),
