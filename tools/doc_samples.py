@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Updates the sample output in the README, and takes screenshots of the report.
 
-With the directory of a case of ``wktriage history``, it updates docs/history.md instead. Takes
-about two minutes, and needs Chromium.
+With the directory of a case of ``wktriage history``, it updates docs/history.md instead; with one
+of ``wktriage scale``, the picture of docs/scale.md. Takes about two minutes, and needs Chromium.
 """
 
 from __future__ import annotations
@@ -19,6 +19,7 @@ ROOT = Path(__file__).resolve().parent.parent
 PICTURES = {"report": ('<aside class="replay"', 585), "timeline": ('<section id="timeline"', 705)}
 """Screenshots by name: the HTML at their top, and their height in pixels."""
 HISTORY = ('<section aria-labelledby="revisions"', 975)
+SCALE = ('<section class="exp" aria-labelledby="g1"', 520)
 
 
 def picture(page: Path, name: str, start: str, height: int) -> None:
@@ -57,8 +58,11 @@ def history(case: Path) -> None:
 
 def main() -> int:
     """Write the output of ``make triage`` to the README, and screenshots to docs."""
-    if sys.argv[1:]:
-        history(Path(sys.argv[1]))
+    for case in map(Path, sys.argv[1:2]):
+        if SCALE[0] in (case / "case.html").read_text("utf-8"):
+            picture(case / "case.html", "scale", *SCALE)
+        else:
+            history(case)
         return 0
     subprocess.run(["make", "--silent", "setup"], cwd=ROOT, check=True)
     command = ["make", "--no-print-directory", "triage"]

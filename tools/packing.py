@@ -22,13 +22,19 @@ from wktriage.core.json_files import write_object
 from wktriage.incidents import labels, library
 from wktriage.incidents.labels import Label
 
-SCRUBBED = {"checkout": "/srv/WuKongIM", "data": "/srv/data", "runs": "/srv/runs"}
+SCRUBBED = {
+    "checkout": "/srv/WuKongIM",
+    "data": "/srv/data",
+    "runs": "/srv/runs",
+    "python": "/srv/venv",
+}
 # Only absolute paths: in a build with -trimpath, files start with the name of their Go module.
 _CHECKOUT = re.compile(
     r"(?<![\w./-])"
     r"(/[^\s:'\"]+)/(?:docker/(?:conf|sim|dev-sim|observability)\b|cmd/wukongim/main\.go)"
 )
-_RUNS = re.compile(r"(/[^\s:'\"]+)/\.work/")
+_RUNS = re.compile(r"(/[^\s:'\"]+)/\.(?:work|processes)/")
+_PYTHON = re.compile(r"\"(/[^\s:'\"]+/\.venv)/bin/python")
 _GO_HOME = re.compile(rb"/(?:root|home/[^/\s]+)/go/")
 _BINARY = frozenset({".gz", ".xz"})
 # The dictionary spans the log files of a node, which repeat lines. Logs of 100 MB took 176 s with
@@ -83,16 +89,21 @@ def packed(bundle_dir: Path, identity: str) -> bytes:
     with tempfile.TemporaryDirectory() as temporary:
         slim = Path(temporary) / identity
         evidence = Bundle.open(bundle_dir)
+        scrubbed = _directories(evidence)
         for rel in evidence.files:
             target = slim / rel
             target.parent.mkdir(parents=True, exist_ok=True)
             if rel.endswith((".prom.gz", ".pb.gz")):
-                target.write_bytes(_stored_gzip(evidence.read_bytes(rel) or b""))
+                data = evidence.read_bytes(rel) or b""
+                # A profile has the path of its binary, and the length of each text.
+                for directory in scrubbed:
+                    data = data.replace(directory.encode(), b"/" * len(directory.encode()))
+                target.write_bytes(_stored_gzip(data))
                 continue
             with private_files.opened(bundle_dir / rel) as source, target.open("wb") as out:
                 shutil.copyfileobj(source, out)
         bundle = Bundle.open(slim)
-        _scrub(bundle)
+        _scrub(bundle, scrubbed)
         _adjust_manifest(bundle)
         return _tar(slim, identity)
 
@@ -104,20 +115,30 @@ def _stored_gzip(data: bytes) -> bytes:
     return out.getvalue()
 
 
-def _scrub(bundle: Bundle) -> None:
-    """Replace paths of the recording machine in text files, for privacy.
+def _directories(bundle: Bundle) -> dict[str, str]:
+    """Return the directories of the recording machine, each with what takes its place.
 
     The data root is in the topology. The path of the checkout is found in the compose configuration
     and in the stack traces of goroutine dumps.
     """
     topology = bundle.read_json("topology.json") or {}
     dumps = sorted(bundle.root.glob("pprof/*-goroutine.txt"))
-    files = ["compose-config.yml", *(str(dump.relative_to(bundle.root)) for dump in dumps[:1])]
+    files = [
+        "topology.json",
+        "compose-config.yml",
+        *(str(dump.relative_to(bundle.root)) for dump in dumps[:1]),
+    ]
     text = "\n".join(bundle.read_text(file) or "" for file in files)
     scrubbed = {m.group(1): SCRUBBED["checkout"] for m in _CHECKOUT.finditer(text)}
     scrubbed |= {m.group(1): SCRUBBED["runs"] for m in _RUNS.finditer(text)}
+    scrubbed |= {m.group(1): SCRUBBED["python"] for m in _PYTHON.finditer(text)}
     if topology.get("data_root"):
         scrubbed[str(topology["data_root"])] = SCRUBBED["data"]
+    return scrubbed
+
+
+def _scrub(bundle: Bundle, scrubbed: dict[str, str]) -> None:
+    """Replace paths of the recording machine in text files, for privacy."""
     for path in sorted(bundle.root.rglob("*")):
         if path.suffix in _BINARY or not path.is_file():
             continue

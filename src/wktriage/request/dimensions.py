@@ -14,6 +14,8 @@ Along = Literal["users", "channels", "members", "history"]
 
 WINDOW, SHORT_WINDOW = 20, 5
 """Seconds. The longer window has one heartbeat of each user, the shorter one none."""
+HEARTBEAT = 30
+"""Seconds between two heartbeats of a user, in the simulator's preset."""
 UNSEEN = 4
 """A fit is tested at so many times its largest size."""
 
@@ -49,6 +51,11 @@ class Dimension:
     def is_time(self) -> bool:
         """Whether a larger size is only a longer run."""
         return not self.varied
+
+    @property
+    def of_users(self) -> bool:
+        """Whether more users connect, each with its heartbeats."""
+        return "workload.users" in self.varied
 
     @property
     def has_short_run(self) -> bool:

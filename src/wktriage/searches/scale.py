@@ -8,6 +8,7 @@ from typing import Annotated, Any
 
 from msgspec import Meta
 
+from wktriage.bundle.bundle import Bundle
 from wktriage.case import store
 from wktriage.case.document import Answer, Growth, Subject
 from wktriage.case.registration import BundleRef
@@ -16,13 +17,14 @@ from wktriage.core import commands, git
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis import scaling
 from wktriage.diagnosis.text import counted
+from wktriage.diagnosis.verdict import judge
 from wktriage.report import growth as growth_page
 from wktriage.request import code as codes
 from wktriage.request.dimensions import DIMENSIONS, Along, run_of
 from wktriage.request.options import RECORDED, described
 from wktriage.run.verdicts import cached_verdict
 from wktriage.stack import drivers
-from wktriage.trials import search
+from wktriage.trials import engine, search
 from wktriage.trials.designs import sizes
 from wktriage.trials.engine import Plan
 from wktriage.trials.search import Search
@@ -127,7 +129,11 @@ class Scale(Search[Options]):
         along, planned = subject.run["along"], tuple(subject.run["sizes"])
         run = {**self.options.run, codes.CODE: subject.commits[0]}
         run = {name: value for name, value in run.items() if value}
-        found = sizes.Ladder(case, self.bench, "scale", along, planned, lambda s: run | s).step()
+        ladder = sizes.Ladder(case, self.bench, "scale", along, planned, lambda size: run | size)
+        while isinstance(found := ladder.step(), Plan) and (recording := self._recording(found)):
+            # Played again, it would take minutes, and its work would no longer fit its length.
+            bundle = Bundle.open(recording)
+            engine.adopt(case, found.series, found.title, bundle, judge(bundle))
         if isinstance(found, Plan | Answer):
             return found
         runs, failed = found
@@ -139,6 +145,12 @@ class Scale(Search[Options]):
         if checkout := self.bench.stack.get(codes.REPOSITORY):
             growth_page.keep_source(case, largest, fit, Path(str(checkout)).expanduser())
         return self._answer(case, growth, failed)
+
+    def _recording(self, plan: Plan) -> Path | None:
+        (values,) = plan.runs.values()
+        driver = drivers.named(self.bench.driver)
+        # A real run may need a build first, and has no recording.
+        return None if driver.applies_settings else driver.recording(self.bench.check(values))
 
     def _answer(self, case: Case, growth: Growth, failed: list[str]) -> Answer:
         fit, items = growth.fit, DIMENSIONS[growth.along].items
@@ -161,9 +173,9 @@ class Scale(Search[Options]):
         if not drivers.named(self.bench.driver).applies_settings:
             return Answer(GROWS, first.text, then, (*details, *limits))
         again = {name: name.upper() for name in self.options.run if name == codes.COMMAND}
-        test = commands.line(
-            "wktriage", "investigate", case=case.id, cases_dir=self.options.cases_dir, **again
-        )
+        local = all(host.local for host in self.bench.hosts)
+        words = "wktriage", "investigate", "-i", self.bench.driver if local else "INVENTORY"
+        test = commands.line(*words, case=case.id, cases_dir=self.options.cases_dir, **again)
         then = (f"{test} tests the first finding at a larger size.", *then)
         return Answer(GROWS, first.text, then, (*details, *limits))
 

@@ -199,6 +199,10 @@ class Driver(ABC):
         """Return the variables for the driver's task file; empty if hosts have nothing to do."""
         return {}
 
+    def recording(self, request: Request) -> Path | None:
+        """Return the bundle that a run would play again; None if it is a real run."""
+        return None
+
     def own_baseline(self, request: Request) -> Path | None:
         """Return the bundle of the baseline that comes with the stack, if any."""
         return None

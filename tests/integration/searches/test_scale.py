@@ -125,6 +125,14 @@ def test_a_call_for_each_member_is_found_although_its_statements_may_grow(
     assert (found["kind"], found["exponent"], found["expected_exponent"]) == ("calls", 1.0, 0)
 
 
+@pytest.mark.parametrize(("seconds", "findings"), [(31, 0), (5, 1)])
+def test_a_call_for_each_user_is_only_a_finding_if_it_is_more_than_a_heartbeat(
+    lab: Lab, cluster: Cluster, seconds: int, findings: int
+) -> None:
+    cluster.calls = lambda load: load.users * load.seconds / seconds
+    assert len(answer_of(lab)["findings"]) == findings
+
+
 @pytest.mark.parametrize("mode", [None, "set"])
 def test_without_counts_nothing_is_declared_fine(lab: Lab, cluster: Cluster, mode: Any) -> None:
     cluster.defects, cluster.mode = closing_scans_all, mode

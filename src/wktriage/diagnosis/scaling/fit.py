@@ -80,7 +80,7 @@ def loaded_seconds(bundle: Bundle, dimension: Dimension) -> float:
     running = parse_time((bundle.read_json("window.json") or {}).get("running_since")) or start
     warmup = parse_duration(bundle.workload.get("warmup")) or 0.0
     began = next((sample.time for sample in status.samples(bundle) if sample.state), running)
-    connecting = max(0.0, running - began - warmup) if "workload.users" in dimension.varied else 0.0
+    connecting = max(0.0, running - began - warmup) if dimension.of_users else 0.0
     return max(1.0, end - running) + warmup + connecting / 2
 
 

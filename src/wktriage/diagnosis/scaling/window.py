@@ -20,6 +20,7 @@ from wktriage.diagnosis.signals.metrics import RPC, Metrics, P
 from wktriage.diagnosis.text import show
 from wktriage.profiles import consumers, pprof, waiting
 from wktriage.profiles.stacks import Frame, Frames, scaled
+from wktriage.request.dimensions import HEARTBEAT
 
 COMMITS = P + "storage_commit_batch_duration_seconds"
 
@@ -204,6 +205,9 @@ def _growing(
         large = value >= max(LEAST_SHARE * total, SAMPLES * largest.sample)
         # Heartbeats are only in the longer window.
         goes_on = measured[-1].values.get(name, 0.0) >= value / 2
+        if runs.dimension.of_users and name in largest.totals:
+            # When connecting takes long, the short one has them, too. Each may make one call.
+            goes_on &= (value - values[0]) * HEARTBEAT > runs.sizes[-1]
         if not (large and goes_on and runs.exceeds(values, expected + EXCESS)):
             continue
         known = largest.frames.get(name)

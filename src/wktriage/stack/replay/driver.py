@@ -140,6 +140,10 @@ class ReplayDriver(Driver):
         )
         return "removed" in done.stdout
 
+    def recording(self, request: Request) -> Path | None:
+        """Return the unpacked incident."""
+        return Path(RecordingFiles.of(request).bundle_dir)
+
     def own_baseline(self, request: Request) -> Path | None:
         """Return the recorded baseline, whatever its age."""
         baseline = RecordingFiles.of(request).baseline_dir

@@ -117,7 +117,7 @@ class Ladder:
         without = counts.read(self._open(earlier[0])) if len(earlier) == 1 else None
         return Plan(
             self._series(size, short=short),
-            f"{'a short run' if short else 'run'} with {size} {dimension.items}",
+            f"run with {size} {dimension.items}" + ", too short for a verdict" * short,
             {Side.TREATMENT: run},
             Rules(earlier[0].bundle, varied=dimension.varied) if earlier else Rules(),
             left=(left, left),
