@@ -231,6 +231,54 @@ def test_nothing_found_needs_a_file_that_was_understood(tmp_path: Path) -> None:
         assert judge(bundle)["headline"] != nothing
 
 
+FATAL = '{"level":"fatal","ts":"2026-03-01T10:00:32Z","msg":"open db: no space left on device"}\n'
+STACK = PANIC[PANIC.index("goroutine ") :].rstrip() + "\n"
+
+
+@pytest.mark.parametrize("announced", ["panic: boom\n\n", "http: panic serving 10.0.0.4:5: boom\n"])
+def test_the_log_goes_on_after_a_stack(announced: str) -> None:
+    crash, fatal = of_text(announced + STACK + f"{INFO}\n" * 30 + FATAL)["code_locations"]
+    assert (crash["line"], "boom" in str(crash["error"])) == (4, True)
+    assert (fatal["kind"], "no space" in str(fatal["error"])) == ("error", True)
+
+
+def test_a_panic_may_begin_in_the_middle_of_a_line() -> None:
+    (place,) = of_text(f"{INFO[:30]}0panic: runtime error: boom\n\n{STACK}")["code_locations"]
+    assert (place["kind"], place["line"]) == ("panic", 4)
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "Mar 01 10:00:31 host systemd[1]: wk.service: Main process exited, code=killed, status=9/KILL",
+        "Mar 01 10:00:31 host systemd[1]: wk.service: Main process exited, code=exited, status=2/X",
+        "wk-1 exited with code 137",
+        '[GIN] 2026/03/01 - 10:00:00 | 500 |   5.002s |  10.0.0.4 | POST     "/message/send"',
+    ],
+)
+def test_a_failure_that_only_a_supervisor_or_an_access_log_shows_is_no_all_clear(line: str) -> None:
+    assert of_text(f"{INFO}\n" * 30 + f"{line}\n")["code_locations"]
+
+
+def test_one_real_error_comes_before_many_timeouts() -> None:
+    entry = '{"level":"error","msg":"append failed","error":"%s"}\n'
+    verdict = of_text(entry % "context deadline exceeded" * 20 + entry % "checksum mismatch")
+    assert verdict["code_locations"][0]["error"] == "checksum mismatch"
+
+
+def test_a_blocked_goroutine_is_not_blamed_for_running_out_of_memory() -> None:
+    idle = STACK.replace("[running]", "[chan receive, 300 minutes]")
+    first = of_text(f"fatal error: runtime: out of memory\n\n{idle}")["code_locations"][0]
+    assert (first["kind"], first["function"]) == ("panic", "")
+
+
+def test_code_that_cgo_generates_is_not_the_programs() -> None:
+    head, _, frames = STACK.partition("\n")
+    generated = "example.org/zstd._Cfunc_compress(0xc0001a2000)\n\t_cgo_gotypes.go:120 +0x1d"
+    crash = f"SIGSEGV: segmentation violation\n\n{head}\n{generated}\n{frames}"
+    assert of_text(crash)["code_locations"][0]["line"] == 4
+
+
 def test_two_real_dumps_are_compared() -> None:
     dump = (recorded("mutex") / "pprof/node1-goroutine.txt").read_text()
     one, *twice = of_text(dump), of_text(dump, dump), of_text(dump + dump)

@@ -25,6 +25,9 @@ disk: The disk or its volume fails. Look in "dmesg", and copy the data elsewhere
 memory: >-
   It ran out of memory. Compare its limit (container, systemd, ulimit -v) with what it needs. The allocation that failed
   may only be the last one: save /debug/pprof/heap while memory is high, and classify that.
+killed: >-
+  It was killed from outside, mostly for using too much memory, or for not stopping in time. Look for "out of memory" in
+  "journalctl -k", or for OOMKilled in "docker inspect" or "kubectl describe pod".
 
 gave_up: The process ended itself with this error. Correct the setting, file or peer that it names, and start it again.
 panic: >-

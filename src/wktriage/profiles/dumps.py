@@ -36,6 +36,9 @@ MARKS = (b"goroutine ", b"panic", b"PANIC", b"fatal", b"FATAL\t", b"DATA RACE", 
 NEARBY = 40
 """Most lines between a message and its stack: gin prints the whole request there."""
 
+INTERRUPTIONS = 5
+"""Most log lines between the lines of one goroutine. With more, the log has simply gone on."""
+
 _LINE_CAP, _IDS_CAP = 1000, 10_000
 _FUNCTION = rb"(?:panic|[\w%~/-]++(?:\.(?:\(\*?[\w.\[\]]++\)|[\w%~/\[\]-]*+))++)"
 _CALL = re.compile(
@@ -55,9 +58,15 @@ _CRASH = re.compile(
     rb"((?:panic|fatal error|SIG(?:SEGV|BUS|ILL|FPE|ABRT)): .*)"
 )
 _RACE = b"WARNING: DATA RACE"
-_AFTER_A_PREFIX = re.compile(rb"\s((?:panic|fatal error): .*)")
+_GLUED = rb"panic: runtime error|fatal error: "
+"""Go's message may begin in the middle of a line that a logger was still writing."""
+
+_AFTER_A_PREFIX = re.compile(rb"(?:\s|(?=%s))((?:panic|fatal error): .*)" % _GLUED)
+_LOGGED = re.compile(rb'\{"|\[?\d{4}[-/]\d\d|time=')
+"""How an entry of a log begins, and no line of Go's message."""
+
 _ACCESS = re.compile(rb"(?i)\b(?:(?:read|write) at 0x\w+ by |(goroutine \d+ \(\w+\) created at))")
-_ALARM = re.compile(rb'(?<![\w-])(?:d?panic|fatal|ftl\b)|runtime error.*"stack"')
+_ALARM = re.compile(rb'(?<![\w-])(?:d?panic|fatal|ftl\b)|runtime error.*"stack"|' + _GLUED)
 _ENDS = re.compile(
     rb'(?:level|lvl)"?[=:] ?"?(?:d?panic|fatal)|\b(?:D?PANIC|FATAL|FTL)\b|\s(?:d?panic|fatal)\s'
     rb'|"stack":|"msg": ?"[^"]{0,200}[Pp]anic'
@@ -157,6 +166,7 @@ class _Entry:
     state: str = ""
     count: int = 1
     ignored: bool = False
+    interruptions: int = 0
     frames: list[Frame] = field(default_factory=list)
 
 
@@ -210,7 +220,7 @@ class _Stream:
             return True
         if b".go:" in text and (b"\\n" in text or b"\n" in text):
             # A logger has put a whole stack into one line.
-            self._other(number, text, ends_stack=True)
+            self._other(number, text)
             for part in _BREAK.split(_TAB.sub(b"\t", text)):
                 if part.strip():
                     self._stack_line(number, part.rstrip()[:_LINE_CAP])
@@ -231,10 +241,13 @@ class _Stream:
             # A sentence may end like a call: only the source below it shows that it is one.
             return self._entry is not None or self._call_line != number
         # A log line may get in between the lines of a goroutine.
-        aside = bool(_ASIDE.match(text))
-        inside = self._entry and self._entry.state and (aside or not self._after_blank)
-        self._other(number, text, ends_stack=not inside or number > self.until)
-        return bool(self._crash) or aside
+        aside, entry = bool(_ASIDE.match(text)), self._entry
+        inside = (aside or not self._after_blank) and number <= self.until and not _alarms(text)
+        if entry and entry.state and inside and entry.interruptions < INTERRUPTIONS:
+            entry.interruptions += not aside
+            return aside
+        self._other(number, text)
+        return aside or bool(self._crash and not _LOGGED.match(text))
 
     def _stack_line(self, number: int, text: bytes) -> bool:
         after_gin, self._after_gin = self._after_gin, False
@@ -313,14 +326,10 @@ class _Stream:
             self._crash = Crash("race" if race else "runtime", message, number)
         self.until = number + NEARBY
 
-    def _other(self, number: int, text: bytes, *, ends_stack: bool) -> None:
-        if ends_stack:
-            self._end_stack()
+    def _other(self, number: int, text: bytes) -> None:
+        self._end_stack()
         self._text = number, text[:4000]
-        # An error that mentions a panic may have come a long way: this stack does not show it.
-        small = text[:4000].lower()
-        mentioned = b"panic" in small or b"fatal" in small or b"ftl" in small or b"runtime" in small
-        if mentioned and _ALARM.search(_ERROR_FIELD.sub(b"", small)):
+        if _alarms(text):
             self._alarm, self.until = Crash("log", text[:4000], number), number + NEARBY
 
     def _end_stack(self) -> None:
@@ -328,6 +337,11 @@ class _Stream:
         if entry is None or entry.ignored or not entry.frames:
             return
         frames, crashes = tuple(entry.frames), self._traces.crashes
+        blocked = entry.state and not entry.state.startswith("runn")
+        if self._crash and blocked and b"out of memory" in self._crash.heading:
+            # The runtime itself ran out of it, and only lists all goroutines.
+            crashes.append(self._crash)
+            self._crash = None
         if self._crash and self._crash.origin == "race" and not self._crash.frames:
             self._crash = self._crash._replace(frames=frames)
         elif self._crash:
@@ -382,6 +396,14 @@ class _Stream:
             # The first one shows what has grown since.
             del self.dumps[1 : 1 + max(0, len(self.dumps) - DUMPS_CAP)]
         self._counts, self._first_lines, self._ids = Counter(), {}, set()
+
+
+def _alarms(text: bytes) -> bool:
+    """Return whether a log line may announce a crash."""
+    # An error that mentions a panic may have come a long way: this stack does not show it.
+    small = text[:4000].lower()
+    mentioned = b"panic" in small or b"fatal" in small or b"ftl" in small or b"runtime" in small
+    return mentioned and bool(_ALARM.search(_ERROR_FIELD.sub(b"", small)))
 
 
 def _decoded(data: bytes) -> str:

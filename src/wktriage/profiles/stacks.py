@@ -140,7 +140,8 @@ def _names(function: str, file: str) -> tuple[str, str, bool]:
     own = function.startswith((MODULE, "main.")) or not (
         _OF_GO.match(function) or _DEPENDENCY.search(file)
     )
-    own = own and not _LOGGER.search(function)
+    # What cgo generates is in no checkout.
+    own = own and not _LOGGER.search(function) and not file.endswith("_cgo_gotypes.go")
     if own and file:
         folder, _, base = file.rpartition("/")
         package = Frame(function, "", 0, own).package.removeprefix(MODULE)

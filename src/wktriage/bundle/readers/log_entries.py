@@ -32,8 +32,18 @@ OS_ERRORS = {
     "cannot allocate memory": "memory",
     "oom-kill": "memory",
     "OOMKilled": "memory",
+    "code=killed, status=9": "killed",
+    "exited with code 137": "killed",
 }
 """Errors of Linux and Windows, each with the name of its remedy."""
+
+EXITED = re.compile(rb"code=(?:exited, status=[1-9]|killed|dumped)|exited with code [1-9]")
+"""How systemd and Compose say that a process failed. They don't know why."""
+
+_FAILED_REQUEST = re.compile(
+    rb' \| (5\d\d) \|[^|]{1,40}\|[^|]{1,60}\| *(\w{1,10}) +"?([^"?\s]{1,200})'
+)
+"""Status, method and path of a server error in gin's access log."""
 
 _FIELDS_CAP = 4000
 _OS_ERROR = re.compile("|".join(OS_ERRORS).lower().encode())
@@ -158,12 +168,14 @@ def _of_text(text: bytes) -> Entry:
     else:
         time = _TIME.search(text, 0, _LEVEL_WITHIN // 2 + 20)
         stamp, rest = (_stamp(time[0]), text[time.end() :]) if time else (b"", text)
+        if text.startswith(b"[GIN]") and (request := _FAILED_REQUEST.match(rest)):
+            return Entry(stamp, "WARN", b"", b"HTTP %s for %s %s" % request.groups(), b"", rest)
         if word := _LEVEL.search(text, 0, _LEVEL_WITHIN):
             level = _LEVELS[word[word.lastindex or 0].upper()]
             rest = min(rest, text[word.end() :], key=len)
         else:
             reads_so = _TROUBLE.search(rest) and not SUPERVISOR.match(rest)
-            level = GUESSED if reads_so or os_error(rest) else ""
+            level = GUESSED if reads_so or os_error(rest) or EXITED.search(rest) else ""
     site = _SITE.match(rest)
     rest = rest[site.end() :] if site else rest.removeprefix(b"]")
     tail = _of_fields(rest, _JSON_FIELD if b'{"' in rest else _TEXT_FIELD)

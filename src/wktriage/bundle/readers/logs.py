@@ -21,6 +21,7 @@ _SEVERE_TEXTS = (b"WARN", b"ERROR", b"PANIC", b"FATAL", b'"level')
 _PASTED_TEXTS = (
     *(b"WARN", b"warn", b"ERR", b"rror", b"FATAL", b"fatal", b"[FTL]"),
     *(b"too many open files", b"no space left on", b"already in use", b"permission denied"),
+    *(b"code=killed", b"exited with code"),
 )
 """What is searched for in the rest of a long text of any logger."""
 

@@ -141,7 +141,9 @@ def _weigh(template: Template, repeats: Repeats, logged: int) -> tuple[float, st
     if remedy:
         return 0.5 * WEIGHTS.get(template.level, 1.0) + share, remedy
     weight = WEIGHTS.get(template.level, 1.0) * min(1.0, template.count / FEW)
-    return share * weight * (CONSEQUENCE if _CONSEQUENCE.search(template.key) else 1.0), ""
+    if _CONSEQUENCE.search(template.key) or log_entries.EXITED.search(repeats.entry.message):
+        return CONSEQUENCE * share * weight, ""
+    return max(share * weight, CONSEQUENCE * (template.level == "ERROR") * (1 + share)), ""
 
 
 def _sentences(error: str, template: Template, repeats: Repeats, frame: Frame) -> str:
