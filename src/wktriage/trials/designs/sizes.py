@@ -117,7 +117,8 @@ class Ladder:
         without = counts.read(self._open(earlier[0])) if len(earlier) == 1 else None
         return Plan(
             self._series(size, short=short),
-            f"run with {size} {dimension.items}" + ", too short for a verdict" * short,
+            f"run {'the fix ' * bool(self.exactly)}with {size} {dimension.items}"
+            + ", too short for a verdict" * short,
             {Side.TREATMENT: run},
             Rules(earlier[0].bundle, varied=dimension.varied) if earlier else Rules(),
             left=(left, left),
@@ -170,10 +171,11 @@ def test(case: Case, growth: Growth, function: str | None, bench: Bench) -> Plan
         size_values = run_of(growth.along, registered.size, growth.planned[-1])
         return Plan(
             UNSEEN_SERIES,
-            registered.expectation,
+            f"run with {registered.size} {registered.items}, which the fit has not seen",
             {Side.TREATMENT: like_control(growth, bench)(size_values)},
             Rules(growth.control, varied=dimension.varied),
             purpose=baseline.SCALE,
+            introduction=[registered.expectation],
         )
     registered = _evaluated(registered, trials[0].runs[0], dimension, bench)
     case.save(growth_test=registered)
