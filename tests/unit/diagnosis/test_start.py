@@ -62,8 +62,9 @@ def verdict(
             (s, {"node": n, "probe": "healthz", "ok": name == SIM}) for s in seconds for n in NODES
         ],
         "resources.jsonl": [
-            (s, {"name": n, "state": "running", "restart_count": restarts[s] * (n == name)})
+            (s, {"name": n, "state": state, "restart_count": restarts[s] * (n == name)})
             for s in seconds
+            for state in ["running" if s else "exited"]  # sampling begins before the start
             for n in (*NODES, SIM)
         ],
         "fingerprint.json": {"inputs": {"node_env": env}, "derived": {"config_sources": SOURCES}},
@@ -139,6 +140,13 @@ def test_a_variable_that_stops_a_node_is_taken_away(
 ) -> None:
     experiment = verdict(tmp_path, NODE, f"{words}\n{ENDED}")["next_experiment"]
     assert (experiment["variable"], experiment["to"]) == (variable, "not set")
+
+
+def test_nodes_that_were_not_started_yet_did_not_go_down(tmp_path: Path) -> None:
+    log = "line 44: field cool_down not found in type devsim.TrafficConfig\n" + ENDED
+    judged = verdict(tmp_path, SIM, log)
+    assert "traffic.cool_down" in judged["headline"]
+    assert judged["nodes"] == []
 
 
 def test_a_container_is_quoted_from_a_life_that_ended(tmp_path: Path) -> None:

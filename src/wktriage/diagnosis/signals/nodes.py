@@ -5,7 +5,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial
-from itertools import pairwise
+from itertools import dropwhile, pairwise
 from typing import TypeVar
 
 from wktriage.bundle.readers import health
@@ -231,6 +231,10 @@ def _paused(ctx: Context, node: str) -> Found:
 def _states(ctx: Context, node: str) -> list[UsageSample]:
     """Return the samples in the window with the state of a node's container."""
     samples = ctx.usage[node].samples if node in ctx.usage else []
+    if ctx.window is None:
+        # Sampling begins before the nodes are started.
+        started = dropwhile(lambda s: s.state in GONE_STATES and s.started_at is None, samples)
+        samples = list(started) or samples
     return [s for s in samples if s.state is not None and within(ctx.span, s.time)]
 
 

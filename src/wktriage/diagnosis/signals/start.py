@@ -169,15 +169,19 @@ def _about(ctx: Context, name: str, config: str, words: str) -> tuple[str, list[
 
 
 def _named(words: str, settings: list[_Setting]) -> _Setting | None:
-    """Return the setting whose name, line, port or path is in an error message."""
+    """Return the setting whose name, value, port or path is in an error message."""
     by_name: dict[str, _Setting] = {}
     for setting in (s for s in reversed(settings) if s.value or "." in s.name):
         # The server names a key of its file by the variable that overrides it.
         variable = "WK_" + setting.name.upper().replace(".", "_")
         by_name[setting.name] = by_name[variable] = setting
     found = [by_name[name] for name in re.findall(r"\w+(?:\.\w+)*", words) if name in by_name]
-    if line := re.search(r"\bline (\d{1,5}):", words):
-        found += [s for s in settings if s.line and s.line.number == int(line[1])]
+    # Not by the number of a line: the bundle's copy of a file has other lines.
+    if field := re.search(r"\bfield (\w{1,80}) not found", words):
+        found += [s for s in settings if s.name.rpartition(".")[2] == field[1]]
+    if value := re.search(r"cannot unmarshal \S+ `([^`]{1,80}?)(?:\.\.\.)?`", words):
+        same = [s for s in settings if s.value.startswith(value[1])]
+        found += same if len(same) == 1 else []
     if port := _LISTENING.search(words):
         listeners = [s for s in settings if "listen" in s.name.lower()]
         found += [s for s in listeners if re.search(rf":{port[1]}\b", s.value)]
