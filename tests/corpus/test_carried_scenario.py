@@ -59,7 +59,7 @@ def test_criteria_of_ones_own_count_wherever_the_bundle_is_read(
     assert not [line for line in elsewhere["inferred"] if line.startswith(INFERRED)]
     # Where it was written, there is a scenario of that name; it may have changed since.
     installed = scenarios.names, scenarios.load
-    monkeypatch.setattr(scenarios, "names", lambda: sorted([*installed[0](), "my-own"]))
+    monkeypatch.setattr(scenarios, "names", lambda *_: sorted([*installed[0](), "my-own"]))
     monkeypatch.setattr(scenarios, "load", lambda n: installed[1]("custom" if n == "my-own" else n))
     assert dump(verdict_of(own)) == dump(elsewhere)
 

@@ -24,4 +24,4 @@ def test_closing_connections_grows_with_their_square(tmp_path: Path) -> None:
     assert (first["line"], first["expected_exponent"]) == (866, 1)
     assert first["exponent"] == pytest.approx(2, abs=0.05)
     assert (answer["sizes"], answer["unknown"]) == ([250, 1000, 4000], [])
-    assert f"{first['values'][-1]:,}" in Path(answer["page"]).read_text()
+    assert f"{first['values'][-1]:,.0f}" in Path(answer["page"]).read_text()
