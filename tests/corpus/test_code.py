@@ -18,7 +18,7 @@ from tests.support.signalfakes import NODES, diagnose, element, run
 
 from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.readers.logs import innermost_error
+from wktriage.bundle.logs import innermost_error
 from wktriage.core.errors import UsageError
 from wktriage.core.model import Tri
 from wktriage.diagnosis import causes, code, findings

@@ -19,11 +19,10 @@ from tests.support.incidents import copied, recorded, wktriage
 from tests.support.wrappings import FIXTURES, INFO, REAL, real
 from tools import pasted_score
 
-from wktriage.bundle import manifest
+from wktriage.bundle import manifest, traces
 from wktriage.bundle.archive import gathered, unpack_bundle
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.citations import verify_citation
-from wktriage.bundle.readers import traces
 from wktriage.cli import main
 from wktriage.core.budget import Budget
 from wktriage.core.errors import UsageError
@@ -250,7 +249,7 @@ def test_a_panic_may_begin_in_the_middle_of_a_line() -> None:
 @pytest.mark.parametrize(
     "line",
     [
-        "Mar 01 10:00:31 host systemd[1]: wk.service: Main process exited, code=killed, status=9/KILL",
+        "Mar 01 10:00:31 h systemd[1]: wk.service: Main process exited, code=killed, status=9/KILL",
         "Mar 01 10:00:31 host systemd[1]: wk.service: Main process exited, code=exited, status=2/X",
         "wk-1 exited with code 137",
         '[GIN] 2026/03/01 - 10:00:00 | 500 |   5.002s |  10.0.0.4 | POST     "/message/send"',

@@ -100,7 +100,10 @@ def watch(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Watch:
         action = object.__new__(wk_collector.ActionModule)
         monkeypatch.setattr(action, "_low_level_execute_command", answer)
         action._host, action._out = host, "/o"
-        action.paths, action._display = SimpleNamespace(packed=tmp_path), Display()
+        action.paths, action._display = (
+            SimpleNamespace(failed_start=tmp_path / "failed-start", packed=tmp_path),
+            Display(),
+        )
         spec = {"lead": lead, "window": {"seconds": 9}, "profile_seconds": 0, "ready_timeout": 9}
         action._spec.write_text(json.dumps(spec))
         return dict(action._follow())

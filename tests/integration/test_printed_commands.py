@@ -99,6 +99,7 @@ def test_a_command_of_the_skill_runs(
     bundle = copied("baseline", tmp_path / "runs" / RUN)
     for name, value in {
         **dict.fromkeys(("GOOD", "BAD", "FIX"), "HEAD"),
+        **dict.fromkeys(("SERVER", "WKBENCH"), "/bin/true"),
         "WUKONGIM_CHECKOUT": checkout,
         "BUILD_COMMAND": "true",
         "RUN": RUN,

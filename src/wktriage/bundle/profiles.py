@@ -8,8 +8,8 @@ from functools import cached_property
 from itertools import islice
 from typing import NamedTuple
 
+from wktriage.bundle import traces
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.readers import traces
 from wktriage.profiles import dumps, pprof, stacks, top
 from wktriage.profiles.stacks import Profile
 

@@ -12,10 +12,10 @@ from functools import cache
 from itertools import islice
 from pathlib import Path
 
-from wktriage.bundle import layout, profiles
+from wktriage.bundle import layout, profiles, traces
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.pasted import KINDS
-from wktriage.bundle.readers import log_entries, traces
+from wktriage.bundle.readers import log_entries
 from wktriage.core.errors import UsageError
 from wktriage.core.unwrap import unwrap
 from wktriage.core.yaml_files import read_mapping

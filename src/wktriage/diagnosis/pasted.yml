@@ -40,9 +40,10 @@ error: If it exits or does not start, correct what this error names. If it runs,
 report_v2: A later release may have the fix already.
 stderr: If it crashed, check that this has its stderr, where Go prints panics ("docker logs NAME 2>&1").
 profiles_v2: >-
-  On WuKongIM v2, which this seems to be, set "pprofOn: true" in wk.yaml (or WK_PPROFON=true) and restart the node. While the
-  problem lasts, save http://NODE:5001/debug/pprof/goroutine?debug=2 twice, a minute apart, and /debug/pprof/profile
-  (CPU) and /debug/pprof/heap once. Classify these files together. They need no password, so keep that port private.
+  On WuKongIM v2, which this seems to be, set "pprofOn: true" in wk.yaml (or WK_PPROFON=true) and restart the node.
+  While the problem lasts, save http://NODE:5001/debug/pprof/goroutine?debug=2 twice, a minute apart, and
+  /debug/pprof/profile (CPU) and /debug/pprof/heap once. Classify these files together. They need no password, so keep
+  that port private.
 profiles_other: >-
   While the problem lasts, save /debug/pprof/goroutine?debug=2 twice, a minute apart, and /debug/pprof/profile (CPU) and
   /debug/pprof/heap once. Classify these files together. Without pprof, "kill -QUIT PID" prints the goroutines to

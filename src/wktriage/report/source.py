@@ -21,7 +21,7 @@ import msgspec
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.layout import SOURCE
-from wktriage.bundle.readers.logs import innermost_error
+from wktriage.bundle.logs import innermost_error
 from wktriage.core import git, private_files
 from wktriage.core.errors import TriageError, UsageError
 from wktriage.diagnosis.document import Verdict

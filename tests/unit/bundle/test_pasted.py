@@ -10,10 +10,10 @@ from pathlib import Path
 
 import pytest
 
-from wktriage.bundle import archive, pasted
+from wktriage.bundle import archive, logs, pasted
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.files import LINE_CAP
-from wktriage.bundle.readers import log_entries, logs
+from wktriage.bundle.readers import log_entries
 from wktriage.core.errors import UsageError
 from wktriage.profiles import dumps, top
 

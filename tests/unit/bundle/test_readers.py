@@ -9,9 +9,10 @@ from pathlib import Path
 
 import pytest
 
+from wktriage.bundle import logs
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.files import LINE_CAP
-from wktriage.bundle.readers import health, logs, prom, usage
+from wktriage.bundle.readers import health, prom, usage
 from wktriage.core.durations import parse_duration, parse_rate
 from wktriage.core.times import iso, parse_time
 from wktriage.profiles import pprof

@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 from tests.support.recorded import Scenario
 
+from wktriage.bundle import logs
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.citations import verify_citation
-from wktriage.bundle.readers import logs
 from wktriage.diagnosis.breakdown import STAGES
 from wktriage.diagnosis.verdict import judge
 from wktriage.report import breakdown, evidence, page, plots, rendering

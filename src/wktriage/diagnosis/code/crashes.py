@@ -6,9 +6,10 @@ from collections import Counter, defaultdict
 from collections.abc import Iterator
 from itertools import takewhile
 
+from wktriage.bundle import traces
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.readers import log_entries, traces
-from wktriage.bundle.readers.traces import Crash
+from wktriage.bundle.readers import log_entries
+from wktriage.bundle.traces import Crash
 from wktriage.diagnosis.code import location
 from wktriage.diagnosis.code.location import Gain, Location, Proof, named
 from wktriage.diagnosis.text import clean, counted, join

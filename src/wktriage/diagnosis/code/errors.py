@@ -6,9 +6,10 @@ import re
 from collections import defaultdict
 from collections.abc import Iterator
 
+from wktriage.bundle import traces
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.readers import log_entries, traces
-from wktriage.bundle.readers.logs import Repeats, Template
+from wktriage.bundle.logs import Repeats, Template
+from wktriage.bundle.readers import log_entries
 from wktriage.core.model import SignalSet
 from wktriage.diagnosis.code import location
 from wktriage.diagnosis.code.location import Gain, Load, Location, Proof

@@ -264,8 +264,8 @@ class Statements:
         if helper.function in self._callers or not helper.steady:
             return None
         # No profile has it, so it is a leaf: it follows the largest idle work of its shape.
-        idle = (other for other in suspects if other.steady and other.function in self._callers)
-        return next((o for o in idle if abs(o.exponent - helper.exponent) < EXCESS / 2), None)
+        seen = (other for other in suspects if other.steady and other.function in self._callers)
+        return next((o for o in seen if abs(o.exponent - helper.exponent) < EXCESS / 2), None)
 
     # -- results
 

@@ -16,10 +16,11 @@ from functools import cached_property, partial
 from math import ceil
 from typing import Any, NamedTuple, TypeVar
 
+from wktriage.bundle import logs
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.readers import health, host_cpu, jsonl, logs, status, usage
+from wktriage.bundle.logs import Template
+from wktriage.bundle.readers import health, host_cpu, jsonl, status, usage
 from wktriage.bundle.readers.jsonl import exact_sum
-from wktriage.bundle.readers.logs import Template
 from wktriage.bundle.readers.usage import UsageSample
 from wktriage.core.model import Citation, Signal, SignalSet, Value
 from wktriage.core.times import iso

@@ -9,9 +9,10 @@ from functools import lru_cache
 from itertools import islice
 from typing import NamedTuple
 
+from wktriage.bundle import traces
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.files import EXCERPT_CAP, OMISSION, EvidenceFiles
-from wktriage.bundle.readers import log_entries, traces
+from wktriage.bundle.readers import log_entries
 from wktriage.bundle.readers.log_entries import ERROR, GUESSED, Entry
 from wktriage.core.times import parse_time
 from wktriage.core.unwrap import unwrap
