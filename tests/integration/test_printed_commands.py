@@ -66,7 +66,11 @@ def requests(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Requests:
             root=tmp_path,
             needs_stack=program not in ("teardown", "purge"),
             only_check=program == "check",
-            hosts=[StackHost("localhost", "127.0.0.1", True, settings=values)],
+            hosts=[
+                StackHost(
+                    "localhost", "127.0.0.1", True, settings={**values, "wk_benchmark_host": True}
+                )
+            ],
         )
         return Outcome(0)
 
