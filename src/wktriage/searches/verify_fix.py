@@ -172,10 +172,12 @@ class VerifyFix(Search[Options]):
         was_healthy = case.verdict["category"] == categories.HEALTHY
         if was_healthy and largest and largest.category not in (categories.HEALTHY, *UNUSABLE):
             return _unhealthy(largest)
-        fixed = [
-            scaling.value_of(cost, run, runs.dimension, same_build=False) or 0.0
-            for run in runs.bundles
+        measured = [
+            scaling.value_of(cost, run, runs.dimension, same_build=False) for run in runs.bundles
         ]
+        fixed = [value for value in measured if value is not None]
+        if len(fixed) < len(measured):
+            return _no(f"Not enough evidence: {cost.name} was not measured in all runs of the fix.")
         case.save(growth_test=replace(test, fixed=tuple(fixed)))
         if problem := sizes.still_grows(growth, cost, scaling.fit(runs)):
             return _no(f"The fix is no improvement. {problem}")

@@ -21,6 +21,7 @@ from wktriage.case.gotest import Result, TestRun
 from wktriage.case.registration import TamperedError
 from wktriage.core.errors import UsageError
 from wktriage.core.model import Citation
+from wktriage.diagnosis import scaling
 from wktriage.diagnosis.scaling import window
 from wktriage.report import finding
 from wktriage.request import workload
@@ -289,6 +290,33 @@ def test_a_fix_is_verified_by_its_exponent(
     scenarios = [run["scenario"] for run in lab.ran[before:]]
     assert scenarios == ["custom"] * 4 + [*eligibility.ALWAYS] * (outcome == "verified")
     assert {run["code"] for run in lab.ran[before:]} == {repository.commits[1]}
+
+
+@pytest.mark.parametrize("trouble", ["not measured", "now a helper"])
+def test_a_fix_is_not_verified_because_its_finding_is_no_longer_listed(
+    lab: Lab,
+    fitted: dict[str, Any],
+    repository: Repository,
+    monkeypatch: pytest.MonkeyPatch,
+    trouble: str,
+) -> None:
+    lab.play("investigate", **fitted)
+    assert eligible(lab, repository)
+    fit = scaling.fit
+
+    def unlisted(runs: Any) -> scaling.Fit:
+        found = fit(runs)
+        first = found.findings[0]
+        caller = msgspec.structs.replace(
+            first, function="caller", helpers=(first.function,), share=0.0
+        )
+        findings = (caller,) if trouble == "now a helper" else ()
+        return msgspec.structs.replace(found, findings=findings)
+
+    monkeypatch.setattr(scaling, "fit", unlisted)
+    if trouble == "not measured":
+        monkeypatch.setattr(scaling, "value_of", lambda *_, **__: None)
+    assert answer_of(lab, "verify-fix", **fitted, fix_ref="commit1")["outcome"] == "not_verified"
 
 
 def test_a_fix_whose_build_has_no_counters_is_not_verified(

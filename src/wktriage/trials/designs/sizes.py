@@ -215,6 +215,8 @@ def still_grows(before: Growth, cost: Cost, after: scaling.Fit) -> str | None:
     for each in after.findings:
         if (each.function, each.label) == (cost.function, cost.label):
             return f"Its exponent is {each.exponent}, and was {cost.exponent}. {each.text}"
+        if cost.function in each.helpers:
+            return f"It still grows, together with {each.name}. {each.text}"
         # A tenth, so that the same loop under another name is found, but no small one by chance.
         if (each.function, each.label) not in known and each.weight >= cost.weight / 10:
             return f"The growth has moved. {each.text}"
