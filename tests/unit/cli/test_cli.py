@@ -88,7 +88,9 @@ def test_what_a_search_declares_is_an_option_with_help(name: str) -> None:
     command = main.group.get_command(click.Context(main.group), name)
     assert command is not None
     explained = {p.name for p in command.params if isinstance(p, click.Option) and p.help}
-    assert explained >= set(searches.named(name).OPTIONS.names())
+    # Capacity has no two sides to repeat or schedule.
+    hidden = {"run", "repeats", "schedule"} if name == "capacity" else {"run"}
+    assert explained >= set(searches.named(name).OPTIONS.__struct_fields__) - hidden
 
 
 @pytest.mark.parametrize(
