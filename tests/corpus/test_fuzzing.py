@@ -8,16 +8,9 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 from tests.support import fuzzing
 
+from wktriage.bundle import logs
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.readers import (
-    health,
-    host_cpu,
-    log_entries,
-    logs,
-    prom,
-    status,
-    usage,
-)
+from wktriage.bundle.readers import health, host_cpu, log_entries, prom, status, usage
 from wktriage.core import yaml_files
 from wktriage.diagnosis.signals.metrics import FAMILIES
 from wktriage.profiles import dumps, pprof, top
