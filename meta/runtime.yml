@@ -7,13 +7,11 @@ plugin_routing:
       action_plugin: wukongim.triage.wk_on_host
     wk_data:
       action_plugin: wukongim.triage.wk_on_host
+    wk_members:
+      action_plugin: wukongim.triage.wk_on_host
     wk_processes:
       action_plugin: wukongim.triage.wk_on_host
     wk_purge:
-      action_plugin: wukongim.triage.wk_on_host
-    wk_simulator:
-      action_plugin: wukongim.triage.wk_on_host
-    wk_stop:
       action_plugin: wukongim.triage.wk_on_host
     wk_wkbench:
       action_plugin: wukongim.triage.wk_on_host

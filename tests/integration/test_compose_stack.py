@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 import yaml
 from ansible.module_utils import wk_docker, wk_lease
-from ansible.modules import wk_compose, wk_data, wk_simulator
+from ansible.modules import wk_compose, wk_data, wk_members
 from msgspec.structs import replace
 from tests.support.composefakes import Stack, stack
 from tests.support.stackfakes import FakeDocker, asks, make_checkout
@@ -70,10 +70,36 @@ def test_all_nodes_start_in_one_command_and_only_once(docker: FakeDocker, nodes:
 
 def test_the_simulators_of_two_stacks_start_in_one_command(docker: FakeDocker) -> None:
     simulators = [docker.add("wk-sim", project) for project in ("one", "other")]
-    handles = [{"kind": "container", "id": each} for each in simulators]
+    members = [{"handle": {"kind": "container", "id": each}} for each in simulators]
     for check_mode, changed in ((True, True), (False, True), (False, False)):
-        assert wk_simulator.start(handles, 0, check_mode) is changed
+        assert wk_members.start(members, 0, check_mode) is changed
     assert [c[1:] for c in docker.commands if c[0] == "start"] == [simulators]
+
+
+def test_nodes_stop_after_the_simulator_once_their_users_have_left(
+    docker: FakeDocker, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    node, simulator = (docker.add(name, "one") for name in ("wk-node1", "wk-sim"))
+    members: list[dict[str, Any]] = [
+        {"handle": {"kind": "container", "id": node}, "api_url": "http://node"},
+        {"handle": {"kind": "container", "id": simulator}},
+    ]
+    wk_members.start(members, 0, check_mode=False)
+    stopped_when_asked = []
+
+    def stopped() -> list[list[str]]:
+        return [command[1:] for command in docker.commands if command[0] == "stop"]
+
+    def has_connections(_url: str) -> bool:
+        stopped_when_asked.append(stopped())
+        return len(stopped_when_asked) < 3
+
+    monkeypatch.setattr(wk_members, "has_connections", has_connections)
+    monkeypatch.setattr(wk_members, "POLL_SECONDS", 0)
+    for check_mode, changed in ((True, True), (False, True), (False, False)):
+        assert wk_members.stop(members, 30, check_mode) is changed
+    assert stopped_when_asked == [[[simulator]]] * 3
+    assert stopped() == [[simulator], [node]]
 
 
 def test_variables_reach_their_own_side_and_those_of_nodes_no_file(docker: FakeDocker) -> None:

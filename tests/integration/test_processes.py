@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from ansible.modules import wk_processes, wk_simulator
+from ansible.modules import wk_members, wk_processes
 from tests.support.processfakes import DRIVER
 from tests.support.processfakes import binaries as binaries
 from tests.support.processfakes import request_here as request_here
@@ -44,9 +44,9 @@ def test_the_simulators_of_two_stacks_start_in_one_call(
     for top in tops:
         wk_processes.create(top, plan["processes"]["localhost"], {})
     try:
-        handles = [{"kind": "process", "pid_file": f"{top}/wk-sim/pid"} for top in tops]
+        members = [{"handle": {"kind": "process", "pid_file": f"{t}/wk-sim/pid"}} for t in tops]
         for check_mode, changed in ((True, True), (False, True), (False, False)):
-            assert wk_simulator.start(handles, 0, check_mode) is changed
+            assert wk_members.start(members, 0, check_mode) is changed
         assert all(wk_processes.Process(f"{top}/wk-sim").alive() for top in tops)
     finally:
         wk_processes.wk_supervisor.remove(tops[1])

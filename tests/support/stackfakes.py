@@ -159,9 +159,9 @@ class FakeDocker:
             return json.dumps([{"Id": self.image, "Config": {"Labels": self.image_labels}}])
         if command[0] == "inspect":
             return json.dumps([self.containers[i] for i in command[3:]])
-        if command[0] == "start":
+        if command[0] in ("start", "stop"):
             for ident in command[1:]:
-                self.containers[ident]["State"]["Running"] = True
+                self.containers[ident]["State"]["Running"] = command[0] == "start"
         if command[0] == "compose":
             return self._compose(command)
         if command[0] == "cp":

@@ -102,6 +102,7 @@ _RUN_HELP = {
     "stack_project": "The name of the stack, to keep several apart.",
     "data_root": "The directory of the cluster's data. Default: .data/.",
     "runs_dir": "The directory of bundles. Default: runs/.",
+    "fail_on": "When the exit code says failure: unhealthy (default), findings or never.",
 }
 """Variables of a run that are shown in the help. The others have hidden options."""
 

@@ -24,7 +24,7 @@ from wktriage.request.dimensions import DIMENSIONS, Along, run_of
 from wktriage.request.options import RECORDED, described
 from wktriage.run.verdicts import cached_verdict
 from wktriage.stack import drivers
-from wktriage.trials import engine, search
+from wktriage.trials import duet, engine, search
 from wktriage.trials.designs import sizes
 from wktriage.trials.engine import Plan
 from wktriage.trials.search import Search
@@ -54,6 +54,11 @@ class Options(search.Options, frozen=True):
         Annotated[int, Meta(ge=1, le=10**12)] | None, described("The size to extrapolate to.")
     ] = None
 
+    @classmethod
+    def names(cls) -> list[str]:
+        """Return its own options: counts are exact, so no run is repeated or set aside."""
+        return [name for name in super().names() if name not in ("repeats", "foreign_load")]
+
     @property
     def planned(self) -> tuple[int, ...]:
         """The sizes to try, the smallest first. Raises UsageError for invalid ones."""
@@ -76,7 +81,7 @@ class Scale(Search[Options]):
     """Find the code that grows faster than the cluster does.
 
     Runs one build with more and more users, channels, members or history, at one message rate, in
-    about five minutes. It sees most if the server has Go's coverage counters: give a binary that
+    under five minutes. It sees most if the server has Go's coverage counters: give a binary that
     has them, or --stack-build-command. If it is interrupted, the same command continues.
     Exit codes: 0 fitted, 2 refused, 3 findings with --fail-on findings, 4 not enough evidence.
     """
@@ -98,6 +103,7 @@ class Scale(Search[Options]):
             ):
                 raise UsageError(f"case {case.id} belongs to another request: choose another id")
             return case
+        self._together(along, planned)
         built = codes.CODE not in run
         requests = [
             self.bench.check({**run, **run_of(along, size, planned[-1])}, built=built)
@@ -129,7 +135,15 @@ class Scale(Search[Options]):
         along, planned = subject.run["along"], tuple(subject.run["sizes"])
         run = {**self.options.run, codes.CODE: subject.commits[0]}
         run = {name: value for name, value in run.items() if value}
-        ladder = sizes.Ladder(case, self.bench, "scale", along, planned, lambda size: run | size)
+        ladder = sizes.Ladder(
+            case,
+            self.bench,
+            "scale",
+            along,
+            planned,
+            lambda size: run | size,
+            together=self._together(along, planned),
+        )
         while isinstance(found := ladder.step(), Plan) and (recording := self._recording(found)):
             # Played again, it would take minutes, and its work would no longer fit its length.
             bundle = Bundle.open(recording)
@@ -146,8 +160,20 @@ class Scale(Search[Options]):
             growth_page.keep_source(case, largest, fit, Path(str(checkout)).expanduser())
         return self._answer(case, growth, failed)
 
+    def _together(self, along: str, planned: tuple[int, ...]) -> bool:
+        """Return whether the two smallest sizes run side by side. Raises UsageError.
+
+        Only the default sizes are known to leave the host room. Runs of unequal length would wait
+        for each other.
+        """
+        dimension, schedule = DIMENSIONS[along], self.options.schedule
+        if schedule == "together" and dimension.is_time:
+            raise UsageError(f"runs along {along} differ in length: leave schedule out")
+        wanted = schedule == "together" or (planned == dimension.sizes and not dimension.is_time)
+        return duet.possible(schedule, self.bench, "clean") and wanted
+
     def _recording(self, plan: Plan) -> Path | None:
-        (values,) = plan.runs.values()
+        values = next(iter(plan.runs.values()))
         driver = drivers.named(self.bench.driver)
         # A real run may need a build first, and has no recording.
         return None if driver.applies_settings else driver.recording(self.bench.check(values))

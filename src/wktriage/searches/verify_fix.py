@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Annotated, Any
@@ -179,7 +180,8 @@ class VerifyFix(Search[Options]):
         if len(fixed) < len(measured):
             return _no(f"Not enough evidence: {cost.name} was not measured in all runs of the fix.")
         case.save(growth_test=replace(test, fixed=tuple(fixed)))
-        if problem := sizes.still_grows(growth, cost, scaling.fit(runs)):
+        followed = dataclasses.replace(runs, followed=(cost.label, cost.function))
+        if problem := sizes.still_grows(growth, cost, scaling.fit(followed), fixed[-1]):
             return _no(f"The fix is no improvement. {problem}")
         exponent = runs.exponent(fixed)
         now = "it no longer runs" if exponent is None else f"now it is {exponent:.2f}"

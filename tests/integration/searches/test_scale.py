@@ -26,6 +26,7 @@ from wktriage.diagnosis.scaling import window
 from wktriage.report import finding
 from wktriage.request import workload
 from wktriage.request.dimensions import DIMENSIONS
+from wktriage.trials.designs import sizes
 
 Work = Mapping[str, tuple[float, float]]
 
@@ -159,9 +160,29 @@ def test_sizes_that_the_machine_does_not_carry_are_replaced_and_no_all_clear(
     lab: Lab, cluster: Cluster, most: int, tried: list[int], fitted: list[int] | None
 ) -> None:
     cluster.most_users = most
-    answer = answer_of(lab)
+    answer = answer_of(lab, schedule="in-turn")
     assert [run["users"] for run in lab.ran] == tried
     assert (answer.get("sizes"), answer["exit_code"]) == (fitted, 4)
+
+
+@pytest.mark.parametrize(
+    ("asked", "most", "trials"),
+    [
+        ({}, 10**9, [[250, 1000], [4000], [4000]]),
+        ({}, 600, [[250, 1000], [250], [1000], [500], [125], [500]]),
+        ({"sizes": "500,1000,2000"}, 10**9, [[500], [1000], [2000], [2000]]),
+        ({"sizes": "500,1000,2000", "schedule": "together"}, 10**9, [[500, 1000], [2000], [2000]]),
+    ],
+)
+def test_small_sizes_run_side_by_side_and_alone_if_that_is_too_much(
+    lab: Lab, cluster: Cluster, asked: dict[str, str], most: int, trials: list[list[int]]
+) -> None:
+    cluster.most_users, cluster.defects = most, closing_scans_all
+    answer = answer_of(lab, **asked)
+    users = {run["bundle_id"]: run["users"] for run in lab.ran}
+    ran = [[users[r.bundle.bundle_id] for r in trial.runs] for trial in lab.case().document.trials]
+    assert ran == trials
+    assert answer["findings"][0]["exponent"] == pytest.approx(2, abs=0.05)
 
 
 def test_the_same_command_continues_and_then_starts_anew(lab: Lab, cluster: Cluster) -> None:
@@ -191,6 +212,7 @@ def test_a_run_that_differs_in_more_than_its_size_is_refused(lab: Lab, cluster: 
         {"sizes": "100,many,1000,4000"},
         {"users": 5},
         {"at": 0},
+        {"along": "history", "schedule": "together"},
     ],
 )
 def test_a_bad_request_starts_nothing(lab: Lab, cluster: Cluster, asked: dict[str, Any]) -> None:
@@ -272,8 +294,12 @@ def test_growth_that_ends_or_was_not_measured_allows_no_code_change(
         (lambda n: {}, "verified"),
         (lambda n: {"gateway.close": (n.users, n.users**2 / 10)}, "not_verified"),
         (lambda n: {"gateway.closeNow": (n.users, n.users**2 / 2)}, "not_verified"),
+        (
+            lambda n: {"gateway.close": (n.users, n.users**2 / 10), "raft.log": (1, 1e11)},
+            "not_verified",
+        ),
     ],
-    ids=["linear", "removed", "only cheaper", "renamed"],
+    ids=["linear", "removed", "only cheaper", "renamed", "now a small share"],
 )
 def test_a_fix_is_verified_by_its_exponent(
     lab: Lab,
@@ -317,6 +343,19 @@ def test_a_fix_is_not_verified_because_its_finding_is_no_longer_listed(
     if trouble == "not measured":
         monkeypatch.setattr(scaling, "value_of", lambda *_, **__: None)
     assert answer_of(lab, "verify-fix", **fitted, fix_ref="commit1")["outcome"] == "not_verified"
+
+
+def test_calls_that_the_fit_of_a_fix_misses_must_have_become_fewer(
+    lab: Lab, cluster: Cluster
+) -> None:
+    cluster.calls = lambda load: load.messages * load.members
+    answer_of(lab, along="members")
+    growth = lab.case().document.growth
+    assert growth is not None
+    (cost,) = growth.fit.findings
+    nothing_found = msgspec.structs.replace(growth.fit, findings=())
+    assert sizes.still_grows(growth, cost, nothing_found, 0.9 * cost.values[-1])
+    assert not sizes.still_grows(growth, cost, nothing_found, cost.values[0])
 
 
 def test_a_fix_whose_build_has_no_counters_is_not_verified(

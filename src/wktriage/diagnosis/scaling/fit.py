@@ -33,12 +33,16 @@ JUMP = 1.5
 
 @dataclass(frozen=True)
 class Runs:
-    """A run at each size, the smallest first, and perhaps a ``short`` one at the largest."""
+    """A run at each size, the smallest first, and perhaps a ``short`` one at the largest.
+
+    The ``followed`` functions and labels are findings if they grow, however small their share.
+    """
 
     dimension: Dimension
     sizes: Sequence[int]
     bundles: Sequence[Bundle]
     short: Bundle | None = None
+    followed: tuple[str, ...] = ()
 
     def fitted(self, values: Sequence[float], least: float = 0.0) -> list[tuple[int, float]]:
         """Return the sizes and values that show an exponent; none without the two largest.

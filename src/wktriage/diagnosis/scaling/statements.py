@@ -283,7 +283,9 @@ class Statements:
             groups[first] += [] if first is growth else [growth.function]
         for growth, helpers in groups.items():
             cost = self._cost(growth, helpers, self._runs.dimension.steady if growth.steady else 1)
-            if cost.share >= LEAST_SHARE and (growth.loops or self._is_called_too_often(growth)):
+            followed = not {cost.function, *cost.helpers}.isdisjoint(self._runs.followed)
+            large = cost.share >= LEAST_SHARE or followed
+            if large and (growth.loops or self._is_called_too_often(growth)):
                 yield cost
 
     def _is_called_too_often(self, growth: Growth) -> bool:

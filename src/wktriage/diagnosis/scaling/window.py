@@ -30,6 +30,9 @@ LEAST_SHARE = 0.05
 SAMPLES = 30
 """Fewest samples at the largest size; their count then scatters by less than a fifth (Poisson)."""
 
+FOLLOWED_SAMPLES = SAMPLES // 3
+"""The same for a cost that was a finding before. Chance doesn't take it from SAMPLES to so few."""
+
 Blame = Callable[[Frames], Frame]
 """Returns the frame of a stack that a wait is counted for."""
 
@@ -202,7 +205,8 @@ def _growing(
     for name, value in largest.values.items():
         # A cost that was not seen is below one sample.
         values = [max(each.values.get(name, 0.0), each.sample) for each in by_size]
-        large = value >= max(LEAST_SHARE * total, SAMPLES * largest.sample)
+        least = max(LEAST_SHARE * total, SAMPLES * largest.sample)
+        large = value >= (FOLLOWED_SAMPLES * largest.sample if name in runs.followed else least)
         # Heartbeats are only in the longer window.
         goes_on = measured[-1].values.get(name, 0.0) >= value / 2
         if runs.dimension.of_users and name in largest.totals:

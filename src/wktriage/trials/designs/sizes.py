@@ -43,7 +43,7 @@ class Ladder:
     """The runs of one build at the ``planned`` sizes. ``name`` begins the ids of their series.
 
     If a size doesn't carry its load, smaller ones are tried instead, unless ``exactly`` has the
-    sizes of an earlier fit.
+    sizes of an earlier fit. With ``together``, the two smallest run side by side, to save time.
     """
 
     case: Case
@@ -53,13 +53,22 @@ class Ladder:
     planned: Sequence[int]
     values: Values
     exactly: Sequence[int] = ()
+    together: bool = False
 
     def _series(self, size: int, *, short: bool = False) -> str:
         return f"{self.name}/{size}{'/short' if short else ''}"
 
+    @property
+    def _pair(self) -> str:
+        return f"{self.name}/together"
+
     def run(self, size: int, *, short: bool = False) -> Run | None:
         """Return the finished run at a size, or None."""
-        return next(iter(self.case.document.series(self._series(size, short=short)).runs), None)
+        series = self.case.document.series
+        paired = dict(zip(self.planned, series(self._pair).runs, strict=False))
+        if size in paired and not short:
+            return paired[size]
+        return next(iter(series(self._series(size, short=short)).runs), None)
 
     def _open(self, run: Run) -> Bundle:
         return run.bundle.unchanged(self.bench.runs_dir)
@@ -69,6 +78,8 @@ class Ladder:
 
         Raises TamperedError for a bundle that was replaced or edited.
         """
+        if self.together and (plan := self._side_by_side()):
+            return plan
         dimension = DIMENSIONS[self.along]
         carried: dict[int, Run] = {}
         failed: dict[int, str] = {}
@@ -94,6 +105,28 @@ class Ladder:
         bundles = [self._open(carried[size]) for size in sizes]
         return Runs(dimension, sizes, bundles, short), list(failed.values())
 
+    def _side_by_side(self) -> Plan | None:
+        """Return the plan of the two smallest sizes, once. If they fail, each gets its own run."""
+        dimension, pair = DIMENSIONS[self.along], self.case.document.series(self._pair)
+        if pair.trials or self.run(self.planned[0]):
+            if why := next(filter(None, (not_carried(self._open(r)) for r in pair.runs)), None):
+                self.case.amend(pair.counted[0], excluded=f"side by side, {why}")
+            return None
+        smallest, second = self.planned[:2]
+        sides = {Side.CONTROL: smallest, Side.TREATMENT: second}
+        left = len(self.planned) - 1 + dimension.has_short_run
+        return Plan(
+            self._pair,
+            f"runs with {smallest} and {second} {dimension.items}, side by side",
+            {side: self._values(size) for side, size in sides.items()},
+            Rules(varied=dimension.varied),
+            left=(left, left),
+            purpose=baseline.SCALE,
+        )
+
+    def _values(self, size: int, *, short: bool = False) -> dict[str, Any]:
+        return self.values(run_of(self.along, size, self.planned[-1], short=short))
+
     def _unclear(self, series: str, why: str) -> Answer:
         """End without a fit. The run that failed is repeated when the case is continued."""
         self.case.amend(self.case.document.series(series).counted[0], excluded=why)
@@ -112,14 +145,13 @@ class Ladder:
 
     def _plan(self, size: int, earlier: Sequence[Run], *, short: bool = False) -> Plan:
         dimension = DIMENSIONS[self.along]
-        run = self.values(run_of(self.along, size, self.planned[-1], short=short))
         left = 1 if short else max(1, len(self.planned) - len(earlier)) + dimension.has_short_run
-        without = counts.read(self._open(earlier[0])) if len(earlier) == 1 else None
+        without = counts.read(self._open(earlier[0])) if len(earlier) == FEWEST - 1 else None
         return Plan(
             self._series(size, short=short),
             f"run {'the fix ' * bool(self.exactly)}with {size} {dimension.items}"
             + ", too short for a verdict" * short,
-            {Side.TREATMENT: run},
+            {Side.TREATMENT: self._values(size, short=short)},
             Rules(earlier[0].bundle, varied=dimension.varied) if earlier else Rules(),
             left=(left, left),
             purpose=baseline.SCALE,
@@ -204,8 +236,11 @@ def _evaluated(test: GrowthTest, run: Run, dimension: Dimension, bench: Bench) -
     return replace(test, measured=measured, outcome=outcome, why=why)
 
 
-def still_grows(before: Growth, cost: Cost, after: scaling.Fit) -> str | None:
-    """Return why a fix has not removed a finding, given the fit of its runs; None if it has."""
+def still_grows(before: Growth, cost: Cost, after: scaling.Fit, value: float) -> str | None:
+    """Return why a fix has not removed a finding; None if it has.
+
+    ``after`` is the fit of its runs, and ``value`` what the finding costs at their largest size.
+    """
     if unseen := [text for text in after.unknown if text not in before.fit.unknown]:
         return unseen[0]
     known = {(each.function, each.label) for each in before.fit.findings}
@@ -220,4 +255,10 @@ def still_grows(before: Growth, cost: Cost, after: scaling.Fit) -> str | None:
         # A tenth, so that the same loop under another name is found, but no small one by chance.
         if (each.function, each.label) not in known and each.weight >= cost.weight / 10:
             return f"The growth has moved. {each.text}"
+    # Samples scatter, so their fit can miss what it found before. Without the growth of the last
+    # step, the cost would have fallen.
+    smaller, larger = before.fit.sizes[-2:]
+    if cost.kind != "statements" and value > cost.values[-1] * (smaller / larger) ** (EXCESS / 2):
+        now, then = (amount(each, cost.unit) for each in (value, cost.values[-1]))
+        return f"At the largest size, {cost.name} has {now}, and had {then}."
     return None

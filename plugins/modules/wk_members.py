@@ -1,7 +1,7 @@
 #!/usr/bin/python
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Stop nodes or simulators on their host, given their entries in topology.json."""
+"""Start or stop simulators and nodes on their host, given their entries in topology.json."""
 
 from __future__ import annotations
 
@@ -31,18 +31,51 @@ def has_connections(url: str) -> bool:
         return False
 
 
-def stop(members: list[dict[str, Any]], drain: float, check_mode: bool) -> bool:
-    """Stop those that run, all at once; return whether there were any."""
+def find(
+    members: list[dict[str, Any]], *, running: bool
+) -> tuple[list[wk_supervisor.Process], list[str]]:
+    """Return the processes and the ids of the containers that run, or of those that don't."""
     handles = [member["handle"] for member in members]
     directories = [os.path.dirname(h["pid_file"]) for h in handles if h["kind"] == "process"]
-    processes = [each for each in map(wk_supervisor.Process, directories) if each.alive()]
     ids = [handle["id"] for handle in handles if handle["kind"] == "container"]
     inspected = json.loads(wk_docker.run(["inspect", "--type", "container", *ids])) if ids else []
-    containers = [each["Id"] for each in inspected if each["State"]["Running"]]
+    return (
+        [each for each in map(wk_supervisor.Process, directories) if each.alive() == running],
+        [each["Id"] for each in inspected if each["State"]["Running"] == running],
+    )
+
+
+def start(members: list[dict[str, Any]], delay: float, check_mode: bool) -> bool:
+    """Start those that don't run, after ``delay`` seconds; return whether there were any."""
+    due = time.monotonic() + delay
+    # All that is slow comes first, so that they start together.
+    processes, containers = find(members, running=False)
+    wk_supervisor.check_programs(processes)
     changed = bool(processes or containers)
     if changed and not check_mode:
+        time.sleep(max(0.0, due - time.monotonic()))
+        for process in processes:
+            process.start()
+        if containers:
+            wk_docker.run(["start", *containers])
+    return changed
+
+
+def stop(members: list[dict[str, Any]], drain: float, check_mode: bool) -> bool:
+    """Stop the simulators, and then the nodes; return whether any ran.
+
+    Nodes get ``drain`` seconds, at most, to close the connections of their users.
+    """
+    nodes = [member for member in members if member.get("api_url")]
+    simulators = [member for member in members if member not in nodes]
+    changed = False
+    for group in (simulators, nodes):
+        processes, containers = find(group, running=True)
+        changed |= bool(processes or containers)
+        if check_mode or not (processes or containers):
+            continue
         end = time.monotonic() + drain
-        for url in filter(None, (member.get("api_url") for member in members)):
+        for url in filter(None, (member.get("api_url") for member in group)):
             while time.monotonic() < end and has_connections(url):
                 time.sleep(POLL_SECONDS)
         for process in processes:
@@ -57,12 +90,18 @@ def stop(members: list[dict[str, Any]], drain: float, check_mode: bool) -> bool:
 def main() -> None:
     """Run the module."""
     spec = {
+        "state": {"type": "str", "choices": ["started", "stopped"], "required": True},
         "members": {"type": "list", "elements": "dict", "required": True},
+        "delay": {"type": "float", "default": 0},
         "drain": {"type": "float", "default": 0},
     }
     module = AnsibleModule(argument_spec=spec, supports_check_mode=True)
+    given = module.params
     try:
-        changed = stop(module.params["members"], module.params["drain"], module.check_mode)
+        if given["state"] == "started":
+            changed = start(given["members"], given["delay"], module.check_mode)
+        else:
+            changed = stop(given["members"], given["drain"], module.check_mode)
     except (wk_docker.DockerError, wk_supervisor.ProcessError, OSError) as exc:
         module.fail_json(msg=str(exc))
     module.exit_json(changed=changed)

@@ -1,0 +1,32 @@
+---
+DOCUMENTATION:
+  module: wk_members
+  short_description: Start or stop simulators and nodes on their host
+  author: WuKongIM triage harness authors (@WuKongIM)
+  description:
+    - Starts processes or containers that role C(stack) has created, all at the same time.
+    - Stops them with SIGTERM, the simulators first, and waits until they have exited. Their files stay.
+  options:
+    state:
+      description: Whether they shall run.
+      type: str
+      choices: [started, stopped]
+      required: true
+    members:
+      description: Entries of C(topology.json), from C(sim) or C(nodes).
+      type: list
+      elements: dict
+      required: true
+    delay:
+      description: Seconds to wait before they are started.
+      type: float
+      default: 0
+    drain:
+      description: Seconds to wait, at most, until the nodes have no connections left, before they are stopped.
+      type: float
+      default: 0
+EXAMPLES: |
+  - name: Start the simulator
+    wukongim.triage.wk_members:
+      state: started
+      members: ["{{ workload_topology.sim }}"]
