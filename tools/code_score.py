@@ -1,6 +1,7 @@
 """Measures how often a verdict names the right function.
 
     python -m tools.code_score FOLDER    # with labels.jsonl, and BUNDLE.tar.xz for each label
+    python -m tools.code_score FOLDER --healthy RUN    # as classify --healthy
 
 measurements/code_score.md has its results, and says how to get those recordings from git.
 
@@ -73,7 +74,8 @@ def pprof_top(bundle: Bundle) -> str:
 
 @click.command(help=__doc__)
 @click.argument("directory", type=click.Path(exists=True, file_okay=False, path_type=Path))
-def main(directory: Path) -> None:
+@click.option("--healthy", type=click.Path(exists=True, file_okay=False, path_type=Path))
+def main(directory: Path, healthy: Path | None) -> None:
     """Print a row for each run, and the totals."""
     totals: Counter[str] = Counter()
     slowest = 0.0
@@ -84,7 +86,7 @@ def main(directory: Path) -> None:
     ):
         with opened(directory / f"{label.bundle}.tar.xz") as folder:
             began, bundle = time.process_time(), Bundle.open(folder)
-            verdict = judge(bundle)
+            verdict = judge(bundle, Bundle.open(healthy) if healthy else None)
             slowest, top = max(slowest, time.process_time() - began), pprof_top(bundle)
         places, busy = verdict["code_locations"], verdict["signals"]["host_cpu_busy"]["value"]
         position, accused = rank(places, label), any(place["is_cause"] for place in places)

@@ -17,6 +17,7 @@
     triage_extra_vars: "{{ search_step.run }}"
     triage_purpose: "{{ search_step.purpose }}"
     triage_fail_on: never
+    triage_judge: "{{ search_step.reported }}"
   when: search_step.beside is falsy
 
 - name: Do two runs side by side
@@ -25,6 +26,7 @@
   vars:
     pair_extra_vars: ["{{ search_step.run }}", "{{ search_step.beside }}"]
     pair_purpose: "{{ search_step.purpose }}"
+    pair_judge: "{{ search_step.reported }}"
   when: search_step.beside is truthy
 
 - name: Stop a comparison without a healthy baseline

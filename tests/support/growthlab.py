@@ -67,7 +67,8 @@ class Cluster:
     """Does the runs of a lab.
 
     Above ``most_users``, it acknowledges half of its load. Runs with ``slow_users`` last twice as
-    long before their window. ``mode`` is Go's; None is a binary without counters.
+    long before their window. ``mode`` is Go's; None is a binary without counters. The warm-up
+    reaches the share ``warmed`` of the channels, and the others are created after 20 s.
     """
 
     lab: Lab
@@ -76,6 +77,7 @@ class Cluster:
     mode: str | None = "atomic"
     most_users: int = 10**9
     slow_users: int = 0
+    warmed: float = 1.0
     node_env: dict[int, dict[str, str]] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
@@ -119,24 +121,26 @@ class Cluster:
 
         def after(seconds: float) -> Load:
             users, members = asked["users"] / NODES, asked["group_members"]
-            return Load(users, channels, members, rate * seconds, warmup + seconds, code)
+            created = channels * (self.warmed if seconds < 20 else 1)
+            return Load(users, created, members, rate * seconds, warmup + seconds, code)
 
+        warm = channels * self.warmed
         times = {"running_since": 0, "start": before, "end": before + window}
         files = {
             "window.json": json.dumps({key: iso(BEGIN + at) for key, at in times.items()}),
             "config/workload.json": json.dumps(asked),
         }
         for node in range(1, NODES + 1):
-            files[f"metrics/node{node}-before.prom"] = self._scrape(after(before))
-            files[f"metrics/node{node}.prom"] = self._scrape(after(before + window))
+            files[f"metrics/node{node}-before.prom"] = self._scrape(after(before), warm)
+            files[f"metrics/node{node}.prom"] = self._scrape(after(before + window), warm)
             if self.mode:
                 files[f"counts/node{node}.jsonl"] = self._counts(after(before + window))
         return files
 
-    def _scrape(self, load: Load) -> str:
+    def _scrape(self, load: Load, warm_up: float) -> str:
         commits = 'wukongim_storage_commit_batch_duration_seconds_count{stage="commit",store="a"}'
         series = {
-            'wukongim_gateway_sendacks_total{reason="success"}': load.messages,
+            'wukongim_gateway_sendacks_total{reason="success"}': warm_up + load.messages,
             commits: load.messages,
             'wukongim_transport_rpc_total{result="ok",service="route lookup"}': self.calls(load),
             "wukongim_zz_end": 1,  # the last family of a scrape may be cut, so it is not read

@@ -1,2 +1,3 @@
 ---
 pair_purpose: comparison
+pair_judge: true

@@ -18,6 +18,10 @@ argument_specs:
         type: str
         default: comparison
         description: What the runs are for (comparison, experiment). It stands in the bundles.
+      pair_judge:
+        type: bool
+        default: true
+        description: Whether the bundles are judged.
   run:
     short_description: Only do two runs that are checked and have their locks, like role run
     options:

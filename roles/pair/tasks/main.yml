@@ -19,3 +19,4 @@
   loop_control:
     loop_var: pair_request
     label: "{{ pair_request.bundle_id }}"
+  when: pair_judge

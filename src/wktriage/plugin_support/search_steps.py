@@ -62,6 +62,7 @@ def take(
         "began": began,
         "trial": msgspec.json.encode(trial).decode(),
         "purpose": found.purpose,
+        "reported": found.reported,
         "run": runs[0],
         "beside": runs[1] if runs[1:] else {},
         "say": [*say, *introduction, progress],

@@ -221,7 +221,7 @@ class _Stream:
         if b".go:" in text and (b"\\n" in text or b"\n" in text):
             # A logger has put a whole stack into one line.
             self._other(number, text)
-            for part in _BREAK.split(_TAB.sub(b"\t", text)):
+            for part in _BREAK.split(_TAB.sub(b"\t", text)) if self._is_wanted(text) else ():
                 if part.strip():
                     self._stack_line(number, part.rstrip()[:_LINE_CAP])
             self._end_stack()
@@ -232,6 +232,17 @@ class _Stream:
         """Keep what has been read so far."""
         self._end_crash()
         self._end_dump()
+
+    def _is_wanted(self, text: bytes) -> bool:
+        """Return whether the stack in a line may be a crash, a dump, or one of the first others.
+
+        Reading it takes a millisecond, and a log may have one in every line.
+        """
+        if self._crash or self._alarm or (self._counted and len(self._traces.logged) < STACKS_CAP):
+            return True
+        small = text.lower()
+        # An entry may have two stacks: that of its error, and that of the logger.
+        return b"panic" in small or b"fatal" in small or text.count(b"]:") > 2
 
     def _line(self, number: int, text: bytes) -> bool:
         if self._stack_line(number, text[:_LINE_CAP]):
@@ -402,7 +413,7 @@ def _alarms(text: bytes) -> bool:
     """Return whether a log line may announce a crash."""
     # An error that mentions a panic may have come a long way: this stack does not show it.
     small = text[:4000].lower()
-    mentioned = b"panic" in small or b"fatal" in small or b"ftl" in small or b"runtime" in small
+    mentioned = any(map(small.__contains__, (b"panic", b"fatal", b"ftl", b"runtime error")))
     return mentioned and bool(_ALARM.search(_ERROR_FIELD.sub(b"", small)))
 
 

@@ -65,7 +65,8 @@ class Plan:
     """The next trial of a search: the extra vars of one run, or of two that run side by side.
 
     ``left`` is how many trials its series still needs, at least and at most. ``purpose`` tells the
-    baseline gate who chose the load. ``introduction`` is printed when the series begins.
+    baseline gate who chose the load. ``introduction`` is printed when the series begins. Runs that
+    are not ``reported`` are judged for the case, but get no pages of their own.
     """
 
     series: str
@@ -75,6 +76,7 @@ class Plan:
     left: tuple[int, int] = (1, 1)
     purpose: str = "target"
     introduction: Sequence[str] = ()
+    reported: bool = True
 
     @classmethod
     def single(cls, series: str, title: str, run: Mapping[str, Any]) -> Plan:

@@ -111,6 +111,14 @@ def test_a_run_that_took_longer_does_not_change_an_exponent(lab: Lab, cluster: C
     assert [each["exponent"] for each in answer_of(lab)["findings"]] == [1.0]
 
 
+def test_channels_that_a_busy_host_creates_late_are_no_work_that_goes_on(
+    lab: Lab, cluster: Cluster
+) -> None:
+    cluster.warmed = 0.7
+    cluster.defects = lambda load: {"a.timerOfChannel": (load.channels * load.seconds, 0)}
+    assert names(answer_of(lab, along="channels")) == ["a.timerOfChannel"]
+
+
 def test_a_jump_at_the_largest_size_is_no_growth(lab: Lab, cluster: Cluster) -> None:
     cluster.defects = lambda n: {"pool.retry": (n.users, 10**6 if n.users > 1000 else n.users)}
     assert names(answer_of(lab)) == []

@@ -12,7 +12,7 @@ from tests.support import hostileplants as plants
 from tests.support.incidents import wktriage
 
 from wktriage.core.errors import UsageError
-from wktriage.profiles import dumps, pprof
+from wktriage.profiles import dumps, pprof, stacks
 from wktriage.profiles.stacks import MODULE, frame
 
 FIXTURES = Path(__file__).parents[2] / "fixtures"
@@ -42,6 +42,26 @@ def test_a_line_is_the_same_wherever_it_was_built_and_however_generics_are_print
     assert dumped == frame(pool.format("go.shape.[]a/b.T"), MODULE + "pkg/queue/pool.go", 7)
     assert (dumped.file, dumped.name) == ("pkg/queue/pool.go", "queue.(*Pool[...]).run.func1")
     assert dumped.declaration.endswith(").run")
+
+
+def test_a_stack_in_every_log_line_is_only_read_if_it_may_be_a_crash(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    def entry(*functions: str) -> bytes:
+        calls = "".join(f"{name}(0x1)\\n\\t/src/a.go:7 +0x1d\\n" for name in functions)
+        return f'INFO\tack\t{{"origin": "goroutine 9 [running]:\\n{calls}"}}'.encode()
+
+    read = []
+
+    def counting(function: str, file: str, line: int) -> stacks.Frame:
+        read.append(function)
+        return frame(function, file, line)
+
+    monkeypatch.setattr(stacks, "frame", counting)
+    usual = [entry("runtime/debug.Stack", "main.ack")] * 100
+    (crash,) = dumps.parse(enumerate([*usual, entry("panic", "main.send"), *usual], 1)).crashes
+    assert (crash.line, crash.frames[1].function) == (101, "main.send")
+    assert "main.ack" not in read
 
 
 def test_a_dump_of_endless_different_stacks_takes_bounded_memory(

@@ -10,11 +10,10 @@ from msgspec.structs import replace
 from wktriage.bundle import counts
 from wktriage.bundle.bundle import Bundle
 from wktriage.diagnosis.scaling import window
-from wktriage.diagnosis.scaling.fit import Cost, Runs, loaded_seconds
+from wktriage.diagnosis.scaling.fit import Cost, Runs, loaded_seconds, offered
 from wktriage.diagnosis.scaling.statements import Statements, runs_of
 from wktriage.diagnosis.signals.metrics import SENDACKS, Metrics
 from wktriage.diagnosis.text import show
-from wktriage.request import workload
 from wktriage.request.dimensions import Dimension
 
 AS_EXPECTED = 3
@@ -37,16 +36,16 @@ class Fit(msgspec.Struct, frozen=True):
     unknown: tuple[str, ...]
 
 
-def carried(bundle: Bundle) -> bool:
-    """Return whether a run had its load. How long messages took doesn't matter for counts."""
-    asked = workload.valid(bundle.workload)
-    offered = workload.offered(asked) if len(asked) == len(workload.KEYS) else 0.0
+def shortfall(bundle: Bundle) -> str | None:
+    """Say how much of its load a run lacked; None if it had it. Latency doesn't matter here."""
     # The simulator's own counters don't move in a short window.
     metrics, acknowledged = Metrics.of(bundle), 0.0
     for node in bundle.nodes:
         by_reason = metrics.growth_by(node, SENDACKS, "reason")
         acknowledged += by_reason.get(("success",), 0.0) / (metrics.seconds(node) or math.inf)
-    return acknowledged >= CARRIED * offered > 0
+    if acknowledged >= CARRIED * (offer := offered(bundle)) > 0:
+        return None
+    return f"{acknowledged:.3g} of {offer:.3g} messages/s were acknowledged"
 
 
 def value_of(

@@ -17,6 +17,7 @@ from wktriage.core.durations import parse_duration
 from wktriage.core.model import Cited
 from wktriage.core.times import parse_time
 from wktriage.diagnosis.text import show
+from wktriage.request import workload
 from wktriage.request.dimensions import UNSEEN, Dimension
 
 Kind = Literal["statements", "allocated_bytes", "cpu", "waiting", "calls", "commits", "heap"]
@@ -74,14 +75,28 @@ class Runs:
 
 
 def _slope(points: Sequence[tuple[int, float]]) -> float:
+    if len(points) == 2:  # most are, and a regression takes ten times as long
+        (small, before), (large, after) = points
+        return math.log(after / before, large / small)
     sizes, values = zip(*(map(math.log, point) for point in points), strict=True)
     return linear_regression(sizes, values).slope
 
 
+def offered(bundle: Bundle) -> float:
+    """Return the messages per second that a run was to send; 0 if that is unknown."""
+    asked = workload.valid(bundle.workload)
+    return workload.offered(asked) if len(asked) == len(workload.KEYS) else 0.0
+
+
+def running_since(bundle: Bundle) -> float:
+    """Return when the warm-up ended, in epoch seconds; if that is unknown, the window's start."""
+    start, _ = bundle.window or (0.0, 1.0)
+    return parse_time((bundle.read_json("window.json") or {}).get("running_since")) or start
+
+
 def loaded_seconds(bundle: Bundle, dimension: Dimension) -> float:
     """Return for how long the cluster had its size. While users connect, it has half of it."""
-    start, end = bundle.window or (0.0, 1.0)
-    running = parse_time((bundle.read_json("window.json") or {}).get("running_since")) or start
+    (_, end), running = bundle.window or (0.0, 1.0), running_since(bundle)
     warmup = parse_duration(bundle.workload.get("warmup")) or 0.0
     began = next((sample.time for sample in status.samples(bundle) if sample.state), running)
     connecting = max(0.0, running - began - warmup) if dimension.of_users else 0.0

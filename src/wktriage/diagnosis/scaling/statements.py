@@ -23,7 +23,9 @@ from wktriage.diagnosis.scaling.fit import (
     Line,
     Runs,
     loaded_seconds,
+    offered,
     proportion,
+    running_since,
     times,
 )
 from wktriage.diagnosis.signals.metrics import SENDACKS, Metrics
@@ -130,8 +132,9 @@ class Statements:
         # A square doubles the noise of a count, so its calls tell better whether it goes on.
         steady &= not too_fast or self._goes_on(function.calls)
         values = self._fitted(counts, steady=steady)
-        exponent = runs.exponent(values, FEW) or 0.0
-        if exponent < EXCESS or not runs.exceeds(values, EXCESS, FEW):
+        if not runs.exceeds(values, EXCESS, FEW):
+            return None
+        if (exponent := runs.exponent(values, FEW) or 0.0) < EXCESS:
             return None
         of_calls = runs.exponent(self._fitted(function.calls, steady=steady)) or 0.0
         # A branch that is taken more often, such as a cache miss, is no loop.
@@ -152,10 +155,12 @@ class Statements:
     def _once(self) -> float:
         """How much more of the work that is done once the longer run has.
 
-        That is 1, unless a busy host kept the short run from warming up all channels.
+        That is 1, unless a busy host kept the warm-up from creating all of many channels. The
+        longer run creates the rest later.
         """
-        longer, short = (_sent_before(run[0].bundle) for run in self._nodes[-2:])
-        return max(1.0, longer / short) if short else 1.0
+        if not self._runs.dimension.idle_calls:
+            return 1.0
+        return max(1.0, self._runs.sizes[-1] / max(1.0, _warmed_up(self._nodes[-1][0].bundle)))
 
     def _fitted(self, counts: Sequence[int], *, steady: bool) -> list[float]:
         """Return the counts by size, those that go on scaled to the length of the largest run."""
@@ -375,10 +380,12 @@ class Statements:
         return f"{dimension.coming_and_going} takes time"
 
 
-def _sent_before(bundle: Bundle) -> float:
-    """Return how many messages were acknowledged before the window."""
+def _warmed_up(bundle: Bundle) -> float:
+    """Return how many messages the warm-up sent, which is one for each channel that it reached."""
     scrapes = filter(None, map(Metrics.of(bundle).before, bundle.nodes))
-    return sum(point.value for scrape in scrapes for point in scrape.points(SENDACKS))
+    sent = sum(point.value for scrape in scrapes for point in scrape.points(SENDACKS))
+    start, _ = bundle.window or (0.0, 0.0)
+    return sent - offered(bundle) * (start - running_since(bundle))
 
 
 def _alike(counts: Sequence[float], others: Sequence[float], tolerance: float) -> bool:

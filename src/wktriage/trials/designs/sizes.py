@@ -12,15 +12,17 @@ from msgspec.structs import replace
 from wktriage.bundle import counts
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.comparability import fingerprint_of
+from wktriage.bundle.readers.jsonl import number
 from wktriage.case.document import UNSEEN_SERIES, Answer, Growth, GrowthTest, Rules, Run
 from wktriage.case.registration import Side
 from wktriage.case.results import Outcome
 from wktriage.case.store import Case
+from wktriage.core.categories import ABSTAIN
 from wktriage.core.errors import UsageError
 from wktriage.core.times import utc_now
 from wktriage.diagnosis import scaling
 from wktriage.diagnosis.scaling.fit import EXCESS, Cost, Runs, amount
-from wktriage.diagnosis.text import join
+from wktriage.diagnosis.text import join, show
 from wktriage.request.dimensions import DIMENSIONS, UNSEEN, Dimension, run_of
 from wktriage.run import baseline
 from wktriage.run.bench import Bench
@@ -122,6 +124,7 @@ class Ladder:
             Rules(varied=dimension.varied),
             left=(left, left),
             purpose=baseline.SCALE,
+            reported=False,
         )
 
     def _values(self, size: int, *, short: bool = False) -> dict[str, Any]:
@@ -158,15 +161,21 @@ class Ladder:
             introduction=[f"no counts, so only profiles are fitted ({without})"]
             if isinstance(without, str)
             else (),
+            reported=len(earlier) >= FEWEST - 1 and not short,
         )
 
 
 def not_carried(bundle: Bundle) -> str | None:
     """Return why a run is of no use for a fit, as the end of a sentence; None if it is."""
-    if scaling.carried(bundle):
+    if (short := scaling.shortfall(bundle)) is None:
         return None
-    headline = cached_verdict(bundle.root)["headline"]
-    return f"the load was not carried ({bundle.bundle_id}): {headline}"
+    verdict = cached_verdict(bundle.root)
+    why = f"{short} ({bundle.bundle_id})."
+    # Some windows are too short for a verdict, which is not why their load was not carried.
+    if verdict["category"] == ABSTAIN:
+        busy = number(verdict["signals"]["host_cpu_busy"]["value"])
+        return why if busy is None else f"{why} The host was {show(busy, 'share')} busy."
+    return f"{why} {verdict['headline']}"
 
 
 def like_control(growth: Growth, bench: Bench, changed: Mapping[str, Any] | None = None) -> Values:
