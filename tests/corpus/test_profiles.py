@@ -9,6 +9,8 @@ import pytest
 from tests.support import schemas
 from tests.support.incidents import recorded, wktriage
 
+from wktriage.bundle.bundle import Bundle
+from wktriage.diagnosis.scaling import window
 from wktriage.profiles import dumps
 
 FIXTURES = Path(__file__).parents[1] / "fixtures"
@@ -19,6 +21,15 @@ def test_every_goroutine_of_a_dump_is_counted_even_if_it_is_cut() -> None:
     for part in (data, data[: len(data) // 3], data[len(data) // 3 :]):
         entries = (b"\n" + part).count(b"\ngoroutine ")
         assert entries - dumps.parse(enumerate(part.splitlines())).dumps[0].total in (0, 1)
+
+
+def test_tables_of_the_storage_engine_are_no_live_memory_that_could_grow() -> None:
+    heap = next(meter for meter in window.METERS if meter.kind == "heap")
+    measured = heap.read(Bundle.open(recorded("users-1000-for-20s")), lambda frames: frames[0])
+    assert measured is not None
+    holders = {name.rpartition("/")[2] for name in measured.values}
+    assert "diagnostics.NewStore" in holders
+    assert "engine.(*Batch).Commit" not in holders
 
 
 @pytest.mark.parametrize(

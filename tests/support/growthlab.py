@@ -42,8 +42,8 @@ class Load:
         return self.users * (self.seconds // 30)
 
 
-Server = Callable[[Load], Mapping[str, tuple[float, float]]]
-"""For each function (package.name): its calls, and the runs of its loop's body."""
+Server = Callable[[Load], Mapping[str, tuple[float, ...]]]
+"""For each function (package.name): its calls, the runs of its loop, and of a branch in that."""
 
 LOOP_LINE = 12
 
@@ -153,8 +153,9 @@ class Cluster:
 
     def _counts(self, load: Load) -> str:
         rows: list[dict[str, Any]] = [{"mode": self.mode}]
-        for name, (calls, loop) in {**usual(load), **self.defects(load)}.items():
+        for name, (calls, loop, *branch) in {**usual(load), **self.defects(load)}.items():
             blocks = [[10, 12, 2, round(calls)], [LOOP_LINE, 14, 1, round(loop)]]
+            blocks += [[14, 16, 1, round(runs)] for runs in branch]
             row = {"function": f"{MODULE}pkg/{name}", "file": f"pkg/{name.replace('.', '/')}.go"}
             rows.append({**row, "blocks": [block for block in blocks if block[3]]})
         return "".join(json.dumps(row) + "\n" for row in rows)

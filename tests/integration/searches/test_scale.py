@@ -28,7 +28,7 @@ from wktriage.request import workload
 from wktriage.request.dimensions import DIMENSIONS
 from wktriage.trials.designs import sizes
 
-Work = Mapping[str, tuple[float, float]]
+Work = Mapping[str, tuple[float, ...]]
 
 
 def closing_scans_all(load: Load) -> Work:
@@ -119,6 +119,15 @@ def test_channels_that_a_busy_host_creates_late_are_no_work_that_goes_on(
     assert names(answer_of(lab, along="channels")) == ["a.timerOfChannel"]
 
 
+def test_collisions_in_a_linear_loop_are_no_square(lab: Lab, cluster: Cluster) -> None:
+    def groups_by_slot(load: Load) -> Work:
+        recipients = load.messages * load.members
+        return {"a.group": (load.messages, recipients, recipients * load.members / 512)}
+
+    cluster.defects = groups_by_slot
+    assert names(answer_of(lab, along="members")) == []
+
+
 def test_a_jump_at_the_largest_size_is_no_growth(lab: Lab, cluster: Cluster) -> None:
     cluster.defects = lambda n: {"pool.retry": (n.users, 10**6 if n.users > 1000 else n.users)}
     assert names(answer_of(lab)) == []
@@ -133,6 +142,15 @@ def test_a_call_for_each_member_is_found_although_its_statements_may_grow(
     assert names(answer) == ["presence.lookupRoute"]
     (found,) = answer["findings"]
     assert (found["kind"], found["exponent"], found["expected_exponent"]) == ("calls", 1.0, 0)
+
+
+def test_calls_are_not_laid_on_a_function_that_only_ran_as_often(
+    lab: Lab, cluster: Cluster
+) -> None:
+    cluster.calls = lambda load: load.messages * load.members
+    cluster.defects = lambda load: {"route.readLength": (cluster.calls(load), 0)}
+    (found,) = answer_of(lab, along="members")["findings"]
+    assert (found["function"], found["label"]) == ("", "route lookup")
 
 
 @pytest.mark.parametrize(("seconds", "findings"), [(31, 0), (5, 1)])

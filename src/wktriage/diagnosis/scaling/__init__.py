@@ -82,7 +82,7 @@ def fit(runs: Runs) -> Fit:
         costs = window.findings(meter, runs, statements)
         found += costs or ()
         if costs is None:
-            unknown.append(f"The growth of {meter.of} is unknown: a run has no evidence of it.")
+            unknown.append(f"Not fitted, since a run has no evidence of it: {meter.of}.")
     expected = statements.as_expected(AS_EXPECTED) if statements else ()
     return Fit(tuple(runs.sizes), _ranked(found), tuple(expected), bool(statements), tuple(unknown))
 

@@ -25,8 +25,9 @@ Kind = Literal["statements", "allocated_bytes", "cpu", "waiting", "calls", "comm
 EXCESS = 0.5
 """An exponent is too high from so much above the expected one on: halfway to the next power."""
 
-FLATTENED = 0.15
-"""From this difference on, a steeper last step is no chance: runs differ by less than a fifth."""
+FLATTENED = 0.05
+"""From this difference on, a steeper last step is the exponent. Repeats that lie on either side of
+it differ by as much, so it is small."""
 
 JUMP = 1.5
 """No slope of a growth is so much steeper than that before: a square after linear work has 1."""

@@ -9,7 +9,7 @@ from __future__ import annotations
 import math
 from bisect import bisect_right
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 
@@ -129,6 +129,7 @@ class Statements:
         runs, counts = self._runs, function.counts[block]
         steady = self._goes_on(counts)
         too_fast = runs.exceeds(self._fitted(counts, steady=steady), 1 + SUPERLINEAR, FEW)
+        too_fast = too_fast and not self._is_branch(function, block)
         # A square doubles the noise of a count, so its calls tell better whether it goes on.
         steady &= not too_fast or self._goes_on(function.calls)
         values = self._fitted(counts, steady=steady)
@@ -143,6 +144,15 @@ class Statements:
         in_proportion = exponent >= 1 - EXCESS / 2
         suspect = too_fast or (steady and in_proportion and self._for_all(function, counts))
         return Growth(function, block, values, exponent, steady, loops, suspect)
+
+    def _is_branch(self, function: Function, block: tuple[int, int]) -> bool:
+        """Return whether a block ran no more often than the one before it, which has its condition.
+
+        It may be taken more and more often, as for collisions in a table, but never more than that.
+        """
+        before = max((other for other in function.counts if other < block), default=None)
+        counts, largest = function.counts, self._largest
+        return before is not None and counts[block][largest] <= counts[before][largest]
 
     def _goes_on(self, counts: Sequence[int]) -> bool:
         """Return whether a count is nearer to growing with the time than to staying the same."""
@@ -310,23 +320,21 @@ class Statements:
         linear = (g for g in self._growing.values() if not g.suspect and abs(g.exponent - 1) < 0.1)
         return [self._cost(growth, [], 1) for growth in list(linear)[:most]]
 
-    def making(self, totals: Sequence[float], words: Iterable[str]) -> list[Frame]:
+    def making(self, totals: Sequence[float], words: Sequence[str]) -> list[Frame]:
         """Return the functions that make the calls or commits of a counter.
 
-        They ran as often as it says, and have most of these words in their names. The loop that
+        They ran as often as it says, and have all these words in their names. The loop that
         calls one of them comes first.
         """
-        words = tuple(words)
-        alike = {
-            function: sum(len(word) for word in words if word in function.frame.name.lower())
-            for function in self._functions.values()
+        named = [
+            function
+            for frame, function in sorted(self._functions.items())
+            if words and all(word in frame.name.lower() for word in words)
             if all(
                 total - FEW <= calls <= LATER * total + FEW
                 for calls, total in zip(function.calls, totals, strict=False)
             )
-        }
-        best = max(alike.values(), default=0)
-        named = sorted((f for f in alike if alike[f] == best > 0), key=lambda f: f.frame)
+        ]
         frames = [function.frame for function in named]
         for function in named:
             above = (

@@ -56,7 +56,11 @@ class Measured:
 def _profiled(
     bundle: Bundle, source: Callable[[NodeProfiles], Source | None], *, rate: bool
 ) -> Measured | None:
-    """Add up one profile of each node by function; as a ``rate``, per second."""
+    """Add up one profile of each node by function; as a ``rate``, per second.
+
+    What is no rate is live memory. That of libraries is left out, as for leaks: the storage
+    engine's tables have a limit, but take minutes to fill up.
+    """
     measured = Measured()
     for node, of_node in profiles.read(bundle).items():
         found = source(of_node)
@@ -66,8 +70,9 @@ def _profiled(
         measured.sample = (found.profile.period or pprof.DEFAULT_PERIOD) / seconds
         measured.files.append(found.files[-1])
         for name, consumer in consumers.by_function({node: found.profile.stacks}).items():
-            measured.values[name] += consumer.value / seconds
-            measured.frames.setdefault(name, (consumer.frame,))
+            if rate or not consumer.in_library:
+                measured.values[name] += consumer.value / seconds
+                measured.frames.setdefault(name, (consumer.frame,))
     return measured
 
 
@@ -153,7 +158,7 @@ METERS = (
         "heap",
         "Live memory grows",
         "holds",
-        "the live heap",
+        "the live heap outside libraries",
         "bytes",
         lambda bundle, _: _profiled(
             bundle, lambda node: next(reversed(node.heaps), None), rate=False
