@@ -36,8 +36,8 @@ SHOWN = 4
 FAR = 25
 """By default, findings are extrapolated to so many times the largest size: 100 000 users."""
 HOW_TO_COUNT = (
-    f"To count statements, build the server with `go build {codes.COUNTER_FLAGS}`, or give "
-    "--stack-build-command, which gets these flags in $GOFLAGS."
+    f"Counts need nodes that stop cleanly, built with `go build {codes.COUNTER_FLAGS}`. "
+    "--stack-build-command gets these flags in $GOFLAGS."
 )
 
 
@@ -94,6 +94,8 @@ class Scale(Search[Options]):
     def begin(self, *, dry: bool) -> Case | None:
         options = self.options
         along, planned, run = options.along or DEFAULT, options.planned, self._run()
+        if options.at and options.at <= planned[-1]:
+            raise UsageError(f"at={options.at}: must be above the largest size, {planned[-1]}")
         if options.case and (case := store.find(options.cases, options.case, Subject())):
             earlier_run = case.document.request.run
             if (

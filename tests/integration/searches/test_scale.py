@@ -168,6 +168,13 @@ def test_without_counts_nothing_is_declared_fine(lab: Lab, cluster: Cluster, mod
     assert (answer["counted"], answer["exit_code"], len(answer["unknown"])) == (False, 4, 1)
 
 
+def test_counts_that_lack_many_functions_are_no_all_clear(lab: Lab, cluster: Cluster) -> None:
+    some = {f"a.step{number}": (1, 0) for number in range(8)}
+    cluster.defects = lambda load: some if load.users < 1000 else {}
+    answer = answer_of(lab)
+    assert (answer["findings"], answer["exit_code"]) == ([], 4)
+
+
 def test_without_profiles_nothing_is_declared_fine(lab: Lab) -> None:
     Cluster(lab)
     assert answer_of(lab)["exit_code"] == 4
@@ -238,6 +245,7 @@ def test_a_run_that_differs_in_more_than_its_size_is_refused(lab: Lab, cluster: 
         {"sizes": "100,many,1000,4000"},
         {"users": 5},
         {"at": 0},
+        {"at": 4000},
         {"along": "history", "schedule": "together"},
     ],
 )

@@ -22,6 +22,9 @@ AS_EXPECTED = 3
 CARRIED = 0.8
 """A run is fitted if this share of its load was acknowledged: 0.16 of an exponent at most."""
 
+COMPLETE = 0.8
+"""Runs of one build execute much the same functions, whatever their size."""
+
 
 class Fit(msgspec.Struct, frozen=True):
     """The costs at these ``sizes``: ``findings``, the heaviest first, and some ``as_expected``.
@@ -78,6 +81,12 @@ def fit(runs: Runs) -> Fit:
         "closing."
         for why in [each for each in read if isinstance(each, str)][:1]
     ]
+    functions = [sum(len(node.rows) for node in run) for run in nodes]
+    if statements and min(functions) < COMPLETE * max(functions):
+        unknown.append(
+            f"Counts may be incomplete: one run has {min(functions)} functions on its nodes, and "
+            f"another {max(functions)}."
+        )
     for meter in window.METERS:
         costs = window.findings(meter, runs, statements)
         found += costs or ()
