@@ -8,7 +8,7 @@ import os
 import signal
 import subprocess
 import sys
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Any
 
@@ -18,6 +18,7 @@ from tests.support.collectstack import Detached, Stack, until
 from tests.support.topologyfakes import sample
 from tests.support.verdictfakes import verdict_with
 
+from wkcollect import command
 from wktriage.bundle import assembly
 from wktriage.bundle.bundle import Bundle
 from wktriage.core import zipapps
@@ -95,6 +96,26 @@ def test_closing_leaves_the_bundle_only(paths: RunPaths) -> None:
     assert not paths.work.exists()
     assert not record.under_way(paths.runs_dir)
     assert (paths.bundle / "status.jsonl").exists()
+
+
+def test_a_late_stop_of_the_collector_leaves_no_work_files(
+    paths: RunPaths, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """When the controller dies, the holder of the stack's lock stops the collector, too."""
+    begin(paths, RUN, pid=os.getpid())
+    collector = paths.work / "collector" / "localhost"
+    collector.mkdir(parents=True)
+    rmdir = os.rmdir
+
+    def stop_first(path: Any, **options: Any) -> None:
+        with suppress(command.CommandError):
+            command.stop(str(collector), CONTROLLER_GONE)
+        rmdir(path, **options)
+
+    monkeypatch.setattr(os, "rmdir", stop_first)
+    end(paths)
+    assert not paths.work.exists()
+    assert not list(paths.runs_dir.glob(".assemble-*"))
 
 
 def test_on_a_full_disk_a_run_still_notes_why_it_failed(

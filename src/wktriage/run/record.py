@@ -207,15 +207,19 @@ def end(paths: RunPaths, *, waits: bool = False) -> None:
     """
     with suppress(OSError):
         paths.bundle.rmdir()
-    halves = paths.runs_dir.glob(f"{glob.escape(scratch_prefix(paths.bundle))}*")
-    for folder in halves:
+    scratch = scratch_prefix(paths.bundle)
+    for folder in paths.runs_dir.glob(f"{glob.escape(scratch)}*"):
         shutil.rmtree(folder, ignore_errors=True)
     with locked(paths.runs_dir):
         paths.reserve_file.unlink(missing_ok=True)
         if waits:
             write_object(paths.waiting_file, _document(paths))
         else:
-            shutil.rmtree(paths.work, ignore_errors=True)
+            # Moved first: the holder of the stack's lock may still write a collector's stop file.
+            work = paths.work
+            with suppress(OSError):
+                work = work.rename(paths.runs_dir / f"{scratch}work")
+            shutil.rmtree(work, ignore_errors=True)
         paths.pending_file.unlink(missing_ok=True)
 
 

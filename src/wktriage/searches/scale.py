@@ -81,7 +81,7 @@ class Scale(Search[Options]):
     """Find the code that grows faster than the cluster does.
 
     Runs one build with more and more users, channels, members or history, at one message rate, in
-    under five minutes. It sees most if the server has Go's coverage counters: give a binary that
+    about five minutes. It sees most if the server has Go's coverage counters: give a binary that
     has them, or --stack-build-command. If it is interrupted, the same command continues.
     Exit codes: 0 fitted, 2 refused, 3 findings with --fail-on findings, 4 not enough evidence.
     """
