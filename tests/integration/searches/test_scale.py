@@ -119,6 +119,12 @@ def test_channels_that_a_busy_host_creates_late_are_no_work_that_goes_on(
     assert names(answer_of(lab, along="channels")) == ["a.timerOfChannel"]
 
 
+def test_a_warm_up_that_missed_most_channels_is_no_all_clear(lab: Lab, cluster: Cluster) -> None:
+    cluster.warmed = 0.1
+    answer = answer_of(lab, along="channels")
+    assert (answer["findings"], answer["exit_code"]) == ([], 4)
+
+
 def test_collisions_in_a_linear_loop_are_no_square(lab: Lab, cluster: Cluster) -> None:
     def groups_by_slot(load: Load) -> Work:
         recipients = load.messages * load.members

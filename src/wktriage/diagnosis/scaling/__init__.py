@@ -23,7 +23,8 @@ CARRIED = 0.8
 """A run is fitted if this share of its load was acknowledged: 0.16 of an exponent at most."""
 
 COMPLETE = 0.8
-"""Runs of one build execute much the same functions, whatever their size."""
+"""Runs of one build execute much the same functions, whatever their size: in six real searches,
+their number differed by less than 2 %."""
 
 
 class Fit(msgspec.Struct, frozen=True):
@@ -87,11 +88,16 @@ def fit(runs: Runs) -> Fit:
             f"Counts may be incomplete: one run has {min(functions)} functions on its nodes, and "
             f"another {max(functions)}."
         )
+    if statements and statements.may_miss_idle_work:
+        unknown.append(
+            "The warm-up did not create all channels, so work for idle channels may be missed. "
+            "Run it again on a quiet host."
+        )
     for meter in window.METERS:
         costs = window.findings(meter, runs, statements)
         found += costs or ()
         if costs is None:
-            unknown.append(f"Not fitted, since a run has no evidence of it: {meter.of}.")
+            unknown.append(f"Could not check {meter.of}: a run lacks the evidence.")
     expected = statements.as_expected(AS_EXPECTED) if statements else ()
     return Fit(tuple(runs.sizes), _ranked(found), tuple(expected), bool(statements), tuple(unknown))
 

@@ -26,8 +26,8 @@ EXCESS = 0.5
 """An exponent is too high from so much above the expected one on: halfway to the next power."""
 
 FLATTENED = 0.05
-"""From this difference on, a steeper last step is the exponent. Repeats that lie on either side of
-it differ by as much, so it is small."""
+"""If the last step is this much steeper than the whole fit, its slope is the exponent. With 0.15,
+the exponents of five repeats differed by 0.23."""
 
 JUMP = 1.5
 """No slope of a growth is so much steeper than that before: a square after linear work has 1."""
@@ -76,9 +76,6 @@ class Runs:
 
 
 def _slope(points: Sequence[tuple[int, float]]) -> float:
-    if len(points) == 2:  # most are, and a regression takes ten times as long
-        (small, before), (large, after) = points
-        return math.log(after / before, large / small)
     sizes, values = zip(*(map(math.log, point) for point in points), strict=True)
     return linear_regression(sizes, values).slope
 

@@ -158,8 +158,16 @@ class Statements:
         """Return whether a count is nearer to growing with the time than to staying the same."""
         if self._runs.short is None:
             return False
-        longer = max(1.0, self._seconds[self._largest] / self._seconds[-1])
-        return counts[self._largest] >= self._once * math.sqrt(longer) * counts[-1]
+        return counts[self._largest] >= self._once * math.sqrt(self._longer) * counts[-1]
+
+    @property
+    def _longer(self) -> float:
+        return max(1.0, self._seconds[self._largest] / self._seconds[-1])
+
+    @property
+    def may_miss_idle_work(self) -> bool:
+        """Whether the warm-up left out so many channels that idle work looks like creating them."""
+        return self._once > math.sqrt(self._longer)
 
     @cached_property
     def _once(self) -> float:

@@ -58,8 +58,8 @@ def _profiled(
 ) -> Measured | None:
     """Add up one profile of each node by function; as a ``rate``, per second.
 
-    What is no rate is live memory. That of libraries is left out, as for leaks: the storage
-    engine's tables have a limit, but take minutes to fill up.
+    Without ``rate``, it is the live heap. Memory inside libraries is left out, as for leaks: the
+    storage engine's tables have a limit, but take minutes to fill up.
     """
     measured = Measured()
     for node, of_node in profiles.read(bundle).items():
