@@ -58,11 +58,7 @@ class Options(search.Options, frozen=True):
     max_rate: Annotated[
         float, Meta(ge=1, le=1e7), described("The most messages per second that may be sent.")
     ] = 100_000
-
-    @classmethod
-    def names(cls) -> list[str]:
-        """Return its own options: it has no two sides to schedule or repeat."""
-        return [name for name in super().names() if name not in ("repeats", "schedule")]
+    foreign_load: search.ForeignLoad = FOREIGN_LOAD
 
     @property
     def limit(self) -> float:

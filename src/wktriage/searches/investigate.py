@@ -49,7 +49,7 @@ GOES_ON = "budget"
 """The outcome when the time is used up: the same command continues."""
 
 
-class Options(search.Options, frozen=True):
+class Options(search.ComparisonOptions, frozen=True):
     """The options of ``investigate``."""
 
     bundle: Annotated[str | None, described("The run that shows the problem.")] = None

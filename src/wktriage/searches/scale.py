@@ -53,11 +53,9 @@ class Options(search.Options, frozen=True):
     at: Annotated[
         Annotated[int, Meta(ge=1, le=10**12)] | None, described("The size to extrapolate to.")
     ] = None
-
-    @classmethod
-    def names(cls) -> list[str]:
-        """Return its own options: counts are exact, so no run is repeated or set aside."""
-        return [name for name in super().names() if name not in ("repeats", "foreign_load")]
+    schedule: Annotated[
+        duet.Schedule, described("Whether the two smallest sizes run at the same time.")
+    ] = "auto"
 
     @property
     def planned(self) -> tuple[int, ...]:

@@ -23,6 +23,11 @@ from wktriage.trials.duet import Schedule
 from wktriage.trials.engine import Plan
 
 Section = Literal["Find out what is wrong", "Prove the cause, and the fix", "Compare revisions"]
+ForeignLoad = Annotated[
+    float,
+    Meta(gt=0, lt=1),
+    described("Share of the CPU that other programs may use during a run in turn."),
+]
 
 
 class Options(RunOptions, frozen=True):
@@ -30,15 +35,6 @@ class Options(RunOptions, frozen=True):
 
     case: Annotated[str | None, described("The case to continue.")] = None
     cases_dir: Annotated[str | None, described("The directory of cases. Default: cases/.")] = None
-    repeats: Annotated[
-        Annotated[int, Meta(ge=1, le=100)] | None, described("Runs on each side.")
-    ] = None
-    schedule: Annotated[Schedule, described("Whether both sides run at the same time.")] = "auto"
-    foreign_load: Annotated[
-        float,
-        Meta(gt=0, lt=1),
-        described("Share of the CPU that other programs may use during a run in turn."),
-    ] = FOREIGN_LOAD
 
     @property
     def cases(self) -> Path:
@@ -54,6 +50,16 @@ class Options(RunOptions, frozen=True):
         if "node_env" in run:
             run["node_env"] = Redactor().settings(run["node_env"])
         return run
+
+
+class ComparisonOptions(Options, frozen=True):
+    """The options of a search that compares two sides."""
+
+    repeats: Annotated[
+        Annotated[int, Meta(ge=1, le=100)] | None, described("Runs on each side.")
+    ] = None
+    schedule: Annotated[Schedule, described("Whether both sides run at the same time.")] = "auto"
+    foreign_load: ForeignLoad = FOREIGN_LOAD
 
     def subject(self, search: str, base: str = "", head: str = "", **more: Any) -> Subject:
         """Return what identifies a search over these commits, without secrets."""

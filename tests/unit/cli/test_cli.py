@@ -88,11 +88,7 @@ def test_what_a_search_declares_is_an_option_with_help(name: str) -> None:
     command = main.group.get_command(click.Context(main.group), name)
     assert command is not None
     explained = {p.name for p in command.params if isinstance(p, click.Option) and p.help}
-    # What a search would ignore is no option at all.
-    unused = {"capacity": {"repeats", "schedule"}, "scale": {"repeats", "foreign_load"}}
-    absent = {"run", *unused.get(name, ())}
-    assert explained >= set(searches.named(name).OPTIONS.__struct_fields__) - absent
-    assert not absent & {p.name for p in command.params}
+    assert explained >= set(searches.named(name).OPTIONS.__struct_fields__) - {"run"}
 
 
 @pytest.mark.parametrize(

@@ -47,7 +47,7 @@ IDLE_SECONDS = 4
 """How long the clusters of the first pair are measured without load."""
 
 
-class Options(search.Options, frozen=True):
+class Options(search.ComparisonOptions, frozen=True):
     """The options of a search that compares commits."""
 
     FIXED = frozenset({codes.CODE})

@@ -39,7 +39,7 @@ Seed = Annotated[
 ]
 
 
-class Options(search.Options, frozen=True):
+class Options(search.ComparisonOptions, frozen=True):
     """What defines an experiment; docs/experiments.md explains it."""
 
     FIXED = RECORDED - {"duration"}
