@@ -44,8 +44,11 @@ causes:
     component: client
     # A mean of 0.85 is the whole quota in busy periods. 0.25 s is the criterion for the mean. A client without CPU
     # times out on answers that have already reached its socket: then no server counts a failure.
+    # Rare throttling is enough to make the clients' p99, if the servers' own is clearly shorter.
     when: >-
-      (sim_cpu_of_limit >= 0.85 or sim_throttled_ratio >= 0.5) and send_server_latency_mean <= 0.25
+      (sim_cpu_of_limit >= 0.85 or sim_throttled_ratio >= 0.5
+      or seen(sim_throttled_ratio >= 0.05 and client_p99_vs_servers >= 1.5))
+      and send_server_latency_mean <= 0.25
       and (send_errors == 0 or sendack_errors == 0) and not seen(any_node(sends_missing_vs_peers >= 0.5))
     category: {failed_sends: client_bottleneck, failed_receives: client_bottleneck, capacity: client_bottleneck}
     message:

@@ -98,14 +98,16 @@ causes:
     # If the host's CPU is not recorded: with free CPU a push, which needs no disk, takes 2 to 16 ms and a commit up to
     # 7 ms. If both are slow, it is the CPU, which both need.
     # From 80 % on, work waits longer for one of two CPUs than it runs (M/M/2). Storing an append takes 4 to 17 ms on a
-    # host with free CPU: if it takes longer although the disk is fast, it waits for a CPU.
+    # host with free CPU: if it takes longer although the disk is fast, it waits for a CPU, or for the network.
     when: >-
       host_cpu_busy >= 0.9 or containers_cpu_of_host >= 0.85
-      or (host_cpu_busy >= 0.8 and store_task_mean >= 0.03)
+      or (host_cpu_busy >= 0.8 and store_task_mean >= 0.03
+      and not seen(all_nodes(push_rpc_latency_to_mean >= 0.04 and commit_vs_push <= 0.1)))
       or (not known(host_cpu_busy) and push_rpc_latency_mean >= 0.04 and storage_commit_mean >= 0.01)
     category: {failed_sends: local_capacity, failed_receives: local_capacity, capacity: local_capacity}
     message:
       - {if: not seen(host_cpu_busy < 0.9), say: "{host} has no CPU left."}
+      - {if: host_cpu_busy < 0.9, say: "{host} has little CPU left."}
       - "{host_cpu_busy} of the CPU is in use."
       - "The nodes and the simulator use {containers_cpu_of_host}."
       - "{sent_rate} of the {offered_rate} offered were carried, and a message costs the nodes {cost_cpu} of CPU."
@@ -116,7 +118,7 @@ causes:
           A worker needs {store_task_mean} to store an append, although a commit to the disk takes only
           {storage_commit_mean}.
       - "The threads of a node waited up to {node_cpu_wait_share} of the time for a CPU."
-    incidents: [busy1, highrate, s20261127-15]
+    incidents: [busy1, highrate, capacity-ends]
     by_load: true
     hypothesis: more_cpu
 
@@ -140,10 +142,12 @@ causes:
     serves: [route, followers, delivery]
     seconds: push_rpc_latency_mean
     # A push needs the network, but no disk and no lock. With free CPU it takes 2 to 16 ms. TCP loses half of its rate
-    # well below 2 % of packet loss (Mathis 1997).
+    # well below 2 % of packet loss (Mathis 1997). A lack of CPU slows commits down, too: then a push takes 2 to 6 times
+    # as long as a commit, not 10 times.
     when: >-
       all_nodes(node_tcp_retransmit_ratio >= 0.02)
-      or all_nodes(push_rpc_latency_to_mean >= 0.04) and not seen(host_cpu_busy >= 0.8)
+      or all_nodes(push_rpc_latency_to_mean >= 0.04)
+      and (not seen(host_cpu_busy >= 0.8) or seen(all_nodes(commit_vs_push <= 0.1)))
     category: {failed_sends: send_path, failed_receives: delivery_path, capacity: distributed_lag}
     message:
       - "The network between the nodes is slow."
@@ -180,6 +184,21 @@ causes:
       - "An append waits {append_pool_wait_mean} for one of them."
     incidents: [H16]
     hypothesis: store_workers
+
+  - element: hot_channel
+    title: messages that queue for their channel
+    component: channel_append
+    serves: [route]
+    # A channel has one append in flight. With two messages for each channel in the servers, one of them always waits.
+    when: sends_in_servers_per_channel >= 2
+    category: {capacity: server_hot_path}
+    message:
+      - >-
+        Messages queue for their channel, which appends one batch at a time: each channel has
+        {sends_in_servers_per_channel:message} in the servers.
+      - "The append itself takes {append_mean} of a send's {send_server_latency_mean}."
+    incidents: [hot-channel]
+    hypothesis: spread_channels
 
   - element: deliveries
     title: messages that are not delivered

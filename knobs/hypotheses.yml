@@ -28,6 +28,21 @@ hypotheses:
       check: window_seconds >= 20
     expected_result: A verdict on the cluster.
     stop_condition: Stop when one window has the problem in it.
+  measure_servers:
+    statement: The servers are slow under this load, and not the load generator.
+    falsification_test: Collect the servers' metrics under the same load. They answer in time.
+    experiment:
+      kind: state
+      variable: evidence
+      from: the clients' report
+      to: a minute of all nodes
+      duration: 60
+      person: >-
+        Start the same load again, and collect the nodes' metrics and profiles meanwhile. Or let this tool run your
+        scenario file on a cluster of its own, with -e wkbench_scenario=FILE.
+      check: send_server_latency_mean > 0
+    expected_result: A verdict that names the slow stage.
+    stop_condition: Stop when one window has the problem in it.
   longer_run:
     statement: The window is too short for the simulator's counters, which it publishes every 10 s.
     falsification_test: Run for 60 s. The counters still do not move.
@@ -167,6 +182,18 @@ hypotheses:
       person: Spread the same load over ten times as many channels.
       check: in_flight_limit_binds == false
     expected_result: At least 95 % of the load is sent.
+    stop_condition: Stop at the first error.
+  spread_channels:
+    statement: The rate of a single channel is the limit. The cluster carries more over several channels.
+    falsification_test: Spread the same load over ten times as many channels. Sends stay as slow.
+    experiment:
+      kind: state
+      variable: channels that the load is spread over
+      from: few
+      to: ten times as many
+      person: Spread the same load over ten times as many channels.
+      check: sends_in_servers_per_channel < 2
+    expected_result: The run meets its criteria.
     stop_condition: Stop at the first error.
   raise_client_cpu:
     statement: The simulator lacks CPU. The servers are not the limit.

@@ -13,4 +13,4 @@
     - name: Say why nothing was collected
       ansible.builtin.fail:
         msg: "{{ baseline_found.msg }}"
-      when: [wk_request.scenario != 'smoke-default', baseline_found.refused]
+      when: [preflight_checked.needs_baseline, baseline_found.refused]

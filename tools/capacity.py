@@ -12,16 +12,19 @@ from __future__ import annotations
 import argparse
 import json
 import re
+import shlex
 import subprocess
 import sys
 import tempfile
 import time
 from collections.abc import Sequence
+from itertools import pairwise
 from pathlib import Path
 from urllib.parse import urlsplit
 
 from wktriage.cli.ansible import run_playbook
 from wktriage.core import topology
+from wktriage.plugin_support import inventories
 
 WKTRIAGE = str(Path(sys.executable).with_name("wktriage"))
 Bracket = tuple[float | None, float | None]
@@ -37,12 +40,19 @@ def ours(stack: Sequence[str], p99: str, most: str) -> tuple[Bracket, str]:
     return (answer["passed_rate"], answer["failed_rate"]), answer["why"]
 
 
-def theirs(wkbench: str, stack: Sequence[str], p99: str, most: str) -> tuple[Bracket, float]:
+def theirs(
+    wkbench: str, options: str, stack: Sequence[str], p99: str, most: str
+) -> tuple[Bracket, float]:
     """Return the bracket of ``wkbench capacity send`` on a new cluster, and its seconds."""
     # The smallest run there is, only for the cluster that it leaves.
     load = {"scenario": "custom", "users": 2, "person_channels": 1, "rate": "1/s", "warmup": "1s"}
     run = {**load, "duration": 5, "profile": "none", "keep_stack": True}
     run["triage_purpose"] = "comparison"
+    # Ansible doesn't know the short names of inventories.
+    stack = [
+        inventories.resolve(word) if before in ("-i", "--inventory") else word
+        for before, word in pairwise(["", *stack])
+    ]
     try:
         ran = run_playbook("playbooks/collect.yml", [*stack, "-e", json.dumps(run)], aside=True)
         if ran.rc or ran.bundle is None:
@@ -57,7 +67,7 @@ def theirs(wkbench: str, stack: Sequence[str], p99: str, most: str) -> tuple[Bra
         )
         argv = [wkbench, "capacity", "send", "--stable-p99", p99, "--max-qps", most]
         argv += ["--api", ",".join(node.api_url for node in cluster.nodes)]
-        argv += ["--gateway", ",".join(gateways)]
+        argv += ["--gateway", ",".join(gateways), *shlex.split(options)]
         began = time.monotonic()
         with tempfile.TemporaryDirectory() as reports:
             done = subprocess.run(argv, cwd=reports, capture_output=True, text=True, check=False)
@@ -91,26 +101,30 @@ def main() -> int:
     )
     parser.add_argument("--repeats", type=int, default=5)
     parser.add_argument("--p99", default="200ms")
-    parser.add_argument("--max-rate", default="5000")
+    parser.add_argument("--max-rate", default="100000")
     parser.add_argument("--wkbench", type=Path, help="the binary, to compare with its own search")
+    parser.add_argument("--wkbench-options", default="", help="more options for that search")
+    parser.add_argument("--has-baseline", action="store_true", help="a healthy one is there")
     parser.add_argument("stack", nargs="*", help="options of wktriage")
     asked = parser.parse_args()
-    if float(asked.max_rate) >= 250:
+    if float(asked.max_rate) >= 250 and not asked.has_baseline:
         # The baseline is no part of the time of a search.
         subprocess.run(
             [WKTRIAGE, "triage", "--duration", "30", *asked.stack], stdout=2, check=False
         )
     found: dict[str, list[Bracket]] = {"wktriage": []}
     for _ in range(asked.repeats):
+        if asked.wkbench:
+            binary = str(asked.wkbench.resolve())
+            bracket, seconds = theirs(
+                binary, asked.wkbench_options, asked.stack, asked.p99, asked.max_rate
+            )
+            found.setdefault("wkbench", []).append(bracket)
+            print(f"wkbench:  {row(bracket, seconds)}", flush=True)
         began = time.monotonic()
         bracket, why = ours(asked.stack, asked.p99, asked.max_rate)
         found["wktriage"].append(bracket)
         print(f"wktriage: {row(bracket, time.monotonic() - began)}. {why}", flush=True)
-        if asked.wkbench:
-            binary = str(asked.wkbench.resolve())
-            bracket, seconds = theirs(binary, asked.stack, asked.p99, asked.max_rate)
-            found.setdefault("wkbench", []).append(bracket)
-            print(f"wkbench:  {row(bracket, seconds)}", flush=True)
     for name, brackets in found.items():
         print(f"{name}: the brackets {'all' if overlap(brackets) else 'do not all'} overlap")
     return int(not overlap(found["wktriage"]))

@@ -13,7 +13,13 @@
   tasks:
     - name: Start the hosts
       ansible.builtin.command:
-        argv: ["{{ ansible_playbook_python }}", "{{ project }}/tests/support/sshhosts.py", up, "{{ base }}", "3"]
+        argv:
+          - "{{ ansible_playbook_python }}"
+          - "{{ project }}/tests/support/sshhosts.py"
+          - up
+          - "{{ base }}"
+          - "3"
+          - "{{ load_hosts | default('1') }}"
         creates: "{{ base }}/hosts.yml"
 
     - name: Make binaries that are stand-ins

@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Leads ``wkbench run`` on the first load host, and answers ``/status`` as ``dev-sim`` does.
 
-A copy of this file on the host is the program: ``wk_load.py SPEC``. It runs the steps of a capacity
-search, if any, then the measured run, then the same load once more for the profiles. A worker tells
-its latencies only after its run, and profiles disturb them. ``/result`` becomes load.json.
+A copy of this file on the host is the program: ``wk_load.py SPEC``. It runs the warm-up, the steps of
+a capacity search, if any, the measured run, and the same load once more for the profiles. A worker
+tells its latencies only after its run, and profiles disturb them. ``/result`` becomes load.json.
 
 Each worker has a coordinator, users and channels of its own. Under one coordinator, workers log in
 as the same users as soon as a scenario has two profiles, and throw each other out.
@@ -46,9 +46,13 @@ SKEW_SECONDS = 3
 TAIL_SECONDS = 360
 #: It ends as soon as all is acknowledged and delivered. Four attempts at a send take 23 s.
 COOLDOWN = "30s"
-STEP_SECONDS, MOST_STEPS = 8, 16
-#: Steps end when the rates that passed and failed are this close.
-RESOLUTION = 1.2
+STEP_SECONDS, CONFIRM_SECONDS, MOST_STEPS = 6, 10, 16
+#: So many confirming steps expect the limit to be near.
+NEAR_STEPS = 4
+#: Steps end when the rates that passed and failed are this close: their latencies tell the rest.
+RESOLUTION = 1.45
+#: The ratio of a bracket's ends: at most 1.25 after rounding.
+WIDTH = 1.237
 #: The offer counts as met from this share on, as in the scenarios.
 MET = 0.952
 #: Between two runs, so that every collector sees the end of a step, and scrapes its nodes.
@@ -59,31 +63,94 @@ BACKLOG_SECONDS = 15.0
 #: took 0.07 cores at 20 messages/s. So answers are held back, well below its timeout of 1 s.
 HOLD_SECONDS = 0.3
 ATTEMPTS = 3
+ERRORS_KEPT = 3
 INVALID_SCENARIO = 1  # an exit code of wkbench
 
 
-def next_rate(steps: list[Document], first: float, most: float) -> float | None:
-    """Return the next step's messages per second, None if the region of the limit is found.
+def rate_of(step: Document) -> float:
+    """Return a step's offered messages per second."""
+    return float(step["offered_rate"])
 
-    The rate doubles or halves until one step has passed and one has failed; then the gap is halved.
+
+def ends(steps: list[Document]) -> tuple[Document | None, Document | None]:
+    """Return the highest step that passed, and the lowest above it that failed."""
+    low = max((step for step in steps if step["passed"]), key=rate_of, default=None)
+    above = [step for step in steps if low is None or rate_of(step) > rate_of(low)]
+    return low, min(above, key=rate_of, default=None)
+
+
+def after_overload(steps: list[Document]) -> list[Document]:
+    """Return the steps after the highest one, if that failed."""
+    highest = max(reversed(steps), key=rate_of)
+    return [] if highest["passed"] else steps[[s is highest for s in steps].index(True) + 1 :]
+
+
+def next_rate(steps: list[Document], first: float, plan: Document) -> float | None:
+    """Return the next step's messages per second, None after the last step.
+
+    The rate moves until one step has passed and one has failed; then the gap is halved. Steps that
+    ``confirm`` start at the expected lower end, so they move by the width of a bracket at first.
     """
     if not steps:
         return first
-    last = steps[-1]
+    last, confirm = steps[-1], plan["confirm"]
     if len(steps) >= MOST_STEPS or last["lost"] or not last["drained"]:
         return None
-    passed = [step["offered_rate"] for step in steps if step["passed"]]
-    failures = [step["offered_rate"] for step in steps if not step["passed"]]
+    low, high = ends(steps)
     # A single stall can fail a short step, and would send the search far astray.
-    if last["doubtful"] and len(failures) == 1:
-        return float(last["offered_rate"])
-    low = max(passed, default=0.0)
-    high = min((rate for rate in failures if rate > low), default=None)
+    only_failure = sum(not step["passed"] for step in steps) == 1
+    if last["doubtful"] and only_failure and not (confirm and low):
+        return rate_of(last)
+    stride = WIDTH if confirm and len(steps) <= NEAR_STEPS else 2.0
     if high is None:
-        return min(2 * low, most) if low < most else None
-    if not low:
-        return high / 2 if high > first / 8 else None
-    return float("%.3g" % math.sqrt(low * high)) if high / low > RESOLUTION else None
+        more = min(_rounded(stride * rate_of(low or last)), plan["max_rate"])
+        return more if more > rate_of(low or last) else None
+    if low is None:
+        return _rounded(rate_of(high) / stride) if rate_of(high) > first / 8 else None
+    if rate_of(high) / rate_of(low) > (1.01 * WIDTH if confirm else RESOLUTION):
+        return _rounded(math.sqrt(rate_of(low) * rate_of(high)))
+    # Only a step that passes shows that the failures were not due to the overload before them.
+    easiest = min(rate_of(step) for step in steps if step["passed"])
+    shown = any(step["passed"] or rate_of(step) == easiest for step in after_overload(steps))
+    return None if confirm or shown else easiest
+
+
+def recovered(steps: list[Document], plan: Document) -> bool | None:
+    """Return whether a step passed after the highest overload; None if that was not tried."""
+    low, high = ends(steps)
+    if low is None or high is None or plan["confirm"] or steps[-1]["lost"]:
+        return None
+    return bool(steps[-1]["drained"]) and any(step["passed"] for step in after_overload(steps))
+
+
+def counted(steps: list[Document], plan: Document) -> list[Document]:
+    """Add whether each step ``counts``. A failure doesn't if a stall or an overload explains it."""
+    passed = {rate_of(step) for step in steps if step["passed"]}
+    damaged = after_overload(steps) if recovered(steps, plan) is False else []
+    return [
+        dict(step, counts=step["passed"] or not (rate_of(step) in passed or step in damaged))
+        for step in steps
+    ]
+
+
+def window_rate(steps: list[Document], plan: Document) -> float:
+    """Return the rate of the window after the steps: the upper end if they ``confirm``.
+
+    Otherwise it is the lower end of a bracket that has the limit in its middle, since a rate close
+    to the limit passes or fails by chance.
+    """
+    low, high = ends(steps)
+    if low is None or high is None or plan["confirm"]:
+        return rate_of(high or low or steps[-1])
+    below, above = low["sendack"]["p99"], (high["sendack"] or {}).get("p99", 0.0)
+    share = 0.5
+    if above > plan["p99"] > below > 0:
+        share = math.log(plan["p99"] / below) / math.log(above / below)
+    return _rounded(rate_of(low) * (rate_of(high) / rate_of(low)) ** share / math.sqrt(WIDTH))
+
+
+def _rounded(rate: float) -> float:
+    return float("%.3g" % rate)
 
 
 def judged(step: Document, p99: float) -> Document:
@@ -120,13 +187,38 @@ def summary(snapshots: list[Document]) -> Document:
         names = ["%s_%s_latency_seconds" % (channel, kind) for channel in ("person", "group")]
         return latency([h for s in snapshots for h in measured(s.get("histograms") or {}, *names)])
 
+    def connects(result: str) -> int:
+        name = "connect_%s_total" % result
+        return sum((each.get("counters") or {}).get(name, 0) for each in snapshots)
+
+    sendack = times("send")
+    # The logical counters only exist with retries.
+    begun = total("logical_sent_total") or total("workload_scheduler_dispatched_total")
+    failed = total("person_send_error_total", "group_send_error_total")
+    messages = (error["message"] for each in snapshots for error in each.get("errors") or ())
     return {
-        "sent": total("sendack_success_total"),
-        "unsent": max(0, total("workload_scheduler_planned_total") - total("logical_sent_total")),
-        "send_errors": total("retry_attempt_total", "logical_terminal_error_total"),
+        "sent": sendack["count"] if sendack else 0,
+        "unsent": max(0, total("workload_scheduler_planned_total") - begun),
+        "send_errors": total("retry_attempt_total")
+        + max(failed, total("logical_terminal_error_total")),
         "recv_errors": total("person_recv_error_total", "group_recv_error_total"),
-        "sendack": times("send"),
+        "connects": connects("attempt"),
+        "connect_errors": connects("error"),
+        "errors": list(dict.fromkeys(message[:300] for message in messages))[:ERRORS_KEPT],
+        "sendack": sendack,
         "receive": times("recv"),
+    }
+
+
+def outcome(snapshots: dict[str, Document | None], rate: float, seconds: float) -> Document:
+    """Return a run for load.json, given each worker's metrics; None for one that was lost."""
+    known = {name: each for name, each in snapshots.items() if each is not None}
+    return {
+        **summary(list(known.values())),
+        "offered_rate": rate,
+        "seconds": seconds,
+        "lost": [name for name in snapshots if name not in known],
+        "workers": {name: summary([each]) for name, each in known.items()},
     }
 
 
@@ -189,9 +281,11 @@ class Worker:
         """Start a coordinator for ``factor`` times the scenario's rate."""
         scenario = copy.deepcopy(self.scenario)
         warmup = "0s" if warm else self._spec["warmup"]
-        scenario["run"].update(
+        scenario.setdefault("run", {}).update(
             warmup=warmup, duration="%ds" % seconds, cooldown=COOLDOWN, report_dir=""
         )
+        if not warm:
+            scenario["online"].pop("churn", None)  # the run is shorter than its interval
         # The same users and channels in every run, but no message number twice.
         identity = scenario.setdefault("identity", {})
         identity["client_msg_prefix"] = identity.get("client_msg_prefix", "msg") + str(number)
@@ -205,8 +299,11 @@ class Worker:
         for kind, document in files.items():
             name = "%s-%s.yaml" % (self.name, kind)
             with open(os.path.join(self._spec["files"], name), "w", encoding="utf-8") as out:
+                # For a container's user. The files have no secret, and the stack is private.
+                os.fchmod(out.fileno(), 0o644)
                 json.dump(document, out, indent=1)
-            argv += ["--" + kind, os.path.join(self._spec["files"], name)]
+            seen_in = self._spec.get("files_mounted_at") or self._spec["files"]
+            argv += ["--" + kind, os.path.join(seen_in, name)]
         self._earlier = self.status.get("assignment", {}).get("assignment_id") or self._earlier
         self.status = {}
         with open(self.name + ".err", "wb") as errors:
@@ -282,10 +379,15 @@ class Load:
         while time.monotonic() < end and not all(w.ask("/v1/info") for w in self.workers):
             time.sleep(0.2)
         try:
+            # A run of its own, after which the users connect again. A new cluster moves the leaders
+            # of slots meanwhile, and users who connected before that may get no deliveries.
+            self._start(self.offered, 1, warm=False)
+            drained = self._finish(self.offered, 1)["drained"]
             if spec["steps"]:
-                self._step(spec["steps"]["max_rate"], spec["steps"]["p99"])
+                self.offered = self._step(spec["steps"], drained)
             seconds = spec["seconds"] + MARGIN_SECONDS + SKEW_SECONDS * (len(self.workers) > 1)
-            self._start(self.offered, seconds, warm=bool(spec["steps"]))
+            self.result = dict(self.result, offered_rate=self.offered)
+            self._start(self.offered, seconds, warm=True)
             self._publish()
             self.result = dict(self.result, run=self._finish(self.offered, seconds))
             self._enter("waiting", measuring=False)
@@ -299,22 +401,25 @@ class Load:
             self._update(last_error=str(failure) if type(failure) is NotStarted else repr(failure))
         self._enter("stopped", measuring=False)
 
-    def _step(self, most: float, p99: float) -> None:
-        """Create the channels, then vary the rate. A run ends when its messages have arrived."""
-        rate: float | None = self.offered
-        self._start(self.offered, 1, warm=False)
-        drained = self._finish(self.offered, 1)["drained"]
+    def _step(self, plan: Document, drained: bool) -> float:
+        """Vary the rate, and return that of the window. ``drained`` is about the run before."""
+        seconds = CONFIRM_SECONDS if plan["confirm"] else STEP_SECONDS
+        steps: list[Document] = []
+        connecting = 0.0  # nothing is sent meanwhile, so it is a part of the pause
         while True:
             self._update(steps_ended=self.status["steps_ended"] + 1)
-            time.sleep(PAUSE_SECONDS if drained else BACKLOG_SECONDS)
-            rate = next_rate(self.result["steps"], self.offered, most)
+            time.sleep(max(0.0, PAUSE_SECONDS - connecting) if drained else BACKLOG_SECONDS)
+            rate = next_rate(steps, self.offered, plan)
             self._update(step_rate=rate)
             if rate is None:
-                return
-            self._start(rate, STEP_SECONDS, warm=True)
-            step = judged(self._finish(rate, STEP_SECONDS), p99)
-            self.result = dict(self.result, steps=[*self.result["steps"], step])
-            drained = step["drained"]
+                self.result = dict(self.result, recovered=recovered(steps, plan))
+                return window_rate(steps, plan)
+            began = time.monotonic()
+            self._start(rate, seconds, warm=True)
+            connecting = time.monotonic() - began
+            steps.append(judged(self._finish(rate, seconds), plan["p99"]))
+            self.result = dict(self.result, steps=counted(steps, plan))
+            drained = steps[-1]["drained"]
 
     def _start(self, rate: float, seconds: int, warm: bool, attempts: int = ATTEMPTS) -> None:
         """Start a run, and wait until all workers are past their warm-up. Raises NotStarted."""
@@ -362,15 +467,7 @@ class Load:
         if errors := self._errors():
             print(errors, flush=True)  # noqa: T201
         snapshots = {worker.name: worker.metrics() for worker in self.workers}
-        known = {name: each for name, each in snapshots.items() if each is not None}
-        return {
-            **summary(list(known.values())),
-            "offered_rate": rate,
-            "seconds": seconds,
-            "drained": not errors,
-            "lost": [name for name in snapshots if name not in known],
-            "workers": {name: summary([each]) for name, each in known.items()},
-        }
+        return dict(outcome(snapshots, rate, seconds), drained=not errors)
 
     def _await_end(self, until: float = math.inf) -> bool:
         """Return whether all coordinators have ended by a monotonic time."""

@@ -6,6 +6,7 @@ DOCUMENTATION:
   description:
     - Starts the workers that role C(stack) has created on this host. With O(load), it also starts the program
       that runs C(wkbench run) for all workers and tells the collector their status. All end with the stack.
+    - On Compose, worker and coordinators run in the simulator's container.
   options:
     directory:
       description: The stack's directory on the host.

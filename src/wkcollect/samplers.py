@@ -66,8 +66,8 @@ def start(run: Run) -> None:
 
 
 def _costly(sampler: Callable[..., None], run: Run, *arguments: Any) -> None:
-    """Take a sample that a quiet window does without."""
-    if not (run.quiet and run.window.opened):
+    """Take a sample that a quiet window does without, and a short step, whose p99 it would be."""
+    if not ((run.quiet and run.window.opened) or run.window.latest.get("step_rate")):
         sampler(run, *arguments)
 
 

@@ -46,6 +46,33 @@ def test_workers_that_wait_for_a_cpu_are_not_too_few(task: float, busy: float, n
     assert element(diagnose(run({}, **HALF, **SLOW, **waiting, **queue))) == name
 
 
+@pytest.mark.parametrize(
+    ("ratio", "throttled", "category"),
+    [
+        (1.1, 0.1, "server_hot_path"),
+        (1.8, 0.1, "client_bottleneck"),
+        (3, 0, "insufficient_evidence"),
+    ],
+)
+def test_the_servers_are_not_blamed_for_a_p99_that_only_the_clients_have(
+    ratio: float, throttled: float, category: str
+) -> None:
+    seen = run(client_latency_p99=0.3, client_p99_vs_servers=ratio, sim_throttled_ratio=throttled)
+    success = {"all": [{"signal": "client_latency_p99", "op": "<=", "value": 0.2}]}
+    assert diagnose(seen, success).category == category
+
+
+@pytest.mark.parametrize(("commit", "name"), [(0.05, "network"), (0.3, "host_cpu")])
+def test_on_a_busy_host_fast_commits_tell_a_slow_network_from_a_lack_of_cpu(
+    commit: float, name: str
+) -> None:
+    # From a capacity search with a limit on the bandwidth between the nodes.
+    pushes = {"push_rpc_latency_to_mean": 0.12, "commit_vs_push": commit}
+    nodes = dict.fromkeys(("wk-node1", "wk-node2", "wk-node3"), pushes)
+    busy = {"host_cpu_busy": 0.81, "store_task_mean": 0.13, "quorum_wait_mean": 0.5}
+    assert element(diagnose(run(nodes, **HALF, **SLOW, **busy))) == name
+
+
 def test_a_mistake_is_one_error_with_its_place(tmp_path: Path) -> None:
     copy = Path(shutil.copytree(causes.DIRECTORY, tmp_path / "causes"))
     path = copy / "limit.yml"

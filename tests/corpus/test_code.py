@@ -577,6 +577,16 @@ def test_beside_a_healthy_run_what_was_added_comes_first() -> None:
     assert (first, second.proof) == (added, Proof.NONE)
 
 
+def test_a_lighter_run_of_the_same_build_excuses_no_function(tmp_path: Path) -> None:
+    lighter = copied("regexp", tmp_path / "lighter")
+    file = lighter / "config/workload.json"
+    file.write_text(json.dumps(json.loads(file.read_text()) | {"rate": "0.001/s"}))
+    failing = Bundle.open(recorded("regexp"))
+    cause = read(failing, Bundle.open(lighter)).diagnosis.code
+    assert cause is not None
+    assert cause == read(failing).diagnosis.code
+
+
 @pytest.mark.parametrize("incident", ["heapleak", "regexp"])
 def test_a_broken_run_is_refused_as_the_healthy_one(incident: str) -> None:
     with pytest.raises(UsageError):

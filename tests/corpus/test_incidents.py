@@ -22,14 +22,17 @@ from wktriage.diagnosis.text import LIKELY
 from wktriage.diagnosis.verdict import verdict_of
 from wktriage.diagnosis.verdict_files import decode, dump
 from wktriage.incidents import library
+from wktriage.request import scenarios
 
 ROOT = Path(__file__).resolve().parents[2] / "incidents"
 OWN, SHARED = score.cases(ROOT), score.cases(ROOT / "shared")
 LABELS = {incident.bundle: incident for incident in library.list_incidents(ROOT)}
 CASES = {case.name: case for case in (*OWN, *SHARED)}
+OF_WKBENCH = {name for name in scenarios.names() if scenarios.load(name).wkbench}
 #: One of a kind: what is left of a bundle is the same for all. Only the kernel's counters show
-#: broken connections, and they are not left.
-KINDS = {(case.label, case.components): case.name for case in OWN if case.name != "severed3"}
+#: broken connections, and they are not left. WuKongIM's script only runs dev-sim.
+OF_DEV_SIM = [case for case in OWN if LABELS[case.name].scenario not in OF_WKBENCH]
+KINDS = {(case.label, case.components): case.name for case in OF_DEV_SIM if case.name != "severed3"}
 PLAIN = [*KINDS.values(), "freeze1"]
 #: WuKongIM's script records neither other programs on the host nor a quota that is set later.
 BEYOND_PLAIN = ("s20261124-11", "quotaall")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+import shutil
 import tarfile
 from pathlib import Path
 
@@ -11,7 +13,9 @@ from tests.support.recorded import T0, exposition
 from wktriage.bundle import foreign
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.errors import UsageError
+from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.verdict import verdict_of
+from wktriage.run import load_tools
 
 FIXTURES = Path(__file__).resolve().parents[1] / "fixtures"
 BENCH = ("000100-qps/", "metrics/000100/127_0_0_1_501{}-{}.prom", "logs/after/node{}.log")
@@ -84,3 +88,68 @@ def test_a_node_that_never_answered_is_named(
     assert bundle is not None
     (node,) = verdict_of(bundle)["nodes"]
     assert name in node
+
+
+@pytest.fixture
+def sweep(tmp_path: Path) -> Path:
+    """What bench-wukongim-three-nodes-1000ch.sh left at 50 and 500 messages/s, on two cores."""
+    with tarfile.open(FIXTURES / "load-tools/1000ch.tar.xz") as recorded:
+        recorded.extractall(tmp_path / "sweep", filter="data")
+    return tmp_path / "sweep"
+
+
+def judged(folder: Path) -> Verdict:
+    bundle = load_tools.bundle_of(folder, folder.parent / "runs", print)
+    assert bundle is not None
+    return verdict_of(bundle)
+
+
+def alone(sweep: Path, rate: str) -> Path:
+    """Return the folder of one wkbench run, without the script's evidence around it."""
+    return Path(shutil.copytree(sweep / f"reports/{rate}-qps", sweep.parent / "alone"))
+
+
+def missed(verdict: Verdict) -> set[str]:
+    return {c["signal"] for c in verdict["scenario"]["success_criteria"] if c["met"] is False}
+
+
+def test_of_several_rates_the_lowest_that_failed_is_judged_with_its_own_scrapes(
+    sweep: Path,
+) -> None:
+    failing, passing = judged(sweep), judged(sweep / "reports/000050-qps")
+    assert [v["signals"]["offered_rate"]["value"] for v in (failing, passing)] == [500, 50]
+    assert (failing["category"], passing["category"]) == ("local_capacity", "healthy")
+    assert missed(failing) == {"client_unsent_ratio", "client_latency_p99"}
+
+
+def test_a_report_that_passed_without_limits_fails_by_what_was_never_sent(sweep: Path) -> None:
+    folder = alone(sweep, "000500")
+    report = json.loads((folder / "report.json").read_text())
+    del report["scenario"]["limits"]
+    (folder / "report.json").write_text(json.dumps(report | {"status": "passed"}))
+    verdict = judged(folder)
+    assert "client_unsent_ratio" in missed(verdict)
+    assert verdict["category"] == "server_hot_path"
+    assert verdict["confidence"] < 0.5, "nothing shows that the worker had CPU left"
+    assert verdict["next_experiment"]["kind"] != "recur"
+
+
+def test_a_report_alone_is_no_all_clear_for_the_servers(sweep: Path) -> None:
+    verdict = judged(alone(sweep, "000050"))
+    assert (missed(verdict), verdict["category"]) == (set(), "insufficient_evidence")
+
+
+@pytest.mark.parametrize(
+    "damage",
+    [
+        {"phase_windows": []},
+        {"scenario": {}},
+        {"workers": {}},
+        {"worker_metrics": [{"worker_id": "worker-a", "metrics": {"histograms": [1]}}]},
+    ],
+)
+def test_a_damaged_report_is_one_error(damage: dict[str, object], sweep: Path) -> None:
+    file = alone(sweep, "000050") / "report.json"
+    file.write_text(json.dumps(json.loads(file.read_text()) | damage))
+    with pytest.raises(UsageError, match=r"report\.json"):
+        judged(file.parent)

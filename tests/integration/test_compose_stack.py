@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 import yaml
 from ansible.module_utils import wk_docker, wk_lease
-from ansible.modules import wk_compose, wk_data, wk_members
+from ansible.modules import wk_compose, wk_data, wk_members, wk_wkbench
 from msgspec.structs import replace
 from tests.support.composefakes import Stack, stack
 from tests.support.stackfakes import FakeDocker, asks, make_checkout
@@ -38,6 +38,35 @@ def test_created_writes_a_topology_that_reads_back(docker: FakeDocker, tmp_path:
     assert found.nodes[0].verbs["pause"] == ["docker", "pause", "id-wktriage-wk-node1"]
     assert facts["mode_measured"] == "clean"
     assert not docker.ran("start")
+
+
+def test_wkbench_runs_in_the_simulators_container_and_the_engine_keeps_no_token(
+    docker: FakeDocker, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    compose = stack(docker, scenario="client-latency")
+    compose.create()
+    found = topology.load(tmp_path / "work" / "topology.json")
+    (worker,) = found.workers
+    assert found.sim
+    assert (worker.url, worker.handle) == ("http://127.0.0.1:19091", found.sim.handle)
+    assert not found.sim.status_url.startswith(worker.url), "its leader is on the host"
+    assert compose.override()["wk-sim"]["entrypoint"] == ["sleep"]
+    directory = Path(compose.plan["directory"])
+    started: dict[str, list[str]] = {}
+    monkeypatch.setattr(wk_wkbench, "source_of", lambda module: module.__name__)
+    monkeypatch.setattr(
+        wk_wkbench.Process,
+        "start",
+        lambda self, _: started.update({self.name: self.spec()["argv"]}),
+    )
+    asked = {"directory": str(directory), "handles": [worker.handle.as_dict()], "delay": 0}
+    asked |= {"load": {"listen_in_container": ":19091"}, "control_token": "s3cret", "api_token": ""}
+    assert wk_wkbench.start(asked, check_mode=False)
+    assert list(started) == ["wk-sim", "wk-load"]
+    assert started["wk-sim"][:2] == ["docker", "exec"]
+    assert worker.handle.id in started["wk-sim"]
+    written = (path.read_text() for path in directory.rglob("*") if path.is_file())
+    assert "s3cret" not in repr([docker.commands, *written])
 
 
 def test_binaries_are_hashed_once_for_an_image_unless_they_are_mounted(docker: FakeDocker) -> None:

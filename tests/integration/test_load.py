@@ -125,12 +125,13 @@ def test_a_lost_worker_is_named_and_costs_only_its_own_part(
 def test_steps_change_only_the_rate_and_stop_at_the_maximum(
     program: Any, workers: list[Worker]
 ) -> None:
-    load = load_of(program, workers, steps={"max_rate": 66, "p99": 60})
+    load = load_of(program, workers, steps={"max_rate": 66, "p99": 60, "confirm": False})
     load.lead()
     assert [step["offered_rate"] for step in load.result["steps"]] == [44, 66]
+    assert load.result["offered_rate"] == 66
     runs = workers[0].runs
     chats = [program.channel_rate(run["messages"]["traffic"][0]) for run in runs]
-    assert chats == [1, 1, 1.5, 1, 1], "warm-up, two steps, the measured run, that for profiles"
+    assert chats == [1, 1, 1.5, 1.5, 1.5], "warm-up, two steps, the measured run, that for profiles"
     assert all(run["channels"] == SCENARIO["channels"] for run in runs)
     assert len({run["identity"]["client_msg_prefix"] for run in runs}) == len(runs)
 

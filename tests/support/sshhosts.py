@@ -1,8 +1,8 @@
 """Benchmark hosts on one machine: sshd in network, mount, process and host name spaces of its own.
 
-``python tests/support/sshhosts.py up DIR COUNT`` makes them and writes ``DIR/hosts.yml``, an
-inventory of COUNT node hosts and one for the simulator; ``down DIR`` removes them, ``stop DIR
-NAME`` pulls the plug of one. Needs root, iproute2, sshd. ``DIR/here`` is a directory of each
+``python tests/support/sshhosts.py up DIR COUNT [LOADS]`` makes them and writes ``DIR/hosts.yml``,
+an inventory of COUNT node hosts and one or LOADS for the load; ``down DIR`` removes them, ``stop
+DIR NAME`` pulls the plug of one. Needs root, iproute2, sshd. ``DIR/here`` is a directory of each
 host's own.
 
 The hosts' links meet in a bridge that lies in a network namespace too. In the machine's own
@@ -116,9 +116,10 @@ class Hosts:
         """Return the host of a number; 254 is the controller's."""
         return Host(name, NETWORK.format(self.subnet, number), self.base / name)
 
-    def members(self, nodes: int) -> list[Host]:
-        """Return the node hosts and that of the simulator, the last."""
+    def members(self, nodes: int, loads: int) -> list[Host]:
+        """Return the node hosts, and then those of the load."""
         names = [*(f"bench-node{n}" for n in range(1, nodes + 1)), "bench-sim"]
+        names += [f"bench-sim{n}" for n in range(2, loads + 1)]
         return [self.host(name, number) for number, name in enumerate(names, 1)]
 
 
@@ -142,7 +143,7 @@ def missing() -> str | None:
     return "no hosts in namespaces here: not allowed" if done.returncode else None
 
 
-def up(base: Path, nodes: int) -> list[Host]:
+def up(base: Path, nodes: int, loads: int = 1) -> list[Host]:
     """Make the hosts, wait until each answers, write the inventory; return them."""
     base = base.resolve()
     base.mkdir(parents=True, exist_ok=True)
@@ -151,7 +152,7 @@ def up(base: Path, nodes: int) -> list[Host]:
     (base / "subnet").write_text(str(hosts.subnet))
     run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "bench", "-f", str(base / "key"))
     _make_switch(hosts)
-    members = hosts.members(nodes)
+    members = hosts.members(nodes, loads)
     for host in members:
         _make_host(hosts, host)
     keys = [f"{h.address} {(h.folder / 'host_key.pub').read_text()}" for h in members]
@@ -162,7 +163,7 @@ def up(base: Path, nodes: int) -> list[Host]:
             if time.monotonic() > end:
                 raise RuntimeError(f"{host.name} did not start: see {host.folder}/init.log")
             time.sleep(0.05)
-    _write_inventory(base, members)
+    _write_inventory(base, members, nodes)
     return members
 
 
@@ -249,15 +250,15 @@ def _make_host(hosts: Hosts, host: Host) -> None:
     process.returncode = 0
 
 
-def _write_inventory(base: Path, members: list[Host]) -> None:
+def _write_inventory(base: Path, members: list[Host], nodes: int) -> None:
     def entry(host: Host) -> dict[str, str]:
         return {"ansible_host": host.address}
 
     document = {
         "wk_stack": {
             "children": {
-                "wk_nodes": {"hosts": {h.name: entry(h) for h in members[:-1]}},
-                "wk_sim": {"hosts": {members[-1].name: entry(members[-1])}},
+                "wk_nodes": {"hosts": {h.name: entry(h) for h in members[:nodes]}},
+                "wk_sim": {"hosts": {h.name: entry(h) for h in members[nodes:]}},
             },
             "vars": {
                 "stack_driver": "processes",
@@ -279,11 +280,11 @@ def _write_inventory(base: Path, members: list[Host]) -> None:
 
 def main(argv: list[str]) -> int:
     """Run the command line."""
-    if argv[:1] == ["up"] and len(argv) == 3:
+    if argv[:1] == ["up"] and len(argv) in (3, 4):
         if why := missing():
             sys.exit(why)
         try:
-            up(Path(argv[1]), int(argv[2]))
+            up(Path(argv[1]), *map(int, argv[2:]))
         except BaseException:
             down(Path(argv[1]))
             raise
@@ -292,7 +293,7 @@ def main(argv: list[str]) -> int:
     elif argv[:1] == ["stop"] and len(argv) == 3:
         Host(argv[2], "", Path(argv[1]) / argv[2]).stop()
     else:
-        sys.stderr.write("usage: sshhosts.py up DIR COUNT | down DIR | stop DIR NAME\n")
+        sys.stderr.write("usage: sshhosts.py up DIR COUNT [LOADS] | down DIR | stop DIR NAME\n")
         return 2
     return 0
 

@@ -5,7 +5,7 @@
 - name: "Run a playbook: {{ ask.says | default('it ends well') }}"
   ansible.builtin.command:
     argv: >-
-      {{ (['sh', playbook_dir ~ '/files/interrupted.sh'] if ask.interrupted is defined else []) +
+      {{ (['sh', project ~ '/molecule/remote/files/interrupted.sh'] if ask.interrupted is defined else []) +
          ['ansible-playbook', '-i', base ~ '/hosts.yml', project ~ '/' ~ ask.playbook | default('triage.yml'),
           '-e', 'wukongim_binary=' ~ wukongim_binary, '-e', 'wkbench_binary=' ~ wkbench_binary,
           '-e', 'runs_dir=' ~ base ~ '/here/runs', '-e', 'data_root=' ~ base ~ '/here/data',

@@ -16,10 +16,13 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
+from msgspec.structs import replace
+
 from wkcollect.evidence import Evidence
 from wktriage.bundle import clocks as host_clocks
 from wktriage.bundle import collected, fingerprint, host_evidence, layout, manifest, redaction
 from wktriage.bundle.host_evidence import HostEvidence
+from wktriage.bundle.readers.jsonl import number
 from wktriage.bundle.run_record import Checkout, RunRecord
 from wktriage.core import private_files
 from wktriage.core import topology as topologies
@@ -115,9 +118,9 @@ def _hosts(
     names = {str(host) for host in tars}
     names |= topology.hosts
     hosts = []
-    for number, name in enumerate(sorted(names)):
+    for position, name in enumerate(sorted(names)):
         why = host_evidence.known_problem(name, clocks)
-        root, lead = inbox / f"host-{number}", name == topology.lead
+        root, lead = inbox / f"host-{position}", name == topology.lead
         hosts.append(host_evidence.read(name, tars.get(name), root, why, lead=lead))
     return sorted(hosts, key=lambda h: not h.lead)
 
@@ -140,7 +143,7 @@ def _fill(
         for host in hosts:
             host.report = _by_user(host.report)
     write_object(stage / host_evidence.WINDOW, window)
-    recorded = read_object(stage / "fingerprint.json")
+    recorded, run = read_object(stage / "fingerprint.json"), _at_its_rate(run, stage)
     own = ControllerFiles(str(stage))
     own.add_run(run, topology, references)
     if clocks is not None:
@@ -168,6 +171,14 @@ def _fill(
         "interrupted": interruption,
     }
     return manifest.build(stage, redactor.document(identity), redactor.document(collectors))
+
+
+def _at_its_rate(run: RunRecord, stage: Path) -> RunRecord:
+    """Return the run with the rate that its steps chose for the window, if it had any."""
+    rate = number((read_object(stage / "load.json") or {}).get("offered_rate"))
+    if not (run.load and run.load.get("steps") and rate and rate > 0):
+        return run
+    return replace(run, workload={**run.workload, "rate": workloads.rate_for(run.workload, rate)})
 
 
 def _by_user(document: Any) -> Any:

@@ -140,6 +140,11 @@ class Bundle(EvidenceFiles):
         return files
 
     @property
+    def only_clients(self) -> bool:
+        """Whether it was made of a load generator's report alone."""
+        return "load" in self.collected and not {"metrics", "status"} & self.collected.keys()
+
+    @property
     def expected_rows(self) -> list[str]:
         """The JSON-lines files that were collected, or that WuKongIM's script writes."""
         if not self.collected:

@@ -25,6 +25,8 @@ from wktriage.core.topology import Topology
 from wktriage.request.workload import KEYS
 
 SCHEMA_VERSION = 1
+RATE = ("workload.rate", "load.steps.max_rate", "load.steps.p99", "load.steps.confirm")
+"""The inputs that decide the message rate."""
 
 
 class Inputs(TypedDict):

@@ -7,6 +7,7 @@ import shutil
 import tarfile
 import tempfile
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from itertools import count
 from pathlib import Path
 from typing import Any
@@ -33,6 +34,22 @@ SCENARIO, ATTACH = "attached", "attach"
 _ENDED = re.compile(r"((?:[^/]+/)*?)metrics/(?:[^/]+/)?[^/]+-after\.prom$")
 LONGEST_S = 86_400.0
 """Longest window to read from Prometheus, in seconds."""
+MOST_NODES = 100
+
+
+@dataclass(frozen=True)
+class Clients:
+    """What ``wkbench run`` did: ``load`` is as in load.json, ``window`` in epoch seconds.
+
+    ``addresses`` are those of the nodes' APIs.
+    """
+
+    load: Mapping[str, Any]
+    scenario: scenarios.Scenario
+    workload: Mapping[str, Any]
+    window: tuple[float, float]
+    addresses: Sequence[str]
+    failed: bool
 
 
 def past(
@@ -64,11 +81,22 @@ def past(
     return bundle
 
 
-def left(folder: Path, runs_dir: Path) -> Path | None:
+def of_clients(clients: Clients, runs_dir: Path) -> Path:
+    """Make a bundle in ``runs_dir`` that has no evidence of the nodes."""
+    bundle = runs_dir / new_bundle_id(clients.scenario.name)
+    nodes = [*_nodes(clients.addresses[:MOST_NODES] or ["unknown"], {}).values()]
+    with tempfile.TemporaryDirectory(prefix="wktriage-") as work:
+        make(bundle, layout.LOAD_TOOL, Path(work), clients.window, nodes, clients=clients)
+    return bundle
+
+
+def left(
+    folder: Path, runs_dir: Path, clients: Clients | None = None, rate: str | None = None
+) -> Path | None:
     """Make a bundle in ``runs_dir`` from the output folder of a WuKongIM load tool.
 
-    Returns None if it is not such a folder. Raises UsageError when it has several runs, or an
-    incomplete one.
+    ``rate`` names the subfolders to use if it has several. Returns None if it is not such a folder.
+    Raises UsageError when it has several runs, or an incomplete one.
     """
     roots = sorted({end[1] for file in EvidenceFiles(folder).files if (end := _ENDED.match(file))})
     if not roots:
@@ -82,7 +110,10 @@ def left(folder: Path, runs_dir: Path) -> Path | None:
         for file in files.files
         for theirs, ours in names.items()
         if (match := re.fullmatch(theirs, file))
+        if rate is None or match.groupdict().get("rate") in (None, rate)
     ]
+    if len(rates := sorted({named.get("rate") or "" for _, named, _ in found} - {""})) > 1:
+        raise UsageError(f"{folder} has the rates {', '.join(rates[:9])}, but no reports/ of them")
     if sum(files.size(file) for file, _, _ in found) > SIZE_CAP:
         raise UsageError(f"{folder} is larger than 2 GiB: remove logs that are not needed")
     ids: dict[str, int] = {}
@@ -110,7 +141,7 @@ def left(folder: Path, runs_dir: Path) -> Path | None:
             f"({', '.join(scraped_at[:9])}) were up"
         )
     nodes = _nodes(scraped_at, ids)
-    bundle = runs_dir / new_bundle_id(SCENARIO)
+    bundle = runs_dir / new_bundle_id(clients.scenario.name if clients else SCENARIO)
     with tempfile.TemporaryDirectory(prefix="wktriage-") as work:
         for file, named, ours in found:
             if "{ms}" in ours and file not in times:
@@ -142,6 +173,7 @@ def left(folder: Path, runs_dir: Path) -> Path | None:
             (before, after),
             [*nodes.values()],
             settings=settings,
+            clients=clients,
         )
     return bundle
 
@@ -169,18 +201,22 @@ def make(
     project: str = "",
     settings: Mapping[str, str] | None = None,
     references: Mapping[str, Path] | None = None,
+    clients: Clients | None = None,
 ) -> None:
     """Make a bundle from the files in ``evidence``, which has the layout of a bundle.
 
     ``window`` is in epoch seconds, ``project`` names the cluster, ``settings`` are the nodes' WK_
     variables. Raises the same errors as :func:`assemble`.
     """
+    scenario = clients.scenario if clients else scenarios.load(SCENARIO)
+    if clients:
+        write_object(evidence / "load.json", clients.load)
     run = {
         "bundle_id": bundle_dir.name,
-        "scenario": SCENARIO,
+        "scenario": scenario.name,
         "mode": "attached",
-        "definition": scenarios.load(SCENARIO).as_dict(),
-        "workload": {},
+        "definition": scenario.as_dict(),
+        "workload": dict(clients.workload) if clients else {},
         "node_env": dict(settings or {}),
         "hosts": [tool],
         "profile": "none",
@@ -190,7 +226,7 @@ def make(
     start, end = window
     collected = Evidence(str(evidence))
     for file, _ in layout.walk(evidence):
-        tally = collected.tally(file.partition("/")[0].removesuffix(".jsonl"))
+        tally = collected.tally(file.partition("/")[0].partition(".json")[0])
         tally.files.add(file)
         tally.settle("ok")
     report = {

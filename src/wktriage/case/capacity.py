@@ -8,21 +8,13 @@ import msgspec
 
 NAME = "capacity.json"
 
-WIDTH = 1.25
-"""The widest bracket that is not narrowed any further, as the ratio of its ends."""
-
-STRIDE = 1.2
-"""How far an end moves that a clean run did not confirm. Each further move is longer."""
-
-MOST_RUNS = 8
-"""Clean runs after which a search ends with what it has."""
-
 
 class Point(msgspec.Struct, frozen=True):
-    """A short step, or a run on a ``clean`` cluster, at an offered ``rate`` in messages/s.
+    """A short ``step`` (from 1) or the window (0) of a run, at an offered ``rate`` in messages/s.
 
-    ``p99`` and ``mean`` are the clients' send latency, ``stages`` its known parts, in seconds.
-    ``overruled`` is a step that failed by its p99 alone, and passed when it was repeated.
+    ``clean`` is false on the cluster that found the region of the limit. ``p99`` and ``mean`` are
+    the clients' send latency, ``stages`` its known parts, in seconds. A failure doesn't count if a
+    single stall, an earlier overload or the profilers explain it.
     """
 
     rate: float
@@ -34,14 +26,14 @@ class Point(msgspec.Struct, frozen=True):
     mean: float | None = None
     errors: float | None = None
     stages: dict[str, float] = {}
-    overruled: bool = False
+    counts: bool = True
+    step: int = 0
 
 
 class Capacity(msgspec.Struct, frozen=True):
     """What a search has measured, under a limit for the ``p99`` (s) and up to ``max_rate`` (1/s).
 
-    ``recovered`` says whether the first rate passed again after the overload of the steps; None if
-    there was no overload, or if that rate did not pass before it either.
+    ``recovered`` says whether a step passed after the highest overload; None if none was due.
     """
 
     p99: float
@@ -49,16 +41,16 @@ class Capacity(msgspec.Struct, frozen=True):
     points: tuple[Point, ...] = ()
     recovered: bool | None = None
 
-    def _rates(self, *, passed: bool) -> list[float]:
-        return [p.rate for p in self.points if p.passed is passed and not p.overruled]
+    def _those(self, *, passed: bool) -> list[Point]:
+        return [point for point in self.points if point.passed is passed and point.counts]
 
     @property
     def _highest_pass(self) -> float:
-        return max(self._rates(passed=True), default=0.0)
+        return max((point.rate for point in self._those(passed=True)), default=0.0)
 
     @property
     def _lowest_failure(self) -> float:
-        return min(self._rates(passed=False), default=math.inf)
+        return min((point.rate for point in self._those(passed=False)), default=math.inf)
 
     @property
     def contradictory(self) -> bool:
@@ -67,45 +59,16 @@ class Capacity(msgspec.Struct, frozen=True):
 
     @property
     def lower(self) -> Point | None:
-        """The highest clean run that passed, below everything that failed."""
-        safe = [p for p in self.points if p.clean and p.passed and p.rate < self._lowest_failure]
-        return max(safe, key=lambda point: point.rate, default=None)
+        """The highest pass below every failure, up to what a clean cluster carried."""
+        passes = self._those(passed=True)
+        confirmed = max((point.rate for point in passes if point.clean), default=0.0)
+        safe = [p for p in passes if p.rate < self._lowest_failure and p.rate <= confirmed]
+        return max(safe, key=lambda point: (point.rate, point.clean), default=None)
 
     @property
     def upper(self) -> Point | None:
-        """The lowest clean run that failed, above everything that passed."""
-        over = [p for p in self.points if p.clean and not p.passed and p.rate > self._highest_pass]
-        return min(over, key=lambda point: point.rate, default=None)
-
-    @property
-    def reached_maximum(self) -> bool:
-        """Whether the highest allowed rate passed at least once."""
-        return self._highest_pass >= self.max_rate
-
-    def next_rate(self) -> float | None:
-        """Return the rate of the next clean run; None if both ends are known, or can't be found."""
-        runs = sum(point.clean for point in self.points)
-        passed, failed = self._highest_pass, self._lowest_failure
-        stride = STRIDE ** max(1, runs - 1)
-        if runs >= MOST_RUNS:
-            return None
-        if passed > 0 and WIDTH * passed < failed < math.inf:
-            return _rounded(math.sqrt(passed * failed))
-        below = [rate for rate in self._rates(passed=True) if rate < failed]
-        if self.lower is None or self.lower.rate < max(below):
-            # A step that passed far below says little: the limit is probably nearer.
-            nearest = max(below, default=0.0)
-            if below and (math.isinf(failed) or nearest * stride * STRIDE >= failed):
-                return nearest
-            if below or not any(point.clean for point in self.points):
-                return _rounded(failed / stride) if below else failed
-            if passed > 0:
-                return _rounded(failed / stride)
-        if self.upper is not None or self.reached_maximum or not passed:
-            return None
-        above = [rate for rate in self._rates(passed=False) if rate > passed]
-        return min(above) if above else min(self.max_rate, _rounded(passed * stride))
-
-
-def _rounded(rate: float) -> float:
-    return float(f"{rate:.3g}")
+        """The lowest failure above every pass, from where a clean cluster failed."""
+        failures = self._those(passed=False)
+        confirmed = min((point.rate for point in failures if point.clean), default=math.inf)
+        over = [p for p in failures if p.rate > self._highest_pass and p.rate >= confirmed]
+        return min(over, key=lambda point: (point.rate, not point.clean), default=None)

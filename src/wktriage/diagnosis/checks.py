@@ -90,6 +90,9 @@ def gaps(bundle: Bundle, signal_set: SignalSet) -> list[Gap]:
     """Return the checks that were not made, those that were due first."""
     if bundle.pasted:
         return []
+    if bundle.only_clients:
+        why = "the report has no evidence of the servers"
+        return [Gap(check, why, due=True, may_hide=True) for check in ("deliveries", "connections")]
 
     def on_nodes(check: Check, lacks: Callable[[str], str], *, due: bool) -> Iterator[Gap]:
         whys = {node: why for node in bundle.nodes if (why := lacks(node))}

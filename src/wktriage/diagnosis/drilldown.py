@@ -49,6 +49,10 @@ LATE_S = 10.0
 stopped node refuses sends for up to 10 s before it ends (the container engine's timeout)."""
 
 
+OUTSIDE = 2.5
+"""From this ratio of the clients' p99 to the servers', most of it passes outside the servers.
+Theirs is read from buckets whose limits are up to 2.5 times apart."""
+
 DELIVERY = "delivery"
 """The stage after the sendack: from the commit to the receiver."""
 
@@ -192,7 +196,8 @@ class _Descent:
     @property
     def slow(self) -> bool:
         """Whether sends take too long in the servers."""
-        return self.symptom.missed[SLOW] is Tri.YES
+        outside = (number(self.signals, "client_p99_vs_servers") or 0.0) >= OUTSIDE
+        return self.symptom.missed[SLOW] is Tri.YES and not outside
 
     @property
     def fast(self) -> bool:

@@ -21,7 +21,7 @@ from wktriage.diagnosis.breakdown import Breakdown
 from wktriage.diagnosis.causes import Clause, State
 from wktriage.diagnosis.checks import Gap
 from wktriage.diagnosis.code.location import WAITS, Location, first_of
-from wktriage.diagnosis.code.ranking import stands_out
+from wktriage.diagnosis.code.ranking import is_finding, stands_out
 from wktriage.diagnosis.document import (
     Alternative,
     CheckedCause,
@@ -174,6 +174,20 @@ def unchecked(due: Sequence[Gap]) -> str:
     return f"No problem was seen, but this could not be checked: {'; '.join(g.what for g in due)}."
 
 
+def of_clients(
+    bundle: Bundle, diagnosis: Diagnosis, symptom: Symptom, signal_set: SignalSet
+) -> str:
+    """Return the headline of a report of the clients alone, if no cause is known; else ""."""
+    if diagnosis.cause is not None or not bundle.only_clients:
+        return ""
+    templates = _templates("only_clients")
+    figures = (SentenceFormatter(signal_set).format(each) for each in templates["figures"])
+    result = templates[
+        "missed" if symptom.signs else "met" if symptom.kind == "none" else "unknown"
+    ]
+    return " ".join([result, *(each.text for each in figures if each), templates["limit"]])
+
+
 def headline(
     bundle: Bundle,
     diagnosis: Diagnosis,
@@ -206,6 +220,9 @@ def headline(
     if not diagnosis.stage:
         return f"{problem} The cause is open."
     longest = f"{show(diagnosis.path[-1].seconds, 's')} ({TITLES[diagnosis.stage]})"
+    leads = (place for place in locations if place.kind in (*WAITS, "cpu") and is_finding(place))
+    if diagnosis.category != ABSTAIN and (lead := next(leads, None)):
+        return f"{lead.text} That is the best lead, but no cause is proven."
     return f"{problem} The slowest stage takes {longest}. The cause is open."
 
 

@@ -40,7 +40,7 @@ problems:
   failed_sends: Sends fail.
   failed_receives: Messages do not arrive.
   capacity: Sends are slow, or fewer than offered.
-  too_few: Fewer messages are sent than offered, although the servers answer in time.
+  too_few: Messages are late or fewer than offered, although the servers answer in time.
   deliveries: Sends succeed, but their deliveries are late, missing or unacknowledged.
   unknown: A success criterion is missed.
 
@@ -90,3 +90,14 @@ deliveries_unseen:
   signal: delivery_delay
   what: whether messages reached their receivers in time
   why: The servers' metrics show no deliveries.
+
+# The headline if there is only a load generator's report.
+only_clients:
+  met: The clients' limits are met.
+  missed: The clients' limits are missed.
+  unknown: Not all of the clients' limits could be checked.
+  figures:
+    - "{sent_rate} of the {offered_rate} offered were sent, with a p99 of {client_latency_p99}."
+    - "{send_errors:send} failed."
+    - "{recv_errors:message} did not arrive."
+  limit: The report has no evidence of the servers.

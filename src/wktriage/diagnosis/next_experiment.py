@@ -19,7 +19,7 @@ from wktriage.diagnosis import signals, typed_predicates
 from wktriage.diagnosis.document import Experiment, Hypothesis
 from wktriage.diagnosis.settings import Setting
 from wktriage.diagnosis.text import SentenceFormatter
-from wktriage.request import knobs, node_settings, scenarios
+from wktriage.request import knobs, node_settings, scenario_file, scenarios
 from wktriage.request import workload as workloads
 from wktriage.request.workload import INTEGERS
 
@@ -341,6 +341,7 @@ def _command(
         run,
         "triage",
         scenario=name,
+        wkbench_scenario=CHECKOUT if name == scenario_file.SCENARIO else None,
         **workload,
         mode=mode or run.mode,
         duration=duration,

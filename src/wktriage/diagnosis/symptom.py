@@ -61,6 +61,7 @@ _KINDS = {
     "send_errors": FAILED_SENDS,
     "send_error_ratio": FAILED_SENDS,
     "sendack_errors": FAILED_SENDS,
+    "connect_error_ratio": FAILED_SENDS,
     "recv_errors": FAILED_RECEIVES,
     "recv_error_ratio": FAILED_RECEIVES,
     "achieved_rate_ratio": NOT_SENT,

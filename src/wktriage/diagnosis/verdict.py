@@ -18,6 +18,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.files import EXCERPT_CAP
 from wktriage.core.categories import ABSTAIN, COMPONENTS, HEALTHY
 from wktriage.core.declarations import convert
+from wktriage.core.durations import parse_rate
 from wktriage.core.errors import UsageError
 from wktriage.core.model import Citation, SignalSet, Tri
 from wktriage.core.times import parse_time
@@ -118,6 +119,8 @@ class Reading:
             return "finding" if self.run.repeatable else "finding_recurs"
         if diagnosis.category == HEALTHY:
             return "still_healthy"
+        if self.bundle.only_clients:
+            return "measure_servers"
         if self.unchecked:
             return "unchecked"
         stage = diagnosis.stage if diagnosis.category != ABSTAIN else ""
@@ -259,7 +262,10 @@ def read(bundle: Bundle, healthy: Bundle | None = None) -> Reading:
     places = code.find(bundle, signal_set)
     if bundle.pasted:
         pasted.require_understood(bundle, places)
-    if healthy is not None:
+    if healthy is not None and is_lighter(healthy, bundle):
+        places = code.beside_lighter(places, code.find(healthy, signals.compute(healthy)))
+        bundle.inferred.append(f"code: compared with {healthy.bundle_id}, at a lower rate")
+    elif healthy is not None:
         places = code.beside(places, _usual_places(healthy))
         bundle.inferred.append(f"code: compared with the healthy run {healthy.bundle_id}")
     gaps = checks.gaps(bundle, signal_set)
@@ -284,6 +290,17 @@ def read(bundle: Bundle, healthy: Bundle | None = None) -> Reading:
         places,
         gaps,
     )
+
+
+def is_lighter(one: Bundle, other: Bundle) -> bool:
+    """Return whether a run is like the other in everything but its lower message rate."""
+    prints = [each.read_json("fingerprint.json") or {} for each in (one, other)]
+    if not all(isinstance(each.get("inputs"), dict) for each in prints):
+        return False
+    low, high = (parse_rate(each.workload.get("rate")) for each in (one, other))
+    if fingerprint.same_binaries(*prints) is False or not (low and high and low < high):
+        return False
+    return set(fingerprint.compare(*prints)) <= set(fingerprint.RATE)
 
 
 def _usual_places(healthy: Bundle) -> list[Location]:
@@ -328,7 +345,8 @@ def judge(bundle: Bundle, healthy: Bundle | None = None) -> Verdict:
         "mismatches": _first_of(bundle.mismatches),
         "driver": bundle.driver,
         "replay_of": bundle.replay_of,
-        "headline": explanation.unchecked(reading.unchecked)
+        "headline": explanation.of_clients(bundle, diagnosis, reading.symptom, signal_set)
+        or explanation.unchecked(reading.unchecked)
         or explanation.headline(bundle, diagnosis, signal_set, reading.shown, reading.gaps),
         "category": category,
         "component": component,
@@ -483,6 +501,8 @@ def _run(
 def _where(bundle: Bundle, diagnosis: Diagnosis) -> tuple[str, tuple[str, ...]]:
     """Return component and nodes of the verdict; for a failed baseline, those of its verdict."""
     component, nodes = diagnosis.component, diagnosis.nodes
+    if bundle.only_clients and diagnosis.cause is None:
+        return "none", ()
     if diagnosis.cause is not None and diagnosis.cause.element == "baseline_failed":
         reference = bundle.read_json(explanation.BASELINE) or {}
         if reference.get("component") in COMPONENTS:

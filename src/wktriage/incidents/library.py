@@ -38,11 +38,15 @@ OF_SCENARIO = {
     "group-fanout": "fanout",
     "mixed-highrate": "highrate",
     "accumulated-data": "accumulated",
+    "client-latency": "capacity-ends",
 }
 """The incident that is replayed when a request names only a scenario."""
 
 WITH_COUNTERS = "users-{users}-for-{duration}s"
 """The incidents that are replayed for ``scale``."""
+
+WITH_STEPS = {False: "capacity-steps", True: "capacity-ends"}
+"""The incidents that are replayed for ``capacity``, by whether their steps confirm."""
 
 _STACK_INPUTS = ("image", "git_revision", "git_diff_sha256", "node_config_sha256")
 
@@ -83,6 +87,7 @@ class Recorded:
     sim: str
     plain: bool
     stack: Mapping[str, Any]
+    steps: Mapping[str, Any] | None = None
 
 
 def list_incidents(root: Path) -> list[Incident]:
@@ -150,6 +155,7 @@ def recorded(bundle_dir: Path) -> Recorded:
         sim=recording.sim_name,
         plain=not bundle.exists("manifest.json"),
         stack=_stack_facts(bundle, inputs),
+        steps=(inputs.get("load") or {}).get("steps"),
     )
 
 
@@ -197,6 +203,9 @@ def check_request(
     for key, value in {**request, **{key: recording.workload.get(key) for key in KEYS}}.items():
         if key in asked and str(asked[key]) != str(value):
             refuse(f"{key}={asked[key]}", f"{key}={'unknown' if value is None else value}")
+    for key, value in asked.get("steps", {}).items():
+        if value != (own := (recording.steps or {}).get(key)):
+            refuse(f"steps with {key}={value}", f"{key}={own}" if own else "no steps")
     node_env = dict(asked.get("node_env", recording.node_env))
     if node_env != recording.node_env:
         settings = _settings(recording.node_env) or "no node_env"
@@ -230,6 +239,11 @@ def _default(root: Path, asked: Mapping[str, Any]) -> str:
                 "not recorded: counters at this size. A replay has scale --along users, at its "
                 "default sizes. For others, use a real cluster (-i inventory/processes)"
             )
+        return name
+    if "steps" in asked:
+        name = WITH_STEPS[asked["steps"]["confirm"]]
+        if not (root / f"{name}.tar.xz").is_file():
+            raise UsageError("not recorded: a capacity search. Replay it in a checkout")
         return name
     name = OF_SCENARIO.get(str(asked.get("scenario")), DEFAULT)
     return name if (root / f"{name}.tar.xz").is_file() else DEFAULT

@@ -39,6 +39,7 @@ _UNKNOWN_STACK = re.compile(r" (?:-e wukongim_(?:checkout|binary)=PATH|--attach 
 """The end of a verdict's commands: placeholders, since a bundle is read on other machines, too."""
 
 NOTES = {
+    "wkbench_scenario=PATH": "The first PATH is your scenario file.",
     "wukongim_checkout=PATH": "PATH is your WuKongIM checkout.",
     "--attach CLUSTER": "CLUSTER is its Compose project, or the API URLs of its nodes.",
     "YOUR_BUILD_COMMAND": "Put your build command in again: it may contain a secret.",
@@ -290,7 +291,7 @@ def rows(verdict: Verdict, source: Sequence[tuple[str, str]] = ()) -> list[tuple
             "code",
             None if healthy else f"change needed: {fix['code_change_needed']}. {fix['reason']}",
         ),
-        *(("not checked", text) for text in unchecked(verdict)),
+        *(("unchecked", text) for text in unchecked(verdict)),
         ("no metrics", missing_metrics(verdict)),
         ("unknown", f"{counted(missing, 'thing')}, listed in the report" if missing else None),
         ("bundle", identity(verdict)),

@@ -32,23 +32,37 @@ class Shape(Declared, frozen=True):
 
 
 class Steps(Declared, frozen=True):
-    """Short runs before the window: up to ``max_rate`` messages/s, under a ``p99`` in seconds."""
+    """Short runs before the window: up to ``max_rate`` messages/s, under a ``p99`` in seconds.
+
+    They choose the window's rate: just below the limit, or just above it if they ``confirm`` one.
+    """
 
     max_rate: float
     p99: float
+    confirm: bool = False
 
 
 class Load(Shape, frozen=True):
-    """A scenario's shape, as it runs on so many ``workers``."""
+    """A scenario's shape, as it runs on so many ``workers``.
+
+    ``file`` is the user's own scenario as JSON, which connects ``connect_rate`` users per second.
+    """
 
     workers: int = 1
     steps: Steps | None = None
+    file: str | None = None
+    connect_rate: float | None = None
 
 
 def check_split(load: Load, workload: Mapping[str, Any]) -> None:
     """Raise UsageError unless each worker can have users and channels of its own."""
     if (workers := load.workers) == 1:
         return
+    if load.file is not None:
+        raise UsageError(
+            f"{workers} workers would log in as the same users of wkbench_scenario, and throw each "
+            "other out: use an inventory with one worker"
+        )
     users, fewer = workload["users"] // workers, "or use fewer workers"
     for name in ("person_channels", "group_channels"):
         if 0 < workload[name] < workers:

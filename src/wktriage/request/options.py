@@ -25,6 +25,8 @@ LOAD = (
     "bundle_id",
     "counters",
     "steps_up_to",
+    "steps_confirm",
+    "wkbench_scenario",
     *KEYS,
 )
 """Extra vars that define the run itself. The others describe the stack."""

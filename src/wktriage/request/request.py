@@ -25,9 +25,10 @@ from wktriage.core.paths import COLLECTION
 from wktriage.core.suggestions import require_known
 from wktriage.core.text import HIDDEN
 from wktriage.request import code as codes
-from wktriage.request import scenarios
+from wktriage.request import scenario_file, scenarios
 from wktriage.request.code import Code
 from wktriage.request.load import CHURN_SECONDS, P99, Load, Steps
+from wktriage.request.scenario_file import ScenarioFile
 from wktriage.request.workload import INTEGERS, KEYS, offered
 
 MODES = ("clean", "accumulated")
@@ -85,6 +86,8 @@ OTHER = (
     "quiet_window",
     "counters",
     "steps_up_to",
+    "steps_confirm",
+    "wkbench_scenario",
     "keep_stack",
     "incident",
     "bundle_id",
@@ -94,7 +97,10 @@ LIMITS = (
     "client_latency_p99",
     "client_receive_p99",
     "client_unsent_ratio",
+    "connect_error_ratio",
+    "recv_error_ratio",
     "recv_errors",
+    "send_error_ratio",
     "send_errors",
     "send_server_latency_mean",
     "send_server_latency_p99",
@@ -398,7 +404,9 @@ class Asked:
         """Return the request for a live stack, as opposed to a replay."""
         if "incident" in self.values:
             raise UsageError("incident only works with the replay inventory (-i inventory/replay)")
-        scenario = scenarios.load(str(self.values.get("scenario", "smoke-default")))
+        own = scenario_file.of(self.values)
+        usual = scenario_file.SCENARIO if own else "smoke-default"
+        scenario = scenarios.load(str(self.values.get("scenario", usual)))
         mode = self.choice("mode", MODES, scenario.mode)
         loads = self.needs_stack and not self.only_check
         if mode == "clean" and loads and not self.benchmark_host:
@@ -406,10 +414,12 @@ class Asked:
                 "mode=clean deletes the cluster's data, and the inventory does not declare these "
                 "as benchmark hosts: if they are, set wk_benchmark_host: true there"
             )
-        limits = self.limits()
-        workload = scenarios.effective_workload(scenario.name, self.workload())
-        duration = self.integer("duration", scenario.duration, MIN_DURATION, MAX_DURATION)
-        load = self._load(scenarios.limited(scenario, limits), offered(workload), duration)
+        limits = {**(own.limits if own else {}), **self.limits()}
+        chosen = own.workload(self.workload()) if own else self.workload()
+        workload = scenarios.effective_workload(scenario.name, chosen)
+        seconds = (own and round(own.seconds)) or scenario.duration
+        duration = self.integer("duration", seconds, MIN_DURATION, MAX_DURATION)
+        load = self._load(scenarios.limited(scenario, limits), own, offered(workload), duration)
         snapshot = self.values.get("data_snapshot")
         if snapshot is not None and mode != "accumulated":
             raise UsageError("data_snapshot needs mode=accumulated: a clean run has no old data")
@@ -435,13 +445,16 @@ class Asked:
             **self.shared(scenario.name, project=project),
         )
 
-    def _load(self, scenario: scenarios.Scenario, offer: float, seconds: int) -> Load | None:
+    def _load(
+        self, scenario: scenarios.Scenario, own: ScenarioFile | None, offer: float, seconds: int
+    ) -> Load | None:
         most = self.values.get("steps_up_to")
         if not scenario.wkbench:
             if most is not None:
                 raise UsageError("steps_up_to needs a scenario of wkbench, such as client-latency")
             return None
-        steps, churn = None, CHURN_SECONDS * bool(scenario.wkbench.churn)
+        steps = None
+        churn = own.churn_seconds if own else CHURN_SECONDS * bool(scenario.wkbench.churn)
         if churn and (most is not None or seconds < churn):
             raise UsageError(
                 f"users reconnect every {churn:g} s in {scenario.name}, so it has no short steps "
@@ -449,10 +462,11 @@ class Asked:
             )
         if most is not None:
             p99 = next(leaf["value"] for leaf in scenario.success["all"] if leaf["signal"] == P99)
-            steps = Steps(_as_number("steps_up_to", most), float(p99))
+            steps = Steps(_as_number("steps_up_to", most), p99, self.boolean("steps_confirm"))
             if steps.max_rate < round(offer, 4):
                 raise UsageError(f"steps_up_to={most}: the load has {offer:g} messages/s already")
-        return Load(**scenario.wkbench.as_dict(), steps=steps)
+        file, connect_rate = (own.text, own.connect_rate) if own else (None, None)
+        return Load(**scenario.wkbench.as_dict(), steps=steps, file=file, connect_rate=connect_rate)
 
     def _text(self, name: str, default: str, kind: Any) -> str:
         return str(convert(str(self.values.get(name, default)), kind, name))

@@ -89,6 +89,15 @@ def limited(scenario: Scenario, limits: Mapping[str, float]) -> Scenario:
     return msgspec.structs.replace(scenario, success={"all": [*criteria.values()]})
 
 
+def as_run(name: str, limits: Mapping[str, float], workload: Mapping[str, Any]) -> Scenario:
+    """Return a scenario with the user's limits, without criteria that this load can't measure."""
+    scenario = limited(load(name), limits)
+    if not scenario.wkbench or workload["verify_recv"] != "none":
+        return scenario
+    checked = [each for each in scenario.success["all"] if each["signal"] != "client_receive_p99"]
+    return msgspec.structs.replace(scenario, success={"all": checked})
+
+
 def effective_workload(name: str, overrides: Mapping[str, Any]) -> dict[str, Any]:
     """Return the eight workload values of a run.
 

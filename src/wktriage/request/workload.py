@@ -151,6 +151,12 @@ def offered(workload: Mapping[str, Any]) -> float:
     return channels * (parse_rate(workload["rate"]) or 0.0)
 
 
+def rate_for(workload: Mapping[str, Any], messages: float) -> str:
+    """Return the ``rate`` at which all channels together get at most so many messages a second."""
+    channels = int(workload["person_channels"]) + int(workload["group_channels"])
+    return f"{math.floor(messages / channels * 1e9 + 1e-3) / 1e9:.15g}/s"
+
+
 def scaled(workload: Mapping[str, Any], share: float) -> dict[str, Any]:
     """Return the same traffic for a share of the users and channels, with less to warm up."""
     person, group = (

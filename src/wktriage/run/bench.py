@@ -156,8 +156,13 @@ def request_of(inputs: Mapping[str, Any]) -> dict[str, Any]:
     request = {"scenario": name, "mode": inputs.get("mode"), codes.CODE: codes.built(inputs)}
     if name == scenarios.adjustable(name):
         request |= {key: (inputs.get("workload") or {}).get(key) for key in KEYS}
-    if steps := (inputs.get("load") or {}).get("steps"):
+    load = inputs.get("load") or {}
+    # Only the text: a path in a bundle must not choose a file of this machine.
+    if str(load.get("file")).startswith("{"):
+        request |= {"wkbench_scenario": load["file"]}
+    if steps := load.get("steps"):
         request |= {"steps_up_to": steps.get("max_rate"), P99: steps.get("p99")}
+        request |= {"steps_confirm": steps.get("confirm")}
     request |= {"node_env": inputs.get("node_env") or None}
     request |= {"counters": True if inputs.get("counters") is True else None}
     request |= {CONNECT_RATE: inputs.get(CONNECT_RATE) or SIMULATOR_RATE}

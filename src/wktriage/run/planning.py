@@ -24,7 +24,7 @@ SHIPPED_CONNECT_RATE = 10.0  # users/s, docker/sim/dev-sim.yaml of WuKongIM
 READINESS_SECONDS = 120.0  # the simulator's own readiness_timeout
 COUNTER_SECONDS = 10.0  # interval at which it updates its counters
 RETRY_SECONDS = 5.0  # its restart_backoff
-STEPS_SECONDS = 70.0  # six steps of a capacity search; sixteen slow ones take ten times as long
+STEPS_SECONDS = 55.0  # six steps of a capacity search; sixteen slow ones take ten times as long
 
 
 def workload(request: Request) -> dict[str, Any]:
@@ -76,7 +76,8 @@ def _steps(request: Request) -> float:
 
 
 def _connecting(request: Request) -> float:
-    return int(request.workload["users"]) / (request.connect_rate or SHIPPED_CONNECT_RATE)
+    rate = (request.load and request.load.connect_rate) or request.connect_rate
+    return int(request.workload["users"]) / (rate or SHIPPED_CONNECT_RATE)
 
 
 def _before_window(request: Request) -> float:
@@ -105,11 +106,7 @@ def run_document(request: Request, *, purpose: str, boot_id: str | None) -> dict
     """Return the first version of run.json, with the request. The stack's facts are added later."""
     definition, git = None, None
     if request.scenario in scenarios.names():  # a recording may have an unknown one
-        scenario = scenarios.limited(scenarios.load(request.scenario), request.limits)
-        if scenario.wkbench and request.workload["verify_recv"] == "none":
-            checked = [c for c in scenario.success["all"] if c["signal"] != "client_receive_p99"]
-            scenario = replace(scenario, success={"all": checked})
-        definition = scenario.as_dict()
+        definition = scenarios.as_run(request.scenario, request.limits, request.workload).as_dict()
     if code := request.code:
         git = GitState(code.ref, code.commit, "", CLEAN_DIFF)
     elif request.checkout:

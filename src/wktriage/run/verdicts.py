@@ -7,6 +7,7 @@ that this code got exactly this verdict from exactly these files.
 from __future__ import annotations
 
 from contextlib import suppress
+from functools import lru_cache
 from pathlib import Path
 
 from wktriage.bundle import layout
@@ -34,9 +35,17 @@ def cached_verdict(bundle: Path) -> Verdict:
         stored = private_files.read(file, _CAP)
         if stored and receipts.exists(file, state + stored):
             return verdict_files.decode(parse_object(stored), verdict_files.NAME)
-    fresh = verdict.verdict_of(bundle)
-    receipts.keep(file, state + verdict_files.dump(fresh))
-    return fresh
+    fresh = (_judged if file.exists() else _judged_once)(bundle, state)
+    receipts.keep(file, state + fresh)
+    return verdict_files.decode(parse_object(fresh), verdict_files.NAME)
+
+
+def _judged(bundle: Path, _state: bytes) -> bytes:
+    return verdict_files.dump(verdict.verdict_of(bundle))
+
+
+_judged_once = lru_cache(maxsize=8)(_judged)
+"""For runs without a report, which a search asks about several times in one step."""
 
 
 def _state(folder: Path) -> list[tuple[str, int, int]]:

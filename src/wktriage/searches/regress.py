@@ -11,10 +11,11 @@ from wktriage.case.document import Answer
 from wktriage.case.store import Case
 from wktriage.core import git
 from wktriage.core.errors import UsageError
+from wktriage.request.code import CODE
 from wktriage.request.options import described
 from wktriage.stack.builds import BuildError
 from wktriage.trials import changes
-from wktriage.trials.designs import commits
+from wktriage.trials.designs import capacities, commits, rates
 from wktriage.trials.engine import Plan
 from wktriage.trials.search import Search
 
@@ -26,14 +27,18 @@ class Options(commits.Options, frozen=True):
     head: Annotated[str | None, described("The revision to check. Default: the working tree.")] = (
         None
     )
+    capacity: Annotated[bool, described("Compare the capacity instead of the costs.")] = False
+    p99: rates.Limit = rates.P99_LIMIT
+    max_rate: rates.MaxRate = rates.MAX_RATE
 
 
 class Regress(Search[Options]):
     """Check whether a revision is slower or costs more per message.
 
     Needs --base REF, --stack-build-command and --wukongim-checkout DIR. Base and head run side by
-    side until the answer is clear. Writes comparison.json, and comment.md for a pull request, into
-    the case. If it is interrupted, the same command continues.
+    side until the answer is clear; with --capacity, each gets a capacity search. Writes
+    comparison.json, and comment.md for a pull request, into the case. If it is interrupted, the
+    same command continues.
     Exit codes: 0 same or better, 2 refused, 3 worse, 4 too noisy to tell.
     """
 
@@ -52,6 +57,13 @@ class Regress(Search[Options]):
         base, head = map(self.bench.code, (options.base, options.head or git.WORKING_TREE))
         subject = options.subject("regress", base.commit, head.commit)
         question = f"Is {options.head or 'the working tree'} worse than {options.base}?"
+        if options.capacity:
+            search = self._capacity(base.commit)
+            search.check()
+            subject = replace(subject, asked=search.asked)
+            question = question.replace("Is ", "Is the capacity of ", 1)
+        elif (options.p99, options.max_rate) != (rates.P99_LIMIT, rates.MAX_RATE):
+            raise UsageError("p99 and max_rate are limits of a capacity search: add --capacity")
         return commits.case_of(subject, question, options, self.bench, dry=dry)
 
     def step(self, case: Case) -> Plan | Answer:
@@ -66,6 +78,8 @@ class Regress(Search[Options]):
             return without_runs(Answer("same", "The code is the same, so nothing was run."))
         question = commits.Question(self.options.run)
         try:
+            if self.options.capacity:
+                return capacities.step(case, self._capacity(base), self._capacity(head))
             compared = commits.step(case, (base, head), question, self.options, self.bench)
         except BuildError as exc:
             without_runs(Answer("unclear", f"{exc.commit[:12]} does not build."))
@@ -73,6 +87,12 @@ class Regress(Search[Options]):
         if isinstance(compared, Plan):
             return compared
         return replace(compared.result, details=compared.findings)
+
+    def _capacity(self, commit: str) -> rates.Search:
+        options = self.options
+        options.refuse(rates.FIXED)
+        run = {**options.run, CODE: commit}
+        return rates.Search(self.bench, run, options.p99, options.max_rate, options.foreign_load)
 
 
 SEARCH = Regress

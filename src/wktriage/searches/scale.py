@@ -8,7 +8,6 @@ from typing import Annotated, Any
 
 from msgspec import Meta
 
-from wktriage.bundle.bundle import Bundle
 from wktriage.case import store
 from wktriage.case.document import Answer, Growth, Subject
 from wktriage.case.registration import BundleRef
@@ -17,7 +16,6 @@ from wktriage.core import commands, git
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis import scaling
 from wktriage.diagnosis.text import counted
-from wktriage.diagnosis.verdict import judge
 from wktriage.report import growth as growth_page
 from wktriage.request import code as codes
 from wktriage.request.dimensions import DIMENSIONS, Along, run_of
@@ -144,10 +142,9 @@ class Scale(Search[Options]):
             lambda size: run | size,
             together=self._together(along, planned),
         )
-        while isinstance(found := ladder.step(), Plan) and (recording := self._recording(found)):
-            # Played again, it would take minutes, and its work would no longer fit its length.
-            bundle = Bundle.open(recording)
-            engine.adopt(case, found.series, found.title, bundle, judge(bundle))
+        found = ladder.step()
+        while isinstance(found, Plan) and engine.adopt_recording(case, found, self.bench):
+            found = ladder.step()
         if isinstance(found, Plan | Answer):
             return found
         runs, failed = found
@@ -171,12 +168,6 @@ class Scale(Search[Options]):
             raise UsageError(f"runs along {along} differ in length: leave schedule out")
         wanted = schedule == "together" or (planned == dimension.sizes and not dimension.is_time)
         return duet.possible(schedule, self.bench, "clean") and wanted
-
-    def _recording(self, plan: Plan) -> Path | None:
-        values = next(iter(plan.runs.values()))
-        driver = drivers.named(self.bench.driver)
-        # A real run may need a build first, and has no recording.
-        return None if driver.applies_settings else driver.recording(self.bench.check(values))
 
     def _answer(self, case: Case, growth: Growth, failed: list[str]) -> Answer:
         fit, items = growth.fit, DIMENSIONS[growth.along].items

@@ -21,3 +21,4 @@ def _load(name: str, **errors: type[TriageError]) -> ModuleType:
 supervisor = _load("wk_supervisor", ProcessError=InfraError)
 docker = _load("wk_docker", DockerError=InfraError)
 data_root = _load("wk_data_root", DataRootError=UsageError)
+load = _load("wk_load")

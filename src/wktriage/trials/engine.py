@@ -154,6 +154,17 @@ def adopt(case: Case, series: str, title: str, bundle: Bundle, verdict: Verdict)
     case.save(trials=(*case.document.trials, trial))
 
 
+def adopt_recording(case: Case, plan: Plan, bench: Bench) -> bool:
+    """Add the run of a plan to the case if the stack has it recorded; return whether it has.
+
+    Played again, it would take minutes, and its work would no longer fit its length.
+    """
+    request = bench.check(next(iter(plan.runs.values())), built=False)
+    if recording := drivers.named(bench.driver).recording(request):
+        adopt(case, plan.series, plan.title, Bundle.open(recording), cached_verdict(recording))
+    return recording is not None
+
+
 def too_disturbed(case: Case, trial: Trial) -> Answer | None:
     """Return the answer if this trial used up its attempts. The next command gets as many again."""
     if not trial.disturbed or case.document.series(trial.series).disturbed_in_a_row % ATTEMPTS:

@@ -13,19 +13,23 @@ from tests.support import experimentlab
 from tests.support.experimentlab import lab as lab
 from tests.support.processfakes import binaries as binaries
 from tests.support.processfakes import here
+from tests.support.repositories import commit
 from tests.support.verdictfakes import verdict_with
 
 from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
-from wktriage.case.capacity import MOST_RUNS, Capacity, Point
+from wktriage.case.capacity import Capacity, Point
+from wktriage.core import git as checkouts
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis.document import Verdict
+from wktriage.request import code as codes
 from wktriage.request import workload
 from wktriage.run.bench import Bench
 from wktriage.searches import capacity
 from wktriage.stack import host_code
+from wktriage.trials.designs import capacities, rates
 
-LOAD = host_code._load("wk_load")
+LOAD = host_code.load
 Passes = Callable[[float], bool]
 
 
@@ -47,31 +51,49 @@ def step(rate: float, p99: float, p50: float = 0.1, **changes: Any) -> dict[str,
     return dict(LOAD.judged(measured | changes, 0.2))
 
 
-def stepped(passes: Passes, first: float, most: float) -> list[dict[str, Any]]:
+def plan(most: float = 1e5, *, confirm: bool = False) -> dict[str, Any]:
+    return {"max_rate": most, "p99": 0.2, "confirm": confirm}
+
+
+def stepped(passes: Passes, first: float, asked: Mapping[str, Any]) -> dict[str, Any]:
+    """Return load.json after the steps."""
     steps: list[dict[str, Any]] = []
-    while (rate := LOAD.next_rate(steps, first, most)) is not None:
-        steps.append(step(rate, 0.15 if passes(rate) else 0.5))
-    return steps
+    while (rate := LOAD.next_rate(steps, first, asked)) is not None:
+        steps.append(step(rate, 0.08 if passes(rate) else 0.5))
+    return {
+        "steps": LOAD.counted(steps, asked),
+        "recovered": LOAD.recovered(steps, asked),
+        "offered_rate": LOAD.window_rate(steps, asked),
+    }
 
 
 def searched(in_steps: Passes, clean: Passes, most: float = 1e5) -> Capacity:
-    steps = (Point(s["offered_rate"], s["passed"]) for s in stepped(in_steps, 100, most))
-    found = Capacity(0.2, most, tuple(steps))
-    while (rate := found.next_rate()) is not None:
-        found = Capacity(0.2, most, (*found.points, Point(rate, clean(rate), clean=True)))
-    return found
+    first = stepped(in_steps, 100, plan(most))
+    second = stepped(clean, first["offered_rate"], plan(most, confirm=True))
+    points = (
+        Point(each["offered_rate"], each["passed"], load is second, counts=each["counts"])
+        for load in (first, second)
+        for each in load["steps"]
+    )
+    return Capacity(0.2, most, tuple(points))
 
 
 @pytest.mark.parametrize("limit", [13, 60, 100, 230, 999, 40_000])
-def test_a_sharp_limit_is_bracketed_closely_with_two_clean_runs(limit: float) -> None:
+def test_a_sharp_limit_is_bracketed_closely(limit: float) -> None:
     found = searched(lambda rate: rate <= limit, lambda rate: rate <= limit)
     assert found.lower
     assert found.upper
     assert found.lower.rate <= limit < found.upper.rate <= 1.25 * found.lower.rate
-    assert sum(point.clean for point in found.points) == 2
+    assert sum(point.clean for point in found.points) <= 3
 
 
-@pytest.mark.parametrize(("in_steps", "clean"), [(230, 300), (300, 230), (500, 150), (100, 400)])
+@pytest.mark.parametrize(("p99", "limit"), [(0.21, 200), (20, 141)])
+def test_the_ends_keep_away_from_where_the_latencies_put_the_limit(p99: float, limit: int) -> None:
+    lower = LOAD.window_rate([step(141, 0.15), step(200, p99)], plan())
+    assert 1.05 * lower < limit < LOAD.WIDTH * lower / 1.05
+
+
+@pytest.mark.parametrize(("in_steps", "clean"), [(282, 400), (283, 200), (400, 150), (140, 400)])
 def test_where_clean_runs_contradict_the_steps_the_bracket_covers_both(
     in_steps: float, clean: float
 ) -> None:
@@ -92,10 +114,24 @@ def test_noise_never_leads_beyond_the_maximum_or_to_a_contradicted_end(seed: int
 
     found = searched(passes, passes, most=dice.choice([100, 260, 333]))
     assert max(point.rate for point in found.points) <= found.max_rate
-    assert sum(point.clean for point in found.points) <= MOST_RUNS
-    for point in found.points:
+    assert len(found.points) <= 2 * LOAD.MOST_STEPS
+    for point in (point for point in found.points if point.counts):
         assert point.passed or found.lower is None or point.rate > found.lower.rate
         assert not point.passed or found.upper is None or point.rate < found.upper.rate
+
+
+def test_failures_of_a_cluster_that_an_overload_broke_do_not_count() -> None:
+    tried: list[float] = []
+
+    def passes(rate: float) -> bool:
+        tried.append(rate)
+        return max(tried) <= 350
+
+    found = searched(passes, lambda rate: rate <= 350)
+    assert tried[-1] == 100, "the first rate again"
+    assert found.lower
+    assert found.upper
+    assert found.lower.rate <= 350 < found.upper.rate <= 1.25 * found.lower.rate
 
 
 @pytest.mark.parametrize(
@@ -115,14 +151,14 @@ def test_a_fast_step_fails_by_any_other_criterion(flaw: dict[str, Any]) -> None:
 
 @pytest.mark.parametrize("flaw", [{"drained": False}, {"lost": ["wk-sim2"]}])
 def test_no_step_follows_a_backlog_or_a_lost_worker(flaw: dict[str, Any]) -> None:
-    assert LOAD.next_rate([step(100, 0.05), step(200, 0.05, **flaw)], 100, 1e5) is None
+    assert LOAD.next_rate([step(100, 0.05), step(200, 0.05, **flaw)], 100, plan()) is None
 
 
 def test_a_first_failure_by_a_single_stall_is_repeated_once() -> None:
     stalled = step(100, 0.9, p50=0.01)
-    assert LOAD.next_rate([stalled], 100, 1e5) == 100
-    assert LOAD.next_rate([stalled, step(100, 0.05)], 100, 1e5) == 200
-    assert LOAD.next_rate([stalled, stalled], 100, 1e5) == 50
+    assert LOAD.next_rate([stalled], 100, plan()) == 100
+    assert LOAD.next_rate([stalled, step(100, 0.05)], 100, plan()) == 200
+    assert LOAD.next_rate([stalled, stalled], 100, plan()) == 50
 
 
 @dataclass
@@ -132,25 +168,38 @@ class Cluster(experimentlab.Lab):
     limit: float = 230
     beyond: str = "local_capacity"
     recovers: bool = True
+    factor: Callable[[Mapping[str, Any]], float] = lambda _: 1.0
     verdicts: dict[str, Verdict] = field(default_factory=dict)
 
     def judge(self, bundle: Bundle, _: Bundle | None = None) -> Verdict:
         return self.verdicts[bundle.bundle_id]
 
     def run(self, values: Mapping[str, Any]) -> None:
-        request, name = self.bench.check(values), values["bundle_id"]
-        rate = workload.offered(request.workload)
+        request, name = self.bench.check(values, built=False), values["bundle_id"]
         self.ran.append(values)
-        inputs = {**self.inputs, "workload": request.workload}
-        root = experimentlab.bundle(self.root / "runs", name, inputs).root
-        met = rate <= self.limit
+        rate, limit = round(workload.offered(request.workload), 4), self.limit * self.factor(values)
+        tried: list[float] = []
+
+        def passes(rate: float) -> bool:
+            tried.append(rate)
+            return (rate if self.recovers else max(tried)) <= limit
+
+        load = {}
         if request.load and request.load.steps:
-            steps = stepped(lambda r: r <= self.limit, round(rate, 4), request.load.steps.max_rate)
-            (root / "load.json").write_text(json.dumps({"steps": steps}))
-            manifest.reseal(root)
-            met = met and self.recovers
+            load = stepped(passes, rate, request.load.steps.as_dict())
+            rate = load["offered_rate"]
+        ran = {**request.workload, "rate": workload.rate_for(request.workload, rate)}
+        inputs = {**self.inputs, "workload": ran}
+        if code := codes.of(values, self.root):
+            inputs |= code.inputs()
+        root = experimentlab.bundle(self.root / "runs", name, inputs).root
+        (root / "config").mkdir(exist_ok=True)
+        for file, document in (("load.json", load), ("config/workload.json", ran)):
+            (root / file).write_text(json.dumps(document))
+        manifest.reseal(root)
+        met = passes(rate)
         shown = {"offered_rate": rate, "sent_rate": rate, "client_latency_p99": 0.1}
-        shown["workers_lost"] = "none"
+        shown["run_failed"] = not met
         criterion = {"signal": "client_latency_p99", "title": "p99", "limit": "-", "value": "-"}
         self.verdicts[name] = verdict_with(
             bundle=name,
@@ -166,7 +215,8 @@ def cluster(lab: experimentlab.Lab, binaries: dict[str, str]) -> Cluster:
     real = Bench("processes", True, lab.root, tuple(here()))
     cluster = Cluster(lab.root, real, lab.monkeypatch)
     lab.monkeypatch.setattr(capacity, "judge", cluster.judge)
-    lab.monkeypatch.setattr(capacity, "cached_verdict", lambda path: cluster.verdicts[path.name])
+    for module in (rates, capacities):
+        lab.monkeypatch.setattr(module, "cached_verdict", lambda path: cluster.verdicts[path.name])
     lab.monkeypatch.setattr(capacity.page, "render", lambda *_, healthy: f"beside {healthy}")
     return cluster
 
@@ -180,13 +230,30 @@ def test_the_answer_has_both_ends_the_failing_verdict_and_a_page(
     cluster: Cluster, binaries: dict[str, str]
 ) -> None:
     found = answer(cluster, binaries)
-    assert (found["passed_rate"], found["failed_rate"], found["exit_code"]) == (200, 238, 0)
+    assert (found["passed_rate"], found["failed_rate"], found["exit_code"]) == (214, 265, 0)
     assert (found["verdict"]["category"], found["recovered"]) == ("local_capacity", True)
-    own = ("rate", "bundle_id")
-    ends = [{k: v for k, v in values.items() if k not in own} for values in cluster.ran[1:]]
-    assert ends == [ends[0]] * 2, "only the rate differs"
+    own = ("rate", "bundle_id", "duration", "steps_confirm")
+    runs = [{k: v for k, v in values.items() if k not in own} for values in cluster.ran]
+    assert runs == [runs[0]] * 2, "two clusters, and only the rate differs"
+    assert cluster.ran[0]["bundle_id"] in cluster.case().evidence("difference.html").read_text()
     page = (cluster.case().directory / "case.html").read_text()
     assert page.count("<circle") == 2 * len(found["points"])
+
+
+def test_an_upper_end_that_passes_when_it_is_profiled_moves_up(
+    cluster: Cluster, binaries: dict[str, str]
+) -> None:
+    run = cluster.run
+
+    def with_luck(values: Mapping[str, Any]) -> None:
+        run(values)
+        if values.get("steps_confirm"):
+            cluster.verdicts[values["bundle_id"]]["scenario"]["success_criteria"][0]["met"] = True
+
+    cluster.monkeypatch.setattr(cluster, "run", with_luck)
+    found = answer(cluster, binaries)
+    assert (found["passed_rate"], found["failed_rate"], len(cluster.ran)) == (214, 283, 3)
+    assert found["verdict"]["bundle"] == cluster.ran[-1]["bundle_id"]
 
 
 def test_a_cluster_that_stays_slow_has_not_recovered(
@@ -201,7 +268,7 @@ def test_the_bracket_is_open_if_the_load_generator_gives_first(
 ) -> None:
     cluster.beyond = "client_bottleneck"
     found = answer(cluster, binaries)
-    assert (found["passed_rate"], found["failed_rate"], found["exit_code"]) == (200, None, 4)
+    assert (found["passed_rate"], found["failed_rate"], found["exit_code"]) == (214, None, 4)
 
 
 def test_neither_a_run_nor_its_warm_up_exceeds_the_maximum(
@@ -226,7 +293,7 @@ def test_a_run_without_evidence_is_no_end_of_the_bracket_and_is_repeated(
     found = answer(cluster, binaries)
     assert (found["failed_rate"], found["exit_code"]) == (None, 4)
     cluster.beyond, before = "local_capacity", len(cluster.ran)
-    assert answer(cluster, binaries, case=found["case"])["failed_rate"] == 238
+    assert answer(cluster, binaries, case=found["case"])["failed_rate"] == 265
     assert len(cluster.ran) == before + 1
 
 
@@ -247,3 +314,46 @@ def test_refusals_come_before_any_run(
         answer(cluster, binaries, **asked)
     assert not cluster.ran
     assert not (cluster.root / "cases").exists()
+
+
+def compared(cluster: Cluster, head: Callable[[int], float]) -> tuple[str, str]:
+    """Return outcome and order of regress; ``head`` is its factor after so many runs."""
+    checkout = cluster.root / "checkout"
+    for tag in ("base", "head"):
+        commit(checkout, tag, a_go=tag)
+    changed = checkouts.resolve(checkout, "refs/tags/head")
+    cluster.factor = lambda run: head(len(cluster.ran)) if run["code"] == changed else 1.0
+    cluster.monkeypatch.setattr(Bench, "build", lambda *_: ("build.txt", b""))
+    stack = {"wukongim_checkout": str(checkout), "stack_build_command": "make"}
+    outcome = cluster.play("regress", base="base", capacity=True, **stack)["outcome"]
+    assert json.loads(cluster.case().evidence("comparison.json").read_text())["outcome"] == outcome
+    return outcome, "".join("bh"[run["code"] == changed] for run in cluster.ran[::2])
+
+
+@pytest.mark.parametrize(
+    ("head", "expected"),
+    [
+        (lambda _: 1.0, ("same", "bh")),
+        (lambda _: 0.5, ("worse", "bhhb")),
+        (lambda _: 2.0, ("better", "bhhb")),
+        (lambda runs: 0.5 if runs <= 4 else 1.0, ("unclear", "bhhb")),
+    ],
+)
+def test_a_difference_in_capacity_must_show_again_in_the_opposite_order(
+    head: Callable[[int], float], expected: tuple[str, str], cluster: Cluster
+) -> None:
+    assert compared(cluster, head) == expected
+
+
+def test_capacities_are_not_the_same_just_because_the_load_generator_gave_first(
+    cluster: Cluster,
+) -> None:
+    cluster.beyond = "client_bottleneck"
+    assert compared(cluster, lambda _: 1.0)[0] == "unclear"
+
+
+def test_a_wide_bracket_is_no_all_clear() -> None:
+    def bracket(low: float, high: float) -> Capacity:
+        return Capacity(0.2, 1e5, (Point(low, True, True), Point(high, False, True)))
+
+    assert capacities.direction(bracket(200, 247), bracket(120, 247)) == "unclear"

@@ -20,6 +20,8 @@ from wktriage.request.request import Request, StackHost
 from wktriage.run import baseline, planning
 from wktriage.run.bench import request_of
 
+OWN = Path(__file__).parents[2] / "fixtures" / "wkbench-scenario.yml"
+
 
 def two_load_hosts() -> list[StackHost]:
     *nodes, sim, _ = remote(3)
@@ -112,6 +114,8 @@ def test_runs_of_the_two_generators_are_never_comparable(
     [
         {"scenario": "hot-channel", "rate": "7/s"},
         {"scenario": "client-latency", "steps_up_to": 300, "client_latency_p99": 0.1},
+        {"scenario": "client-latency", "steps_up_to": 300, "steps_confirm": True},
+        {"wkbench_scenario": str(OWN), "rate": "2/s"},
     ],
 )
 def test_a_run_is_repeated_with_its_own_generator(
@@ -128,3 +132,55 @@ def test_steps_need_a_baseline_by_their_highest_rate(
 ) -> None:
     request = ask(tmp_path, here(), scenario="client-latency", steps_up_to=most, **binaries)
     assert baseline.needed(request, baseline.COMPARISON) is needed
+
+
+def own_file(folder: Path, **changes: Any) -> str:
+    (folder / "own.yml").write_text(yaml.safe_dump(yaml.safe_load(OWN.read_text()) | changes))
+    return str(folder / "own.yml")
+
+
+def test_an_own_scenario_runs_as_it_is_with_its_limits_as_criteria(
+    tmp_path: Path, binaries: dict[str, str]
+) -> None:
+    limits = {"hard": {"max_sendack_error_rate": 0.01}, "soft": {"max_sendack_p99": "150ms"}}
+    goals = {"ingress_qps": "22/s", "tolerance_ratio": 0.1}
+    file = own_file(tmp_path, limits=limits, objectives=goals, run={"id": "x", "duration": "1m"})
+    request = ask(tmp_path, here(), wkbench_scenario=file, **binaries)
+    load, written = rendered(request, tmp_path), yaml.safe_load(Path(file).read_text())
+    (scenario,) = (part["scenario"] for part in load["parts"])
+    assert scenario["identity"].pop("client_msg_prefix") != written["identity"].pop(
+        "client_msg_prefix", None
+    )
+    assert (scenario, load["seconds"], load["rate"]) == (written, 60, 22)
+    definition = planning.run_document(request, purpose="target", boot_id=None)["definition"]
+    criteria = {each["signal"]: each["value"] for each in definition["success"]["all"]}
+    expected = {"client_latency_p99": 0.15, "send_error_ratio": 0.01, "client_unsent_ratio": 0.1}
+    assert criteria.items() >= {**expected, "recv_error_ratio": 0}.items()
+
+
+@pytest.mark.parametrize(
+    ("changes", "asked", "workers", "says"),
+    [
+        ({}, {}, 2, "the same users"),
+        ({}, {"users": 7}, 1, "change it there"),
+        ({}, {"scenario": "churn"}, 1, "leave out scenario"),
+        ({"run": {"id": "${WK_BENCH_WORKER_TOKEN}"}}, {}, 1, "variables"),
+        ({"channels": {"profiles": []}}, {}, 1, "channel_ref"),
+        ({"version": "wkbench/dev-sim/v1"}, {}, 1, "version"),
+    ],
+)
+def test_an_own_scenario_that_cannot_work_is_refused(
+    changes: dict[str, Any],
+    asked: dict[str, Any],
+    workers: int,
+    says: str,
+    tmp_path: Path,
+    binaries: dict[str, str],
+) -> None:
+    file, hosts = own_file(tmp_path, **changes), here(wk_worker_count=workers)
+    with pytest.raises(UsageError, match=says):
+        ask(tmp_path, hosts, wkbench_scenario=file, **asked, **binaries)
+
+
+def test_a_bundle_cannot_choose_a_file_of_this_machine() -> None:
+    assert "wkbench_scenario" not in request_of({"load": {"file": "/etc/passwd"}})

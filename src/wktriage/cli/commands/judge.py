@@ -122,9 +122,9 @@ def classify(
         raise UsageError("--selector, --from, --to and --good need --prometheus URL")
     run, *more = bundle or [run_path(LATEST, None if runs_dir == paths.runs_dir() else runs_dir)]
     if not more and run != STDIN and run.is_dir() and not (run / MANIFEST).exists():
-        from wktriage.bundle import foreign
+        from wktriage.run import load_tools
 
-        run = foreign.left(run, runs_dir) or run
+        run = load_tools.bundle_of(run, runs_dir, lambda text: say(text, err=True)) or run
     with gathered([run, *more]) as folder, opened(healthy) if healthy else nullcontext() as other:
         evidence = Bundle.open(folder, budget.Budget(budget_seconds, budget_mb))
         usual = Bundle.open(other, budget.Budget(budget_seconds, budget_mb)) if other else None

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from wktriage.bundle.bundle import Bundle
@@ -40,14 +40,9 @@ def beside(found: Sequence[Location], healthy: Sequence[Location]) -> list[Locat
 
     A place that costs less than twice as much as there is neither a cause nor a finding.
     """
-    usual: dict[tuple[str, str], float] = {}
-    for place in healthy:
-        key = place.kind, place.frame.declaration
-        usual[key] = max(usual.get(key, 0.0), _amount(place))
     compared = []
-    for place in found:
-        if before := usual.get((place.kind, place.frame.declaration)):
-            times = _amount(place) / before
+    for place, times in _times(found, healthy):
+        if times is not None:
             gain = place.gain if times >= 2 else None
             place = replace(
                 place,
@@ -57,6 +52,32 @@ def beside(found: Sequence[Location], healthy: Sequence[Location]) -> list[Locat
             )
         compared.append(place)
     return ranked(compared)
+
+
+def beside_lighter(found: Sequence[Location], lighter: Sequence[Location]) -> list[Location]:
+    """Say of each place how its cost per message compares with the same build at a lower rate.
+
+    None is discounted: what limits the rate costs a message just as much below that limit.
+    """
+    return [
+        replace(place, text=f"{place.text} That is {show(times, 'ratio')} times the lower rate's.")
+        if times is not None and times >= 2
+        else place
+        for place, times in _times(found, lighter)
+    ]
+
+
+def _times(
+    found: Sequence[Location], others: Sequence[Location]
+) -> Iterator[tuple[Location, float | None]]:
+    """Yield each place with its cost as a multiple of that in another run; None if it is new."""
+    usual: dict[tuple[str, str], float] = {}
+    for place in others:
+        key = place.kind, place.frame.declaration
+        usual[key] = max(usual.get(key, 0.0), _amount(place))
+    for place in found:
+        before = usual.get((place.kind, place.frame.declaration))
+        yield place, _amount(place) / before if before else None
 
 
 def listed(found: Sequence[Location], cause: Location | None) -> list[Location]:

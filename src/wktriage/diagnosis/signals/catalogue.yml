@@ -372,6 +372,13 @@ signals:
       From a send to its acknowledgement; the largest p99 of any worker and kind of channel. A
       message's wait for a free sender is not in it: see client_unsent_ratio
     source: load.json
+  - name: client_p99_vs_servers
+    title: p99 of sends at the clients over that in the servers
+    unit: "ratio"
+    scope: cluster
+    meaning: client_latency_p99 / send_server_latency_p99
+    source: load.json, metrics/
+    over: [client_latency_p99, send_server_latency_p99]
   - name: client_receive_p99
     title: wait for a delivery at the clients (p99)
     unit: "s"
@@ -383,6 +390,18 @@ signals:
     unit: "share"
     scope: cluster
     meaning: Messages that were due but still waited for a free sender when the run ended
+    source: load.json
+  - name: sends_in_servers_per_channel
+    title: messages in the servers for each channel
+    unit: "count"
+    scope: cluster
+    meaning: sent_rate times send_server_latency_mean (Little's law), over the channels of the load
+    source: status.jsonl, metrics/
+  - name: connect_error_ratio
+    title: share of the connects that failed
+    unit: "share"
+    scope: cluster
+    meaning: Of the workers' attempts to connect a user, before and in the window
     source: load.json
   - name: workers_lost
     title: lost workers of the load generator

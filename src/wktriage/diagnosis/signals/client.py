@@ -24,6 +24,28 @@ def measured(ctx: Context, pointer: str) -> Seen:
     return Seen(amount if amount is not None and amount >= 0 else None, cites)
 
 
+def totals(ctx: Context) -> dict[str, Seen]:
+    """Return the signals of the counters from their totals, if no status was sampled at all."""
+    sent, seconds, unsent = (measured(ctx, name) for name in ("sent", "seconds", "unsent"))
+    count, failed = number(sent.value), measured(ctx, "send_errors")
+    if ctx.samples or count is None:
+        return {}
+    tried = count + (number(failed.value) or 0.0)
+    due, cites = tried + (number(unsent.value) or 0.0), [*sent.cites, *unsent.cites]
+    found = {
+        "messages_sent": sent,
+        "sent_rate": Seen(ratio(count, number(seconds.value)), sent.cites),
+        "attempted_rate": Seen(ratio(tried, number(seconds.value)), sent.cites),
+        "achieved_rate_ratio": Seen(ratio(count, due), cites),
+        "attempted_rate_ratio": Seen(ratio(tried, due), cites),
+    }
+    for kind in ("send", "recv"):
+        errors = found[f"{kind}_errors"] = measured(ctx, f"{kind}_errors")
+        amount = number(errors.value)
+        found[f"{kind}_error_ratio"] = Seen(ratio(amount, count + (amount or 0.0)), errors.cites)
+    return found
+
+
 @of_run("client_latency_mean", "client_latency_p99", "client_receive_p99", why=NOT_MEASURED)
 def _latencies(ctx: Context) -> Found:
     return {
@@ -40,6 +62,12 @@ def _unsent(ctx: Context) -> Found:
         return NOT_MEASURED
     share = ratio(float(unsent.value), float(unsent.value) + float(sent.value))
     return Seen(share, [*unsent.cites, *sent.cites])
+
+
+@of_run("connect_error_ratio", why=NOT_MEASURED)
+def _connects(ctx: Context) -> Found:
+    failed, tried = measured(ctx, "connect_errors"), measured(ctx, "connects")
+    return Seen(ratio(number(failed.value), number(tried.value)), [*failed.cites, *tried.cites])
 
 
 @of_run("workers_lost", why=NOT_MEASURED)

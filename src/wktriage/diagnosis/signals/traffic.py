@@ -189,7 +189,7 @@ def _publications(ctx: Context) -> Found:
 def _rates(ctx: Context) -> Found:
     counted = _steps(ctx)
     if not counted:
-        return NO_STEPS
+        return client.totals(ctx) or NO_STEPS
     sent, seconds = sum(s.sent for s in counted), _seconds(counted)
     attempted = sent + sum(s.send_errors for s in counted)
     cites = _cite(ctx, "messages_sent", counted)
@@ -215,7 +215,7 @@ def _against_offer(ctx: Context) -> Found:
     counted = _steps(ctx)
     offer = ctx.seen("offered_rate").value
     if not counted or not isinstance(offer, float):
-        return "the offered rate is not recorded" if counted else NO_STEPS
+        return "the offered rate is not recorded" if counted else client.totals(ctx) or NO_STEPS
     sent, seconds = sum(s.sent for s in counted), _seconds(counted)
     if offer * seconds < 1:
         return "not even one message was due"
@@ -276,7 +276,7 @@ def _unsent_beside_failures(step: Step, offered: float) -> float:
 def _errors(ctx: Context) -> Found:
     counted = _steps(ctx)
     if not counted:
-        return NO_STEPS
+        return client.totals(ctx) or NO_STEPS
     sent = sum(s.sent for s in counted)
     found = {}
     for name in ERRORS:
@@ -505,6 +505,18 @@ def _cycle(ctx: Context) -> Found:
         "cycle_share_outside_servers": Seen(outside, cites),
         "in_flight_limit_binds": Seen(binds, cites),
     }
+
+
+@of_run("sends_in_servers_per_channel", why="the channels, the rate or the latency are unknown")
+def _per_channel(ctx: Context) -> Found:
+    channels = exact_sum(
+        number(ctx.asked(f"{kind}_channels")) or 0.0 for kind in ("person", "group")
+    )
+    rate, seconds = ctx.number("sent_rate"), ctx.number("send_server_latency_mean")
+    if rate is None or seconds is None:
+        return Seen(None)
+    cites = [*ctx.cites("send_server_latency_mean")[:2], *ctx.cites("offered_rate")[:2]]
+    return Seen(ratio(rate * seconds, channels), cites)
 
 
 # -- users ----------------------------------------------------------------------------------------

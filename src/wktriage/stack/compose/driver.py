@@ -20,6 +20,7 @@ from wktriage.core.declarations import Declared, convert
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.git import git_state
 from wktriage.core.json_files import read_object, write_object
+from wktriage.core.topology import Worker
 from wktriage.request.code import Code
 from wktriage.request.request import Asked, Request
 from wktriage.stack import data_root, snapshots, versions
@@ -43,12 +44,14 @@ from wktriage.stack.driver import (
     Findings,
     Site,
     held_ports,
+    shifted,
     write_topology,
 )
 from wktriage.stack.host_code import docker, supervisor
 from wktriage.stack.reports import Container, DockerProbe
 
 PROJECT = "wktriage"
+STATUS_PORT = 21000
 NO_CHECKOUT = (
     "no WuKongIM checkout: add -e wukongim_checkout=/path/to/WuKongIM "
     "(or show a recorded incident with -i inventory/replay)"
@@ -81,11 +84,6 @@ class ComposeDriver(Driver):
         request = asked.live(driver=self.name, project=PROJECT, checkout=None)
         if not asked.needs_stack:
             return request
-        if request.load:
-            raise UsageError(
-                f"scenario {request.scenario} needs wkbench run, which only runs as processes: add "
-                "-i processes -e wukongim_binary=FILE -e wkbench_binary=FILE"
-            )
         hosts = [host for host in asked.hosts if host.in_play]
         if len(hosts) > 1:
             names = ", ".join(host.name for host in hosts)
@@ -112,8 +110,9 @@ class ComposeDriver(Driver):
         return replace(request, checkout=str(checkout), own=own.as_dict())
 
     def ports(self, request: Request) -> list[int]:
-        """Return the host ports that the compose file publishes."""
-        return host_ports(_services(request), request.port_offset) if request.checkout else []
+        """Return the host ports that the compose file publishes, and that of the load's status."""
+        published = host_ports(_services(request), request.port_offset) if request.checkout else []
+        return [*published, *([_status_port(request)] if request.load else [])]
 
     def docker(self, request: Request) -> dict[str, str | None]:
         """Return the project, and the image unless it is that of a git ref, checked when built."""
@@ -347,8 +346,15 @@ def _write_topology(request: Request, site: Site, containers: Mapping[str, Conta
     except (TypeError, ValueError, yaml.YAMLError) as exc:
         raise UsageError("stack_preset_template must make a mapping in YAML") from exc
     url = _url(containers[SIM_SERVICE], port_of((status or {}).get("listen"), 19091))
-    sim = containers[SIM_SERVICE].as_sim(host, url)
-    write_topology(request, site, nodes, sim, request.data_root)
+    status_at = f"http://127.0.0.1:{_status_port(request)}" if request.load else url
+    sim = containers[SIM_SERVICE].as_sim(host, status_at)
+    workers = [Worker(sim.name, host, url, sim.handle)] if request.load else []
+    write_topology(request, site, nodes, sim, request.data_root, workers)
+
+
+def _status_port(request: Request) -> int:
+    """Return the port of the program that leads ``wkbench run``. It is on the host."""
+    return shifted(STATUS_PORT, request.port_offset)
 
 
 def _url(container: Container, port: int) -> str:

@@ -16,6 +16,7 @@ from wktriage.core.paths import PROJECT
 from wktriage.core.topology import Handle, Node, Sim
 from wktriage.incidents import library
 from wktriage.request.code import Code
+from wktriage.request.load import P99
 from wktriage.request.request import MAX_DURATION, MIN_DURATION, Asked, Request
 from wktriage.stack.driver import Driver, Site, write_topology
 
@@ -63,6 +64,14 @@ class ReplayDriver(Driver):
             wishes["node_env"] = asked.node_env()
         if "connect_rate" in asked.values:
             wishes["connect_rate"] = asked.connect_rate()
+        if "steps_up_to" in asked.values:
+            wishes["steps"] = {
+                "max_rate": asked.values["steps_up_to"],
+                "p99": asked.limits().get(P99),
+                "confirm": asked.boolean("steps_confirm"),
+            }
+            # The recorded steps chose the rate.
+            wishes.pop("rate", None)
         recorded = library.replay_request(PROJECT, wishes)
         own = {name: recorded.pop(name) for name in ("archive", "bundle_dir", "baseline_dir")}
         return Request(

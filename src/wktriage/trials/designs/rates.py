@@ -1,20 +1,249 @@
-"""Turns the runs of a capacity search into its points."""
+"""Finds the highest rate that meets a limit on the clients' latency, in two runs.
+
+The first steps through rates on one cluster (plugins/module_utils/wk_load.py), and is then profiled
+just below the limit. The second confirms both ends on a clean cluster, and is profiled at the upper
+one. Only steps decide that a rate fails, since profiles cost the nodes some capacity.
+"""
 
 from __future__ import annotations
 
+import math
 import tempfile
+from collections.abc import Mapping
+from dataclasses import dataclass
+from functools import cached_property
 from pathlib import Path
+from typing import Annotated, Any
 
 import msgspec
+from msgspec import Meta
+from msgspec.structs import replace
 
+from wktriage.bundle import fingerprint
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import prom
 from wktriage.bundle.readers.jsonl import number
-from wktriage.case.capacity import Point
+from wktriage.case.capacity import Capacity, Point
+from wktriage.case.document import Answer, Rules, Trial
+from wktriage.case.registration import BundleRef, Side, Variable, exclusion_rule
+from wktriage.case.store import Case
+from wktriage.core.categories import ABSTAIN
 from wktriage.core.declarations import salvage
+from wktriage.core.durations import parse_duration
+from wktriage.core.errors import UsageError
 from wktriage.diagnosis import breakdown, signals
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.signals import client
+from wktriage.diagnosis.signals.context import pointed
+from wktriage.diagnosis.symptom import CAPACITY
+from wktriage.diagnosis.text import join
+from wktriage.request import code as codes
+from wktriage.request import scenario_file, scenarios, workload
+from wktriage.request.load import P99
+from wktriage.request.options import described
+from wktriage.request.request import Request
+from wktriage.run import baseline
+from wktriage.run.bench import Bench
+from wktriage.run.verdicts import cached_verdict
+from wktriage.stack import drivers, host_code
+from wktriage.trials import engine
+from wktriage.trials.engine import NEVER_RAN, Plan
+
+Limit = Annotated[str, described("The limit for the p99 of sends, as clients see it.")]
+MaxRate = Annotated[
+    float, Meta(ge=1, le=1e7), described("The most messages per second that may be sent.")
+]
+P99_LIMIT, MAX_RATE = "200ms", 100_000
+FIXED = frozenset(
+    {"mode", "incident", "bundle_id", "data_snapshot", "steps_up_to", "steps_confirm", P99}
+)
+"""Variables of a run that the search sets itself."""
+
+SCENARIO = "client-latency"
+PASSING_SECONDS, FAILING_SECONDS = 12, 22
+"""Windows that surely hold one and two publications of the counters."""
+PROFILE_SECONDS = 10
+MOST_RUNS = 5
+"""Runs after which a search ends with what it has."""
+WIDTH: float = host_code.load.WIDTH
+CLIENT = "client_bottleneck"
+
+
+@dataclass(frozen=True)
+class Result:
+    """What a search has measured: the runs with the profiles of its two sides, if they exist.
+
+    ``foreign`` is the share of a host's CPU that other programs used in the first run.
+    """
+
+    capacity: Capacity
+    bundles: Mapping[str, Bundle]
+    first: BundleRef
+    passing: Bundle | None
+    failing: Bundle | None
+    foreign: float | None
+
+    @property
+    def client_limited(self) -> bool:
+        """Whether the load generator gave first, so that the cluster's own limit is unknown."""
+        return self.failing is not None and cached_verdict(self.failing.root)["category"] == CLIENT
+
+
+@dataclass(frozen=True)
+class Search:
+    """A search with the extra vars ``run``, a duration as the ``p99``, and ``max_rate`` in 1/s."""
+
+    bench: Bench
+    run: Mapping[str, Any]
+    p99: str
+    max_rate: float
+    foreign_load: float
+
+    @property
+    def limit(self) -> float:
+        """The limit for the p99 in seconds. Raises UsageError."""
+        if not (seconds := parse_duration(self.p99)):
+            raise UsageError(f"p99={self.p99}: must be a duration such as 200ms or 1.5s")
+        return seconds
+
+    @property
+    def asked(self) -> dict[str, Any]:
+        """What identifies it besides its runs."""
+        return {"p99": self.limit, "max_rate": self.max_rate}
+
+    def check(self) -> None:
+        """Raise UsageError if this stack can't do the search."""
+        if drivers.named(self.bench.driver).attached:
+            raise UsageError(
+                "capacity overloads a cluster that it starts itself, never one that runs already: "
+                "leave out --attach"
+            )
+        request = self.bench.check(self._finding(), built=self.run.get(codes.CODE) is None)
+        usual = workload.offered(scenarios.effective_workload(baseline.BASELINE_SCENARIO, {}))
+        if self.max_rate < usual and baseline.needed(request, baseline.COMPARISON):
+            raise UsageError(
+                f"a load of this size needs a healthy baseline, which sends {usual:g} messages/s: "
+                "allow that with --max-rate, or use fewer users and members"
+            )
+
+    def step(
+        self, case: Case, series: str, beside: tuple[BundleRef, Variable] | None = None
+    ) -> Plan | Answer | Result:
+        """Return the next trial, the result, or an answer if a run can't tell anything.
+
+        With ``beside``, the runs are treatments: they differ from that run in the variable.
+        """
+        found = self._next(case, series, beside)
+        while isinstance(found, Plan) and engine.adopt_recording(case, found, self.bench):
+            found = self._next(case, series, beside)
+        return found
+
+    def _next(
+        self, case: Case, series: str, beside: tuple[BundleRef, Variable] | None
+    ) -> Plan | Answer | Result:
+        runs = case.document.series(series).runs
+        found = self._measured(case, series) if runs else None
+        if isinstance(found, Answer):
+            return found
+        if found is None:
+            title, values = "Short steps on one cluster", self._finding()
+        else:
+            last, points = list(found.bundles.values())[-1], found.capacity.points
+            rate = round(workload.offered(last.workload), 3)
+            settled = len(runs) > 1 and (found.failing or rate >= self.max_rate)
+            if settled or len(runs) >= MOST_RUNS:
+                return found
+            if len(runs) == 1 and any(point.passed for point in points):
+                title, values = "Both ends on a clean cluster", self._at(rate, confirm=True)
+            else:
+                # Nothing has passed yet, or the upper end did when it was profiled.
+                rate = min(self.max_rate, float(f"{rate * WIDTH ** (len(runs) - 1):.3g}"))
+                title, values = f"{rate:g} messages/s on a clean cluster", self._at(rate)
+        reference, variable = beside or (found.first if found else None, None)
+        disturbed_if = exclusion_rule(found.foreign, self.foreign_load) if found else ()
+        rules = Rules(reference, variable, disturbed_if=disturbed_if, varied=fingerprint.RATE)
+        side = Side.TREATMENT if beside else Side.CONTROL
+        return Plan(
+            series, title, {side: values}, rules, purpose=baseline.COMPARISON, reported=False
+        )
+
+    @cached_property
+    def _request(self) -> Request:
+        own_file = scenario_file.VARIABLE in self.run
+        name = str(self.run.get("scenario", scenario_file.SCENARIO if own_file else SCENARIO))
+        if not scenarios.load(name).wkbench:
+            usable = join(n for n in scenarios.names() if scenarios.load(n).wkbench)
+            raise UsageError(f"scenario {name} measures no latency at the clients: {usable} do")
+        return self.bench.check(
+            {"duration": FAILING_SECONDS, **self.run, "scenario": name}, built=False
+        )
+
+    def _at(self, rate: float, *, confirm: bool | None = None) -> dict[str, Any]:
+        """Return the extra vars of a run at so many messages per second, or with steps from it."""
+        load = self._request.workload
+        channels = load["person_channels"] + load["group_channels"]
+        # The warm-up sends to every channel once, whatever the rate is.
+        warmup = max(parse_duration(load["warmup"]) or 0.0, channels / self.max_rate)
+        steps = {"steps_up_to": self.max_rate, "steps_confirm": confirm}
+        return {
+            "duration": FAILING_SECONDS,
+            "profile": "during",
+            "profile_seconds": PROFILE_SECONDS,
+            **self.run,
+            "scenario": self._request.scenario,
+            "rate": workload.rate_for(load, rate),
+            "warmup": f"{math.ceil(warmup)}s",
+            P99: self.limit,
+            **({} if confirm is None else steps),
+        }
+
+    def _finding(self) -> dict[str, Any]:
+        first = min(workload.offered(self._request.workload), self.max_rate)
+        return {**self._at(first, confirm=False), "duration": PASSING_SECONDS}
+
+    def _measured(self, case: Case, series: str) -> Result | Answer:
+        """Return what the runs so far show. One that can't tell anything is set aside."""
+        first, *later = case.document.series(series).counted
+        run = first.runs[0]
+        passing = run.bundle.unchanged(self.bench.runs_dir)
+        points, recovered = _of_steps(passing, clean=False)
+        if not points or _lost_a_worker(passing):
+            return _set_aside(case, first, passing)
+        if recovered is False and run.measured and run.failure is None:
+            recovered = True  # in time for its window
+        bundles, failing = {passing.bundle_id: passing}, None
+        for trial in later:
+            bundle = trial.runs[0].bundle.unchanged(self.bench.runs_dir)
+            verdict = cached_verdict(bundle.root)
+            passed = _met(verdict) if verdict["category"] != NEVER_RAN else None
+            # A slight miss may have no cause that shows. Missing evidence is another matter.
+            blind = verdict["category"] == ABSTAIN and verdict["symptom"]["kind"] != CAPACITY
+            if passed is None or (blind and not passed) or _lost_a_worker(bundle):
+                return _set_aside(case, trial, bundle)
+            steps, window = _of_steps(bundle, clean=True)[0], _of_window(verdict, passed=passed)
+            carried = any(step.passed and step.rate == window.rate for step in steps)
+            points += [*steps, replace(window, counts=passed or not carried)]
+            failing = None if passed or carried else bundle
+            bundles[bundle.bundle_id] = bundle
+        found = Capacity(self.limit, self.max_rate, tuple(points), recovered)
+        foreign = run.values.get("foreign_cpu_of_host")
+        return Result(
+            found, bundles, run.bundle, passing if found.lower else None, failing, foreign
+        )
+
+
+def _lost_a_worker(bundle: Bundle) -> bool:
+    return bool(pointed(bundle.read_json(client.FILE), "/run/lost"))
+
+
+def _set_aside(case: Case, trial: Trial, bundle: Bundle) -> Answer:
+    headline = cached_verdict(bundle.root)["headline"]
+    case.amend(trial, excluded=headline)
+    then = f"`wktriage open {bundle.bundle_id}` shows it. With --case {case.id}, it is repeated."
+    return Answer("no_answer", f"A run tells nothing about the capacity. {headline}", (then,))
+
+
+# -- points ---------------------------------------------------------------------------------------
 
 
 class _Latency(msgspec.Struct):
@@ -32,10 +261,11 @@ class _Step(msgspec.Struct):
     recv_errors: float = 0.0
     sendack: _Latency | None = None
     passed: bool = False
+    counts: bool = True
     lost: tuple[str, ...] = ()
 
 
-def met(verdict: Verdict) -> bool | None:
+def _met(verdict: Verdict) -> bool | None:
     """Return whether a run met its criteria; None if one is unknown, and none was missed."""
     results = [criterion["met"] for criterion in verdict["scenario"]["success_criteria"]]
     return False if False in results else None if None in results else True
@@ -46,8 +276,7 @@ def value(verdict: Verdict, signal: str) -> float | None:
     return number(verdict["signals"][signal]["value"]) if signal in verdict["signals"] else None
 
 
-def of_run(verdict: Verdict, *, passed: bool) -> Point:
-    """Return the point of a run on a clean cluster."""
+def _of_window(verdict: Verdict, *, passed: bool) -> Point:
     errors = [value(verdict, name) for name in ("send_errors", "recv_errors")]
     stages = verdict["breakdown"]["stages"]
     return Point(
@@ -63,11 +292,11 @@ def of_run(verdict: Verdict, *, passed: bool) -> Point:
     )
 
 
-def of_steps(bundle: Bundle) -> list[Point]:
-    """Return the points of the steps before a run's window, up to one that lost a worker."""
-    recorded = (bundle.read_json(client.FILE) or {}).get("steps")
+def _of_steps(bundle: Bundle, *, clean: bool) -> tuple[list[Point], bool | None]:
+    """Return the steps of a run up to one that lost a worker, and whether its cluster recovered."""
+    load = bundle.read_json(client.FILE) or {}
+    recorded, recovered = load.get("steps"), load.get("recovered")
     steps = [salvage(each, _Step) for each in recorded] if isinstance(recorded, list) else []
-    passed = {step.offered_rate for step in steps if step.passed}
     points = []
     for position, step in enumerate(steps, 1):
         if step.lost or step.seconds <= 0 or step.offered_rate <= 0:
@@ -76,31 +305,43 @@ def of_steps(bundle: Bundle) -> list[Point]:
             Point(
                 round(step.offered_rate, 3),
                 step.passed,
-                bundle_id=bundle.bundle_id,
+                clean,
+                bundle.bundle_id,
                 sent_rate=step.sent / step.seconds,
                 p99=step.sendack.p99 if step.sendack else None,
                 mean=step.sendack.mean if step.sendack else None,
                 errors=step.send_errors + step.recv_errors,
-                stages=_stages(bundle, position, step.sendack.mean if step.sendack else None),
-                overruled=not step.passed and step.offered_rate in passed,
+                counts=step.counts,
+                step=position,
             )
         )
-    return points
+    return points, recovered if isinstance(recovered, bool) else None
 
 
-def _stages(bundle: Bundle, step: int, at_client: float | None) -> dict[str, float]:
+def with_stages(result: Result) -> Capacity:
+    """Return the measurements with the latency breakdown of each step, which takes a while."""
+    points = (
+        replace(point, stages=_stages(result.bundles[point.bundle_id], point))
+        if point.step
+        else point
+        for point in result.capacity.points
+    )
+    return replace(result.capacity, points=tuple(points))
+
+
+def _stages(bundle: Bundle, point: Point) -> dict[str, float]:
     """Return the latency breakdown of a step, from the scrapes around it; empty without them."""
     with tempfile.TemporaryDirectory(prefix="wktriage-") as directory:
         metrics = Path(directory, "metrics")
         metrics.mkdir()
         for index, node in enumerate(bundle.nodes, 1):
-            for scrape, suffix in ((step, "-before"), (step + 1, "")):
+            for scrape, suffix in ((point.step, "-before"), (point.step + 1, "")):
                 name = f"metrics/steps/{bundle.metrics_key(node)}/{scrape}.prom.gz"
                 if not (data := bundle.read_bytes(name, prom.SCRAPE_CAP)):
                     return {}
                 (metrics / f"node{index}{suffix}.prom").write_bytes(data)
         servers = breakdown.of(signals.compute(Bundle.open(Path(directory)))).cluster
-    if servers.whole is None or at_client is None:
+    if servers.whole is None or point.mean is None:
         return {}
-    stages = {**servers.stages, "client": max(0.0, at_client - servers.whole)}
+    stages = {**servers.stages, "client": max(0.0, point.mean - servers.whole)}
     return {stage: seconds for stage, seconds in stages.items() if seconds}

@@ -1,0 +1,29 @@
+---
+name: large-payloads
+purpose: >-
+  The channels of client-latency, with messages of 16 KiB; the protocol's limit is 32 KiB after encryption.
+isolates: []
+duration: 30
+mode: clean
+workload:
+  users: 400
+  person_channels: 200
+  group_channels: 200
+  group_members: 10
+  rate: "0.125/s"
+  concurrency: 256
+  warmup: 5s
+  verify_recv: sampled
+wkbench: {payload_bytes: 16384}
+success:
+  all:
+    - {signal: sim_ever_running, op: "==", value: true}
+    - {signal: counters_moved, op: "==", value: true}
+    - {signal: send_errors, op: "==", value: 0}
+    - {signal: recv_errors, op: "==", value: 0}
+    - {signal: achieved_rate_ratio, op: ">=", value: 0.952}
+    - {signal: worst_achieved_rate_ratio, op: ">=", value: 0.8}
+    - {signal: client_unsent_ratio, op: "<=", value: 0.048}
+    # The limits of WuKongIM's own cloud scenarios (docker/sim/cloud-small.yaml), in seconds.
+    - {signal: client_latency_p99, op: "<=", value: 1.0}
+    - {signal: client_receive_p99, op: "<=", value: 2.0}

@@ -1,0 +1,121 @@
+"""Makes a bundle from the folder of a WuKongIM load tool, with what its clients measured.
+
+``wkbench run`` leaves report.json. The bench scripts leave one for each rate, in
+``reports/RATE-qps``, and the nodes' evidence in ``metrics/RATE`` and ``pprof/run/RATE``.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Mapping
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from wktriage.bundle import foreign
+from wktriage.bundle.files import EvidenceFiles
+from wktriage.core.declarations import convert
+from wktriage.core.errors import UsageError
+from wktriage.core.times import parse_time
+from wktriage.request import scenario_file, scenarios
+from wktriage.request.scenario_file import ScenarioFile
+from wktriage.stack import host_code
+
+REPORT = "report.json"
+_OF_RATE = re.compile(rf"reports/(\d{{1,9}})-qps/{re.escape(REPORT)}")
+_DURATIONS = frozenset({"duration", "warmup", "interval", "max_sendack_p99", "max_recv_p99"})
+_NEED_STATUS = ("sim_ever_running", "counters_moved")
+"""Criteria that only our own runs can meet."""
+
+
+class _Phase(msgspec.Struct):
+    phase: str
+    started_at: str
+    ended_at: str
+
+
+class _WorkerMetrics(msgspec.Struct):
+    worker_id: str
+    metrics: dict[str, Any]
+
+
+class _Report(msgspec.Struct):
+    status: str
+    scenario: dict[str, Any]
+    target: dict[str, Any]
+    workers: dict[str, list[dict[str, Any]]]
+    phase_windows: list[_Phase] = []
+    worker_metrics: list[_WorkerMetrics] = []
+
+
+def bundle_of(folder: Path, runs_dir: Path, say: Callable[[str], object]) -> Path | None:
+    """Make a bundle in ``runs_dir``; None if the folder is not that of a load tool.
+
+    Of several rates it takes the lowest that failed, or else the highest, and says so. Raises
+    UsageError for a folder with several runs, or an incomplete one.
+    """
+    files = EvidenceFiles(folder)
+    if files.exists(REPORT) and files.exists("diagnostic-summary.json"):
+        clients, whole = _clients(files, REPORT), folder.resolve().parent.parent
+        rate = _OF_RATE.fullmatch(f"{folder.resolve().relative_to(whole)}/{REPORT}")
+        if rate and (whole / "metrics" / rate[1]).is_dir():
+            return foreign.left(whole, runs_dir, clients, rate[1])
+        return foreign.of_clients(clients, runs_dir)
+    reports = {m[1]: _clients(files, m[0]) for f in files.files if (m := _OF_RATE.fullmatch(f))}
+    if not reports:
+        return foreign.left(folder, runs_dir)
+    rates = sorted(reports, key=int)
+    chosen = next((rate for rate in rates if reports[rate].failed), rates[-1])
+    if len(rates) > 1:
+        which = "the lowest that failed" if reports[chosen].failed else "the highest"
+        say(
+            f"Judging {int(chosen)} messages/s, {which} of {len(rates)} rates. For another one, "
+            "give its folder in reports/."
+        )
+    return foreign.left(folder, runs_dir, reports[chosen], chosen)
+
+
+def _clients(files: EvidenceFiles, name: str) -> foreign.Clients:
+    """Read a report.json. Raises UsageError if it is damaged, or its load never began."""
+    where = str(files.root / name)
+    report = convert(files.read_json(name), _Report, where)
+    ran = next((each for each in report.phase_windows if each.phase == "run"), None)
+    start, end = (parse_time(ran.started_at), parse_time(ran.ended_at)) if ran else (None, None)
+    if start is None or end is None or end <= start:
+        raise UsageError(f"{where}: the load never began; coordinator.log beside it says why")
+    try:
+        own = ScenarioFile.checked(_as_written(report.scenario), f"{where}: its scenario")
+        measured = {each.worker_id: each.metrics for each in report.worker_metrics}
+        names = [str(worker["id"]) for worker in report.workers["workers"]]
+        run = host_code.load.outcome({n: measured.get(n) for n in names}, own.offered, own.seconds)
+        # A run that ends early has no count of what it had planned.
+        begun = run["sent"] + run["send_errors"]
+        run["unsent"] = max(run["unsent"], int(own.offered * own.seconds) - begun)
+        addresses = [str(address) for address in report.target["api"]["addrs"]]
+    except (LookupError, TypeError, AttributeError, ArithmeticError, ValueError, RecursionError):
+        raise UsageError(f"{where} is damaged, or of a wkbench that we don't know") from None
+    workload = own.workload({})
+    scenario = scenarios.as_run(scenario_file.SCENARIO, own.limits, workload)
+    criteria = [each for each in scenario.success["all"] if each["signal"] not in _NEED_STATUS]
+    short = run["sent"] < host_code.load.MET * (run["sent"] + run["unsent"])
+    return foreign.Clients(
+        {"schema_version": 1, "run": run},
+        msgspec.structs.replace(scenario, success={"all": criteria}),
+        workload,
+        (start, end),
+        addresses,
+        # Without limits, wkbench passes a run that sent half of its offer.
+        failed=report.status != "passed" or short,
+    )
+
+
+def _as_written(value: Any, key: str = "") -> Any:
+    """Return a report's scenario as a file has it: the report has nanoseconds and objects."""
+    if isinstance(value, Mapping):
+        if value.keys() == {"per_second"}:
+            return f"{value['per_second']}/s"
+        return {name: _as_written(each, name) for name, each in value.items()}
+    if isinstance(value, list):
+        return [_as_written(each) for each in value]
+    return f"{value / 1e9:f}".rstrip("0").rstrip(".") + "s" if key in _DURATIONS else value
