@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Leads ``wkbench run`` on the first load host, and answers ``/status`` as ``dev-sim`` does.
 
-A copy of this file on the host is the program: ``wk_load.py SPEC``. It runs the warm-up, the steps of
-a capacity search, if any, the measured run, and the same load once more for the profiles. A worker
-tells its latencies only after its run, and profiles disturb them. ``/result`` becomes load.json.
+A copy of this file on the host is the program: ``wk_load.py SPEC``. It runs the warm-up, any steps
+of a capacity search, the measured run, and the same load once more for the profiles. A worker tells
+its latencies only after its run, and profiles disturb them. ``/result`` becomes load.json.
 
 Each worker has a coordinator, users and channels of its own. Under one coordinator, workers log in
 as the same users as soon as a scenario has two profiles, and throw each other out.

@@ -134,6 +134,15 @@ def test_a_report_that_passed_without_limits_fails_by_what_was_never_sent(sweep:
     assert verdict["next_experiment"]["kind"] != "recur"
 
 
+def test_a_rate_without_a_report_or_that_wkbench_failed_is_no_all_clear(sweep: Path) -> None:
+    (sweep / "reports/000500-qps/report.json").unlink()
+    with pytest.raises(UsageError, match="500"):
+        judged(sweep)
+    file = sweep / "reports/000050-qps/report.json"
+    file.write_text(json.dumps(json.loads(file.read_text()) | {"status": "failed"}))
+    assert judged(sweep)["category"] == "insufficient_evidence"
+
+
 def test_a_report_alone_is_no_all_clear_for_the_servers(sweep: Path) -> None:
     verdict = judged(alone(sweep, "000050"))
     assert (missed(verdict), verdict["category"]) == (set(), "insufficient_evidence")

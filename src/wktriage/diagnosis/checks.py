@@ -104,6 +104,8 @@ def gaps(bundle: Bundle, signal_set: SignalSet) -> list[Gap]:
     evidence = _Evidence(bundle, Metrics.of(bundle))
     of_run: Mapping[Check, str] = {"run": evidence.record(), "sends": evidence.clients()}
     found = [Gap(check, why, due=True, may_hide=True) for check, why in of_run.items() if why]
+    if (bundle.read_json("load.json") or {}).get("failed") is True:
+        found.append(Gap("run", "wkbench reports that its run failed", due=True))
     found += on_nodes("sends", partial(evidence.unread, SENDS), due=True)
     found += on_nodes("deliveries", partial(evidence.unread, DELIVERIES), due=True)
     found += on_nodes("connections", evidence.connections, due=True)

@@ -24,6 +24,7 @@ from wktriage.stack import host_code
 
 REPORT = "report.json"
 _OF_RATE = re.compile(rf"reports/(\d{{1,9}})-qps/{re.escape(REPORT)}")
+_BEGUN = re.compile(r"(?:reports|metrics)/(\d{1,9})(?:-qps)?/")
 _DURATIONS = frozenset({"duration", "warmup", "interval", "max_sendack_p99", "max_recv_p99"})
 _NEED_STATUS = ("sim_ever_running", "counters_moved")
 """Criteria that only our own runs can meet."""
@@ -65,8 +66,13 @@ def bundle_of(folder: Path, runs_dir: Path, say: Callable[[str], object]) -> Pat
     reports = {m[1]: _clients(files, m[0]) for f in files.files if (m := _OF_RATE.fullmatch(f))}
     if not reports:
         return foreign.left(folder, runs_dir)
-    rates = sorted(reports, key=int)
-    chosen = next((rate for rate in rates if reports[rate].failed), rates[-1])
+    rates = sorted({m[1] for file in files.files if (m := _BEGUN.match(file))}, key=int)
+    chosen = next((r for r in rates if r not in reports or reports[r].failed), rates[-1])
+    if chosen not in reports:
+        raise UsageError(
+            f"{folder}: the run at {int(chosen)} messages/s left no {REPORT}; wkbench-console.txt "
+            "may say why. For another rate, give its folder in reports/"
+        )
     if len(rates) > 1:
         which = "the lowest that failed" if reports[chosen].failed else "the highest"
         say(
@@ -90,8 +96,8 @@ def _clients(files: EvidenceFiles, name: str) -> foreign.Clients:
         names = [str(worker["id"]) for worker in report.workers["workers"]]
         run = host_code.load.outcome({n: measured.get(n) for n in names}, own.offered, own.seconds)
         # A run that ends early has no count of what it had planned.
-        begun = run["sent"] + run["send_errors"]
-        run["unsent"] = max(run["unsent"], int(own.offered * own.seconds) - begun)
+        due = 0 if run["lost"] else int(own.offered * own.seconds)
+        run["unsent"] = max(run["unsent"], due - run["sent"] - run["send_errors"])
         addresses = [str(address) for address in report.target["api"]["addrs"]]
     except (LookupError, TypeError, AttributeError, ArithmeticError, ValueError, RecursionError):
         raise UsageError(f"{where} is damaged, or of a wkbench that we don't know") from None
@@ -100,7 +106,7 @@ def _clients(files: EvidenceFiles, name: str) -> foreign.Clients:
     criteria = [each for each in scenario.success["all"] if each["signal"] not in _NEED_STATUS]
     short = run["sent"] < host_code.load.MET * (run["sent"] + run["unsent"])
     return foreign.Clients(
-        {"schema_version": 1, "run": run},
+        {"schema_version": 1, "run": run, "failed": report.status != "passed"},
         msgspec.structs.replace(scenario, success={"all": criteria}),
         workload,
         (start, end),
