@@ -191,9 +191,7 @@ def keep(taken: list[tuple[str, int]], host_dir: str, project: str) -> None:
 def end(host_dir: str, project: str) -> None:
     """Let collectors finish, then stop load and nodes of a stack. Their files are kept."""
     top = os.path.join(host_dir, ".processes", project)
-    # Without this program, a remaining task of the dead controller can't start new processes.
-    with contextlib.suppress(OSError):
-        os.remove(os.path.join(top, wk_supervisor.PROGRAM))
+    wk_supervisor.forbid_starts(top)
     patience = time.monotonic() + COLLECT_SECONDS
     quiet = time.monotonic() + SETTLE_SECONDS
     while time.monotonic() < quiet:

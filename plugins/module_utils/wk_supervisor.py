@@ -251,11 +251,21 @@ def check_programs(ours: list[Process]) -> None:
             raise ProcessError("%s has changed since it was checked: start the run again" % program)
 
 
+def forbid_starts(top: str) -> None:
+    """Remove a stack's program, so that a remaining task of a dead controller can't start more.
+
+    Whoever ends a stack does this first, so several of them don't get in each other's way.
+    """
+    with contextlib.suppress(OSError):
+        os.remove(os.path.join(top, PROGRAM))
+
+
 def remove(top: str) -> bool:
     """Stop all processes of a stack and remove its directory; return whether it existed."""
     if not os.path.lexists(top):
         return False
     check_ours(top)
+    forbid_starts(top)
     ours = processes(top)
     for process in ours:
         process.begin_stop()
@@ -286,13 +296,11 @@ def act(verb: str, directory: str) -> None:
             shutil.copyfileobj(log, sys.stdout.buffer)
     if verb == "supervise":
         process.supervise()
-    if verb == "remove":
-        sys.stdout.write("removed\n" if remove(directory) else "nothing there\n")
 
 
 def main(argv: list[str]) -> int:
     """Run the program; return its exit status."""
-    if len(argv) != 2 or argv[0] not in (*VERBS, "supervise", "remove"):
+    if len(argv) != 2 or argv[0] not in (*VERBS, "supervise"):
         sys.stderr.write("usage: %s VERB DIRECTORY, VERB is %s\n" % (PROGRAM, ", ".join(VERBS)))
         return 2
     try:

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import os
+import subprocess
 from pathlib import Path
+from typing import Any
 
 import pytest
+from ansible.module_utils import wk_lease
 from ansible.modules import wk_members, wk_processes
 from tests.support.processfakes import DRIVER
 from tests.support.processfakes import binaries as binaries
@@ -34,6 +38,37 @@ def test_processes_are_made_started_and_removed(tmp_path: Path, request_here: Re
     assert DRIVER.remove("wktriage", tmp_path / "runs")
     assert not DRIVER.remove("wktriage", tmp_path / "runs")
     assert not (tmp_path / "runs").exists()
+
+
+@pytest.mark.parametrize("moment", ["before", "as it begins", "among its files"])
+def test_a_stack_is_removed_while_the_keeper_of_its_lock_ends_it(
+    moment: str, tmp_path: Path, request_here: Request, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """After Ctrl-C both happen at once: the keeper may come at any moment of the removal."""
+    plan, runs = DRIVER.place(request_here, Site(tmp_path)), tmp_path / "runs"
+    wk_processes.create(plan["directory"], plan["processes"]["localhost"], {})
+    wk_processes.start(plan["directory"], ["wk-node1"], check_mode=False)
+    monkeypatch.setattr(wk_lease, "SETTLE_SECONDS", 0.0)
+
+    def keeper_comes_before(owner: object, name: str) -> None:
+        original = getattr(owner, name)
+
+        def late(*args: Any, **options: Any) -> Any:
+            monkeypatch.setattr(owner, name, original)
+            wk_lease.end(str(runs), "wktriage")
+            return original(*args, **options)
+
+        monkeypatch.setattr(owner, name, late)
+
+    if moment == "before":
+        wk_lease.end(str(runs), "wktriage")
+    elif moment == "as it begins":
+        keeper_comes_before(subprocess, "run")
+        keeper_comes_before(os, "killpg")
+    else:
+        keeper_comes_before(os, "unlink")
+    assert DRIVER.remove("wktriage", runs)
+    assert not runs.exists()
 
 
 def test_the_simulators_of_two_stacks_start_in_one_call(

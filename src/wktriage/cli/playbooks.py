@@ -6,6 +6,7 @@ import json
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
+from pathlib import Path
 from typing import Any
 
 import click
@@ -13,9 +14,9 @@ import click
 from wktriage.cli.ansible import INTERRUPTED, Outcome, run_playbook
 from wktriage.cli.output import say
 from wktriage.core.commands import runnable
-from wktriage.core.errors import InfraError, UsageError
+from wktriage.core.errors import InfraError, TriageError, UsageError
 from wktriage.plugin_support import extra_vars, inventories
-from wktriage.run import recovery
+from wktriage.run import record, recovery
 from wktriage.run.record import BY_USER, RunPaths
 
 
@@ -30,13 +31,27 @@ def run_to_end(playbook: str, options: Mapping[str, Sequence[str]], **own: str) 
     ended = run_playbook(playbook, [*words, "-e", json.dumps(own)], aside=_wants_json(options))
     if ended.rc in INTERRUPTED:
         if ended.bundle is not None:
-            recovery.finalise_all(ended.bundle.parent, reason=BY_USER)
-            if not recovery.await_guard(RunPaths(ended.bundle.parent, ended.bundle.name)):
-                say(runnable("Evidence is still on the hosts. Run: wktriage runs fetch"), err=True)
-            elif (ended.bundle / "summary.md").exists():
-                say(f"The bundle is finished: see {ended.bundle / 'summary.md'}", err=True)
+            _finish_interrupted(ended.bundle)
         raise click.exceptions.Exit(130)
     return ended
+
+
+def _finish_interrupted(latest: Path) -> None:
+    """Finish the run of this bundle and any beside it. A failure is printed, and never raised."""
+    runs_dir = latest.parent
+    names = {latest.name, *(run.bundle_id for run in record.interrupted(runs_dir))}
+    try:
+        recovery.finalise_all(runs_dir, reason=BY_USER)
+    except (TriageError, OSError) as exc:
+        say(f"The run could not be finished, so the next command tries again: {exc}", err=True)
+        return
+    runs = [RunPaths(runs_dir, name) for name in sorted(names)]
+    unfinished = [run for run in runs if not recovery.await_guard(run)]
+    for run in runs:
+        if run not in unfinished and (summary := run.bundle / "summary.md").exists():
+            say(f"The bundle is finished: see {summary}", err=True)
+    if unfinished:
+        say(runnable("Evidence is still on the hosts. Run: wktriage runs fetch"), err=True)
 
 
 def run_to_answer(playbook: str, options: Mapping[str, Sequence[str]], **own: str) -> int:

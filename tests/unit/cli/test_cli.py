@@ -16,7 +16,7 @@ from wktriage import searches
 from wktriage.cli import main, playbooks
 from wktriage.cli.ansible import Outcome
 from wktriage.core.commands import SEARCHES, SECTIONS
-from wktriage.core.errors import UsageError
+from wktriage.core.errors import InfraError, UsageError
 from wktriage.plugin_support import extra_vars, inventories
 
 BUILD = "docker build --build-arg mode=release ."
@@ -192,6 +192,16 @@ def test_ctrl_c_finishes_the_bundle(monkeypatch: pytest.MonkeyPatch, tmp_path: P
     ended = Outcome(rc=99, exit_code=None)
     assert play(monkeypatch, tmp_path, ended, None)[0] == 130
     assert asked == [tmp_path]
+
+
+def test_ctrl_c_exits_130_even_if_the_run_cannot_be_finished(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    def finalise(runs_dir: Path, *, reason: str) -> list[Path]:
+        raise InfraError("wk-node1 can't be ended")
+
+    monkeypatch.setattr("wktriage.run.recovery.finalise_all", finalise)
+    assert play(monkeypatch, tmp_path, Outcome(rc=99, exit_code=None), None)[0] == 130
 
 
 def test_our_errors_are_one_line(

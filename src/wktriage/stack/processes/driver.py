@@ -6,8 +6,6 @@ import hashlib
 import json
 import os
 import re
-import subprocess
-import sys
 import tomllib
 from collections.abc import Mapping
 from pathlib import Path
@@ -31,6 +29,7 @@ from wktriage.stack.driver import (
     held_ports,
     write_topology,
 )
+from wktriage.stack.host_code import supervisor
 from wktriage.stack.processes.placement import Place, layout, peers, workers
 from wktriage.stack.reports import HostReport
 
@@ -271,17 +270,7 @@ class ProcessesDriver(Driver):
 
     def remove(self, project: str, runs_dir: Path) -> bool:
         """Stop the processes on this machine. The task file stops those on other hosts."""
-        directory = _directory(runs_dir, project)
-        program = directory / SUPERVISOR
-        if not program.is_file():
-            return False
-        remove = [sys.executable, str(program), "remove", str(directory)]
-        done = subprocess.run(
-            remove, capture_output=True, text=True, check=False, timeout=6 * STOP_SECONDS
-        )
-        if done.returncode:
-            raise InfraError(f"processes of {project}: {done.stderr.strip() or 'no message'}")
-        return True
+        return bool(supervisor.remove(str(_directory(runs_dir, project))))
 
     def unbuilt(self, code: Code) -> str | None:
         """Check that both binaries exist."""
