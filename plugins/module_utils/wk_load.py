@@ -36,10 +36,10 @@ Document = Dict[str, Any]
 
 TOKEN = "WK_BENCH_WORKER_TOKEN"
 API_TOKEN = "WK_BENCH_API_TOKEN"
-#: Counters are published this long after the start, which opens the window, and then as by dev-sim.
-FIRST_PUBLICATION, PUBLICATIONS = 3.0, 10.0
-#: The measured run outlasts the window by the time until that opens, and by two samples.
-MARGIN_SECONDS = 6
+#: Counters are published at the start, which opens the window, and then as by dev-sim.
+PUBLICATIONS = 10.0
+#: The measured run outlasts the window by the time until that opens, and by one more sample.
+MARGIN_SECONDS = 3
 #: More for several workers, whose runs don't begin at the same moment.
 SKEW_SECONDS = 3
 #: How long the load goes on after the measured run: longer than the longest profile.
@@ -444,8 +444,7 @@ class Load:
 
     def _publish(self) -> None:
         """Publish the counters until the run ends."""
-        due = time.monotonic() + FIRST_PUBLICATION
-        self._enter("running", active_users=self.status["config"]["total_users"])
+        due = time.monotonic()
         while not self._await_end(due):
             self._look()
             lifecycles = [worker.status.get("lifecycle") or {} for worker in self.workers]
@@ -458,6 +457,8 @@ class Load:
                 active_users=sum(each.get("active_connections", 0) for each in lifecycles),
                 last_error=self._errors(),
             )
+            if self.status["state"] != "running":
+                self._enter("running")
             due += PUBLICATIONS
         self._enter("waiting", last_error=self._errors())
 

@@ -40,8 +40,6 @@ class Collector:
         try:
             samplers.start(run)
             run.spawn("goroutine-series", self._profiles.sample_idle)
-            for node in run.nodes if run.quiet else ():
-                run.spawn("goroutine-series", self._profiles.sample_around_window, node)
             run.enter("waiting")
             self._wait_for_load()
             if run.window.opened:
@@ -136,7 +134,7 @@ class Collector:
     # -- phases
 
     def _wait_for_load(self) -> None:
-        """Wait until the load runs and its counters change, then start the window.
+        """Wait until the window starts, with the load or with the first change of its counters.
 
         After a timeout, or if a process keeps exiting, the window is invalid.
         """
@@ -177,12 +175,15 @@ class Collector:
         start = window.start or 0.0
         run.enter("before-scrape", start)
         # In the background, so that a hanging node does not delay the window.
-        before = run.spawn("metrics-before", samplers.scrape_all, run, "metrics-before", "-before")
+        before = run.spawn("metrics-before", self._scrape_before)
         before.join(1.0)
         window.phases[-1]["end"] = run.clock.iso()
         run.enter("window", start)
         self._profiles.watch()
-        if not run.quiet:
+        if run.quiet:
+            for node in run.nodes:
+                run.spawn("goroutine-series", self._profiles.sample_quiet_window, node)
+        else:
             self._profiles.sample_window()
         end = start + window.seconds
         with window.changed:
@@ -204,16 +205,23 @@ class Collector:
                 window.changed.wait(0.1)
             window.judge_samples()
 
+    def _scrape_before(self) -> None:
+        run = self.run
+        if run.quiet:
+            run.for_all("nodes", run.nodes, self._profiles.open_quiet_window)
+        samplers.scrape_all(run, "metrics-before", "-before")
+
     def _collect_after(self) -> None:
         """Collect metrics, profiles and logs after the window."""
         run = self.run
         run.enter("after-scrape", run.window.end)
         run.sampling_over.set()
         samplers.scrape_all(run, "metrics", "")
-        if run.quiet and run.window.opened and run.stop_reason is None:
-            run.for_all("nodes", run.nodes, self._profiles.close_quiet_window)
+        quiet = run.nodes if run.quiet and run.window.opened and run.stop_reason is None else []
+        run.for_all("nodes", quiet, self._profiles.close_quiet_window)
         client.collect(run)
         self._profiles.after_window()
+        run.for_all("nodes", quiet, self._profiles.sample_after_quiet_window)
         run.enter("heap")
         self._profiles.fetch(DUMPS)
         run.enter("logs")

@@ -5,7 +5,7 @@ So profiles can also be taken in the window, as soon as a problem starts (its on
 by side can be profiled during their whole windows, since that disturbs both alike.
 
 A sample of goroutines costs a node about as many allocations as ten messages (tools/sampling.py).
-So for a quiet window, they are sampled in the 10 s in which the load already runs before it.
+So for a quiet window, most are taken right after it, while the load still runs.
 """
 
 from __future__ import annotations
@@ -39,11 +39,9 @@ STACKS_EVERY, STACK_SAMPLES = 1.0, 30
 about STACK_SAMPLES. One takes 7 to 20 ms on a host with free CPU. At 100 messages/s, 30 samples
 see a wait of 5 ms 15 times."""
 
-LEAD_IN_EVERY = 0.7
-"""Mean seconds between two samples before a quiet window."""
-
-HEAP_AT = 7.0
-"""Seconds of load after which the heap is taken for a quiet window: late, but safely before it."""
+AFTER_SAMPLES, AFTER_EVERY, AFTER_SECONDS = 14, 0.12, 4.0
+"""Samples after a quiet window, the mean seconds between two, and the most seconds for all. A
+message takes less than such a pause, so each sample sees other messages."""
 
 QUIET_PARTS = 3
 """A quiet window has samples around so many equal parts: four are the fewest that show a leak."""
@@ -131,40 +129,33 @@ class Profiles:
                 return
         run.for_all("nodes", run.nodes, lambda node: self._stacks(node, "idle"))
 
-    def sample_around_window(self, node: Target) -> None:
-        """Sample a node's goroutines and heap before a quiet window, and its goroutines in it."""
-        run, window = self._run, self._run.window
-        if self._seconds <= 0:
-            return
-        pause, has_heap = 0.0, False
-        while self._still_before_window(pause):
-            began, running_at = time.monotonic(), window.running_at
-            if running_at is not None:
-                self._stacks(node, "before-" + self._now())
-            pause = stacks_pause(LEAD_IN_EVERY, time.monotonic() - began)
-            if running_at is not None and not has_heap and began + pause > running_at + HEAP_AT:
-                self._dump(node, HEAP_BEFORE)
-                has_heap = True
-        if window.opened and not has_heap:  # it began early, or there is no simulator
+    def open_quiet_window(self, node: Target) -> None:
+        """Take a node's heap and goroutines, which must come before its first scrape."""
+        if self._seconds > 0:
             self._dump(node, HEAP_BEFORE)
             self._stacks(node, self._now())
-        for part in range(1, QUIET_PARTS):
+
+    def sample_quiet_window(self, node: Target) -> None:
+        """Sample a node's goroutines between the QUIET_PARTS of the window."""
+        run, window = self._run, self._run.window
+        for part in range(1, QUIET_PARTS) if self._seconds > 0 else ():
             due = (window.start or 0.0) + window.seconds * part / QUIET_PARTS
             if not run.sampling_over.wait(due - time.monotonic()):
                 self._stacks(node, self._now())
-
-    def _still_before_window(self, pause: float) -> bool:
-        """Wait for so many seconds, but no longer than until the window starts or the run ends."""
-        run = self._run
-        with run.window.changed:
-            return not run.window.changed.wait_for(
-                lambda: run.window.opened or run.sampling_over.is_set(), pause
-            )
 
     def close_quiet_window(self, node: Target) -> None:
         """Sample a node's goroutines after its last scrape."""
         if self._seconds > 0:
             self._stacks(node, self._now(), late=True)
+
+    def sample_after_quiet_window(self, node: Target) -> None:
+        """Take the samples of a node's goroutines that a quiet window did without."""
+        run, end = self._run, time.monotonic() + AFTER_SECONDS
+        for _ in range(AFTER_SAMPLES if self._seconds > 0 else 0):
+            if run.stop_reason is not None or run.silent(node) or time.monotonic() > end:
+                return
+            self._stacks(node, "after-" + self._now(), late=True)
+            time.sleep(AFTER_EVERY * random.uniform(0.5, 1.5))
 
     def _now(self) -> str:
         return str(int(self._run.clock.wall(time.monotonic()) * 1000))

@@ -55,7 +55,8 @@ class Run:
             None if agreed is None else self.clock.mono(float(agreed)), self.interval, self.launched
         )
         self.proc = Proc(bool(spec.get("hide_proc")))
-        self.window = Window(self.clock, float(spec["window"]["seconds"]), self.interval)
+        seconds, at_once = float(spec["window"]["seconds"]), bool(spec["window"].get("at_once"))
+        self.window = Window(self.clock, seconds, self.interval, at_once)
         self.start = Start(self.out)
         self.reserve = Reserve(self.out)
         self.evidence = Evidence(os.path.join(self.out, "evidence"))

@@ -51,14 +51,19 @@ class Rate:
 class Window:
     """The phases of a run and the window. Hold ``changed`` to read more than one attribute.
 
+    It opens ``at_once`` when the load runs, or else when the counters next change, which also
+    suits a load that began long ago. Either way it begins with a publication of the counters.
     ``start``, ``end`` and ``running_at`` (when the load was first seen running) are monotonic.
     ``opening`` has the counters at the start; it is empty without a simulator. ``changed`` is
     notified of each status sample. ``profile`` says when CPU profiles were taken, and whether the
     load was running before and after (``fenced``).
     """
 
-    def __init__(self, clock: Clock, seconds: float, interval: float) -> None:
+    def __init__(
+        self, clock: Clock, seconds: float, interval: float, at_once: bool = False
+    ) -> None:
         self.changed = threading.Condition()
+        self.at_once = at_once
         self.seconds = seconds
         self.interval = interval
         self.phases: list[dict[str, Any]] = []
@@ -136,6 +141,7 @@ class Window:
                 since = parse_iso(status.get("last_transition_at"))
                 since = since - self._clock.ahead if since else self._clock.wall(began)
                 self._running_since = iso(since)
+                self.start = due if self.at_once else None
             elif any(now > then for now, then in zip(counters, self.opening)):
                 self._moved_at = self._clock.iso(began)
                 self.start, self.opening = due, counters
@@ -179,6 +185,7 @@ class Window:
             "asked_seconds": self.seconds,
             "running_since": self._running_since,
             "warmup_over": self._running_since,
+            "opened_at_once": self.at_once,
             "counters_moved_at": self._moved_at,
             "sim_run_id": one_line(self.sim_run_id),
             "interrupted": self.interrupted,

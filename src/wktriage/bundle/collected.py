@@ -126,6 +126,7 @@ class Window(TypedDict):
     asked_seconds: Amount | None
     running_since: Timestamp | None
     warmup_over: Timestamp | None
+    opened_at_once: NotRequired[bool]
     counters_moved_at: Timestamp | None
     sim_run_id: str | None
     interrupted: str | None

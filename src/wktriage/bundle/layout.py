@@ -47,7 +47,7 @@ _EVIDENCE = re.compile(
     r"|metrics/(?:series|idle|steps)/node\d+/\d+\.prom(?:\.gz)?"
     r"|pprof/node\d+-(?:cpu\.pb\.gz|heap(?:-before|-after)?\.pb\.gz"
     r"|(?:onset-)?goroutine\.txt|goroutine-summary\.json)"
-    r"|pprof/series/node\d+/(?:(?:before-)?\d+|idle)\.pb\.gz"
+    r"|pprof/series/node\d+/(?:(?:before-|after-)?\d+|idle)\.pb\.gz"
     r"|counts/node\d+\.jsonl"
     r"|logs/(?:compose|app|error|warn|debug)/[A-Za-z0-9][A-Za-z0-9._-]*\.log"
     r")(?:\.err)?"

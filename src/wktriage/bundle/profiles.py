@@ -6,6 +6,7 @@ import re
 from collections.abc import Mapping, Sequence
 from functools import cached_property
 from itertools import islice
+from pathlib import Path
 from typing import NamedTuple
 
 from wktriage.bundle import traces
@@ -16,7 +17,7 @@ from wktriage.profiles.stacks import Profile
 SAMPLES_MAX = 40
 """Most samples of goroutines that are read of a node; of more, they are evenly spaced."""
 
-_SAMPLE = re.compile(r"pprof/series/(node\d+)/(?:before-)?\d+\.pb\.gz\Z")
+_SAMPLE = re.compile(r"pprof/series/(node\d+)/(?:before-|after-)?\d+\.pb\.gz\Z")
 
 
 class Source(NamedTuple):
@@ -66,17 +67,19 @@ class NodeProfiles:
     def samples(self) -> list[Source]:
         """The goroutines under load; if they were not sampled, the dump."""
         before = [file for file in self._sample_files if "/before-" in file]
-        inside = [file for file in self._sample_files if "/before-" not in file]
-        files = [f for part in (before, inside) for f in part[:: -(-len(part) // SAMPLES_MAX) or 1]]
+        after = [file for file in self._sample_files if "/after-" in file]
+        inside = [file for file in self._sample_files if Path(file).name[0].isdigit()]
+        parts = before, inside, after
+        files = [file for part in parts for file in part[:: -(-len(part) // SAMPLES_MAX) or 1]]
         samples = [s for file in files if (s := self._goroutines(file))]
         samples += self._logged if self._bundle.pasted else []
         return samples or ([self.dump] if self.dump else [])
 
     @property
     def through_window(self) -> list[Source]:
-        """The samples in their order; of those before a quiet window, only the last."""
+        """The samples in their order; of those outside a quiet window, only the last before it."""
         before = sum("/before-" in sample.files[0] for sample in self.samples)
-        return self.samples[max(0, before - 1) :]
+        return [s for s in self.samples[max(0, before - 1) :] if "/after-" not in s.files[0]]
 
     @property
     def heaps(self) -> list[Source]:

@@ -23,6 +23,7 @@ from wktriage.core.times import iso, utc_now
 from wktriage.core.topology import Topology, Url
 from wktriage.request.request import Request
 from wktriage.run.planning import ready_timeout
+from wktriage.stack import drivers
 
 PROGRAM = "collector.pyz"
 """The collector's file in its directory on a host."""
@@ -61,9 +62,10 @@ GOOD_SECONDS = 0.05
 
 
 class WindowSpec(TypedDict):
-    """The window to measure."""
+    """The window to measure. With at_once it opens when the load runs, else when it has counted."""
 
     seconds: Positive
+    at_once: NotRequired[bool]
 
 
 class Spec(TypedDict):
@@ -141,7 +143,10 @@ def spec(
         # Older log lines belong to an earlier run.
         "stack_started_at": utc_now(),
         "status_url": topology.sim.status_url if topology.sim else None,
-        "window": {"seconds": float(request.duration)},
+        "window": {
+            "seconds": float(request.duration),
+            "at_once": drivers.named(request.driver).opens_window_at_once(request),
+        },
         "interval": float(settings["interval"]),
         "series_interval": float(settings["series_interval"]),
         "ready_timeout": float(settings["ready_timeout"] or ready_timeout(request)),

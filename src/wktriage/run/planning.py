@@ -65,7 +65,7 @@ def ready_timeout(request: Request) -> float:
     """Return the seconds after which a simulator that isn't running counts as failed.
 
     This is the sum of its own readiness timeout, the time to connect all users twice (as it may
-    restart once), warm-up, one restart pause and one counter interval.
+    restart once), warm-up, one restart pause and any wait for its first counters.
     """
     starting = READINESS_SECONDS + _connecting(request) + RETRY_SECONDS
     return starting + _before_window(request) + 10 * _steps(request)
@@ -82,7 +82,8 @@ def _connecting(request: Request) -> float:
 
 def _before_window(request: Request) -> float:
     warmup = parse_duration(request.workload["warmup"]) or 0.0
-    return _connecting(request) + warmup + COUNTER_SECONDS
+    at_once = drivers.named(request.driver).opens_window_at_once(request)
+    return _connecting(request) + warmup + (0.0 if at_once else COUNTER_SECONDS)
 
 
 def expected_seconds(request: Request) -> float:

@@ -11,6 +11,7 @@ from functools import lru_cache
 from pathlib import Path
 
 from wktriage.bundle import layout
+from wktriage.bundle.bundle import Bundle
 from wktriage.core import private_files, receipts
 from wktriage.core.errors import TriageError
 from wktriage.core.json_files import parse_object
@@ -29,7 +30,7 @@ def cached_verdict(bundle: Path) -> Verdict:
 
     Raises UsageError if the directory is not a bundle.
     """
-    state = repr([_state(folder) for folder in (bundle, *RULES)]).encode()
+    state = _inputs(bundle)
     file = bundle / verdict_files.NAME
     with suppress(OSError, TriageError):
         stored = private_files.read(file, _CAP)
@@ -40,12 +41,28 @@ def cached_verdict(bundle: Path) -> Verdict:
     return verdict_files.decode(parse_object(fresh), verdict_files.NAME)
 
 
+def keep_verdict(bundle: Bundle) -> Verdict:
+    """Judge a run of the user's own that is open already, and write its verdict.json.
+
+    Raises UsageError or InfraError if that can't be written.
+    """
+    if not (bundle.root / verdict_files.NAME).exists():
+        state, fresh = _inputs(bundle.root), verdict.judge(bundle)
+        verdict_files.write(bundle.root, fresh)
+        receipts.keep(bundle.root / verdict_files.NAME, state + verdict_files.dump(fresh))
+    return cached_verdict(bundle.root)
+
+
+def _inputs(bundle: Path) -> bytes:
+    return repr([_state(folder) for folder in (bundle, *RULES)]).encode()
+
+
 def _judged(bundle: Path, _state: bytes) -> bytes:
     return verdict_files.dump(verdict.verdict_of(bundle))
 
 
 _judged_once = lru_cache(maxsize=8)(_judged)
-"""For runs without a report, which a search asks about several times in one step."""
+"""For recordings, which a search asks about several times in one step."""
 
 
 def _state(folder: Path) -> list[tuple[str, int, int]]:

@@ -199,6 +199,14 @@ class Driver(ABC):
         """Return the variables for the driver's task file; empty if hosts have nothing to do."""
         return {}
 
+    def opens_window_at_once(self, request: Request) -> bool:
+        """Return whether the window opens when the warm-up ends, or 10 s later with the counters.
+
+        Only a load that the run starts has such a moment. Counts of code cover the nodes' whole
+        life, so for them these 10 s are a part of the measurement.
+        """
+        return not self.attached and (request.load is not None or not request.counters)
+
     def recording(self, request: Request) -> Path | None:
         """Return the bundle that a run would play again; None if it is a real run."""
         return None

@@ -32,7 +32,7 @@ from wktriage.diagnosis.signals.metrics import Metrics
 from wktriage.diagnosis.text import show
 from wktriage.run import planning
 from wktriage.run.bench import Bench
-from wktriage.run.verdicts import cached_verdict
+from wktriage.run.verdicts import cached_verdict, keep_verdict
 from wktriage.stack import drivers
 from wktriage.trials import duet
 
@@ -66,7 +66,7 @@ class Plan:
 
     ``left`` is how many trials its series still needs, at least and at most. ``purpose`` tells the
     baseline gate who chose the load. ``introduction`` is printed when the series begins. Runs that
-    are not ``reported`` are judged for the case, but get no pages of their own.
+    are not ``reported`` are judged for the case, and get their page when ``wktriage open`` asks.
     """
 
     series: str
@@ -127,7 +127,7 @@ def record(case: Case, trial: Trial, bundles: Sequence[Bundle], bench: Bench) ->
     as declared.
     """
     rules = trial.rules
-    runs = [_finished(bundle, cached_verdict(bundle.root), rules.expect) for bundle in bundles]
+    runs = [_finished(bundle, keep_verdict(bundle), rules.expect) for bundle in bundles]
     # A cluster that never came up is a result. It has no window, and only some of its inputs.
     started = {
         side: bundle

@@ -384,41 +384,27 @@ def test_goroutines_are_sampled_before_the_load_and_through_the_window(
     assert (stack.evidence / "pprof/node2-heap-before.pb.gz").exists()
 
 
-def test_a_quiet_window_is_sampled_before_it_and_hardly_in_it(
-    stack: Stack, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(profiles, "stacks_pause", lambda every, took: 0.01)
-    monkeypatch.setattr(profiles, "HEAP_AT", 0.0)
-    stack.spec.update(quiet_window=True, window={"seconds": 6}, slow_interval=0.5)
-    node, series = stack.nodes[0], stack.evidence / "pprof/series/node1"
-    moving, status = threading.Event(), stack.front.answers["/status"]
-
-    def counters_stand_still(path: str) -> Any:
-        return status(path) | ({} if moving.is_set() else {"messages_sent": 0})
-
-    stack.front.answers["/status"] = counters_stand_still
-    stack.sim.run()
-    stack.start()
-    until(lambda: len(list(series.glob("before-*.pb.gz"))) >= 3 and "/readyz" in node.seen)
-    until((stack.evidence / "pprof/node1-heap-before.pb.gz").exists)
-    moving.set()
-    until(lambda: stack.collector.run.window.opened)
-    earlier = len(node.seen)
-    stack.finish()
-    # One request of each sampler may have been on its way when the window opened.
-    most = {"/metrics": 3, "/readyz": 1, profiles.STACKS: 4, profiles.HEAP: 2}
-    for path, requests in most.items():
-        assert node.seen[earlier:].count(path) <= requests, path
-    assert len(list(series.glob("1*.pb.gz"))) == 3
+def test_a_quiet_window_is_sampled_after_it_and_hardly_in_it(stack: Stack) -> None:
+    stack.spec.update(quiet_window=True, window={"seconds": 3}, slow_interval=0.5)
+    stack.run()
+    seen, series = stack.nodes[0].seen, stack.evidence / "pprof/series/node1"
+    # What a node does between its two scrapes counts as the cost of its messages.
+    opening, closing = [at for at, path in enumerate(seen) if path == "/metrics"][-2:]
+    costly = [path for path in seen[opening + 1 : closing] if "pprof" in path or path == "/readyz"]
+    assert costly == [profiles.STACKS] * (profiles.QUIET_PARTS - 1)
+    assert profiles.HEAP in seen[:opening]
+    assert len(list(series.glob("1*.pb.gz"))) == 4, "the fewest that show a leak"
+    assert len(list(series.glob("after-*.pb.gz"))) > 1
     assert all(layout.is_evidence(str(f.relative_to(stack.evidence))) for f in series.iterdir())
 
 
-def test_a_quiet_window_that_opens_at_once_still_gets_the_samples_for_a_leak(stack: Stack) -> None:
-    stack.spec.update(quiet_window=True, window={"seconds": 4}, status_url=None, sim=None)
+def test_a_window_can_open_before_anything_is_counted(stack: Stack) -> None:
+    stack.spec["window"]["at_once"] = True
+    stack.sim.run()
+    stack.sim.stall()
     stack.start()
-    stack.finish()
-    assert len(list(stack.evidence.glob("pprof/series/node1/1*.pb.gz"))) == 4
-    assert (stack.evidence / "pprof/node1-heap-before.pb.gz").exists()
+    window = stack.finish()
+    assert (window["valid"], window["reason"], window["opened_at_once"]) == (True, None, True)
 
 
 def test_sampling_is_irregular_and_backs_off_on_a_full_host() -> None:

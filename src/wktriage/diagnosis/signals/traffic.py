@@ -114,7 +114,8 @@ def steps(samples: Sequence[Sample], window: tuple[float, float] | None) -> list
             mark = None
         last = sample
         if mark is None:
-            before_mark = None
+            # The start of the load counts as a publication, if it was seen.
+            before_mark = before if before and before.state != "running" else None
             if sample.state == "running":
                 mark = sample
         elif sample.total > mark.total:
@@ -321,7 +322,7 @@ def _refine(ctx: Context, name: str, step: Step) -> tuple[float, list[Citation]]
 def _errors_before(ctx: Context) -> Found:
     """Count failures between the warm-up and the window: errors of a cold start.
 
-    The window starts with the first publication of the counters.
+    There are none if the window opened when the warm-up ended.
     """
     opening = [s for s in ctx.answered if ctx.window and s.time <= ctx.window[0] + 0.001][-1:]
     for last in opening:

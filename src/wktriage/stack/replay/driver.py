@@ -12,6 +12,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.core import zipapps
 from wktriage.core.declarations import Declared, convert
 from wktriage.core.errors import UsageError
+from wktriage.core.json_files import read_object
 from wktriage.core.paths import PROJECT
 from wktriage.core.topology import Handle, Node, Sim
 from wktriage.incidents import library
@@ -148,6 +149,11 @@ class ReplayDriver(Driver):
             remove, capture_output=True, text=True, check=False, timeout=STOP_SECONDS
         )
         return "removed" in done.stdout
+
+    def opens_window_at_once(self, request: Request) -> bool:
+        """Return how the recorded window opened, since the recorded scrapes belong to that."""
+        window = read_object(Path(RecordingFiles.of(request).bundle_dir, "window.json")) or {}
+        return window.get("opened_at_once") is True
 
     def recording(self, request: Request) -> Path | None:
         """Return the unpacked incident."""

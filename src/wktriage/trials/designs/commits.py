@@ -214,6 +214,7 @@ def _plan(
         _rules(current, series, options),
         left=(min(least, at_most), at_most),
         purpose=baseline.COMPARISON,
+        reported=False,
     )
 
 

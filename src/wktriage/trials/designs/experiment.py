@@ -151,6 +151,7 @@ def _plan(case: Case, number: int, bench: Bench) -> Plan:
         ),
         left=(1 if registration.together else total - done, total - done),
         purpose="experiment",
+        reported=False,
         introduction=(f"case {case.id}, experiment {number}", *(text for _, text in lines)),
     )
 
