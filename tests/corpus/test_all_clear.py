@@ -21,6 +21,7 @@ from wktriage.core.paths import PROJECT
 from wktriage.diagnosis import checks, signals
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.signals import families
+from wktriage.diagnosis.signals.catalogue import sources
 from wktriage.diagnosis.signals.metrics import DELIVERED, FAMILIES
 from wktriage.diagnosis.text import LIKELY
 from wktriage.diagnosis.verdict import verdict_of
@@ -161,6 +162,47 @@ def test_a_cost_is_unknown_if_one_node_lacks_its_family(tmp_path: Path) -> None:
     assert signal_set.value("cost_commits")
 
 
+def relabelled(old: str, new: str) -> Damage:
+    """Rename a label or its value in all scrapes."""
+
+    def damage(bundle: Path) -> None:
+        for file in bundle.glob("metrics/**/*.prom*"):
+            packed = file.suffix == ".gz"
+            text = gzip.decompress(file.read_bytes()) if packed else file.read_bytes()
+            text = text.replace(old.encode(), new.encode())
+            file.write_bytes(gzip.compress(text, 0) if packed else text)
+
+    return damage
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "signal"),
+    [
+        ('result="ok"', 'result="done"', "storage_errors"),
+        ('class="none"', 'error="none"', "sendack_errors"),
+        ('stage="commit"', 'stage="write"', "cost_commits"),
+    ],
+)
+def test_a_renamed_label_is_unknown_and_no_failure(
+    old: str, new: str, signal: str, tmp_path: Path
+) -> None:
+    verdict = verdict_of(damaged("baseline", relabelled(old, new), tmp_path))
+    assert verdict["signals"][signal]["value"] is None
+    assert exit_code(verdict) in (0, 4)
+    assert not verdict["breakdown"]["failures"]
+    assert any(name.endswith(f"{{{old}}}") for name in verdict["missing_metrics"])
+
+
+def test_each_signal_that_counts_all_but_success_knows_its_label() -> None:
+    for source in (source for source in sources().values() if source.without):
+        success = families.load().success[source.family]
+        ((label, values),) = source.without.items()
+        assert (label, (values,) if isinstance(values, str) else values) == (
+            success.label,
+            success.values,
+        )
+
+
 def not_requested(bundle: Path) -> None:
     file = bundle / "fingerprint.json"
     document = json.loads(file.read_text())
@@ -201,8 +243,8 @@ def test_families_yml_lists_only_families_that_are_read() -> None:
 
 def test_damaged_evidence_is_never_a_confident_lie() -> None:
     source = random.Random(7)
-    sources = [CASES[name] for name in ("h04", "highrate", "q03", "busy1", "slow-july")]
-    trials = list(robustness.trials(sources, (*robustness.DAMAGES, *robustness.LINES)))
+    cases = [CASES[name] for name in ("h04", "highrate", "q03", "busy1", "slow-july")]
+    trials = list(robustness.trials(cases, (*robustness.DAMAGES, *robustness.LINES)))
     # Without a file that does not decide, the category mostly stays.
     spare = ("pprof/", "logs/", "docker-stats")
     drops = [t for t in trials if t.damage == "drop" and t.target.startswith(spare)]

@@ -23,6 +23,7 @@ from wktriage.bundle import manifest, traces
 from wktriage.bundle.archive import gathered, unpack_bundle
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.citations import verify_citation
+from wktriage.bundle.readers import log_entries
 from wktriage.cli import main
 from wktriage.core.budget import Budget
 from wktriage.core.errors import UsageError
@@ -131,6 +132,49 @@ def test_the_end_of_a_long_log_is_found_and_cited(ending: str) -> None:
     lines = traces.IN_FULL + 5000
     verdict = of_text(entries(9, "warn", msg="slow") + f"{INFO}\n" * (lines - 9) + ending)
     assert verdict["code_locations"][0]["citations"][0]["line"] == lines + 1
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "2026-03-04T09:10:01.000Z\tPANIC\tapp/main.go:12\tlost the lease",
+        "9:10AM FTL lost the lease",
+        "F0304 09:10:01.123456       1 watch.go:138] lost the lease",
+    ],
+)
+def test_a_fatal_entry_is_found_after_the_lines_that_are_read_in_full(
+    line: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(traces, "IN_FULL", 20)
+    verdict = of_text(f"{INFO}\n" * 50 + f"{line}\n" + f"{INFO}\n" * 50)
+    assert verdict["code_locations"][0]["citations"][0]["line"] == 51
+
+
+def test_the_search_of_a_long_log_finds_every_level_in_every_format(tmp_path: Path) -> None:
+    forms = ("{} x", "[{}] x", "{}: x", "{} | x", "{}0304 09:10:01.1 1 a.go:1] x", "level={} msg=x")
+    forms += ('{{"level":"{}"}}', '[GIN] 2026/03/04 - 09:10:01 | 502 | 1ms | ::1 | GET "/"')
+    words = [word.decode() for word in log_entries._LEVELS]
+    lines = [
+        form.format(spelled).encode()
+        for form in forms
+        for word in words
+        for spelled in ({word, word.title(), word.lower()} if word[1:] else {word})
+    ]
+    (tmp_path / "app.log").write_bytes(b"\n".join(lines))
+    with gathered([tmp_path]) as folder:
+        bundle = Bundle.open(folder)
+        found = {line for _, line in bundle.grep(bundle.texts[0], *log_entries.SEVERE_MARKS)}
+    severe = {line for line in lines if log_entries.parse(line).level in log_entries.SEVERE}
+    assert len(severe) > 100
+    assert not severe - found
+
+
+def test_a_long_log_is_only_called_clean_as_far_as_it_was_read(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(traces, "IN_FULL", 23)
+    assert "23" not in of_text(f"{INFO}\n" * 23)["headline"]
+    assert "23" in of_text(f"{INFO}\n" * 24)["headline"]
 
 
 def test_a_wrapped_panic_in_a_bundle_gets_its_line(tmp_path: Path) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import errno
 import gzip
 import os
+import re
 import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
@@ -104,6 +105,27 @@ def test_one_node_after_the_other_is_reported_even_on_a_full_disk(
             node.close()
             reported(cluster, name, "bundle")
     assert not list((tmp_path / "runs" / ".work").iterdir())
+
+
+@pytest.mark.parametrize(
+    ("series", "named"),
+    [
+        ('gateway_acks_total{class="none"}', "gateway_sendacks_total"),
+        ('gateway_sendacks_total{class="fine"}', 'gateway_sendacks_total{class="none"}'),
+    ],
+)
+def test_a_renamed_metric_is_unknown_and_named_once(
+    series: str, named: str, tmp_path: Path, nodes: list[StandIn]
+) -> None:
+    cluster, now = watch.Watch(request_for(nodes, tmp_path), 10 << 20, 1), int(time.time())
+    for n in range(4):
+        sent = {f'{P}gateway_messages_received_total{{frame_type="SEND"}}': 10.0 * n}
+        text = exposition(sent | {P + series: 10.0 * n}).encode()
+        cluster._take(f"metrics/series/node1/{now + n}000.prom.gz", gzip.compress(text))
+    assert not re.search(r"\d (msg/s|failed|connections)", cluster.line())
+    assert watch.ERRORS not in cluster._seen
+    assert sum(P + named in text for text in cluster.news()) == 1
+    cluster.__exit__()
 
 
 def test_a_node_that_stays_down_hides_no_later_problem() -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import re
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -43,17 +44,29 @@ CONFIGS_CAP, CONFIG_CAP = 64, 1024 * 1024
 """Limits for the configuration files searched for secrets: number of files, bytes of each."""
 
 
-def _lines_with(block: bytes, size: int, texts: Iterable[bytes]) -> list[int]:
+Mark = bytes | re.Pattern[bytes]
+"""A text or pattern within one line."""
+
+
+def _lines_with(block: bytes, size: int, texts: Iterable[Mark]) -> list[int]:
     """Return where those lines of ``block[:size]`` begin that have one of the texts."""
     begins = set()
     for text in texts:
-        found = block.find(text, 0, size)
-        while found >= 0:
-            begin = block.rfind(b"\n", 0, found) + 1
-            if found + len(text) <= begin + LINE_CAP:
+        start = 0
+        while span := _find(text, block, start, size):
+            begin = block.rfind(b"\n", 0, span[0]) + 1
+            if span[1] <= begin + LINE_CAP:
                 begins.add(begin)
-            found = block.find(text, block.index(b"\n", found) + 1, size)
+            start = block.index(b"\n", span[0]) + 1
     return sorted(begins)
+
+
+def _find(text: Mark, block: bytes, start: int, end: int) -> tuple[int, int] | None:
+    if isinstance(text, bytes):
+        found = block.find(text, start, end)
+        return (found, found + len(text)) if found >= 0 else None
+    match = text.search(block, start, end)
+    return match.span() if match else None
 
 
 @dataclass
@@ -179,7 +192,7 @@ class EvidenceFiles:
                 yield number, text
 
     def grep(
-        self, rel: str, *texts: bytes, wants_next: Callable[[], bool] = bool
+        self, rel: str, *texts: Mark, wants_next: Callable[[], bool] = bool
     ) -> Iterator[tuple[int, bytes]]:
         """Yield the lines with one of the texts, like :meth:`lines`, but much faster.
 

@@ -13,14 +13,13 @@ from wktriage.bundle import traces
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.files import EXCERPT_CAP, OMISSION, EvidenceFiles
 from wktriage.bundle.readers import log_entries
-from wktriage.bundle.readers.log_entries import ERROR, GUESSED, Entry
+from wktriage.bundle.readers.log_entries import ERROR, GUESSED, SEVERE, Entry
 from wktriage.core.times import parse_time
 from wktriage.core.unwrap import unwrap
 
-SEVERE = ("WARN", "ERROR", "DPANIC", "PANIC", "FATAL")
 _SEVERE_TEXTS = (b"WARN", b"ERROR", b"PANIC", b"FATAL", b'"level')
 _PASTED_TEXTS = (
-    *(b"WARN", b"warn", b"ERR", b"rror", b"FATAL", b"fatal", b"[FTL]"),
+    *log_entries.SEVERE_MARKS,
     *(b"too many open files", b"no space left on", b"already in use", b"permission denied"),
     *(b"code=killed", b"exited with code"),
 )

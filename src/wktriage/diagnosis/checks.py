@@ -129,7 +129,7 @@ def missing_metrics(bundle: Bundle) -> dict[str, list[str]]:
     """Return the metric families that we read and the servers don't have, each with its nodes."""
     nodes: dict[str, list[str]] = {}
     for node in bundle.nodes:
-        for family in Metrics.of(bundle).missing(node):
+        for family in Metrics.of(bundle).missing(node).values():
             nodes.setdefault(family, []).append(node)
     return dict(sorted(nodes.items()))
 
@@ -164,7 +164,7 @@ class _Evidence:
 
     def unread(self, needed: Sequence[str], node: str) -> str:
         scrapes = self.scrapes
-        if missing := [family for family in needed if family in scrapes.missing(node)]:
+        if missing := [name for family in needed if (name := scrapes.missing(node).get(family))]:
             return f"the server does not export {_some(missing)}"
         ends = (scrapes.ends(node, family) for family in needed)
         if why := next((why for why in ends if isinstance(why, str)), ""):

@@ -38,6 +38,13 @@ Kind = Literal[
     "error",
     "panic",
 ]
+StopName = Literal[
+    "baseline_failed",
+    "classify_before_optimisation",
+    "evidence_class",
+    "client_is_the_limit",
+    "isolate_before_mixed",
+]
 Check = Literal[
     "run",
     "sends",
@@ -153,16 +160,7 @@ class Unknown(TypedDict):
 class HardStop(TypedDict):
     """What must not be done after this run."""
 
-    id: Annotated[
-        str,
-        one_of(
-            "baseline_failed",
-            "classify_before_optimisation",
-            "evidence_class",
-            "client_is_the_limit",
-            "isolate_before_mixed",
-        ),
-    ]
+    id: StopName
     text: Text
     citations: list[Cited]
 

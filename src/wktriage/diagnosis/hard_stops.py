@@ -6,17 +6,17 @@ Those that refuse a run or an experiment are in ``run/baseline.py`` and
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 
 from wktriage.core.categories import HEALTHY
 from wktriage.core.model import SignalSet
-from wktriage.diagnosis.document import HardStop
+from wktriage.diagnosis.document import HardStop, StopName
 from wktriage.diagnosis.signals.window import NO_TWIN
 
 CITATIONS_PER_SIGNAL = 2
 """A counter is cited by its first and its last sample."""
 
-TEXTS = {
+TEXTS: Mapping[StopName, str] = {
     "baseline_failed": "Start no high-rate run before smoke-default is healthy on this stack.",
     "classify_before_optimisation": "Messages failed. Fix that before you optimise anything.",
     "evidence_class": "This run used existing data. Compare only pass or fail with a clean run.",
@@ -62,7 +62,7 @@ def before_code(stops: Iterable[HardStop]) -> bool:
     return any(stop["id"] in ("client_is_the_limit", "isolate_before_mixed") for stop in stops)
 
 
-def _stop(name: str, signals: SignalSet, *cited: str) -> HardStop:
+def _stop(name: StopName, signals: SignalSet, *cited: str) -> HardStop:
     known = [signal for signal in map(signals.get, cited) if signal is not None]
     citations = [c.as_dict() for signal in known for c in signal.citations[:CITATIONS_PER_SIGNAL]]
     return {"id": name, "text": TEXTS[name], "citations": citations}

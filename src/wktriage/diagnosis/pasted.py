@@ -92,7 +92,7 @@ def how_read(bundle: Bundle) -> str:
         files = f" in {len(bundle.texts)} files" if bundle.texts[1:] else ""
         kinds = ", ".join(f"{show(number)} {kind}" for kind, number in lines.items())
         parts.append(f"{counted(lines.total(), 'line')}{files}: {kinds}")
-    if any(any(islice(bundle.lines(file), traces.IN_FULL, None)) for file in bundle.texts):
+    if _only_searched(bundle):
         parts.append(f"after line {traces.IN_FULL}, only stacks and errors were searched for")
     unread = bundle.topology.unread
     more = [f"{counted(len(unread) - LISTED, 'more file')} left out"] * (len(unread) > LISTED)
@@ -125,8 +125,12 @@ def headline(bundle: Bundle, locations: Sequence[Location]) -> str:
         )
     if seen and not any(stacks.owner(stack.frames) for stack in seen):
         return "No goroutine is in the program's own code, so where it waits is unknown."
+    # An error without a level is only recognised in the lines that are read one by one.
+    log = "in the log"
+    if _only_searched(bundle):
+        log = f"in the first {traces.IN_FULL} lines of the log, nor a later entry of such a level"
     absent = {
-        "error or panic in the log": lines[_LOG],
+        f"error or panic {log}": lines[_LOG],
         f"waiting work among {goroutines}": seen,
         "large function of the program in the profile": lines[_TABLE] or node.cpu or node.heaps,
     }
@@ -173,6 +177,11 @@ def next_step(bundle: Bundle, locations: Sequence[Location], proposed: Experimen
     if name == "profiles_main":
         return {**proposed, "action": action}
     return {**proposed, "action": action, "command": None, "check": None, "experiment": None}
+
+
+def _only_searched(bundle: Bundle) -> bool:
+    """Return whether a text has more lines than are read one by one."""
+    return any(any(islice(bundle.lines(file), traces.IN_FULL, None)) for file in bundle.texts)
 
 
 def _profiles(bundle: Bundle) -> int:

@@ -9,7 +9,7 @@ from collections import defaultdict
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import cache, cached_property
-from typing import Any
+from typing import Any, Literal
 
 from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
@@ -28,7 +28,9 @@ What is left out still counts for its callers, or for the total."""
 
 FUNCTIONS_SHOWN, GROUPS_SHOWN, FRAMES_SHOWN, NODES_SHOWN, NAME_CAP = 10, 12, 40, 6, 100
 
-GRAPHS = {
+GraphKind = Literal["waiting", costs.CostKind]
+
+GRAPHS: dict[GraphKind, tuple[str, str]] = {
     "waiting": ("Waiting", "s"),
     "cpu": ("CPU time", "s"),
     "allocated_bytes": ("Allocated bytes", "bytes"),
@@ -49,6 +51,8 @@ _ACTIVITIES: dict[waiting.Activity, str] = {
     "running": "running",
     "result": "waiting for a goroutine or timer",
     "network": "waiting for the network",
+    "http": "waiting for an HTTP request",
+    "runtime": "waiting for Go's garbage collector or scheduler",
 }
 _NOT_IN_NAMES = re.compile(r"[^\w.()*\[\]/@:%{} -]", re.ASCII)
 
@@ -96,13 +100,14 @@ def read(bundle: Bundle, verdict: Verdict, healthy: Bundle | None) -> dict[str, 
     }
 
 
-def _measure(bundle: Bundle) -> dict[str, Measured]:
+def _measure(bundle: Bundle) -> dict[GraphKind, Measured]:
     """Return the kinds of profiles that a run has stacks of."""
     load = Load.of(signals.compute(bundle))
     blocked = waiting.busy_stacks(p for p in waits.places(bundle) if p.activity != "running")
     sampled = sum(bool(of.samples) for of in profiles.read(bundle).values())
     # Little's law: goroutines at a line, divided by messages per second, are seconds per message.
-    measured = {"waiting": Measured(blocked, sampled, 1 / load.rate if load.rate else None)}
+    per_message = 1 / load.rate if load.rate else None
+    measured: dict[GraphKind, Measured] = {"waiting": Measured(blocked, sampled, per_message)}
     for kind, cost in costs.read(bundle).items():
         stacks = [stack for stack in cost.stacks() if stack.value > 0]
         factor = 1.0 if kind == "heap" else cost.per_message(1.0, load)
@@ -111,7 +116,7 @@ def _measure(bundle: Bundle) -> dict[str, Measured]:
     return {kind: run for kind, run in measured.items() if run.stacks}
 
 
-def graph(kind: str, run: Measured, healthy: Measured | None, name: Namer) -> dict[str, Any]:
+def graph(kind: GraphKind, run: Measured, healthy: Measured | None, name: Namer) -> dict[str, Any]:
     """Return a flame graph with its table; ``name`` makes a text from evidence safe to show.
 
     Values are shares unless both runs have amounts, and from equally many nodes.

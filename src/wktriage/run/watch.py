@@ -39,7 +39,7 @@ from wktriage.core.json_files import write_object
 from wktriage.core.private_files import PRIVATE_DIRECTORY, directory
 from wktriage.core.times import iso, parse_time
 from wktriage.diagnosis import verdict_files
-from wktriage.diagnosis.signals import catalogue, growth
+from wktriage.diagnosis.signals import catalogue, families, growth
 from wktriage.diagnosis.signals.catalogue import sources
 from wktriage.diagnosis.signals.metrics import (
     ACTIVE,
@@ -51,7 +51,7 @@ from wktriage.diagnosis.signals.metrics import (
     SENDACKS,
 )
 from wktriage.diagnosis.signals.plain import figure
-from wktriage.diagnosis.text import show
+from wktriage.diagnosis.text import join, show
 from wktriage.profiles import pprof
 from wktriage.profiles.stacks import Profile
 from wktriage.request import scenarios
@@ -106,15 +106,18 @@ the scenario's limit, as users don't notice less."""
 
 
 class Step(NamedTuple):
-    """A node's activity between two scrapes: sends per second, failed sends, latencies, ..."""
+    """A node's activity between two scrapes: sends per second, failed sends, latencies, ...
+
+    What the node does not export is None, or an empty histogram.
+    """
 
     time: float
-    sends: float
-    errors: float
+    sends: float | None
+    errors: float | None
     took: Histogram
     waited: Histogram
-    connections: float
-    busiest: tuple[float, str]
+    connections: float | None
+    busiest: tuple[float, str] | None
 
 
 class Ring(Evidence):
@@ -233,6 +236,7 @@ class Watch:
         scenario = scenarios.limited(scenarios.load(request.scenario), request.limits)
         self._limits_asked = {leaf["signal"]: leaf["value"] for leaf in scenario.success["all"]}
         self._limits = self._limits_asked
+        self._missing: dict[str, set[str]] = {}
         self._series: dict[str, prom.Point] = {}
         self._heaps: dict[str, Profile | None] = {}
         self._minutes: deque[dict[str, float]] = deque(maxlen=int(DAY / MINUTE))
@@ -288,14 +292,23 @@ class Watch:
             return "no measurements yet, or no answer"
         seen = _signals(steps.values())
         times = [f"{name} {show(seen[s], 's')}" for name, s in TIMED.items() if s in seen]
-        (share, server), node = max((step.busiest, node) for node, step in steps.items())
+        busy = [(step.busiest, node) for node, step in steps.items() if step.busiest]
+        busiest = [
+            f"busiest: {node} {server} {show(share, 'share')}"
+            for (share, server), node in sorted(busy)[-1:]
+        ]
+
+        def total(what: str, values: list[float | None]) -> str:
+            known = [value for value in values if value is not None]
+            return f"{show(sum(known))} {what}" if known == values else f"{what}: unknown"
+
         return "  ".join(
             [
-                f"{show(sum(step.sends for step in steps.values()))} msg/s",
+                total("msg/s", [step.sends for step in steps.values()]),
                 *times,
-                f"{show(seen[ERRORS])} failed",
-                f"{show(sum(step.connections for step in steps.values()))} connections",
-                f"busiest: {node} {server} {show(share, 'share')}",
+                total("failed", [step.errors for step in steps.values()]),
+                total("connections", [step.connections for step in steps.values()]),
+                *busiest,
             ]
         )
 
@@ -378,29 +391,42 @@ class Watch:
     def _take(self, name: str, packed: bytes) -> None:
         """Evaluate a node's scrape after it was stored."""
         node, file = name.split("/")[2:]
-        moment, scrape = (
-            int(file.split(".")[0]) / 1000,
-            prom.parse(gzip.decompress(packed), FAMILIES, name, NEEDLES, self._series),
-        )
+        moment, text = int(file.split(".")[0]) / 1000, gzip.decompress(packed)
+        scrape = prom.parse(text, FAMILIES, name, NEEDLES, self._series)
         then, before = self._scrapes.get(node, (moment, scrape))
+        missing = families.missing(FAMILIES, scrape, text, before)
+        # One scrape alone may have caught a first message halfway.
+        lasting = {what for family, what in missing.items() if family in before.damaged}
+        if new := sorted(lasting - self._missing.setdefault(node, set())):
+            self._missing[node].update(new)
+            self._news.append(
+                f"{self._names[node]} does not export {join(new)}. Problems that "
+                "would show there are not noticed: it may be another version of WuKongIM."
+            )
+        scrape.damaged.update(missing)
         self._scrapes[node] = moment, scrape
         if moment <= then:
             return
         seconds = moment - then
-        (sends, _), (errors, _), (cpu, _) = (
-            prom.increase(before, scrape, family, where) or (0.0, [])
+        sends, errors, cpu = (
+            prom.increase(before, scrape, family, where)
             for family, where in ((SENDACKS, None), (SENDACKS, FAILED), (CPU, None))
         )
         limit = self._ring.latest.get(("resources", self._names[node]), {}).get("cpu_limit_cores")
         cores = limit or os.cpu_count() or 1
+        took, waited = (prom.histogram(before, scrape, family, {}) for family in (SEND, SEND_WAIT))
+        busy = _pools(before, scrape, seconds) + (
+            [(cpu[0] / seconds / cores, "CPU")] if cpu else []
+        )
         step = Step(
             moment,
-            sends / seconds,
-            errors,
-            prom.histogram(before, scrape, SEND, {}) or prom.EMPTY,
-            prom.histogram(before, scrape, SEND_WAIT, {}) or prom.EMPTY,
-            sum(point.value for point in scrape.points(ACTIVE)),
-            max([*_pools(before, scrape, seconds), (cpu / seconds / cores, "CPU")]),
+            sends[0] / seconds if sends else None,
+            errors[0] if errors else None,
+            # Without the wait, a send would look fast.
+            took if took and waited else prom.EMPTY,
+            waited or prom.EMPTY,
+            sum(point.value for point in scrape.points(ACTIVE)) if scrape.known(ACTIVE) else None,
+            max(busy, default=None),
         )
         kept = 1 + int(self._request.duration / self._spec["series_interval"])
         self._recent.setdefault(node, deque(maxlen=kept)).append(step)
@@ -527,16 +553,19 @@ def is_new(subject: str, lately: Collection[str]) -> bool:
 
 
 def _signals(steps: Collection[Step]) -> dict[str, float]:
-    """Return the signals with limits over several steps, {} without any."""
+    """Return the signals with limits over several steps, as far as they are known."""
     took = sum((step.took for step in steps), prom.EMPTY)
     waited = sum((step.waited for step in steps), prom.EMPTY)
     seen = {signal: figure(name, took, waited) for name, signal in TIMED.items()}
     known = {signal: value for signal, value in seen.items() if value is not None}
-    return {ERRORS: sum(step.errors for step in steps), **known} if steps else {}
+    errors = [step.errors for step in steps if step.errors is not None]
+    return {ERRORS: sum(errors), **known} if errors else known
 
 
 def _pools(before: Scrape, after: Scrape, seconds: float) -> list[tuple[float, str]]:
     """Return the utilisation of each worker pool, with its name."""
+    if not (before.known(POOL_TASK) and after.known(POOL_TASK)):
+        return []
     worked: defaultdict[str, float] = defaultdict(float)
     for sign, scrape in ((-1, before), (1, after)):
         for point in scrape.points(POOL_TASK):

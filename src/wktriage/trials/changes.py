@@ -18,14 +18,13 @@ from wktriage.case.store import Case
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.code import costs, waits
 from wktriage.diagnosis.code.location import named
-from wktriage.diagnosis.document import Kind
 from wktriage.diagnosis.text import show
 from wktriage.profiles.waiting import PASSIVE
 from wktriage.report import comment
 from wktriage.run.verdicts import cached_verdict
 from wktriage.trials.decisions.costs import Pairs
 
-PROFILES: Mapping[str, Kind] = {
+PROFILES: Mapping[str, costs.CostKind] = {
     "cost_cpu": "cpu",
     "cost_allocations": "allocations",
     "cost_allocated": "allocated_bytes",

@@ -72,6 +72,34 @@ _LEVEL = re.compile(
     rb"(?<![\w/.=-])(%s)(?:\[[^\]]{0,40}\]|(?![\w/.=-]))[\]:]?|\[((?i:%s)|[DTIWEFC])\]"
     rb"|(?:^|\t|  )((?i:%s))(?::|\t|  )|\b([DIWEC]) \| " % (_WORDS, _WORDS, _WORDS)
 )
+SEVERE = ("WARN", "ERROR", "DPANIC", "PANIC", "FATAL")
+_SEVERE_WORDS = [word for word, level in _LEVELS.items() if level in SEVERE]
+_STEMS = [
+    word
+    for word in _SEVERE_WORDS
+    if len(word) > 1
+    and not any(other in word for other in _SEVERE_WORDS if 1 < len(other) < len(word))
+]
+SEVERE_MARKS: tuple[bytes | re.Pattern[bytes], ...] = (
+    *(stem.lower() for stem in _STEMS),
+    b" | 5",
+    # One pattern for all that begins with a capital: these are rare, so it is fast.
+    re.compile(
+        b"|".join(
+            [
+                *_STEMS,
+                *(stem.title() for stem in _STEMS),
+                *(
+                    w + rb'(?:\d{4,6} \d\d:|[\]"\\]| \| |(?<==.)\b)'
+                    for w in _SEVERE_WORDS
+                    if not w[1:]
+                ),
+            ]
+        )
+    ),
+)
+"""Every line with a level in SEVERE has one of these. Searching is much faster than parsing."""
+
 _LEVEL_WITHIN = 100
 """Bytes that time, process, name and source take before the level."""
 

@@ -6,6 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
+from typing import Literal
 
 from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
@@ -13,7 +14,6 @@ from wktriage.bundle.profiles import Source
 from wktriage.diagnosis.code import location
 from wktriage.diagnosis.code.location import EXPLAINS, Gain, Load, Location, Proof, named
 from wktriage.diagnosis.code.ranking import LEAST, ranked, stands_out
-from wktriage.diagnosis.document import Kind
 from wktriage.diagnosis.text import counted, join, show
 from wktriage.profiles import consumers, pprof
 from wktriage.profiles.consumers import MOST, Consumer
@@ -28,13 +28,15 @@ ONE_CORE = 0.6
 SIBLINGS = 3
 """So many methods of one type are added up if none of them has half of their sum."""
 
-_SAMPLE_TYPES: dict[str, Kind] = {
+CostKind = Literal["cpu", "allocated_bytes", "allocations", "heap"]
+
+_SAMPLE_TYPES: dict[str, CostKind] = {
     pprof.CPU: "cpu",
     pprof.LIVE: "heap",
     pprof.ALLOCATED: "allocated_bytes",
     pprof.ALLOCATIONS: "allocations",
 }
-_KINDS: dict[Kind, tuple[str, str]] = {
+_KINDS: dict[CostKind, tuple[str, str]] = {
     "cpu": ("uses {share} of the CPU time", "s"),
     "allocated_bytes": ("allocates {share} of the bytes", "bytes"),
     "allocations": ("makes {share} of the allocations", "count"),
@@ -47,7 +49,7 @@ _KINDS: dict[Kind, tuple[str, str]] = {
 class Cost:
     """One kind of profile of all nodes."""
 
-    kind: Kind
+    kind: CostKind
     sources: Mapping[str, Source]
 
     @cached_property
@@ -81,11 +83,11 @@ class Cost:
         return scaled((s for of in self.sources.values() for s in of.profile.stacks), factor)
 
 
-def read(bundle: Bundle) -> dict[Kind, Cost]:
+def read(bundle: Bundle) -> dict[CostKind, Cost]:
     """Return CPU time, allocated bytes, allocations and live heap."""
 
-    def by_kind() -> dict[Kind, Cost]:
-        found: dict[Kind, dict[str, Source]] = {kind: {} for kind in _KINDS}
+    def by_kind() -> dict[CostKind, Cost]:
+        found: dict[CostKind, dict[str, Source]] = {kind: {} for kind in _KINDS}
         for node, of in profiles.read(bundle).items():
             allocated = map(of.allocated, (pprof.ALLOCATED, pprof.ALLOCATIONS))
             sources = of.cpu, *allocated, of.heaps[-1] if of.heaps else None
@@ -253,7 +255,7 @@ def _location(
 
 
 def _gain(
-    costs: Mapping[Kind, Cost],
+    costs: Mapping[CostKind, Cost],
     cost: Cost,
     consumer: Consumer,
     value: float,

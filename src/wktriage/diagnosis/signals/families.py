@@ -3,17 +3,28 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable
 from functools import cache
 from pathlib import Path
 
+from wktriage.bundle.readers.prom import Scrape
 from wktriage.core.declarations import Declared
 from wktriage.core.yaml_files import load_typed
+
+
+class Success(Declared, frozen=True):
+    """The label of a family that tells success from failure, and its values for success."""
+
+    label: str
+    values: tuple[str, ...]
 
 
 class Families(Declared, frozen=True):
     """The contents of families.yml, which explains them."""
 
     after_first_event: dict[str, tuple[str, ...]]
+    success: dict[str, Success]
+    failures: frozenset[str]
     descriptive: frozenset[str]
 
 
@@ -21,6 +32,30 @@ class Families(Declared, frozen=True):
 def load() -> Families:
     """Return what is known about the families that are read."""
     return load_typed(Path(__file__).with_suffix(".yml"), Families)
+
+
+def missing(
+    wanted: Iterable[str], scrape: Scrape, text: bytes, earlier: Scrape | None
+) -> dict[str, str]:
+    """Return the families that are unknown and not zero, each with what the node does not export.
+
+    That is the family itself, or its successful series. ``text`` is that of ``scrape``.
+    """
+    if scrape.cut or not scrape.whole:
+        return {}
+    # A scrape that was cut at the end of a line would not end like another one.
+    complete = earlier is not None and earlier.last_family == scrape.last_family
+    found, known = {}, load()
+    for family in wanted:
+        if family not in scrape.families:
+            absent = family not in scrape.damaged and (complete or scrape.known(family))
+            if absent and expected(family, text):
+                found[family] = family
+        elif success := known.success.get(family):
+            values = {point.labels.get(success.label, "") for point in scrape.families[family]}
+            if values.isdisjoint(success.values) and not values <= known.failures:
+                found[family] = f'{family}{{{success.label}="{success.values[0]}"}}'
+    return found
 
 
 def expected(family: str, scrape: bytes) -> bool:

@@ -31,6 +31,37 @@ after_first_event:
   wukongim_delivery_push_rpc_duration_seconds: [wukongim_delivery_push_rpc_total]
   wukongim_presence_endpoint_lookup_total: [wukongim_presence_endpoint_lookup_duration_seconds]
 
+# Signals count every series but the successful one as failed, or only the one that is named here.
+# If a family lacks that value, and has one that is no failure either, it was renamed: the family is
+# missing. A server on which everything fails has only values from `failures`.
+success:
+  wukongim_gateway_sendacks_total: {label: class, values: [none]}
+  wukongim_channelv2_replication_stage_duration_seconds: &ok {label: result, values: [ok]}
+  wukongim_storage_commit_request_duration_seconds: *ok
+  wukongim_storage_commit_batch_duration_seconds: {label: stage, values: [commit]}
+  wukongim_transport_rpc_total: *ok
+  wukongim_delivery_push_rpc_total: *ok
+  wukongim_presence_endpoint_lookup_total: {label: outcome, values: [ok, success]}
+failures:
+  - canceled
+  - channel_not_found
+  - closed
+  - deadline
+  - dropped
+  - err
+  - error
+  - invalid_request
+  - missing_request_context
+  - not_leader
+  - other
+  - panic
+  - partial
+  - retryable
+  - route_not_ready
+  - stale_route
+  - timeout
+  - unauthenticated
+
 # No criterion and no cause depends on these: they are for costs, trends and plots.
 descriptive:
   - go_goroutines

@@ -170,24 +170,17 @@ class Metrics:
         loaded = ((t, self._own(node, self._load(rel, SERIES_FAMILIES))) for t, rel in chosen)
         return [(time, scrape) for time, scrape in loaded if scrape is not None]
 
-    def _missing(self, node: str) -> frozenset[str]:
-        """Return the families that a node should export, but does not: they are unknown, not zero.
+    def _missing(self, node: str) -> Mapping[str, str]:
+        """Return what a node should export but does not, by family: that is unknown, not zero.
 
         Only its last scrape counts. An earlier one may have caught a first message halfway.
         """
         last = self.after(node) or next((s for _, s in reversed(self.series(node))), None)
-        if last is None or last.cut or not last.whole:
-            return frozenset()
-        # A scrape that was cut at the end of a line would not end like another one.
-        first = self.before(node)
-        complete = first is not None and first.last_family == last.last_family
+        if last is None:
+            return {}
+        wanted = FAMILIES if last is self.after(node) else SERIES_FAMILIES
         text = self.bundle.read_bytes(last.file, prom.SCRAPE_CAP) or b""
-        return frozenset(
-            family
-            for family in (FAMILIES if last is self.after(node) else SERIES_FAMILIES)
-            if family not in last.families and family not in last.damaged
-            if (complete or last.known(family)) and families.expected(family, text)
-        )
+        return families.missing(wanted, last, text, self.before(node))
 
     def failed_scrapes(self, node: str) -> list[str]:
         """Return the .err files of the node's scrapes."""
@@ -211,7 +204,7 @@ class Metrics:
             reason = self.bundle.error(self.file(node))
             return f"no scrape of {node} at the end" + (f": {reason}" if reason else "")
         if family in self.missing(node):
-            return f"{node} does not export {family}"
+            return f"{node} does not export {self.missing(node)[family]}"
         if not after.known(family):
             return f"{after.file} does not have {family}"
         if self.bundle.scraped_once:
