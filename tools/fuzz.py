@@ -1,4 +1,4 @@
-"""Damages bundles and pasted files at random, judges them, and prints unexpected exceptions.
+"""Damages bundles and pasted files at random, judges and renders them, and prints exceptions.
 
     python -m tools.fuzz --minutes 10 [--from 0]
 

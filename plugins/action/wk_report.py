@@ -11,6 +11,7 @@ from wktriage import report
 from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
 from wktriage.core import private_files
+from wktriage.core.errors import TriageError
 from wktriage.core.paths import runs_dir
 from wktriage.diagnosis import verdict_files
 from wktriage.incidents.run_names import run_path
@@ -60,12 +61,16 @@ class ActionModule(TriageAction):
         with opened(path) as directory:
             bundle = Bundle.open(directory)
             code = source.read(bundle, verdict, checkout)
-            report.write_all(bundle, verdict, out, cases, summary_text=summary, source=code)
+            report.write_summary(bundle, verdict, out, source=code, text=summary)
+            result |= {"source": code.rows(verdict), "summary_file": str(out / NAMES[1])}
+            try:
+                report.write_page(bundle, verdict, out, cases, source=code)
+            except TriageError as error:
+                # The result still has the verdict, which the callback shows.
+                return {**result, "failed": True, "page_failed": True, "msg": str(error)}
         fail_on = arguments["fail_on"]
         return {
             **result,
-            "source": code.rows(verdict),
-            "summary_file": str(out / NAMES[1]),
             "report_file": str(out / NAMES[2]),
             "msg": f"{headline(verdict)}: see {out / NAMES[2]}",
             "failed": fail_on != "never" and exit_code(verdict, fail_on) != 0,

@@ -206,9 +206,11 @@ class CallbackModule(DefaultCallback):
         self._fail(result, "FAILED", item, ignored=bool(result.task.ignore_errors))
 
     def v2_runner_on_failed(self, result: CallbackTaskResult, ignore_errors: bool = False) -> None:
-        if result.result.get("verdict_file"):  # not an error: the cluster is unhealthy
+        if result.result.get("verdict_file"):
             self._remember(result.result)
-        elif not (result.task.loop and result.result.get("results")):  # items are already shown
+            if not result.result.get("page_failed"):
+                return  # not an error: the cluster is unhealthy
+        if not (result.task.loop and result.result.get("results")):  # items are already shown
             self._fail(result, "FAILED", ignored=ignore_errors)
 
     def v2_runner_on_unreachable(self, result: CallbackTaskResult) -> None:

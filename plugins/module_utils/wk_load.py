@@ -356,7 +356,7 @@ class Load:
         pairs = [pair for scenario in scenarios for pair in streams(scenario)]
         self._written_rate = sum(channel_rate(t) * profile["count"] for t, profile in pairs)
         self.offered = float(spec["rate"])
-        self.result: Document = {"schema_version": 1, "scenarios": scenarios, "steps": []}
+        self.result: Document = {"schema_version": 1, "steps": []}
         self.status: Document = {
             "run_id": "wkbench-%d" % time.time_ns(),
             "measuring": True,
@@ -495,6 +495,7 @@ class Load:
 def serve(load: Load, url: str) -> ThreadingTCPServer:
     """Answer ``/status`` and ``/result`` at the address of a URL, in a thread.
 
+    They need no token, so they have figures and errors, but never a scenario.
     Requests for ``/NAME/v1/…`` are passed on to that worker, with the caller's own token.
     """
     workers = {worker.name: worker for worker in load.workers}

@@ -80,3 +80,13 @@ def test_open_does_not_show_the_page_that_came_in_an_archive(runs: Path) -> None
     with tarfile.open("sent.tar", "w") as archive:
         archive.add(runs / RUN, RUN)
     assert "planted" not in Path(wktriage("open", "sent.tar")[1].strip()).read_text()
+
+
+def test_no_copy_of_a_log_and_its_secrets_is_kept(runs: Path) -> None:
+    secret = "Zq7" * 5
+    Path("app.log").write_text(f'level=error msg="login failed" password={secret}\n' * 9)
+    assert "login failed" in Path(wktriage("open", "app.log")[1].strip()).read_text()
+    with pytest.raises(UsageError):
+        open_bundle("app.log", runs)
+    kept = [file for file in runs.parent.rglob("*") if file.is_file() and file.name != "app.log"]
+    assert not [file for file in kept if secret.encode() in file.read_bytes()]

@@ -145,13 +145,15 @@ def test_a_refused_scenario_ends_the_run_at_once_with_the_reason(
     assert "no such key" in load.status["last_error"]
 
 
-def test_the_status_port_lends_nobody_the_token(program: Any, workers: list[Worker]) -> None:
+def test_the_status_port_gives_nobody_the_token_or_the_scenario(
+    program: Any, workers: list[Worker]
+) -> None:
     server = program.serve(load_of(program, workers), "http://127.0.0.1:0/status")
     url = f"http://127.0.0.1:{server.server_address[1]}"
     try:
-        assert TOKEN not in json.dumps(
-            [get_object(url, path, 5) for path in ("/status", "/result")]
-        )
+        public = json.dumps([get_object(url, path, 5) for path in ("/status", "/result")])
+        assert TOKEN not in public
+        assert "rate_per_channel" not in public
         assert get(url, "/w1/v1/info", 5)[0] == 401
         assert get(url, "/w1/v1/info", 5, authorization=f"Bearer {TOKEN}")[0] == 200
     finally:

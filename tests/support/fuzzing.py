@@ -1,4 +1,4 @@
-"""Random damage of bundles and of pasted files: judging them must raise only its own errors.
+"""Random damage of bundles and of pasted files: judging and rendering raise only our errors.
 
 A trial is fully given by its number: the same number is the same damage on any machine.
 """
@@ -10,6 +10,7 @@ import json
 import random
 import shutil
 import tarfile
+import warnings
 from pathlib import Path
 from typing import Any
 
@@ -20,6 +21,7 @@ from tests.support import wrappings
 from wktriage.bundle import manifest
 from wktriage.cli import main
 from wktriage.core.errors import TriageError
+from wktriage.report.page import PartFailed
 
 FIXTURES = Path(__file__).parents[1] / "fixtures"
 SOURCES = ("replay/full", "replay/plain", "signals/paused")
@@ -175,7 +177,8 @@ def pasted(root: Path, source: random.Random) -> None:
 
 def run(words: list[str]) -> str | None:
     """Run ``wktriage``; return None when it ended as it may, else what it raised."""
-    error = CliRunner().invoke(main.group, words, standalone_mode=False).exception
+    with warnings.catch_warnings(action="error", category=PartFailed):
+        error = CliRunner().invoke(main.group, words, standalone_mode=False).exception
     if error is None or isinstance(error, (TriageError, click.ClickException)):
         return None
     return f"{words[0]}: {error!r}"

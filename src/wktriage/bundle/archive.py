@@ -81,7 +81,8 @@ def gathered(paths: Sequence[Path]) -> Iterator[Path]:
 def unpack_cached(archive: Path, cache: Path) -> Path:
     """Return the bundle of an archive, unpacked into ``cache`` if it isn't there yet.
 
-    Raises UsageError when the archive is damaged or unsafe.
+    Raises UsageError when the archive is damaged or unsafe, or is no run: loose files still have
+    their secrets, and are never kept.
     """
     with archive.open("rb") as file:
         digest = hashlib.file_digest(file, "sha256").hexdigest()[:12]
@@ -90,6 +91,8 @@ def unpack_cached(archive: Path, cache: Path) -> Path:
         private_files.directory(cache)
         with tempfile.TemporaryDirectory(dir=cache) as temporary:
             whole = _to_bundle([archive], Path(temporary))
+            if (whole / layout.PASTED).is_dir():
+                raise UsageError(f"{archive} is no run: give a bundle, or an archive of one")
             try:
                 whole.rename(target)
             except OSError:

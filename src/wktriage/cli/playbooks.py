@@ -44,16 +44,16 @@ def run_to_answer(playbook: str, options: Mapping[str, Sequence[str]], **own: st
     ended = run_to_end(playbook, options, **own)
     if _wants_json(options) and ended.answer is not None:
         say(json.dumps(ended.answer, indent=2, sort_keys=True, ensure_ascii=False))
-    return code_of(ended) if ended.exit_code is None else ended.exit_code
+    return code_of(ended, ended.exit_code)
 
 
 def _wants_json(options: Mapping[str, Sequence[str]]) -> bool:
     return bool(options.get("as_json"))
 
 
-def code_of(ended: Outcome) -> int:
-    """Return the exit code of a playbook without a verdict."""
-    return 0 if ended.rc == 0 else ended.exit_code or InfraError.exit_code
+def code_of(ended: Outcome, answer: int | None = None) -> int:
+    """Return the exit code of a playbook, given that of its answer; never 0 if it failed."""
+    return answer or (0 if ended.rc == 0 else ended.exit_code or InfraError.exit_code)
 
 
 def _words(

@@ -38,9 +38,9 @@ def run_path(name: str, runs_dir: Path | None = None) -> Path:
 
 
 def lasting_directory(run: Path) -> Path:
-    """Return a run's directory for a case or page to refer to: archives go into the cache.
+    """Return a run's directory for a case to refer to: archives go into the cache.
 
-    Raises UsageError when the archive is damaged or unsafe.
+    Raises UsageError when the archive is damaged, unsafe, or no run.
     """
     return unpack_cached(run, cache_dir() / "archives") if run.is_file() else run
 

@@ -36,23 +36,48 @@ def write_all(
     out: Path,
     cases: Sequence[CaseLink] = (),
     *,
-    summary_text: str | None = None,
     source: Source = NO_SOURCE,
     healthy: Bundle | None = None,
 ) -> None:
-    """Write summary.md and report.html into ``out``.
+    """Do :func:`write_summary`, then :func:`write_page`."""
+    write_summary(bundle, verdict, out, cases, source=source)
+    write_page(bundle, verdict, out, cases, source=source, healthy=healthy)
 
-    ``cases`` are the cases to link to; ``summary_text`` is a summary that is rendered already.
-    Profiles are compared with ``healthy``. Without a ``source``, that of the earlier reports in
-    ``out`` is kept. Raises UsageError or InfraError when a file cannot be written.
+
+def write_summary(
+    bundle: Bundle,
+    verdict: Verdict,
+    out: Path,
+    cases: Sequence[CaseLink] = (),
+    *,
+    source: Source = NO_SOURCE,
+    text: str | None = None,
+) -> None:
+    """Write summary.md into ``out``, and keep the ``source`` there for later reports.
+
+    ``cases`` are the cases to link to; ``text`` is a summary that is rendered already. Without a
+    ``source``, that of the earlier reports in ``out`` is shown. Raises UsageError or InfraError
+    when a file cannot be written.
     """
     if source.places:
         save(out, bundle, verdict, source)
-    elif (saved := load(out, bundle, verdict)).places:
-        source = saved
-    for name, data in _render(bundle, verdict, cases, summary_text, source, healthy).items():
-        private_files.write(out / name, data, synced=False)
-        receipts.keep(out / name, data)
+    if text is None:
+        text = _summary(bundle, verdict, cases, _or_saved(source, out, bundle, verdict))
+    _write(out / SUMMARY, text)
+
+
+def write_page(
+    bundle: Bundle,
+    verdict: Verdict,
+    out: Path,
+    cases: Sequence[CaseLink] = (),
+    *,
+    source: Source = NO_SOURCE,
+    healthy: Bundle | None = None,
+) -> None:
+    """Write report.html like :func:`write_summary`. Profiles are compared with ``healthy``."""
+    source = _or_saved(source, out, bundle, verdict)
+    _write(out / PAGE, _page(bundle, verdict, cases, source, healthy))
 
 
 def written_here(report: Path) -> bool:
@@ -79,25 +104,44 @@ def altered(bundle: Bundle, verdict: Verdict) -> list[str]:
     }
     # A playbook's summary has no source lines, even if its page has.
     for source in (load(bundle.root, bundle, verdict), NO_SOURCE):
-        if foreign:
-            fresh = _render(bundle, verdict, (), None, source, None)
-            foreign = {name: data for name, data in foreign.items() if data != fresh[name]}
+        foreign = {
+            name: data
+            for name, data in foreign.items()
+            if data != _encoded((_page if name == PAGE else _summary)(bundle, verdict, (), source))
+        }
     return list(foreign)
 
 
-def _render(
+def _or_saved(source: Source, out: Path, bundle: Bundle, verdict: Verdict) -> Source:
+    saved = source if source.places else load(out, bundle, verdict)
+    return saved if saved.places else source
+
+
+def _summary(bundle: Bundle, verdict: Verdict, cases: Sequence[CaseLink], source: Source) -> str:
+    # Imported late: commands that only print do not need templates.
+    from wktriage.report import summary
+
+    return summary.render(verdict, cases, (bundle.manifest or {}).get(LEFT), source=source)
+
+
+def _page(
     bundle: Bundle,
     verdict: Verdict,
     cases: Sequence[CaseLink],
-    summary_text: str | None,
     source: Source,
-    healthy: Bundle | None,
-) -> dict[str, bytes]:
-    # Imported late: commands that only print do not need templates and plots.
-    from wktriage.report import page, summary
+    healthy: Bundle | None = None,
+) -> str:
+    # Imported late: nothing else needs plots and flame graphs.
+    from wktriage.report import page
 
-    if summary_text is None:
-        left = (bundle.manifest or {}).get(LEFT)
-        summary_text = summary.render(verdict, cases, left, source=source)
-    texts = {SUMMARY: summary_text, PAGE: page.render(bundle, verdict, cases, source, healthy)}
-    return {name: text.encode("utf-8", errors="backslashreplace") for name, text in texts.items()}
+    return page.render(bundle, verdict, cases, source, healthy)
+
+
+def _encoded(text: str) -> bytes:
+    return text.encode("utf-8", errors="backslashreplace")
+
+
+def _write(file: Path, text: str) -> None:
+    data = _encoded(text)
+    private_files.write(file, data, synced=False)
+    receipts.keep(file, data)

@@ -6,9 +6,7 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
-from wktriage.bundle import pseudonyms
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.manifest import LEFT
 from wktriage.bundle.readers import usage
 from wktriage.bundle.readers.jsonl import number
 from wktriage.core.model import Citation, Cited
@@ -37,8 +35,6 @@ def read(bundle: Bundle, verdict: Verdict) -> dict[str, Any]:
         "fingerprint": flat(bundle.shown_json("fingerprint.json") or {}),
         "collectors": collectors(bundle),
         "files": files(bundle),
-        "pseudonyms": pseudonyms.NOTE if bundle.exists(pseudonyms.NOTE_FILE) else "",
-        "left": (bundle.manifest or {}).get(LEFT),
     }
 
 

@@ -2,10 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import traceback
+import warnings
+from collections.abc import Callable, Sequence
+from pathlib import Path
 from typing import Any
 
+from jinja2 import UndefinedError
+from markupsafe import Markup
+
+from wktriage.bundle import pseudonyms
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.manifest import LEFT
 from wktriage.bundle.readers.jsonl import number
 from wktriage.core import categories
 from wktriage.core.times import iso
@@ -25,6 +33,47 @@ from wktriage.report.source import NO_SOURCE, Source
 SCRIPTS = ("uPlot.iife.min.js", "d3-flame-graph.min.js", "report.js", "flames.js")
 STYLES = ("uPlot.min.css", "d3-flame-graph.min.css", "report.css")
 
+_FAILED = Markup(
+    '<section id="{}"><h2>{}</h2><p class="stop"><strong>This part failed.</strong> {}. That is a '
+    "bug in wktriage: please report it. The verdict and summary.md still hold.</p></section>\n"
+)
+
+
+class PartFailed(RuntimeWarning):
+    """A part of a page could not be made. Tests and tools turn this warning into an error."""
+
+
+class _Parts:
+    """Makes the parts of a page, so that a bug in one costs no other."""
+
+    def __init__(self) -> None:
+        self._unread: list[str] = []
+
+    def variables(self, read: Callable[[], dict[str, Any]]) -> dict[str, Any]:
+        """Return the template variables of a reader, or none: then the parts that use them fail."""
+        try:
+            return read()
+        except Exception as error:  # noqa: BLE001 (shown on the page)
+            self._unread.append(_reported(error))
+            return {}
+
+    def render(self, anchor: str, title: str, caller: Callable[[], str]) -> str:
+        """Return the body of a ``call`` block of the template, or a notice that it failed."""
+        try:
+            return caller()
+        except Exception as error:  # noqa: BLE001 (shown on the page)
+            follows = isinstance(error, UndefinedError) and self._unread
+            why = "; ".join(self._unread) if follows else _reported(error)
+            return _FAILED.format(anchor, title, why)
+
+
+def _reported(error: Exception) -> str:
+    """Warn of an error, and return its type and place. Its message may quote a secret."""
+    frame = traceback.extract_tb(error.__traceback__)[-1]
+    where = f"{type(error).__name__} in {Path(frame.filename).name}:{frame.lineno}"
+    warnings.warn(f"a part of the page failed, which is a bug: {where}", PartFailed, stacklevel=1)
+    return where
+
 
 def render(
     bundle: Bundle,
@@ -36,7 +85,9 @@ def render(
     """Return report.html for a bundle and its verdict. Deterministic; needs no network.
 
     ``cases`` are :class:`wktriage.report.CaseLink`. Profiles are compared with ``healthy``.
+    A part that fails says so on the page, and warns with :class:`PartFailed`.
     """
+    parts = _Parts()
     script, script_hash = rendering.assets(*SCRIPTS)
     style, style_hash = rendering.assets(*STYLES)
     environment = rendering.templates("html")
@@ -53,9 +104,13 @@ def render(
         style_hash=style_hash,
         breakdown=breakdown,
         nodes=bundle.nodes,
-        **_over_time(bundle, verdict),
-        **flames.read(bundle, verdict, healthy),
-        **evidence.read(bundle, verdict),
+        windowed=bundle.window is not None,
+        left=(bundle.manifest or {}).get(LEFT),
+        pseudonyms=pseudonyms.NOTE if bundle.exists(pseudonyms.NOTE_FILE) else "",
+        part=parts.render,
+        **parts.variables(lambda: _over_time(bundle, verdict)),
+        **parts.variables(lambda: flames.read(bundle, verdict, healthy)),
+        **parts.variables(lambda: evidence.read(bundle, verdict)),
     )
 
 
@@ -81,6 +136,5 @@ def _over_time(bundle: Bundle, verdict: Verdict) -> dict[str, Any]:
         "states": {stretch.state for stretches in lanes.values() for stretch in stretches},
         "axis": axis,
         "began": (iso(axis.zero) or "")[:16].replace("T", " "),
-        "windowed": bundle.window is not None,
         "data": data,
     }

@@ -130,18 +130,21 @@ def classify(
         usual = Bundle.open(other, budget.Budget(budget_seconds, budget_mb)) if other else None
         verdict = judge(evidence, usual)
         code = source.read(evidence, verdict, checkout, revision)
+        # First, so that a report that can't be written does not cost the answer.
+        if as_json:
+            say(verdict_files.dump(verdict).decode("utf-8"), nl=False)
+        else:
+            width = shutil.get_terminal_size((100, 24)).columns
+            say("\n".join(console.verdict_lines(verdict, width, code.rows(verdict))))
+            options = console.checkout_options(verdict, checkout)
+            for line in console.command_lines(verdict, options, run):
+                say(line)
         ours = usual is None and verdict_files.is_ours(run, runs_dir)
         target = out or (run if folder == run and ours else None)
         if target is not None:
             _write(evidence, verdict, target, runs_dir, code, usual)
-    if as_json:
-        say(verdict_files.dump(verdict).decode("utf-8"), nl=False)
-        return exit_codes.exit_code(verdict, fail_on)
-    width = shutil.get_terminal_size((100, 24)).columns
-    say("\n".join(console.verdict_lines(verdict, width, code.rows(verdict))))
-    for line in console.command_lines(verdict, console.checkout_options(verdict, checkout), run):
-        say(line)
-    say(f"Reports: {target or 'not written; add --out DIR to get them'}")
+    if not as_json:
+        say(f"Reports: {target or 'not written; add --out DIR to get them'}")
     return exit_codes.exit_code(verdict, fail_on)
 
 

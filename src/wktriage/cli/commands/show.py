@@ -16,7 +16,6 @@ from wktriage.core import private_files
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import cache_dir, runs_dir, runs_dirs
 from wktriage.core.tables import aligned
-from wktriage.incidents.run_names import lasting_directory
 from wktriage.request import scenarios
 
 
@@ -47,13 +46,15 @@ def _write_reports(run: Path) -> Path:
     from wktriage.diagnosis.verdict import judge
     from wktriage.report import source
 
-    bundle = Bundle.open(lasting_directory(run).resolve())
-    out = bundle.root
-    if not any(verdict_files.is_ours(out, place) for place in runs_dirs()):
+    out = run.resolve()
+    if run.is_file() or not any(verdict_files.is_ours(out, place) for place in runs_dirs()):
         out = cache_dir() / "reports" / hashlib.sha256(bytes(out)).hexdigest()[:12]
-    verdict = judge(bundle)
-    verdict_files.write(out, verdict)
-    report.write_all(bundle, verdict, out, source=source.load(bundle.root, bundle, verdict))
+    # The evidence of others may have secrets, so only the reports are kept.
+    with opened(run.resolve()) as directory:
+        bundle = Bundle.open(directory)
+        verdict = judge(bundle)
+        verdict_files.write(out, verdict)
+        report.write_all(bundle, verdict, out, source=source.load(directory, bundle, verdict))
     return out
 
 

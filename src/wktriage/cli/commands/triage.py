@@ -16,7 +16,7 @@ def triage(collect_only: bool, **options: list[str]) -> int:
     """Run a scenario, or look at a running cluster."""
     ended = run_to_end("playbooks/collect.yml" if collect_only else "triage.yml", options)
     if not collect_only and ended.bundle and (verdict := verdict_files.stored(ended.bundle)):
-        return exit_codes.exit_code(verdict, (ended.request or {}).get("fail_on"))
+        return code_of(ended, exit_codes.exit_code(verdict, (ended.request or {}).get("fail_on")))
     return code_of(ended)
 
 
