@@ -132,7 +132,7 @@ class Machine:
         return judged and len([*self.folder.glob("runs/.processes/*/wk-sim/pid")]) == 2
 
     def learn_scatter(self) -> None:
-        """Add what ``calibrate`` would find on a quiet machine: two pairs are enough then."""
+        """Add what comparisons would learn on a quiet machine: two pairs are enough then."""
         (own,) = self.folder.glob("scatter/*/*.json")
         memory = scatter.Memory(own.parent, "calibrated.json", json.loads(own.read_text())["rate"])
         memory.remember(dict.fromkeys(LIMITS, Variance(0.002**2, scatter.TRUSTED)))

@@ -389,7 +389,7 @@ class CaseFile(msgspec.Struct, frozen=True):
     id: str
     question: str
     created_at: str
-    schema_version: int = VERSION
+    schema_version: int
     request: Subject = Subject()
     trials: tuple[Trial, ...] = ()
     experiments: tuple[Experiment, ...] = ()

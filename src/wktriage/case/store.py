@@ -16,7 +16,6 @@ from typing import Any, TypeVar
 
 import msgspec
 
-from wktriage.case import version1
 from wktriage.case.document import VERSION, CaseFile, Comparison, Experiment, Subject, Trial
 from wktriage.case.registration import BundleRef, Registration, TamperedError
 from wktriage.core import private_files
@@ -55,7 +54,7 @@ class Case:
             for n in (name, *(f"{name}-{i}" for i in range(2, 1000)))
             if n not in {path.name for path in cases.glob("*")}
         )
-        case = cls(cases / (case_id or next(free)), CaseFile("", question, now, request=request))
+        case = cls(cases / (case_id or next(free)), CaseFile("", question, now, VERSION, request))
         if not _ID.match(case_id or "new"):
             raise UsageError(f"case={case_id}: must be lower-case letters, digits and hyphens")
         private_files.directory(case.directory)
@@ -73,13 +72,11 @@ class Case:
             known = ", ".join(sorted(p.parent.name for p in cases.glob(f"*/{NAME}"))) or "none"
             raise UsageError(f"no case {case_id!r} in {cases}; there are: {known}")
         try:
-            raw = msgspec.json.decode(path.read_bytes(), type=dict[str, Any])
-            version = raw.get("schema_version", 1)
-            document = msgspec.convert(version1.converted(raw) if version == 1 else raw, CaseFile)
-        except (OSError, msgspec.DecodeError, AttributeError, LookupError, TypeError) as exc:
+            document = msgspec.json.decode(path.read_bytes(), type=CaseFile)
+        except (OSError, msgspec.DecodeError) as exc:
             raise UsageError(f"{path}: cannot be read: {exc}") from exc
-        if version not in (1, VERSION):
-            raise UsageError(f"{path} was written by a newer version of wktriage: update it")
+        if document.schema_version != VERSION:
+            raise UsageError(f"{path} was written by another version of wktriage: use that one")
         if document.id != case_id:
             raise TamperedError(f"{path} belongs to case {document.id}: restore the right file")
         for number, experiment in enumerate(document.experiments, 1):

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections import Counter
 from functools import cached_property
-from typing import Any
+from typing import Annotated, Any
 
 import msgspec
+from msgspec import Meta
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.case.capacity import NAME, Capacity, Point
@@ -21,22 +22,26 @@ from wktriage.diagnosis.text import clean, join, show
 from wktriage.diagnosis.verdict import is_lighter, judge
 from wktriage.report import comment, page
 from wktriage.report.case_text import LONGEST
-from wktriage.request.options import LOAD
+from wktriage.request.load import P99
+from wktriage.request.options import LOAD, described
 from wktriage.trials import search
 from wktriage.trials.designs import rates
 from wktriage.trials.engine import Plan
 
 QUESTION = "How much can it take, and what gives first?"
-SERIES = "capacity"
 
 
 class Options(search.Options, frozen=True):
     """The options of ``capacity``."""
 
-    FIXED = rates.FIXED
+    FIXED = frozenset(
+        {"mode", "incident", "bundle_id", "data_snapshot", "steps_up_to", "steps_confirm", P99}
+    )
 
-    p99: rates.Limit = rates.P99_LIMIT
-    max_rate: rates.MaxRate = rates.MAX_RATE
+    p99: Annotated[str, described("The limit for the p99 of sends, as clients see it.")] = "200ms"
+    max_rate: Annotated[
+        float, Meta(ge=1, le=1e7), described("The most messages per second that may be sent.")
+    ] = 100_000
     foreign_load: search.ForeignLoad = FOREIGN_LOAD
 
 
@@ -71,7 +76,7 @@ class FindCapacity(search.Search[Options]):
         return find_or_create(options.cases, options.case, subject, QUESTION, dry=dry)
 
     def step(self, case: Case) -> Plan | Answer:
-        found = self._search.step(case, SERIES)
+        found = self._search.step(case)
         return _answer(case, found) if isinstance(found, rates.Result) else found
 
     def lines(self, case: Case, answer: Answer) -> list[tuple[str, str]]:

@@ -2,22 +2,27 @@
 
 from __future__ import annotations
 
+import math
 from pathlib import Path
 from typing import Annotated
 
 from msgspec.structs import replace
 
-from wktriage.case.document import Answer
-from wktriage.case.store import Case
+from wktriage.case.document import MOVED, Answer
+from wktriage.case.store import Case, find
 from wktriage.core import git
 from wktriage.core.errors import UsageError
-from wktriage.request.code import CODE
+from wktriage.diagnosis import signals
+from wktriage.diagnosis.text import show
 from wktriage.request.options import described
 from wktriage.stack.builds import BuildError
 from wktriage.trials import changes
-from wktriage.trials.designs import capacities, commits, rates
+from wktriage.trials.decisions import costs, scatter
+from wktriage.trials.designs import commits
 from wktriage.trials.engine import Plan
 from wktriage.trials.search import Search
+
+NOISE = "How much do equal builds differ on this machine?"
 
 
 class Options(commits.Options, frozen=True):
@@ -27,18 +32,15 @@ class Options(commits.Options, frozen=True):
     head: Annotated[str | None, described("The revision to check. Default: the working tree.")] = (
         None
     )
-    capacity: Annotated[bool, described("Compare the capacity instead of the costs.")] = False
-    p99: rates.Limit = rates.P99_LIMIT
-    max_rate: rates.MaxRate = rates.MAX_RATE
 
 
 class Regress(Search[Options]):
     """Check whether a revision is slower or costs more per message.
 
     Needs --base REF, --stack-build-command and --wukongim-checkout DIR. Base and head run side by
-    side until the answer is clear; with --capacity, each gets a capacity search. Writes
-    comparison.json, and comment.md for a pull request, into the case. If it is interrupted, the
-    same command continues.
+    side until the answer is clear. Writes comparison.json, and comment.md for a pull request, into
+    the case. If it is interrupted, the same command continues. With one commit as both --base and
+    --head, it measures this machine's noise, so that later comparisons end sooner.
     Exit codes: 0 same or better, 2 refused, 3 worse, 4 too noisy to tell.
     """
 
@@ -57,13 +59,11 @@ class Regress(Search[Options]):
         base, head = map(self.bench.code, (options.base, options.head or git.WORKING_TREE))
         subject = options.subject("regress", base.commit, head.commit)
         question = f"Is {options.head or 'the working tree'} worse than {options.base}?"
-        if options.capacity:
-            search = self._capacity(base.commit)
-            search.check()
-            subject = replace(subject, asked=search.asked)
-            question = question.replace("Is ", "Is the capacity of ", 1)
-        elif (options.p99, options.max_rate) != (rates.P99_LIMIT, rates.MAX_RATE):
-            raise UsageError("p99 and max_rate are limits of a capacity search: add --capacity")
+        if self._measures_noise(base.commit, head.commit):
+            question = NOISE
+            earlier = find(options.cases, None, subject)
+            if not dry and options.case is None and earlier and earlier.document.answer:
+                return Case.create(options.cases, question, subject)  # the machine may have changed
         return commits.case_of(subject, question, options, self.bench, dry=dry)
 
     def step(self, case: Case) -> Plan | Answer:
@@ -74,25 +74,37 @@ class Regress(Search[Options]):
             changes.publish(case, answer, "Nothing was run.", (), (), self.bench.runs_dir)
             return answer
 
-        if not git.code_differs(Path(self.bench.code(head).repository), base, head):
+        itself, repository = self._measures_noise(base, head), self.bench.code(head).repository
+        if not itself and not git.code_differs(Path(repository), base, head):
             return without_runs(Answer("same", "The code is the same, so nothing was run."))
-        question = commits.Question(self.options.run)
+        fewest = (self.options.repeats or scatter.TRUSTED + 1) if itself else commits.FEWEST_PAIRS
+        question = commits.Question(self.options.run, fewest=fewest)
         try:
-            if self.options.capacity:
-                return capacities.step(case, self._capacity(base), self._capacity(head))
             compared = commits.step(case, (base, head), question, self.options, self.bench)
         except BuildError as exc:
             without_runs(Answer("unclear", f"{exc.commit[:12]} does not build."))
             raise
         if isinstance(compared, Plan):
             return compared
+        if itself:
+            return _with_noise(compared.result, case.document.series(compared.series).pairs)
         return replace(compared.result, details=compared.findings)
 
-    def _capacity(self, commit: str) -> rates.Search:
-        options = self.options
-        options.refuse(rates.FIXED)
-        run = {**options.run, CODE: commit}
-        return rates.Search(self.bench, run, options.p99, options.max_rate, options.foreign_load)
+    def _measures_noise(self, base: str, head: str) -> bool:
+        """Return whether the user named one commit twice. A clean working tree doesn't count."""
+        return base == head and self.options.head is not None
+
+
+def _with_noise(answer: Answer, pairs: costs.Pairs) -> Answer:
+    """Return the answer for equal builds, with the standard deviation of each signal."""
+    if answer.outcome in MOVED:
+        return Answer(costs.UNCLEAR, f"Equal builds were told apart. {answer.why}")
+    details = tuple(
+        f"Noise of {signals.title(name)}: {show(math.sqrt(variance.value), 'share')}"
+        for name, variance in costs.variances(pairs).items()
+        if variance.degrees
+    )
+    return replace(answer, details=details)
 
 
 SEARCH = Regress

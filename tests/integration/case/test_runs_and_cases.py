@@ -17,7 +17,6 @@ from tests.support.verdictfakes import verdict_with
 from wktriage.case.store import Case
 from wktriage.cli.main import group
 from wktriage.core.errors import UsageError
-from wktriage.report import case_text
 from wktriage.request import code as codes
 from wktriage.run import differences, index
 
@@ -156,36 +155,6 @@ def test_cases_are_listed_and_shown(lab: Lab) -> None:
     assert shown.exit_code == 0, shown.output
     assert "concurrency: 2 -> 128" in shown.output
     assert (case.directory / "case.html").is_file()
-
-
-EARLIER = sorted((Path(__file__).parents[2] / "fixtures" / "cases").glob("*.json"))
-"""Cases from before there were trials, each with what that version showed of it."""
-
-
-@pytest.mark.parametrize("file", EARLIER, ids=lambda file: file.stem)
-def test_a_case_of_the_earlier_version_is_still_shown(tmp_path: Path, file: Path) -> None:
-    then = json.loads(file.read_text())
-    directory = tmp_path / then["case"]["id"]
-    (directory / "evidence").mkdir(parents=True)
-    (directory / "case.json").write_text(json.dumps(then["case"]))
-    (directory / "evidence" / "history.json").write_text(json.dumps(then.get("history", {})))
-    shown = CliRunner().invoke(
-        group, ["case", "show", directory.name, "--cases-dir", str(tmp_path)]
-    )
-    assert shown.exit_code == 0, shown.exception
-    case = Case.load(tmp_path, directory.name)
-    assert case_text.status(case) == then["status"]
-    assert sorted(each.bundle_id for each in case.bundles()) == sorted(then["bundles"])
-    for number, texts in enumerate(then["experiments"], 1):
-        assert set(texts) <= {text for _, text in case_text.experiment_lines(case, number)}
-        series, judged = case.document.series(f"experiment/{number}"), case.experiments[number - 1]
-        assert len(series.pairs) == judged.repeats
-    for comparison in case.document.comparisons:
-        pairs = case.document.series(comparison.series).pairs
-        effect = comparison.rows[0].effect
-        values = [tuple(run.values[effect.signal] for run in pair) for pair in pairs]
-        assert values == list(zip(effect.control, effect.treatment, strict=True))
-    assert json.loads((directory / "case.json").read_text()) == then["case"]
 
 
 @pytest.mark.parametrize("text", ["[]", '{"id": "a"}', '{"request": 1, "runs": [1]}', "\xff"])

@@ -201,7 +201,6 @@ def test_a_history_does_not_call_the_same_what_it_could_not_build(
         ("history", {"refs": "commit7,main"}),
         ("regress", {"base": "commit0", "node_env": {"WK_CLUSTER_JOIN_TOKEN": "tangerine"}}),
         ("bisect", {"good": "commit0", "bad": "main"}),
-        ("calibrate", {"repeats": 2}),
         ("investigate", load(code="main", node_env={"WK_CLUSTER_JOIN_TOKEN": "tangerine"})),
     ],
 )

@@ -13,21 +13,18 @@ from tests.support import experimentlab
 from tests.support.experimentlab import lab as lab
 from tests.support.processfakes import binaries as binaries
 from tests.support.processfakes import here
-from tests.support.repositories import commit
 from tests.support.verdictfakes import verdict_with
 
 from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
 from wktriage.case.capacity import Capacity, Point
-from wktriage.core import git as checkouts
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis.document import Verdict
-from wktriage.request import code as codes
 from wktriage.request import workload
 from wktriage.run.bench import Bench
 from wktriage.searches import capacity
 from wktriage.stack import host_code
-from wktriage.trials.designs import capacities, rates
+from wktriage.trials.designs import rates
 
 LOAD = host_code.load
 Passes = Callable[[float], bool]
@@ -168,7 +165,6 @@ class Cluster(experimentlab.Lab):
     limit: float = 230
     beyond: str = "local_capacity"
     recovers: bool = True
-    factor: Callable[[Mapping[str, Any]], float] = lambda _: 1.0
     verdicts: dict[str, Verdict] = field(default_factory=dict)
 
     def judge(self, bundle: Bundle, _: Bundle | None = None) -> Verdict:
@@ -177,7 +173,7 @@ class Cluster(experimentlab.Lab):
     def run(self, values: Mapping[str, Any]) -> None:
         request, name = self.bench.check(values, built=False), values["bundle_id"]
         self.ran.append(values)
-        rate, limit = round(workload.offered(request.workload), 4), self.limit * self.factor(values)
+        rate, limit = round(workload.offered(request.workload), 4), self.limit
         tried: list[float] = []
 
         def passes(rate: float) -> bool:
@@ -190,8 +186,6 @@ class Cluster(experimentlab.Lab):
             rate = load["offered_rate"]
         ran = {**request.workload, "rate": workload.rate_for(request.workload, rate)}
         inputs = {**self.inputs, "workload": ran}
-        if code := codes.of(values, self.root):
-            inputs |= code.inputs()
         root = experimentlab.bundle(self.root / "runs", name, inputs).root
         (root / "config").mkdir(exist_ok=True)
         for file, document in (("load.json", load), ("config/workload.json", ran)):
@@ -215,8 +209,7 @@ def cluster(lab: experimentlab.Lab, binaries: dict[str, str]) -> Cluster:
     real = Bench("processes", True, lab.root, tuple(here()))
     cluster = Cluster(lab.root, real, lab.monkeypatch)
     lab.monkeypatch.setattr(capacity, "judge", cluster.judge)
-    for module in (rates, capacities):
-        lab.monkeypatch.setattr(module, "cached_verdict", lambda path: cluster.verdicts[path.name])
+    lab.monkeypatch.setattr(rates, "cached_verdict", lambda path: cluster.verdicts[path.name])
     lab.monkeypatch.setattr(capacity.page, "render", lambda *_, healthy: f"beside {healthy}")
     return cluster
 
@@ -314,46 +307,3 @@ def test_refusals_come_before_any_run(
         answer(cluster, binaries, **asked)
     assert not cluster.ran
     assert not (cluster.root / "cases").exists()
-
-
-def compared(cluster: Cluster, head: Callable[[int], float]) -> tuple[str, str]:
-    """Return outcome and order of regress; ``head`` is its factor after so many runs."""
-    checkout = cluster.root / "checkout"
-    for tag in ("base", "head"):
-        commit(checkout, tag, a_go=tag)
-    changed = checkouts.resolve(checkout, "refs/tags/head")
-    cluster.factor = lambda run: head(len(cluster.ran)) if run["code"] == changed else 1.0
-    cluster.monkeypatch.setattr(Bench, "build", lambda *_: ("build.txt", b""))
-    stack = {"wukongim_checkout": str(checkout), "stack_build_command": "make"}
-    outcome = cluster.play("regress", base="base", capacity=True, **stack)["outcome"]
-    assert json.loads(cluster.case().evidence("comparison.json").read_text())["outcome"] == outcome
-    return outcome, "".join("bh"[run["code"] == changed] for run in cluster.ran[::2])
-
-
-@pytest.mark.parametrize(
-    ("head", "expected"),
-    [
-        (lambda _: 1.0, ("same", "bh")),
-        (lambda _: 0.5, ("worse", "bhhb")),
-        (lambda _: 2.0, ("better", "bhhb")),
-        (lambda runs: 0.5 if runs <= 4 else 1.0, ("unclear", "bhhb")),
-    ],
-)
-def test_a_difference_in_capacity_must_show_again_in_the_opposite_order(
-    head: Callable[[int], float], expected: tuple[str, str], cluster: Cluster
-) -> None:
-    assert compared(cluster, head) == expected
-
-
-def test_capacities_are_not_the_same_just_because_the_load_generator_gave_first(
-    cluster: Cluster,
-) -> None:
-    cluster.beyond = "client_bottleneck"
-    assert compared(cluster, lambda _: 1.0)[0] == "unclear"
-
-
-def test_a_wide_bracket_is_no_all_clear() -> None:
-    def bracket(low: float, high: float) -> Capacity:
-        return Capacity(0.2, 1e5, (Point(low, True, True), Point(high, False, True)))
-
-    assert capacities.direction(bracket(200, 247), bracket(120, 247)) == "unclear"

@@ -137,8 +137,10 @@ def test_a_new_machine_takes_more_pairs_and_keeps_what_it_learns(lab: Lab) -> No
     assert first == (5, True)
     stack = {"wukongim_checkout": str(lab.root / "checkout"), "stack_build_command": "make"}
     before = len(lab.ran)
-    assert lab.play("calibrate", **stack)["outcome"] == "learned"
-    assert len(lab.ran) - before == 2 * (scatter.TRUSTED + 1)
+    for times in (1, 2):
+        itself = lab.play("regress", base="base", head="base", **stack)["ending"]
+        assert (itself["exit_code"], len(itself["answer"]["details"])) == (0, len(LIMITS))
+        assert len(lab.ran) - before == times * 2 * (scatter.TRUSTED + 1)
     assert compared("later") == (2, False)
     assert compared("longer-windows", duration=40) == first
     assert compared("elsewhere", scatter_dir=str(lab.root / "other")) == first
@@ -146,14 +148,12 @@ def test_a_new_machine_takes_more_pairs_and_keeps_what_it_learns(lab: Lab) -> No
     assert compared("another-machine") == first
 
 
-def test_a_calibration_notices_that_one_side_is_always_faster(lab: Lab) -> None:
+def test_a_build_that_differs_from_itself_is_neither_worse_nor_better(lab: Lab) -> None:
     commit(lab.root / "checkout", "one", a_go="one")
     lab.shows = lambda run: dict.fromkeys(LIMITS, 2.0 if len(lab.ran) % 4 in (2, 3) else 1.0)
     stack = {"wukongim_checkout": str(lab.root / "checkout"), "stack_build_command": "make"}
-    with pytest.raises(UsageError, match="repeats"):
-        lab.play("calibrate", repeats=1, **stack)
-    ended = lab.play("calibrate", **stack)
-    assert (ended["outcome"], ended["ending"]["exit_code"]) == ("biased", 4)
+    ended = lab.play("regress", base="one", head="one", **stack)
+    assert (ended["outcome"], ended["ending"]["exit_code"]) == ("unclear", 4)
 
 
 @pytest.mark.parametrize("schedule", ["together", "in-turn"])

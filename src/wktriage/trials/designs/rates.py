@@ -13,10 +13,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
-from typing import Annotated, Any
+from typing import Any
 
 import msgspec
-from msgspec import Meta
 from msgspec.structs import replace
 
 from wktriage.bundle import fingerprint
@@ -25,7 +24,7 @@ from wktriage.bundle.readers import prom
 from wktriage.bundle.readers.jsonl import number
 from wktriage.case.capacity import Capacity, Point
 from wktriage.case.document import Answer, Rules, Trial
-from wktriage.case.registration import BundleRef, Side, Variable, exclusion_rule
+from wktriage.case.registration import BundleRef, Side, exclusion_rule
 from wktriage.case.store import Case
 from wktriage.core.categories import ABSTAIN
 from wktriage.core.declarations import salvage
@@ -40,7 +39,6 @@ from wktriage.diagnosis.text import join
 from wktriage.request import code as codes
 from wktriage.request import scenario_file, scenarios, workload
 from wktriage.request.load import P99
-from wktriage.request.options import described
 from wktriage.request.request import Request
 from wktriage.run import baseline
 from wktriage.run.bench import Bench
@@ -49,16 +47,7 @@ from wktriage.stack import drivers, host_code
 from wktriage.trials import engine
 from wktriage.trials.engine import NEVER_RAN, Plan
 
-Limit = Annotated[str, described("The limit for the p99 of sends, as clients see it.")]
-MaxRate = Annotated[
-    float, Meta(ge=1, le=1e7), described("The most messages per second that may be sent.")
-]
-P99_LIMIT, MAX_RATE = "200ms", 100_000
-FIXED = frozenset(
-    {"mode", "incident", "bundle_id", "data_snapshot", "steps_up_to", "steps_confirm", P99}
-)
-"""Variables of a run that the search sets itself."""
-
+SERIES = "capacity"
 SCENARIO = "client-latency"
 PASSING_SECONDS, FAILING_SECONDS = 12, 22
 """Windows that surely hold one and two publications of the counters."""
@@ -82,11 +71,6 @@ class Result:
     passing: Bundle | None
     failing: Bundle | None
     foreign: float | None
-
-    @property
-    def client_limited(self) -> bool:
-        """Whether the load generator gave first, so that the cluster's own limit is unknown."""
-        return self.failing is not None and cached_verdict(self.failing.root)["category"] == CLIENT
 
 
 @dataclass(frozen=True)
@@ -126,23 +110,16 @@ class Search:
                 "allow that with --max-rate, or use fewer users and members"
             )
 
-    def step(
-        self, case: Case, series: str, beside: tuple[BundleRef, Variable] | None = None
-    ) -> Plan | Answer | Result:
-        """Return the next trial, the result, or an answer if a run can't tell anything.
-
-        With ``beside``, the runs are treatments: they differ from that run in the variable.
-        """
-        found = self._next(case, series, beside)
+    def step(self, case: Case) -> Plan | Answer | Result:
+        """Return the next trial, the result, or an answer if a run can't tell anything."""
+        found = self._next(case)
         while isinstance(found, Plan) and engine.adopt_recording(case, found, self.bench):
-            found = self._next(case, series, beside)
+            found = self._next(case)
         return found
 
-    def _next(
-        self, case: Case, series: str, beside: tuple[BundleRef, Variable] | None
-    ) -> Plan | Answer | Result:
-        runs = case.document.series(series).runs
-        found = self._measured(case, series) if runs else None
+    def _next(self, case: Case) -> Plan | Answer | Result:
+        runs = case.document.series(SERIES).runs
+        found = self._measured(case) if runs else None
         if isinstance(found, Answer):
             return found
         if found is None:
@@ -159,13 +136,12 @@ class Search:
                 # Nothing has passed yet, or the upper end did when it was profiled.
                 rate = min(self.max_rate, float(f"{rate * WIDTH ** (len(runs) - 1):.3g}"))
                 title, values = f"{rate:g} messages/s on a clean cluster", self._at(rate)
-        reference, variable = beside or (found.first if found else None, None)
-        disturbed_if = exclusion_rule(found.foreign, self.foreign_load) if found else ()
-        rules = Rules(reference, variable, disturbed_if=disturbed_if, varied=fingerprint.RATE)
-        side = Side.TREATMENT if beside else Side.CONTROL
-        return Plan(
-            series, title, {side: values}, rules, purpose=baseline.COMPARISON, reported=False
-        )
+        rules = Rules(varied=fingerprint.RATE)
+        if found is not None:
+            disturbed_if = exclusion_rule(found.foreign, self.foreign_load)
+            rules = replace(rules, reference=found.first, disturbed_if=disturbed_if)
+        sides = {Side.CONTROL: values}
+        return Plan(SERIES, title, sides, rules, purpose=baseline.COMPARISON, reported=False)
 
     @cached_property
     def _request(self) -> Request:
@@ -201,9 +177,9 @@ class Search:
         first = min(workload.offered(self._request.workload), self.max_rate)
         return {**self._at(first, confirm=False), "duration": PASSING_SECONDS}
 
-    def _measured(self, case: Case, series: str) -> Result | Answer:
+    def _measured(self, case: Case) -> Result | Answer:
         """Return what the runs so far show. One that can't tell anything is set aside."""
-        first, *later = case.document.series(series).counted
+        first, *later = case.document.series(SERIES).counted
         run = first.runs[0]
         passing = run.bundle.unchanged(self.bench.runs_dir)
         points, recovered = _of_steps(passing, clean=False)
