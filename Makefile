@@ -8,7 +8,7 @@ VENV := .venv
 BIN := $(VENV)/bin
 INCIDENT ?=
 # More than a small machine has cores: the long tests mostly wait for a replay.
-JOBS ?= 7
+JOBS ?= 6
 # Many images set this. Then every command, and every task of a playbook, compiles its code again.
 unexport PYTHONDONTWRITEBYTECODE
 
@@ -20,7 +20,7 @@ PIP_INSTALL = $(BIN)/python -m pip install --quiet --disable-pip-version-check -
 COMPILE = $(BIN)/uv pip compile pyproject.toml --quiet --universal --python-version 3.11 \
   --generate-hashes --no-emit-index-url --no-emit-find-links --no-header --extra build
 
-.PHONY: help setup triage test quick mutants lint lint-ruff lint-mypy lint-imports lint-hosts lint-yaml lint-ansible sanity format docs samples lock wheel release clean
+.PHONY: help setup triage test test-full quick mutants lint lint-ruff lint-mypy lint-imports lint-hosts lint-yaml lint-ansible sanity format docs samples lock wheel release clean
 
 help: ## Show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
@@ -31,10 +31,11 @@ triage: $(VENV)/.run ## Triage a recorded incident, no Docker needed: make triag
 	@$(BIN)/wktriage triage -i replay -e fail_on=never $(if $(INCIDENT),-e incident=$(INCIDENT)); \
 	  code=$$?; [ $$code -ge 3 -a $$code -le 5 ] || exit $$code
 
-test: $(VENV)/.dev ## Run every gate and every test that this machine can run
-	@log=$$(mktemp); $(MAKE) --no-print-directory lint JOBS=1 >$$log 2>&1 & gates=$$!; \
-	  $(BIN)/python -m pytest -n $(JOBS) --no-loadscope-reorder $(PYTEST_ARGS); \
-	  code=$$?; wait $$gates || code=1; cat $$log; rm $$log; exit $$code
+test: $(VENV)/.dev ## Run every gate, and a test of every path that this machine can run
+	$(BIN)/python -m pytest -q -n $(JOBS) --no-loadscope-reorder --costs 10 $(PYTEST_ARGS)
+
+test-full: ## Also repeat those paths with other drivers, ways of installing and recordings
+	@$(MAKE) --no-print-directory test PYTEST_ARGS="--full $(PYTEST_ARGS)"
 
 quick: $(VENV)/.dev ## Run ruff and the unit tests
 	@$(MAKE) --no-print-directory lint-ruff

@@ -25,10 +25,11 @@ import ansible.plugins.action
 import ansible.plugins.callback
 import hypothesis
 import pytest
-from tests.support import sshhosts
+from tests.support import costs, sshhosts
 from tests.support.hostprograms import oldest_python
 from xdist.remote import Producer
 from xdist.scheduler import LoadScopeScheduling
+from xdist.workermanage import WorkerController
 
 from wktriage.core.garbage import collect_rarely
 
@@ -98,12 +99,23 @@ NEEDS = {
 }
 
 
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--full", action="store_true", help="also run the tests marked full")
+    parser.addoption("--costs", type=int, metavar="N", help="show CPU seconds, and the top N tests")
+
+
 def pytest_configure(config: pytest.Config) -> None:
-    """Let all playbooks of this run, on any worker, share their packed modules."""
+    """Give all workers one folder for what is only made once, and measure what tests cost."""
+    config.pluginmanager.register(costs.Meter())
     if not hasattr(config, "workerinput"):
-        shared = tempfile.TemporaryDirectory(prefix="wktriage-packed-")
+        shared = tempfile.TemporaryDirectory(prefix="wktriage-tests-")
         config.add_cleanup(shared.cleanup)
-        os.environ["PACKED_MODULES"] = shared.name
+        playbooks = Path(shared.name, "playbooks")
+        playbooks.touch()
+        config.pluginmanager.register(costs.Summary(config, playbooks))
+        os.environ["PLAYBOOK_LOG"] = str(playbooks)
+        os.environ["PACKED_MODULES"] = f"{shared.name}/modules"
+        os.environ["JUDGED_RECORDINGS"] = shared.name
         os.environ["ANSIBLE_CALLBACK_PLUGINS"] = str(Path(__file__).parent / "support/callbacks")
 
 
@@ -113,16 +125,11 @@ def pytest_report_header() -> str:
     return f"host programs run under {shown.stdout.strip()}: {oldest_python()}"
 
 
-LONGEST = (
-    "test_bisect",
-    "test_verify_fix",
-    "test_replay_experiment",
-    "[remote]",
-    "test_install",
-    "[processes]",
-    "[compose]",
-)
-"""Tests that take minutes. Each begins at once, on a worker of its own."""
+LONGEST = ("test_searches", "test_install", "test_molecule", "lint-ansible", "test_hosts")
+"""Tests that take minutes, and so begin first."""
+
+QUICK_WORKERS = ("gw0", "gw1")
+"""These begin with the quick tests, so that a failure among them shows within a minute."""
 
 
 class SharedFixtures(LoadScopeScheduling):
@@ -135,22 +142,29 @@ class SharedFixtures(LoadScopeScheduling):
         file = nodeid.partition("::")[0]
         return file if 'scope="module"' in (self.config.rootpath / file).read_text() else nodeid
 
+    def _assign_work_unit(self, node: WorkerController) -> None:
+        if node.gateway.id in QUICK_WORKERS:
+            self.workqueue.move_to_end(next(reversed(self.workqueue)), last=False)
+        super()._assign_work_unit(node)
+
 
 def pytest_xdist_make_scheduler(config: pytest.Config, log: Producer) -> LoadScopeScheduling:
     """Build a wheel or start a Prometheus once, not on every worker."""
     return SharedFixtures(config, log)
 
 
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Run the long tests first."""
-    ranks = {}
-    for item in items:
-        e2e = item.path.parent.name == "e2e"
-        longest = [at for at, name in enumerate(LONGEST) if e2e and name in item.nodeid]
-        # A worker reserves its next test, too: short ones wait behind the longest.
-        early = item.path.parent.name == "contract"
-        ranks[item] = (not longest, longest, not early, not e2e)
-    items.sort(key=ranks.__getitem__)
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    """Leave out the repetitions unless they were asked for, and put the long tests first."""
+    if not config.getoption("full"):
+        config.hook.pytest_deselected(items=[i for i in items if i.get_closest_marker("full")])
+        items[:] = [item for item in items if not item.get_closest_marker("full")]
+
+    def rank(item: pytest.Item) -> tuple[bool, list[int], bool]:
+        slow = item.path.parent.name in costs.SLOW_FOLDERS
+        longest = [at for at, name in enumerate(LONGEST) if slow and name in item.nodeid]
+        return not longest, longest, not slow
+
+    items.sort(key=rank)
 
 
 def pytest_collection_finish() -> None:

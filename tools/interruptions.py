@@ -1,11 +1,14 @@
-"""Interrupts runs over SSH at random moments, and checks that all evidence reaches the bundle.
+"""Interrupts runs over SSH and pairs at random moments, and checks what is kept and what is left.
 
-    python -m tools.interruptions [--runs 30] [--seed N] [--busy 3]
+    python -m tools.interruptions [--runs 30] [--pairs 12] [--seed N] [--busy 3]
 
 The four hosts are namespaces on this machine, which needs root; nodes and simulator are stand-ins.
 The first run measures how long each phase takes, and in the second one a fetch fails. Then each run
 gets a Ctrl-C between the start of the collectors and the end of the fetch, every other one beside
 busy processes. Prints one line for each run, and keeps logs and bundles if one fails.
+
+Pairs run on this machine, under ``wktriage regress``. Each gets its Ctrl-C in another part of the
+time that a pair takes, and must exit with 130 and leave no process, lock or work file behind.
 """
 
 from __future__ import annotations
@@ -13,8 +16,10 @@ from __future__ import annotations
 import argparse
 import itertools
 import json
+import math
 import os
 import random
+import re
 import shutil
 import signal
 import subprocess
@@ -27,6 +32,9 @@ from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
 from tests.support import sshhosts, standin
+from tests.support.collectstack import until
+from tests.support.repositories import commit
+from tests.support.searchmachine import LIGHT, Machine, allocating
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.paths import PROJECT
@@ -220,17 +228,10 @@ def interrupted(trial: Trial, phase: int, delay: float, *, busy: int, teardown: 
     return trial.report(f"{what}, {busy} busy processes{', teardown' * teardown}", wrong)
 
 
-def main() -> int:
-    """Do the runs; return 1 if one failed."""
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--runs", type=int, default=30)
-    parser.add_argument("--seed", type=int, default=random.randrange(10**6))
-    parser.add_argument("--busy", type=int, default=3, help="processes beside every other run")
-    options = parser.parse_args()
+def interrupt_runs(base: Path, count: int, busy: int, draw: random.Random) -> bool:
+    """Do so many runs over SSH; return whether all passed."""
     if why := sshhosts.missing():
         sys.exit(why)
-    base, draw = Path(tempfile.mkdtemp(prefix="wktriage-ssh-")), random.Random(options.seed)
-    print(f"seed {options.seed}; logs and bundles are in {base}", flush=True)
     (base / "binary").write_text(
         f"#!/usr/bin/python3\n{Path(standin.__file__).read_text()}{BINARY}"
     )
@@ -239,14 +240,72 @@ def main() -> int:
         trials = (Trial(base, hosts, number) for number in itertools.count())
         seconds = undisturbed(next(trials))
         fetched, passed = failed_fetch(next(trials)), 0
-        for number in range(options.runs):
+        for number in range(count):
             # In turns, since the short phases would hardly be hit otherwise.
             phase = number // 2 % len(PHASES)
             delay, teardown = draw.uniform(0, seconds[phase]), draw.random() < 0.5
-            busy = number % 2 * options.busy
-            passed += interrupted(next(trials), phase, delay, busy=busy, teardown=teardown)
-    print(f"{passed} of {options.runs} interrupted runs delivered all evidence and left none")
-    if not fetched or passed < options.runs:
+            others = number % 2 * busy
+            passed += interrupted(next(trials), phase, delay, busy=others, teardown=teardown)
+    print(f"{passed} of {count} interrupted runs delivered all evidence and left none")
+    return fetched and passed == count
+
+
+def interrupt_pair(folder: Path, delay: float | None) -> tuple[float, bool]:
+    """Send Ctrl-C ``delay`` seconds into the first pair, or with None when it is recorded.
+
+    Returns after how many seconds it was sent, and whether the command ended well.
+    """
+    folder.mkdir()
+    machine = Machine(folder, f"interrupted-{os.getpid()}")
+    commit(machine.checkout, "base", cost_go=allocating(1))
+    commit(machine.checkout, "head", cost_go=allocating(2))
+    command = machine.start(machine.words("regress", "--base", "base", *LIGHT))
+
+    def printed(text: str) -> bool:
+        return text in machine.log.read_text() or command.poll() is not None
+
+    try:
+        until(lambda: printed("pair 1"), RUN_SECONDS)
+        began = time.monotonic()
+        due = math.inf if delay is None else began + delay
+        until(lambda: time.monotonic() > due or printed("is recorded"), RUN_SECONDS)
+        with suppress(ProcessLookupError):
+            os.killpg(command.pid, signal.SIGINT)
+        seconds = time.monotonic() - began
+        heading = re.findall(r"^\[[\d:]+\] +(.+)", machine.log.read_text(), re.MULTILINE)[-1]
+        code = command.wait(RUN_SECONDS)
+        wrong = [f"exit code {code}"] * (code != 130) + machine.left_behind()
+    finally:
+        machine.clear()
+    line = f"{folder.name} {'FAILED' if wrong else 'ok'} Ctrl-C after {seconds:.1f} s: {heading}"
+    print(line, *wrong, sep="\n    ", flush=True)
+    return seconds, not wrong
+
+
+def interrupt_pairs(base: Path, count: int, draw: random.Random) -> bool:
+    """Interrupt so many pairs; return whether all passed. The first measures how long one takes."""
+    whole, first = interrupt_pair(base / "pair-0", None)
+    passed = int(first)
+    for number in range(1, count):
+        delay = whole * (number - draw.random()) / (count - 1)
+        passed += interrupt_pair(base / f"pair-{number}", delay)[1]
+    print(f"{passed} of {count} interrupted pairs exited with 130 and left nothing behind")
+    return passed == count
+
+
+def main() -> int:
+    """Do the runs and the pairs; return 1 if one failed."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--runs", type=int, default=30)
+    parser.add_argument("--pairs", type=int, default=12)
+    parser.add_argument("--seed", type=int, default=random.randrange(10**6))
+    parser.add_argument("--busy", type=int, default=3, help="processes beside every other run")
+    options = parser.parse_args()
+    base, draw = Path(tempfile.mkdtemp(prefix="wktriage-ssh-")), random.Random(options.seed)
+    print(f"seed {options.seed}; logs and bundles are in {base}", flush=True)
+    runs = not options.runs or interrupt_runs(base, options.runs, options.busy, draw)
+    pairs = not options.pairs or interrupt_pairs(base, options.pairs, draw)
+    if not (runs and pairs):
         return 1
     shutil.rmtree(base)
     return 0

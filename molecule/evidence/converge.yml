@@ -7,6 +7,7 @@
     wk_profile: none
     evidence_ready_timeout: 60
     collector: "{{ opened.paths.work }}/collector/localhost"
+    manifest: "{{ lookup('ansible.builtin.file', opened.paths.bundle ~ '/manifest.json') | from_json }}"
   tasks:
     - name: Check the request and the hosts
       ansible.builtin.include_role:
@@ -66,18 +67,13 @@
         name: wukongim.triage.evidence
       vars: *evidence
 
-    - name: Read the manifest
-      ansible.builtin.slurp:
-        src: "{{ opened.paths.bundle }}/manifest.json"
-      register: manifest
-
     - name: The bundle is there, has its samples and says that it is not whole
       ansible.builtin.assert:
         that:
           - not evidence_result.done
-          - not (manifest.content | b64decode | from_json).complete
-          - "'status.jsonl' in ((manifest.content | b64decode | from_json).files | map(attribute='path'))"
-        fail_msg: "{{ evidence_result }}; {{ manifest.content | b64decode }}"
+          - not manifest.complete
+          - "'status.jsonl' in (manifest.files | map(attribute='path'))"
+        fail_msg: "{{ evidence_result }}; {{ manifest }}"
         quiet: true
 
     - name: The bundle refers to its healthy baseline
@@ -87,3 +83,15 @@
           - (lookup('ansible.builtin.file', opened.paths.bundle ~ '/references/baseline.json') | from_json).healthy
         fail_msg: "Got {{ baseline_found }}"
         quiet: true
+
+    - name: Remove the stand-ins
+      ansible.builtin.include_role:
+        name: wukongim.triage.stack
+      vars:
+        stack_state: absent
+        stack_request: "{{ wk_request }}"
+
+    - name: Close the run
+      wukongim.triage.wk_run:
+        state: closed
+        request: "{{ wk_request }}"

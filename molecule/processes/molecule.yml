@@ -6,5 +6,6 @@ ansible:
         - --inventory=${MOLECULE_PROJECT_DIRECTORY}/inventory/processes
         - --extra-vars=@${MOLECULE_PROJECT_DIRECTORY}/molecule/shared/vars/common.yml
         - --extra-vars=@${MOLECULE_PROJECT_DIRECTORY}/molecule/shared/vars/binaries.yml
+        - --extra-vars={"wk_node_count":1}
 scenario:
   test_sequence: [destroy, create, converge, verify, destroy]

@@ -36,30 +36,6 @@
         argv: [rm, "{{ base }}/bench-node2/srv/data/precious"]
         removes: "{{ base }}/bench-node2/srv/data/precious"
 
-    - name: Keep the keys of the hosts
-      ansible.builtin.command:
-        argv: [cp, "{{ base }}/known_hosts", "{{ base }}/known_hosts.right"]
-        creates: "{{ base }}/known_hosts.right"
-
-    - name: Give a host another key than is known
-      ansible.builtin.command:
-        argv:
-          - sed
-          - -i
-          - "s|^\\(\\S*\\.2\\) .*|\\1 {{ lookup('ansible.builtin.file', base ~ '/key.pub') }}|"
-          - "{{ base }}/known_hosts"
-      changed_when: true
-
-    - name: Ask for a run with it
-      ansible.builtin.include_tasks: tasks/asked.yml
-      vars:
-        ask: {says: Host key verification failed, anew: true}
-
-    - name: Give it its key back
-      ansible.builtin.command:
-        argv: [mv, "{{ base }}/known_hosts.right", "{{ base }}/known_hosts"]
-        removes: "{{ base }}/known_hosts.right"
-
     - name: Run
       ansible.builtin.include_tasks: tasks/asked.yml
       vars:

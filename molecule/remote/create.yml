@@ -18,7 +18,7 @@
           - "{{ project }}/tests/support/sshhosts.py"
           - up
           - "{{ base }}"
-          - "3"
+          - "{{ node_hosts | default('3') }}"
           - "{{ load_hosts | default('1') }}"
         creates: "{{ base }}/hosts.yml"
 
@@ -36,4 +36,6 @@
       ansible.builtin.command:
         argv: [cp, -r, "{{ base }}/here/standin", "{{ base }}/{{ item }}/srv/standin"]
         creates: "{{ base }}/{{ item }}/srv/standin"
-      loop: [bench-node1, bench-node2, bench-node3, bench-sim]
+      loop: >-
+        {{ (lookup('ansible.builtin.file', base ~ '/hosts.yml') | from_json).wk_stack.children.wk_nodes.hosts
+           | list + ['bench-sim'] }}

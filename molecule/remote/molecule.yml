@@ -8,5 +8,3 @@ ansible:
   playbooks:
     create: create.yml
     destroy: destroy.yml
-scenario:
-  test_sequence: [destroy, create, converge, destroy]

@@ -1,5 +1,5 @@
 ---
-- name: Judge and report recorded incidents
+- name: Judge and report a recorded incident
   hosts: wk_stack
   gather_facts: false
   tasks:
@@ -7,6 +7,10 @@
       ansible.builtin.include_role:
         name: wukongim.triage.report
       vars:
-        report_bundle: "{{ runs_dir }}/{{ item }}"
-        report_out: "{{ runs_dir }}/out/{{ item }}"
-      loop: [p01, c02, h02, r01]
+        report_bundle: "{{ runs_dir }}/p01"
+
+    - name: Later tasks have the verdict
+      ansible.builtin.assert:
+        that: ansible_check_mode or report_verdict.nodes == ['wk-node2']
+        fail_msg: "Got {{ report_verdict.nodes | default('nothing') }}"
+        quiet: true

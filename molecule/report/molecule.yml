@@ -1,6 +1,6 @@
 ---
 ansible:
   playbooks:
-    prepare: ../shared/prepare.yml
+    create: create.yml
 scenario:
-  test_sequence: [destroy, create, prepare, check, converge, idempotence, verify, destroy]
+  test_sequence: [destroy, create, check, converge, idempotence, verify, destroy]

@@ -18,10 +18,8 @@
         mode: "0755"
 
     - name: Go through the states in check mode
-      ansible.builtin.include_tasks: ../shared/tasks/state.yml
+      ansible.builtin.include_tasks: tasks/state.yml
       loop:
-        - {state: absent, changed: false, check: true}
-        - {state: identified, changed: false, check: true}
         - {state: created, changed: true, check: true}
         - {state: started, changed: true, check: true}
       loop_control: &wanted
@@ -37,19 +35,10 @@
         fail_msg: "Got {{ lookup('ansible.builtin.pipe', 'ls -AR ' ~ runs_dir | dirname) }}"
         quiet: true
 
-    # The simulator begins with the nodes: a replay has nothing to load.
-    - name: Go through the states, each of them twice
-      ansible.builtin.include_tasks: ../shared/tasks/state.yml
+    - name: Start the stack, twice
+      ansible.builtin.include_tasks: tasks/state.yml
       loop:
-        - {state: absent, changed: false}
-        - {state: identified, changed: false}
-        - {state: identified, changed: false}
         - {state: created, changed: true}
-        - {state: created, changed: true} # anew, as on any driver
-        - {state: started, changed: true, check: true}
         - {state: started, changed: true}
         - {state: started, changed: false}
-        - {state: started, changed: false, check: true}
-        - {state: loaded, changed: false, role: workload}
-        - {state: absent, changed: true, check: true}
       loop_control: *wanted

@@ -44,8 +44,12 @@
         state: stopped
         timeout: 5
 
-    - name: Tear down once more
-      ansible.builtin.include_tasks: ../shared/tasks/teardown.yml
+    - name: Remove the stack once more
+      ansible.builtin.include_role:
+        name: wukongim.triage.stack
+      vars:
+        stack_state: absent
+        stack_request: "{{ wk_request }}"
 
     - name: That changes nothing
       ansible.builtin.assert:

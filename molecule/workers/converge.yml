@@ -1,5 +1,5 @@
 ---
-# Three nodes and two workers of wkbench run on five hosts: a whole run, and an interrupted one.
+# A whole run over SSH: a node and two workers of wkbench run on three hosts.
 - name: Ask as a person does
   hosts: localhost
   connection: local
@@ -11,12 +11,36 @@
     # A light comparison needs no baseline.
     light: [-e, scenario=client-latency, -e, triage_purpose=comparison]
     whole: "{{ base }}/here/runs/20260101T000000Z-client-latency-0001"
-    cut: "{{ base }}/here/runs/20260101T000000Z-client-latency-0002"
   tasks:
+    - name: Keep the keys of the hosts
+      ansible.builtin.command:
+        argv: [cp, "{{ base }}/known_hosts", "{{ base }}/known_hosts.right"]
+        creates: "{{ base }}/known_hosts.right"
+
+    - name: Give a host another key than is known
+      ansible.builtin.command:
+        argv:
+          - sed
+          - -i
+          - "s|^\\(\\S*\\.2\\) .*|\\1 {{ lookup('ansible.builtin.file', base ~ '/key.pub') }}|"
+          - "{{ base }}/known_hosts"
+      changed_when: true
+
+    - name: Ask whether a run can start
+      ansible.builtin.include_tasks: ../remote/tasks/asked.yml
+      vars:
+        ask: {playbook: playbooks/check.yml, says: Host key verification failed, anew: true}
+
+    - name: Give it its key back
+      ansible.builtin.command:
+        argv: [mv, "{{ base }}/known_hosts.right", "{{ base }}/known_hosts"]
+        removes: "{{ base }}/known_hosts.right"
+
     - name: Run
       ansible.builtin.include_tasks: ../remote/tasks/asked.yml
       vars:
-        ask: {more: "{{ light + ['-e', 'duration=5', '-e', 'bundle_id=' ~ whole | basename] }}"}
+        ask:
+          more: "{{ light + ['-e', 'duration=5', '-e', 'counters=true', '-e', 'bundle_id=' ~ whole | basename] }}"
 
     - name: Both workers took the token, and their measurements are in the bundle
       ansible.builtin.assert:
@@ -29,31 +53,25 @@
       vars:
         run: "{{ (lookup('ansible.builtin.file', whole ~ '/load.json') | from_json).run }}"
 
-    - name: Run once more, and interrupt the run
-      ansible.builtin.include_tasks: ../remote/tasks/asked.yml
-      vars:
-        ask:
-          interrupted: true
-          anew: true
-          end: interrupted in its window
-          more: "{{ light + ['-e', 'duration=300', '-e', 'bundle_id=' ~ cut | basename] }}"
+    - name: Look at the bundle
+      ansible.builtin.command:
+        argv:
+          - "{{ ansible_playbook_python }}"
+          - "{{ project }}/molecule/shared/files/check_bundle.py"
+          - "{{ whole }}"
+          - compose-config.yml
+          - docker-stats.jsonl
+      changed_when: false
 
-    - name: Tear down what it left
-      ansible.builtin.include_tasks: ../remote/tasks/asked.yml
-      vars:
-        ask: {playbook: playbooks/teardown.yml}
-
-    - name: The evidence of all five hosts is in its bundle
+    - name: Nothing but binaries for the next run is left on a host
       ansible.builtin.assert:
         that:
-          - manifest.interrupted == 'interrupted by the user'
-          - own | map(attribute='status') == ['ok'] * 5
-          - (cut ~ '/load.json') is exists
-        fail_msg: "{{ manifest.interrupted }}; {{ own }}"
+          - (base ~ '/' ~ item ~ '/srv/runs/.processes/.binaries') is exists
+          - (base ~ '/' ~ item ~ '/srv/runs/.processes/wktriage-remote') is not exists
+          - (base ~ '/' ~ item ~ '/srv/runs/.work') is not exists
+        fail_msg: "Got {{ lookup('ansible.builtin.pipe', 'ls -AR ' ~ base ~ '/' ~ item ~ '/srv') }}"
         quiet: true
-      vars:
-        manifest: "{{ lookup('ansible.builtin.file', cut ~ '/manifest.json') | from_json }}"
-        own: "{{ manifest.collectors | selectattr('name', 'equalto', 'collector') }}"
+      loop: [bench-node1, bench-sim, bench-sim2]
 
     - name: No worker, coordinator or leader is left
       ansible.builtin.command:

@@ -1,5 +1,5 @@
 ---
-# The hosts of scenario remote (tests/support/sshhosts.py), with a second one for the load.
+# The hosts of scenario remote (tests/support/sshhosts.py), with one for a node and two for the load.
 ansible:
   executor:
     args:
@@ -7,8 +7,7 @@ ansible:
         - --inventory=localhost,
         - --extra-vars=@${MOLECULE_PROJECT_DIRECTORY}/molecule/shared/vars/binaries.yml
         - --extra-vars=load_hosts=2
+        - --extra-vars=node_hosts=1
   playbooks:
     create: ../remote/create.yml
     destroy: ../remote/destroy.yml
-scenario:
-  test_sequence: [destroy, create, converge, destroy]

@@ -17,6 +17,7 @@
     triage_extra_vars: "{{ search_step.run }}"
     triage_purpose: "{{ search_step.purpose }}"
     triage_fail_on: never
+    preflight_once: true
     triage_judge: "{{ search_step.reported }}"
   when: search_step.beside is falsy
 
@@ -26,6 +27,7 @@
   vars:
     pair_extra_vars: ["{{ search_step.run }}", "{{ search_step.beside }}"]
     pair_purpose: "{{ search_step.purpose }}"
+    preflight_once: true
     pair_judge: "{{ search_step.reported }}"
   when: search_step.beside is truthy
 

@@ -30,6 +30,9 @@ from wktriage.run.record import BY_USER, CONTROLLER_GONE
 QUIET_SECONDS = 10
 """Seconds between polls of a host whose progress is not shown."""
 
+LAST_POLL_SECONDS = 0.2
+"""Seconds between polls when nothing is measured any more, and the collector is about to finish."""
+
 OPENED = "window-opened"
 """File that marks the start of the window. If a host is lost later, the run continues."""
 
@@ -187,7 +190,7 @@ class ActionModule(TriageAction):
                 return
             if watch.done or watch.stalled(now) or now > end:
                 return
-            due = max(due + 1.0, now)
+            due = max(due + (LAST_POLL_SECONDS if watch.closing else 1.0), now)
             time.sleep(due - now)
 
     def _poll(self, command: str) -> dict[str, Any] | None:

@@ -9,7 +9,6 @@ from typing import Any
 
 from wktriage import report
 from wktriage.bundle.archive import opened
-from wktriage.bundle.bundle import Bundle
 from wktriage.core import private_files
 from wktriage.core.errors import TriageError
 from wktriage.core.paths import runs_dir
@@ -19,6 +18,7 @@ from wktriage.plugin_support.action_base import TriageAction
 from wktriage.plugin_support.exit_codes import exit_code
 from wktriage.report import case_page, source
 from wktriage.report.verdict_text import headline
+from wktriage.run.verdicts import cached_verdict, judged_bundle
 
 NAMES = ("verdict.json", "summary.md", "report.html")
 
@@ -26,7 +26,6 @@ NAMES = ("verdict.json", "summary.md", "report.html")
 class ActionModule(TriageAction):
     ARGUMENTS = {
         "bundle": {"type": "path", "required": True},
-        "verdict": {"type": "dict", "required": True},
         "summary": {"type": "str", "required": True},
         "out": {"type": "path", "default": ""},
         "runs_dir": {"type": "path", "default": ""},
@@ -42,7 +41,14 @@ class ActionModule(TriageAction):
         ours = runs_dir(arguments["runs_dir"])
         path = run_path(arguments["bundle"], ours)
         out = verdict_files.target(path, Path(arguments["out"]) if arguments["out"] else None, ours)
-        verdict = verdict_files.from_variable(arguments["verdict"], "the argument verdict")
+        with opened(path) as directory:
+            cases = case_page.links(path, ours) if out == path else []
+            return self._write(directory, out, cases, arguments)
+
+    def _write(
+        self, directory: Path, out: Path, cases: list[report.CaseLink], arguments: dict[str, Any]
+    ) -> dict[str, Any]:
+        verdict = cached_verdict(directory)
         summary = arguments["summary"]
         data = summary.encode("utf-8", errors="backslashreplace")
         current = (
@@ -56,18 +62,16 @@ class ActionModule(TriageAction):
         }
         if self.dry:
             return result
-        cases = case_page.links(path, ours) if out == path else []
         checkout = Path(arguments["checkout"]) if arguments["checkout"] else None
-        with opened(path) as directory:
-            bundle = Bundle.open(directory)
-            code = source.read(bundle, verdict, checkout)
-            report.write_summary(bundle, verdict, out, source=code, text=summary)
-            result |= {"source": code.rows(verdict), "summary_file": str(out / NAMES[1])}
-            try:
-                report.write_page(bundle, verdict, out, cases, source=code)
-            except TriageError as error:
-                # The result still has the verdict, which the callback shows.
-                return {**result, "failed": True, "page_failed": True, "msg": str(error)}
+        bundle = judged_bundle(directory)
+        code = source.read(bundle, verdict, checkout)
+        report.write_summary(bundle, verdict, out, source=code, text=summary)
+        result |= {"source": code.rows(verdict), "summary_file": str(out / NAMES[1])}
+        try:
+            report.write_page(bundle, verdict, out, cases, source=code)
+        except TriageError as error:
+            # The result still has the verdict, which the callback shows.
+            return {**result, "failed": True, "page_failed": True, "msg": str(error)}
         fail_on = arguments["fail_on"]
         return {
             **result,

@@ -11,7 +11,6 @@ from pathlib import Path
 from typing import Any
 
 from wktriage.bundle.archive import opened
-from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.manifest import LEFT
 from wktriage.core import paths
 from wktriage.diagnosis import verdict_files
@@ -19,7 +18,7 @@ from wktriage.diagnosis.document import Verdict
 from wktriage.incidents.run_names import run_path
 from wktriage.report import case_page, source
 from wktriage.report.summary import render
-from wktriage.run.verdicts import cached_verdict
+from wktriage.run.verdicts import cached_verdict, judged_bundle
 
 
 def classify(run: str, runs_dir: str = "") -> Verdict:
@@ -42,7 +41,7 @@ def summary(
         path = run_path(run, runs)
         cases = case_page.links(path, runs) if link_cases else []
         with opened(path) as directory:
-            bundle = Bundle.open(directory)
+            bundle = judged_bundle(directory)
             left = (bundle.manifest or {}).get(LEFT)
             code = source.read(bundle, verdict, Path(checkout).expanduser() if checkout else None)
     return render(verdict, cases, left, Path(template).expanduser() if template else None, code)

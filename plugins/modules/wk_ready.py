@@ -14,7 +14,7 @@ from urllib.parse import urlsplit
 
 from ansible.module_utils.basic import AnsibleModule
 
-PAUSE = 0.25
+PAUSE = 0.1
 # /readyz does a write probe on every slot and may take 5 s.
 ANSWER_SECONDS = 6
 
@@ -45,22 +45,24 @@ def main() -> None:
     start, nodes = time.monotonic(), {n["name"]: n["api_url"] for n in module.params["nodes"]}
     waiting: dict[str, str | None] = dict.fromkeys(nodes, "not asked")
 
-    def wait() -> None:
-        nonlocal waiting
-        while waiting and not module.check_mode:
-            answers = {name: ask(nodes[name]) for name in waiting}
-            waiting = {name: why for name, why in answers.items() if why is not None}
-            if not waiting or time.monotonic() - start > module.params["timeout"]:
+    def wait(name: str) -> None:
+        while not module.check_mode:
+            waiting[name] = ask(nodes[name])
+            if waiting[name] is None or time.monotonic() - start > module.params["timeout"]:
                 break
             time.sleep(PAUSE)
 
-    # In a thread: another program that holds a node's port may never answer.
-    asking = threading.Thread(target=wait, daemon=True)
-    asking.start()
-    while not (gave_up := os.path.exists(module.params["unless"])) and asking.is_alive():
-        asking.join(PAUSE)
+    # In threads: each answer takes a while, and another program on a node's port may give none.
+    threads = [threading.Thread(target=wait, args=(name,), daemon=True) for name in nodes]
+    for thread in threads:
+        thread.start()
+    gave_up = False
+    for thread in threads:
+        while not (gave_up := os.path.exists(module.params["unless"])) and thread.is_alive():
+            thread.join(PAUSE)
     seconds = round(time.monotonic() - start, 2)
-    module.exit_json(changed=False, waiting=waiting, gave_up=gave_up, seconds=seconds)
+    unready = {name: why for name, why in waiting.items() if why is not None}
+    module.exit_json(changed=False, waiting=unready, gave_up=gave_up, seconds=seconds)
 
 
 if __name__ == "__main__":

@@ -11,10 +11,6 @@ DOCUMENTATION:
       description: A directory, a tar archive, a run's id, an incident's name or C(latest).
       type: path
       required: true
-    verdict:
-      description: Its verdict, from the filter C(classify).
-      type: dict
-      required: true
     summary:
       description: The text of C(summary.md), from the filter C(summary).
       type: str
@@ -40,5 +36,4 @@ EXAMPLES: |
   - name: Write the reports
     wukongim.triage.wk_report:
       bundle: runs/20261224-101500-smoke-default
-      verdict: "{{ verdict }}"
-      summary: "{{ verdict | wukongim.triage.summary }}"
+      summary: "{{ 'runs/20261224-101500-smoke-default' | wukongim.triage.classify | wukongim.triage.summary }}"

@@ -217,11 +217,10 @@ class Collector:
         run.enter("after-scrape", run.window.end)
         run.sampling_over.set()
         samplers.scrape_all(run, "metrics", "")
-        quiet = run.nodes if run.quiet and run.window.opened and run.stop_reason is None else []
-        run.for_all("nodes", quiet, self._profiles.close_quiet_window)
+        if run.quiet and run.window.opened and run.stop_reason is None:
+            run.for_all("nodes", run.nodes, self._profiles.close_quiet_window)
         client.collect(run)
         self._profiles.after_window()
-        run.for_all("nodes", quiet, self._profiles.sample_after_quiet_window)
         run.enter("heap")
         self._profiles.fetch(DUMPS)
         run.enter("logs")

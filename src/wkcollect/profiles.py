@@ -148,10 +148,10 @@ class Profiles:
         if self._seconds > 0:
             self._stacks(node, self._now(), late=True)
 
-    def sample_after_quiet_window(self, node: Target) -> None:
+    def _sample_after_quiet_window(self, node: Target) -> None:
         """Take the samples of a node's goroutines that a quiet window did without."""
         run, end = self._run, time.monotonic() + AFTER_SECONDS
-        for _ in range(AFTER_SAMPLES if self._seconds > 0 else 0):
+        for _ in range(AFTER_SAMPLES):
             if run.stop_reason is not None or run.silent(node) or time.monotonic() > end:
                 return
             self._stacks(node, "after-" + self._now(), late=True)
@@ -249,7 +249,7 @@ class Profiles:
         run.enter("profile")
 
         def take(node: Target) -> None:
-            self._heap_after(node)
+            self._after_window(node)
             self._cpu(node, max(1, round(self._seconds)))
 
         self._fenced(take)
@@ -257,7 +257,7 @@ class Profiles:
     def _finish_during(self, profiling: threading.Thread) -> None:
         run = self._run
         if run.stop_reason is None:
-            run.for_all("nodes", run.nodes, self._heap_after)
+            run.for_all("nodes", run.nodes, self._after_window)
         while profiling.is_alive():
             if run.stop_reason is not None:
                 # Go sends a profile only at its end, which may be minutes away.
@@ -265,9 +265,11 @@ class Profiles:
                 return
             profiling.join(0.1)
 
-    def _heap_after(self, node: Target) -> None:
+    def _after_window(self, node: Target) -> None:
         if self._run.window.opened and not self._run.silent(node):
             self._dump(node, HEAP_AFTER)
+            if self._run.quiet:
+                self._sample_after_quiet_window(node)
 
     def _fenced(self, take: Callable[[Target], None]) -> None:
         """Profile all nodes, and record whether the load was running before and after."""

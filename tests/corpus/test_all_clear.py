@@ -11,6 +11,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
+from tests.support import incidents
 from tests.support.incidents import copied, recorded, wktriage
 from tools import robustness, score
 from tools.robustness import RENAME, Trial
@@ -120,7 +121,7 @@ def test_a_check_that_was_due_and_not_made_is_inconclusive(
 
 @pytest.mark.parametrize("name", ["rpc-buffer-leak", "ticker-leak", "healthy"])
 def test_a_fork_gets_the_verdict_of_the_original(name: str, tmp_path: Path) -> None:
-    fork, original = verdict_of(damaged(name, forked, tmp_path)), verdict_of(recorded(name))
+    fork, original = verdict_of(damaged(name, forked, tmp_path)), incidents.verdict(name)
     assert (exit_code(fork), fork["headline"]) == (exit_code(original), original["headline"])
     assert fork["code_locations"][0]["file"] == original["code_locations"][0]["file"]
 

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
+from tests.support import incidents
 from tests.support.incidents import copied, recorded
 
 from wktriage.bundle import manifest
@@ -65,7 +66,7 @@ def test_no_more_functions_are_named_than_it_takes_to_explain_a_change(
 
 
 def test_a_run_without_cpu_profiles_does_not_clear_a_function(tmp_path: Path) -> None:
-    location = judge(Bundle.open(recorded("regexp")))["code_locations"][0]
+    location = incidents.verdict("regexp")["code_locations"][0]
     root = copied("regexp", tmp_path / "run")
     for profile in root.glob("pprof/*-cpu.pb.gz"):
         profile.unlink()

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from tests.support import hostileplants
+from tests.support import hostileplants, incidents
 from tests.support.incidents import copied, recorded, wktriage
 from tests.support.signalfakes import NODES, diagnose, element, run
 
@@ -441,7 +441,7 @@ def test_a_function_that_fills_the_host_is_the_cause_of_failures_too(tmp_path: P
 
 
 def test_the_first_finding_of_a_healthy_run_is_what_to_test_next() -> None:
-    verdict = judge(Bundle.open(recorded("accumulated")))
+    verdict = incidents.verdict("accumulated")
     first = verdict["findings"][0]
     name = first["function"].rpartition("/")[2]
     assert (verdict["category"], first["kind"]) == ("healthy", "allocated_bytes")
@@ -596,7 +596,7 @@ def test_a_broken_run_is_refused_as_the_healthy_one(incident: str) -> None:
 def test_path_hypothesis_and_test_speak_of_the_line_even_behind_a_failed_baseline(
     tmp_path: Path,
 ) -> None:
-    verdict = judge(Bundle.open(recorded("mutex")))
+    verdict = incidents.verdict("mutex")
     assert [step["level"] for step in verdict["walk"]] == ["symptom", "stage", "code"]
     assert all(step["seconds"] and step["citations"] for step in verdict["walk"])
     assert verdict["walk"][-1]["seconds"] == pytest.approx(2.1, abs=0.2)

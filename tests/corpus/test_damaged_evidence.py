@@ -15,6 +15,7 @@ from typing import Any
 
 import pytest
 from click.testing import CliRunner
+from tests.support import incidents
 from tests.support.incidents import recorded
 
 from wktriage.bundle import manifest
@@ -74,7 +75,7 @@ def test_a_healthy_run_stays_healthy_in_any_order(tmp_path: Path) -> None:
 
 
 def test_a_verdict_is_less_sure_without_what_it_cites(tmp_path: Path) -> None:
-    whole = verdict_of(recorded("paused-node"))
+    whole = incidents.verdict("paused-node")
     cited = {c["file"] for reason in whole["reasons"] for c in reason["citations"]}
     assert "status.jsonl" in cited
 

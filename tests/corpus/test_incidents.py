@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import functools
 from pathlib import Path
 
 import pytest
 from tests.corpus.test_findings import EXPLAINED
+from tests.support import incidents
 from tests.support.incidents import copied, recorded
 from tools import code_score, robustness, score
 
@@ -45,15 +45,6 @@ DOCUMENTS = {
 }
 
 
-@functools.cache
-def judged(name: str) -> Verdict:
-    """Return the verdict of an incident as it was recorded, its citations checked."""
-    path = recorded(name)
-    verdict, bundle = verdict_of(path), Bundle.open(path)
-    assert [w for c in citations(verdict) if (w := verify_citation(bundle, c))] == []
-    return verdict
-
-
 def check(name: str, verdict: Verdict, layout: str = "") -> None:
     """Compare a verdict with the label, and with the cause that is known from this incident."""
     case = CASES[name]
@@ -66,7 +57,9 @@ def check(name: str, verdict: Verdict, layout: str = "") -> None:
 
 @pytest.mark.parametrize("name", CASES)
 def test_verdict_is_right_cited_and_proposes_a_command(name: str) -> None:
-    verdict = judged(name)
+    verdict = incidents.verdict(name)
+    bundle = Bundle.open(recorded(name))
+    assert [w for c in citations(verdict) if (w := verify_citation(bundle, c))] == []
     check(name, verdict)
     decode(verdict, name)
     label, places = LABELS[name], verdict["code_locations"]
@@ -110,16 +103,16 @@ def test_what_the_plain_layout_leaves_is_enough(name: str, tmp_path: Path) -> No
 @pytest.mark.parametrize("name", ["p01", "slowvol2", "delivery-off"])
 def test_neither_moving_nor_redaction_changes_a_verdict(name: str, tmp_path: Path) -> None:
     bundle = copied(name, tmp_path / "renamed and moved")
-    assert dump(verdict_of(bundle)) == dump(judged(name))
+    assert dump(verdict_of(bundle)) == dump(incidents.verdict(name))
     redact_tree(bundle)
     manifest.reseal(bundle)
     verdict = verdict_of(bundle)
     for key in ("category", "component", "nodes", "confidence", "hypothesis", "since"):
-        assert verdict[key] == judged(name)[key], key
+        assert verdict[key] == incidents.verdict(name)[key], key
 
 
 def test_refused_setting_is_quoted_first_and_taken_away() -> None:
-    verdict = judged("refused")
+    verdict = incidents.verdict("refused")
     first, experiment = verdict["reasons"][0], verdict["next_experiment"]
     assert "unknown config env: WK_CLUSTER_COMMIT_WINDOW" in first["text"]
     assert first["citations"][0]["file"].startswith("logs/")
@@ -128,17 +121,17 @@ def test_refused_setting_is_quoted_first_and_taken_away() -> None:
 
 
 def test_client_limit_gates_the_servers() -> None:
-    verdict = judged("c02")
+    verdict = incidents.verdict("c02")
     assert "client_is_the_limit" in [s["id"] for s in verdict["hard_stops"]]
     assert verdict["fix_eligibility"]["code_change_needed"] == "no"
 
 
 def test_paused_node_is_dated_by_evidence_and_not_before() -> None:
     # The pause was injected 46.2 s after the first status sample, at 06:06:24.5.
-    assert judged("p01")["since_not_before"] <= "2026-11-24T06:06:24.600Z"
-    assert judged("p01")["since"] >= "2026-11-24T06:06:24.500Z"
+    assert incidents.verdict("p01")["since_not_before"] <= "2026-11-24T06:06:24.600Z"
+    assert incidents.verdict("p01")["since"] >= "2026-11-24T06:06:24.500Z"
 
 
 def test_a_full_host_is_only_a_possible_cause_of_failed_sends() -> None:
     # It may hide another: most full hosts only make messages late.
-    assert judged("busy3")["confidence"] < LIKELY
+    assert incidents.verdict("busy3")["confidence"] < LIKELY

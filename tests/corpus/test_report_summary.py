@@ -5,10 +5,9 @@ from __future__ import annotations
 import re
 
 import pytest
-from tests.support.incidents import recorded
+from tests.support import incidents
 
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.verdict import verdict_of
 from wktriage.report import rendering, summary
 
 SHAPE = {
@@ -45,7 +44,7 @@ def shape(text: str) -> dict[str, list[str]]:
 
 @pytest.fixture(scope="module")
 def verdicts() -> dict[str, Verdict]:
-    return {name: verdict_of(recorded(name)) for name in ("p01", "b01")}
+    return {name: incidents.verdict(name) for name in ("p01", "b01")}
 
 
 @pytest.mark.parametrize(

@@ -27,8 +27,9 @@ pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="finds processes
     ("program", "number", "why"),
     [
         ("ansible-playbook", signal.SIGKILL, CONTROLLER_GONE),
-        ("ansible-playbook", signal.SIGTERM, BY_USER),
-        ("wktriage", signal.SIGKILL, BY_USER),
+        # Both end in the handler for Ctrl-C, which test_searches.py presses in a pair of processes.
+        pytest.param("ansible-playbook", signal.SIGTERM, BY_USER, marks=pytest.mark.full),
+        pytest.param("wktriage", signal.SIGKILL, BY_USER, marks=pytest.mark.full),
     ],
 )
 def test_a_controller_that_is_ended(program: str, number: int, why: str, tmp_path: Path) -> None:

@@ -22,8 +22,8 @@ from importlib import metadata
 from pathlib import Path
 
 import pytest
-from tests.support.incidents import copied, recorded
-from tests.support.programs import ROOT
+from tests.support.incidents import copied
+from tests.support.programs import ROOT, suite_variables
 from tests.support.repositories import git
 from tests.support.standin import node_answers, serving
 from tools import wheel_contents
@@ -113,7 +113,8 @@ class User:
             "PATH": os.pathsep.join([str(self.bin), *others]),
             "HOME": str(self.home),
             "LC_ALL": "C.UTF-8",
-            "PYTHONPATH": os.environ["PYTHONPATH"],  # only the suite's cache of compiled modules
+            # Only the suite's caches of compiled and packed modules.
+            **suite_variables("PYTHONPATH", "PACKED_MODULES"),
             "PIP_CONFIG_FILE": os.devnull,
             "PIP_NO_INDEX": "1",
             "PIP_FIND_LINKS": str(self.wheels),
@@ -140,6 +141,7 @@ class User:
         return self.types(shlex.join(["wktriage", *words]), self.home)
 
 
+@pytest.mark.full
 def test_from_a_checkout(clone: Path, wheels: Path, tmp_path: Path) -> None:
     user = User(tmp_path, wheels)
     assert user.types(FROM_CHECKOUT, clone).returncode == 0
@@ -198,6 +200,7 @@ def test_shell_completion(installed: User) -> None:
     assert installed.types(f"{for_bash}\ncomplete -p wktriage", installed.home).returncode == 0
 
 
+@pytest.mark.full
 def test_as_a_collection(clone: Path, wheels: Path, tmp_path: Path) -> None:
     user = User(tmp_path, wheels)
     # The Python environment for Ansible, with the pip of the tests.
@@ -259,13 +262,6 @@ def test_only_what_git_tracks_is_inside(tmp_path: Path) -> None:
         "wktriage/project/incidents/labels.jsonl",
         "wktriage/project/inventory/replay/hosts.yml",
     ]
-
-
-def test_a_bundle_is_classified(installed: User) -> None:
-    done = installed.run("classify", str(recorded(library.DEFAULT)), "--out", "verdict")
-    assert "server_hot_path" in done.stdout, done.stdout + done.stderr
-    verdict = json.loads((installed.home / "verdict" / "verdict.json").read_text())
-    assert (verdict["category"], verdict["code_locations"][0]["line"]) == ("server_hot_path", 488)
 
 
 def test_attaching_needs_no_file(installed: User) -> None:

@@ -9,7 +9,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
@@ -17,6 +17,8 @@ import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
 SCENARIOS = sorted(p.parent.name for p in ROOT.glob("molecule/*/molecule.yml"))
+REPETITIONS = ("compose_pair", "remote", "workers_interrupted")
+"""What other scenarios or tests do with another driver, or with the other load generator."""
 COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 
 
@@ -27,10 +29,15 @@ def needs(scenario: str) -> list[pytest.MarkDecorator]:
     return [mark for word, mark in words.items() if word in text]
 
 
+def case(scenario: str) -> object:
+    full = [pytest.mark.full] if scenario in REPETITIONS else []
+    return pytest.param(scenario, marks=[*needs(scenario), *full])
+
+
 @contextmanager
 def alone(scenario: str) -> Iterator[None]:
     """Let one test run of a machine at a time use a scenario's ports, image and project name."""
-    name = next((mark.name for mark in needs(scenario)), scenario)
+    name = "docker" if pytest.mark.docker in needs(scenario) else scenario
     with Path(tempfile.gettempdir(), f"wktriage-molecule-{name}.lock").open("w") as handle:
         fcntl.flock(handle, fcntl.LOCK_EX)
         yield
@@ -38,7 +45,7 @@ def alone(scenario: str) -> Iterator[None]:
 
 @pytest.mark.molecule
 @pytest.mark.slow
-@pytest.mark.parametrize("scenario", [pytest.param(s, marks=needs(s)) for s in SCENARIOS])
+@pytest.mark.parametrize("scenario", [case(name) for name in SCENARIOS])
 def test_scenario(scenario: str, tmp_path: Path) -> None:
     tools = Path(sys.executable).parent
     env = os.environ | {
@@ -70,9 +77,21 @@ def test_scenario(scenario: str, tmp_path: Path) -> None:
         except BaseException:
             with suppress(OSError):
                 shutil.copytree(tmp_path / "molecule/stack", tmp_path / "stack", symlinks=True)
-            raise
-        finally:
             molecule("destroy")
+            raise
+        # All else that a scenario makes is in its folder.
+        if needs(scenario):
+            molecule("destroy")
+
+
+def test_every_role_has_a_scenario_in_the_usual_suite() -> None:
+    def roles_in(folders: Iterable[Path]) -> set[str]:
+        text = "".join(file.read_text() for folder in folders for file in folder.rglob("*.yml"))
+        return set(re.findall(r"name: wukongim\.triage\.(\w+)", text))
+
+    used = roles_in(ROOT / "molecule" / name for name in SCENARIOS if name not in REPETITIONS)
+    used |= roles_in([ROOT / "roles" / name for name in used])
+    assert used == {role.name for role in (ROOT / "roles").iterdir()}
 
 
 def test_every_assertion_shows_its_values() -> None:

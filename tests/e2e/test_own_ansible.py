@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from tests.support.programs import ROOT
+from tests.support.programs import ROOT, suite_variables
 from tests.support.repositories import commit
 
 BIN = Path(sys.executable).parent
@@ -55,6 +55,7 @@ def user(tmp_path: Path) -> dict[str, str]:
         "HOME": str(tmp_path),
         "LC_ALL": "C.UTF-8",
         "ANSIBLE_COLLECTIONS_PATH": str(ROOT / "collections"),
+        **suite_variables(),
     }
 
 

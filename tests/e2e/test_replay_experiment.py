@@ -9,7 +9,7 @@ from tests.support.programs import replay
 
 from wktriage.case.store import Case
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.full]
 
 
 def test_a_setting_is_found_guilty_by_taking_it_away(tmp_path: Path) -> None:

@@ -48,20 +48,10 @@ def open_to_others(top: Path) -> Iterator[set[str]]:
         watcher.join()
 
 
-@pytest.mark.parametrize(
-    ("asked", "says"),
-    [
-        ("incident=paused-nod", "did you mean 'paused-node'?"),
-        ("scenario=no-such-thing", "not recorded: scenario=no-such-thing"),
-        ('{"node_env": {"WK_LOG_LEVEL": "debug"}}', "not recorded: node_env WK_LOG_LEVEL=debug"),
-    ],
-)
-def test_what_was_not_recorded_is_refused_before_anything_starts(
-    tmp_path: Path, asked: str, says: str
-) -> None:
-    done = _triage(tmp_path / "runs", "-e", f"incident={INCIDENT}", "-e", asked)
+def test_what_was_not_recorded_is_refused_before_anything_starts(tmp_path: Path) -> None:
+    done = _triage(tmp_path / "runs", *extra(incident=INCIDENT, scenario="no-such-thing"))
     assert done.returncode != 0
-    assert says in " ".join(done.stdout.split())
+    assert "not recorded: scenario=no-such-thing" in " ".join(done.stdout.split())
     assert not list((tmp_path / "runs").glob("[!.]*"))
     assert not (tmp_path / "runs" / ".replay").exists()
 

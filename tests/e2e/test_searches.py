@@ -1,49 +1,34 @@
 """Searches over commits, from the command to the answer, each interrupted and continued.
 
-Everything is real but the two binaries, which tests/support/fakebuild.py builds.
+Everything is real but the two binaries, which tests/support/fakebuild.py builds. All searches take
+the same way through Ansible, so one is enough for ``make test``.
 """
 
 from __future__ import annotations
 
-import json
-import os
 import secrets
-import shlex
-import signal
-import subprocess
 import sys
 from collections.abc import Iterator
-from contextlib import suppress
-from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-from tests.support import fakebuild, incidents, programs
-from tests.support.collectstack import until
-from tests.support.programs import extra, processes
+from tests.support import fakebuild, incidents
+from tests.support.programs import extra
 from tests.support.repositories import commit, git
+from tests.support.searchmachine import LIGHT, Machine, allocating
 
 from wktriage.bundle.bundle import Bundle
-from wktriage.case.document import LIMITS, PlaceTest, Subject, Trial
+from wktriage.case.document import LIMITS, PlaceTest, Subject
 from wktriage.case.registration import BundleRef, Variable
 from wktriage.case.results import Outcome
-from wktriage.case.store import Case, readable
+from wktriage.case.store import Case
 from wktriage.core.times import utc_now
 from wktriage.run.verdicts import cached_verdict
-from wktriage.trials import duet
-from wktriage.trials.decisions import scatter
-from wktriage.trials.decisions.sequential import Variance
 
 pytestmark = [
     pytest.mark.slow,
     pytest.mark.skipif(sys.platform != "linux", reason="finds processes in /proc"),
 ]
-
-LIGHT = extra(scenario="custom", users=80, person_channels=40, group_channels=40, duration=12)
-"""Less load than a probe, so no pair is repeated with another; one update of the counters."""
-PATIENCE = 900
-"""Seconds to wait for what takes less than a minute on a quiet machine."""
-FIRST_PORTS = {"regress": 27100, "bisect": 27200, "verify-fix": 27300}
 
 REGRESSION_TEST = """package server
 
@@ -57,102 +42,11 @@ func TestAllocations(t *testing.T) {
 """
 
 
-def allocating(times: int) -> str:
-    """Return the cost.go of a commit."""
-    return f"package server\n\nconst Allocations = {times}\n"
-
-
-@dataclass(frozen=True)
-class Machine:
-    """The directories and the stack of one test."""
-
-    folder: Path
-    project: str
-
-    @property
-    def checkout(self) -> Path:
-        return self.folder / "checkout"
-
-    @property
-    def case(self) -> Case:
-        (case,) = readable(self.folder / "cases")
-        return case
-
-    @property
-    def running(self) -> dict[int, str]:
-        """The processes that its commands have started."""
-        return processes(f"WKTRIAGE_TEST={self.project}")
-
-    def words(self, search: str, *options: str) -> list[str]:
-        build = [sys.executable, fakebuild.__file__, "build", str(incidents.recorded("healthy"))]
-        stack = extra(
-            wukongim_checkout=self.checkout,
-            stack_project=self.project,
-            data_root=self.folder / "data",
-            runs_dir=self.folder / "runs",
-            cases_dir=self.folder / "cases",
-            scatter_dir=self.folder / "scatter",
-            wk_node_count=1,
-            wk_first_port=FIRST_PORTS[search],
-        )
-        command = ("--stack-build-command", shlex.join(build))
-        return [search, "-i", "processes", *command, *stack, *options]
-
-    def run(self, words: list[str]) -> subprocess.CompletedProcess[str]:
-        """Run a command to its end, which leaves nothing running."""
-        done = programs.run("wktriage", *words, WKTRIAGE_TEST=self.project)
-        until(lambda: not self.running)
-        return done
-
-    def interrupt(self, words: list[str]) -> tuple[Trial, ...]:
-        """Press Ctrl-C under load, once a pair counts; return the trials that had finished."""
-        log = self.folder / "interrupted.log"
-        with log.open("wb") as out:
-            command = subprocess.Popen(
-                [Path(sys.executable).with_name("wktriage"), *words],
-                cwd=programs.ROOT,
-                stdin=subprocess.DEVNULL,
-                stdout=out,
-                stderr=subprocess.STDOUT,
-                start_new_session=True,
-                env={**os.environ, "WKTRIAGE_PLAIN": "1", "WKTRIAGE_TEST": self.project},
-            )
-        until(lambda: command.poll() is not None or self._in_next_trial(), PATIENCE)
-        assert command.poll() is None, log.read_text()
-        finished = self.case.document.trials
-        os.killpg(command.pid, signal.SIGINT)
-        assert command.wait(PATIENCE) == 130, log.read_text()
-        until(lambda: not self.running)
-        assert self.case.document.trials == finished
-        return finished
-
-    def _in_next_trial(self) -> bool:
-        # The first pair that counts leaves its scatter.
-        judged = any(self.folder.glob("scatter/*/*.json"))
-        return judged and len([*self.folder.glob("runs/.processes/*/wk-sim/pid")]) == 2
-
-    def learn_scatter(self) -> None:
-        """Add what comparisons would learn on a quiet machine: two pairs are enough then."""
-        (own,) = self.folder.glob("scatter/*/*.json")
-        memory = scatter.Memory(own.parent, "calibrated.json", json.loads(own.read_text())["rate"])
-        memory.remember(dict.fromkeys(LIMITS, Variance(0.002**2, scatter.TRUSTED)))
-
-    def comparison(self) -> tuple[str, dict[str, str]]:
-        """Return the outcome in comparison.json, and the change of each signal that decides."""
-        document = json.loads(self.case.evidence("comparison.json").read_text())
-        changes = {row["comparison"]["signal"]: row["change"] for row in document["rows"]}
-        return document["outcome"], {name: changes[name] for name in changes.keys() & LIMITS}
-
-
 @pytest.fixture
 def machine(tmp_path: Path) -> Iterator[Machine]:
     machine = Machine(tmp_path, f"search-{secrets.token_hex(4)}")
     yield machine
-    for pid in machine.running:
-        with suppress(OSError):
-            os.kill(pid, signal.SIGKILL)
-    for suffix in ("", duet.SUFFIX):
-        Path(f"/tmp/wktriage-{machine.project}{suffix}.lock").unlink(missing_ok=True)
+    machine.clear()
 
 
 def only_allocations(change: str) -> dict[str, str]:
@@ -185,6 +79,7 @@ def test_regress_finds_that_the_working_tree_allocates_more(machine: Machine) ->
     assert len(git(machine.checkout, "worktree", "list").splitlines()) == 1
 
 
+@pytest.mark.full
 def test_bisect_names_the_commit_and_skips_one_that_does_not_build(machine: Machine) -> None:
     good = commit(machine.checkout, "good", cost_go=allocating(1))
     culprit = commit(machine.checkout, "culprit", cost_go=allocating(2))
@@ -230,6 +125,7 @@ def proven_place(machine: Machine) -> Case:
     return case
 
 
+@pytest.mark.full
 @pytest.mark.go
 def test_verify_fix_runs_the_test_the_comparison_and_the_scenarios(machine: Machine) -> None:
     module = "module example.org/server\n\ngo 1.18\n"

@@ -69,8 +69,8 @@ class Simulator:
             return {"status": "ok"}
         if self._since is None:
             build_opener(ProxyHandler({})).open(f"{self._node}/load?rate={self._rate}").close()
-            # The first update is due at once, half-way between two samples of the collector.
-            self._since = time.monotonic() - PUBLISHED + 0.5
+            # Updates are due half-way between two samples of the collector.
+            self._since = time.monotonic() - 0.5
         updates = (time.monotonic() - self._since) // PUBLISHED
         return {
             "state": "running",

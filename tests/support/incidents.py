@@ -2,14 +2,21 @@
 
 from __future__ import annotations
 
+import fcntl
 import functools
+import json
+import os
 import shutil
 from pathlib import Path
+from typing import cast
 
 from click.testing import CliRunner
 
 from wktriage.cli import main
 from wktriage.core.paths import PROJECT, cache_dir
+from wktriage.diagnosis import verdict_files
+from wktriage.diagnosis.document import Verdict
+from wktriage.diagnosis.verdict import verdict_of
 from wktriage.incidents import library
 
 
@@ -18,6 +25,17 @@ def recorded(name: str) -> Path:
     """Return an incident's bundle, which all tests share: change a copy of it."""
     found = library.find_incident(PROJECT / "incidents", name)
     return library.unpacked(found, cache_dir() / "incidents")
+
+
+def verdict(name: str) -> Verdict:
+    """Return an incident's verdict, which is made once for all workers of a test run."""
+    file = Path(os.environ["JUDGED_RECORDINGS"], f"{recorded(name).name}.json")
+    with file.open("ab+") as kept:
+        fcntl.flock(kept, fcntl.LOCK_EX)
+        kept.seek(0)
+        if not (data := kept.read()):
+            kept.write(data := verdict_files.dump(verdict_of(recorded(name))))
+    return cast(Verdict, json.loads(data))
 
 
 def copied(name: str, target: Path) -> Path:

@@ -23,8 +23,8 @@ FILES = (
     "compose-config.yml",
     "config/workload.json",
     "metrics/node1-before.prom",
-    "metrics/node3.prom",
-    "logs/app/wk-node2.log",
+    "metrics/node1.prom",
+    "logs/app/wk-node1.log",
     "logs/compose/wk-sim.log",
     "redaction.json",
 )
@@ -50,7 +50,8 @@ def main() -> None:
         rows = [json.loads(r) for r in (bundle / "resources.jsonl").read_text().splitlines()]
         seen = {row["name"] for row in rows if row["state"] == "running"}
         topology = json.loads((bundle / "topology.json").read_text())
-        if seen != {part["name"] for part in (*topology["nodes"], topology["sim"])}:
+        workers = topology.get("workers", ())
+        if seen != {part["name"] for part in (*topology["nodes"], topology["sim"], *workers)}:
             wrong.append(f"resources of {sorted(seen)} only")
     if wrong:
         sys.exit("\n".join(wrong))

@@ -82,6 +82,13 @@
             workload_request: "{{ pair_request }}"
           loop: "{{ pair_requests | selectattr('counters') }}"
           loop_control: *each
+
+        - name: Begin to stop both
+          ansible.builtin.include_role:
+            name: wukongim.triage.run
+            tasks_from: halt
+          vars:
+            run_requests: "{{ pair_requests }}"
   rescue:
     - name: Note the failure
       ansible.builtin.include_role:

@@ -6,3 +6,4 @@ preflight_only_check: false
 # What to run instead of what was typed.
 preflight_extra_vars: {}
 preflight_purpose: target
+preflight_once: false

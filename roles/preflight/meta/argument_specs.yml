@@ -21,6 +21,10 @@ argument_specs:
         type: dict
         default: {}
         description: What to run instead of what was typed.
+      preflight_once:
+        type: bool
+        default: false
+        description: Whether the hosts of a stack are only checked once in a play, as long as it keeps its lock.
   claim:
     short_description: Check what was asked, take the lock, finish interrupted runs
     options: *options

@@ -24,8 +24,9 @@
   register: preflight_result
   run_once: true
 
-- name: Remember boot ids and how long the hosts take to answer
+- name: Remember the stack, boot ids, and how long the hosts take to answer
   ansible.builtin.set_fact:
+    preflight_stacks: "{{ preflight_stacks | default([]) + [preflight_stack] }}"
     wk_boot_id: "{{ preflight_result.boot_id }}" # noqa: var-naming[no-role-prefix]
     wk_round_seconds: "{{ preflight_result.round_seconds }}" # noqa: var-naming[no-role-prefix]
   run_once: true

@@ -8,8 +8,19 @@
     - report_summary_template | expanduser is not file
 
 - name: Check the request
-  ansible.builtin.import_tasks: claim.yml
+  ansible.builtin.import_tasks: request.yml
 
-- name: Check the hosts
-  ansible.builtin.import_tasks: look.yml
-  tags: [preflight]
+- name: Check that the stack of the last run is still ours
+  wukongim.triage.wk_lock:
+    state: kept
+    request: "{{ wk_request }}"
+  register: preflight_lock
+  ignore_unreachable: true
+  when: preflight_once and preflight_stack in preflight_stacks | default([])
+
+- name: Take the lock and check the hosts
+  ansible.builtin.include_tasks: hosts.yml
+  # Unless every host has answered that the lock was not lost.
+  when: >-
+    ansible_play_hosts_all | map('extract', hostvars, 'preflight_lock')
+    | map(attribute='lost', default='not asked') | select | list | length > 0

@@ -1,23 +1,24 @@
 ---
-- name: Classify the bundle
-  ansible.builtin.set_fact:
-    report_verdict: "{{ report_bundle | wukongim.triage.classify(report_runs_dir) }}"
-  run_once: true
+- name: Judge the bundle
   # A run in check mode leaves no bundle.
-  when: &has_bundle not ansible_check_mode or report_bundle is not abs or report_bundle is exists
-
-- name: Write the reports
-  wukongim.triage.wk_report:
-    bundle: "{{ report_bundle }}"
-    verdict: "{{ report_verdict }}"
-    summary: >-
-      {{ report_verdict | wukongim.triage.summary(
-           report_summary_template, run=report_bundle, runs_dir=report_runs_dir, link_cases=not report_out,
-           checkout=report_checkout) }}
-    out: "{{ report_out }}"
-    runs_dir: "{{ report_runs_dir }}"
-    checkout: "{{ report_checkout }}"
-    fail_on: "{{ report_fail_on }}"
-  register: report_result
+  when: not ansible_check_mode or report_bundle is not abs or report_bundle is exists
   run_once: true
-  when: *has_bundle
+  block:
+    # In one task, so that verdict, summary and page come from one reading of the bundle.
+    - name: Classify the bundle and write the reports
+      wukongim.triage.wk_report:
+        bundle: "{{ report_bundle }}"
+        summary: >-
+          {{ report_bundle | wukongim.triage.classify(report_runs_dir) | wukongim.triage.summary(
+               report_summary_template, run=report_bundle, runs_dir=report_runs_dir, link_cases=not report_out,
+               checkout=report_checkout) }}
+        out: "{{ report_out }}"
+        runs_dir: "{{ report_runs_dir }}"
+        checkout: "{{ report_checkout }}"
+        fail_on: "{{ report_fail_on }}"
+      register: report_result
+  always:
+    - name: Keep the verdict for later tasks
+      ansible.builtin.set_fact:
+        report_verdict: "{{ lookup('ansible.builtin.file', report_result.verdict_file) | from_json }}"
+      when: report_result.verdict_file is defined and not ansible_check_mode

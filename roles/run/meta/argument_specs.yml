@@ -22,6 +22,14 @@ argument_specs:
     short_description: Only note why an open run failed, in a rescue
     options:
       run_request: *request
+  halt:
+    short_description: Only let the load and the nodes of runs shut down, once their collectors are done
+    options:
+      run_requests:
+        type: list
+        elements: dict
+        required: true
+        description: The checked requests.
   stop:
     short_description: Only fetch the evidence of an open run and take down its stack
     options:

@@ -62,6 +62,11 @@
           vars:
             workload_request: "{{ run_request }}"
           when: run_request.counters
+
+        - name: Begin to stop
+          ansible.builtin.import_tasks: halt.yml
+          vars:
+            run_requests: ["{{ run_request }}"]
   rescue:
     - name: Note the failure
       ansible.builtin.import_tasks: failed.yml

@@ -91,6 +91,9 @@ class NodeProfiles:
 
         With a single heap profile, they are those since the process started, and the duration is 0.
         """
+        return self._bundle.once(f"allocated/{self._node}/{kind}", lambda: self._allocated(kind))
+
+    def _allocated(self, kind: str) -> Source | None:
         totals = [heap[kind] for heap in self._heaps]
         if len(totals) < 2:
             return next(iter(totals), None)

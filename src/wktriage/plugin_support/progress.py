@@ -101,6 +101,11 @@ class Watch:
         return self.state.get("phase") not in {None, "starting", "waiting"}
 
     @property
+    def closing(self) -> bool:
+        """Whether window and CPU profiles are over."""
+        return self.state.get("phase") in {"heap", "logs"}
+
+    @property
     def done(self) -> bool:
         """Whether the collector has finished."""
         return bool(self.state.get("done"))

@@ -9,12 +9,13 @@ from typing import Any
 import msgspec
 
 from wktriage import searches
-from wktriage.bundle.bundle import Bundle
 from wktriage.case.document import Answer, Trial
 from wktriage.case.store import Case
+from wktriage.diagnosis import verdict_files
 from wktriage.plugin_support.exit_codes import INCONCLUSIVE
 from wktriage.report import case_page
 from wktriage.run.bench import Bench
+from wktriage.run.verdicts import cached_verdict, judged_bundle
 from wktriage.trials import engine
 
 
@@ -35,7 +36,10 @@ def take(
     say, stop = [], None
     if trial is not None:
         names = [values["bundle_id"] for values in (last["run"], last["beside"]) if values]
-        bundles = [Bundle.open(search.bench.runs_dir / bundle_id) for bundle_id in names]
+        bundles = [judged_bundle(search.bench.runs_dir / bundle_id) for bundle_id in names]
+        for bundle in bundles:
+            # So that later steps don't judge it again, and `wktriage runs` has its category.
+            verdict_files.write(bundle.root, cached_verdict(bundle.root))
         trial = engine.record(case, trial, bundles, search.bench)
         again = f"does not count and is repeated: {trial.excluded}"
         say = [f"{each} {again if trial.excluded else 'is recorded'}" for each in names]

@@ -41,24 +41,25 @@ def cached_verdict(bundle: Path) -> Verdict:
     return verdict_files.decode(parse_object(fresh), verdict_files.NAME)
 
 
-def keep_verdict(bundle: Bundle) -> Verdict:
-    """Judge a run of the user's own that is open already, and write its verdict.json.
-
-    Raises UsageError or InfraError if that can't be written.
-    """
-    if not (bundle.root / verdict_files.NAME).exists():
-        state, fresh = _inputs(bundle.root), verdict.judge(bundle)
-        verdict_files.write(bundle.root, fresh)
-        receipts.keep(bundle.root / verdict_files.NAME, state + verdict_files.dump(fresh))
-    return cached_verdict(bundle.root)
-
-
 def _inputs(bundle: Path) -> bytes:
     return repr([_state(folder) for folder in (bundle, *RULES)]).encode()
 
 
-def _judged(bundle: Path, _state: bytes) -> bytes:
-    return verdict_files.dump(verdict.verdict_of(bundle))
+def judged_bundle(directory: Path) -> Bundle:
+    """Open a bundle. If this process has just judged it, all that was read for that is kept.
+
+    Raises UsageError if the directory is not a bundle.
+    """
+    return _opened(directory, _inputs(directory))
+
+
+@lru_cache(maxsize=2)
+def _opened(directory: Path, _state: bytes) -> Bundle:
+    return Bundle.open(directory)
+
+
+def _judged(bundle: Path, state: bytes) -> bytes:
+    return verdict_files.dump(verdict.judge(_opened(bundle, state)))
 
 
 _judged_once = lru_cache(maxsize=8)(_judged)

@@ -32,7 +32,7 @@ from wktriage.diagnosis.signals.metrics import Metrics
 from wktriage.diagnosis.text import show
 from wktriage.run import planning
 from wktriage.run.bench import Bench
-from wktriage.run.verdicts import cached_verdict, keep_verdict
+from wktriage.run.verdicts import cached_verdict
 from wktriage.stack import drivers
 from wktriage.trials import duet
 
@@ -127,7 +127,7 @@ def record(case: Case, trial: Trial, bundles: Sequence[Bundle], bench: Bench) ->
     as declared.
     """
     rules = trial.rules
-    runs = [_finished(bundle, keep_verdict(bundle), rules.expect) for bundle in bundles]
+    runs = [_finished(bundle, cached_verdict(bundle.root), rules.expect) for bundle in bundles]
     # A cluster that never came up is a result. It has no window, and only some of its inputs.
     started = {
         side: bundle

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 from tests.support.experimentlab import Lab
 from tests.support.experimentlab import lab as lab
+from tests.support.programs import replay
 
 from wktriage.case import store
 from wktriage.case.store import Case
@@ -50,6 +51,13 @@ def test_it_is_written_once_and_keeps_the_mode(case: Case, tmp_path: Path) -> No
     finding.record(case, checkout)
     assert path.read_text() == edited
     assert stat.S_IMODE(path.stat().st_mode) == 0o664
+
+
+def test_the_playbook_records_it(case: Case, tmp_path: Path) -> None:
+    (tmp_path / finding.PATH).parent.mkdir(parents=True)
+    where = {"wukongim_checkout": tmp_path, "cases_dir": case.directory.parent}
+    assert replay("playbooks/record.yml", case=case.id, **where).returncode == 0
+    assert finding.section_of(case) in (tmp_path / finding.PATH).read_text()
 
 
 def test_an_empty_list_gets_its_title(case: Case, tmp_path: Path) -> None:

@@ -31,6 +31,8 @@ class CallbackModule(CallbackBase):
 
     def __init__(self) -> None:
         super().__init__()
+        if "PACKED_MODULES" not in os.environ:
+            return
         # Another installation may have other code under the same name.
         sources = repr([ansible.__file__, constants.COLLECTIONS_PATHS]).encode()
         shared = Path(os.environ["PACKED_MODULES"], hashlib.sha256(sources).hexdigest())
