@@ -115,9 +115,10 @@ def test_one_node_after_the_other_is_reported_even_on_a_full_disk(
     ],
 )
 def test_a_renamed_metric_is_unknown_and_named_once(
-    series: str, named: str, tmp_path: Path, nodes: list[StandIn]
+    series: str, named: str, tmp_path: Path, nodes: list[StandIn], request: pytest.FixtureRequest
 ) -> None:
     cluster, now = watch.Watch(request_for(nodes, tmp_path), 10 << 20, 1), int(time.time())
+    request.addfinalizer(cluster.__exit__)
     for n in range(4):
         sent = {f'{P}gateway_messages_received_total{{frame_type="SEND"}}': 10.0 * n}
         text = exposition(sent | {P + series: 10.0 * n}).encode()
@@ -125,7 +126,6 @@ def test_a_renamed_metric_is_unknown_and_named_once(
     assert not re.search(r"\d (msg/s|failed|connections)", cluster.line())
     assert watch.ERRORS not in cluster._seen
     assert sum(P + named in text for text in cluster.news()) == 1
-    cluster.__exit__()
 
 
 def test_a_node_that_stays_down_hides_no_later_problem() -> None:
