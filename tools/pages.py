@@ -27,7 +27,8 @@ def recordings(folder: Path) -> list[Path]:
     for labels in folder.rglob("labels.jsonl"):
         for row in map(json.loads, labels.read_text("utf-8").splitlines()):
             found.update(labels.parent / row[key] for key in ("file", "twin") if row.get(key))
-    return sorted(found)
+    # In the label of an archive, "file" is a source file of the server.
+    return sorted(path for path in found if path.exists())
 
 
 def main(folders: list[Path]) -> int:
