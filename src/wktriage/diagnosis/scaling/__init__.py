@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import math
 
 import msgspec
@@ -71,7 +72,28 @@ def value_of(
 
 
 def fit(runs: Runs) -> Fit:
-    """Return what grows in these runs."""
+    """Return what grows in these runs.
+
+    On a full host, retries and queues jump, too. So a jump there is unknown, and no finding.
+    """
+    found = _fit(runs)
+    if runs.jumps:
+        return found
+    known = {
+        name for cost in found.findings for name in (cost.function or cost.label, *cost.helpers)
+    }
+    with_jumps = _fit(dataclasses.replace(runs, jumps=True)).findings
+    if names := [cost.name for cost in with_jumps if (cost.function or cost.label) not in known]:
+        more = f" and {len(names) - 1} more" if names[1:] else ""
+        text = (
+            f"The cost of {names[0]}{more} jumps at {runs.sizes[-1]} {runs.dimension.items}. The "
+            "host may have been full there: run it again with more CPU."
+        )
+        return replace(found, unknown=(*found.unknown, text))
+    return found
+
+
+def _fit(runs: Runs) -> Fit:
     read = [counts.read(bundle) for bundle in (*runs.bundles, runs.short) if bundle]
     nodes = [each for each in read if not isinstance(each, str)]
     statements = Statements(runs, nodes) if len(nodes) == len(read) else None

@@ -32,12 +32,16 @@ the exponents of five repeats differed by 0.23."""
 JUMP = 1.5
 """No slope of a growth is so much steeper than that before: a square after linear work has 1."""
 
+STEEPEST = 3.0
+"""The exponent of a jump is cut off here. Work that begins at some size is no power at all."""
+
 
 @dataclass(frozen=True)
 class Runs:
     """A run at each size, the smallest first, and perhaps a ``short`` one at the largest.
 
-    The ``followed`` functions and labels are findings if they grow, however small their share.
+    The ``followed`` functions and labels are findings if they grow, however small their share. With
+    ``jumps``, so is a sudden rise at the largest size: set it if the host had room there.
     """
 
     dimension: Dimension
@@ -45,6 +49,7 @@ class Runs:
     bundles: Sequence[Bundle]
     short: Bundle | None = None
     followed: tuple[str, ...] = ()
+    jumps: bool = False
 
     def fitted(self, values: Sequence[float], least: float = 0.0) -> list[tuple[int, float]]:
         """Return the sizes and values that show an exponent; none without the two largest.
@@ -52,6 +57,8 @@ class Runs:
         Values up to ``least`` are mostly chance. And where constant work hides the growth at the
         small sizes, only the largest show it.
         """
+        if self.jumps and 0 < least < values[-1] and values[-2] <= least:
+            return [(self.sizes[-2], least), (self.sizes[-1], values[-1])]
         if min(values[-2:]) <= least:
             return []
         points = [(s, v) for s, v in zip(self.sizes, values, strict=True) if v > least]
@@ -59,19 +66,24 @@ class Runs:
 
     def exponent(self, values: Sequence[float], least: float = 0.0) -> float | None:
         """Return the exponent of a value for each size; None if too few are above ``least``."""
-        return _slope(points) if (points := self.fitted(values, least)) else None
+        return min(_slope(points), STEEPEST) if (points := self.fitted(values, least)) else None
 
     def exceeds(self, values: Sequence[float], exponent: float, least: float = 0.0) -> bool:
         """Return whether values grow like a power with at least this exponent.
 
         The step to the largest size decides, since constant work flattens the ones before. But
-        those must rise, too: a sudden jump is a host that ran full, and no growth.
+        those must rise, too, unless ``jumps`` count. A jump is at least in proportion to the size.
         """
+        before = max(values[-2], least)
+        if self.jumps and 0 < before < values[-1]:
+            step = _slope([(self.sizes[-2], before), (self.sizes[-1], values[-1])])
+            if step >= max(exponent, 1.0):
+                return True
         if min(values[-2:]) <= least or values[-1] <= values[-2]:
             return False
         points = [(s, v) for s, v in zip(self.sizes, values, strict=True) if v > least]
-        *before, last = (_slope(pair) for pair in pairwise(points))
-        first = min(before, default=min(last, 1.0))
+        *earlier, last = (_slope(pair) for pair in pairwise(points))
+        first = min(earlier, default=min(last, 1.0))
         return last >= exponent and first >= exponent / 2 and last <= max(first, 1.0) + JUMP
 
 
