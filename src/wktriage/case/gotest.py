@@ -19,15 +19,22 @@ from pathlib import Path
 
 import msgspec
 
-from wktriage.bundle.redaction import HIDDEN, redact_output, redact_text
+from wktriage.bundle.redaction import redact_output
 from wktriage.core import cleanup, git, user_environment
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.json_files import parse_object
 
 ATTEMPTS = 5
 OUTPUT_CAP = 4 << 20
-_ENV = re.compile(r"(GO[A-Z0-9]*|CGO_ENABLED)=\S*\Z")
-_OWN = re.compile(r"--?(json|count|exec|toolexec|o|c)(=|\Z)")
+_ENV = re.compile(
+    r"GOWORK=off|GOTOOLCHAIN=local|CGO_ENABLED=[01]|GO(MAXPROCS|GC|MEMLIMIT)=\w+", re.ASCII
+)
+_SWITCHES = ("v", "short", "race", "trimpath", "failfast", "benchmem")
+_OPTIONS = ("run", "skip", "bench", "benchtime", "timeout", "cpu", "parallel", "shuffle", "tags")
+"""The flags that a test may have. Its command is kept in a case, which may be somebody else's, and
+many others start a program or write a file: -toolexec, -ldflags, -overlay, -cpuprofile."""
+_PACKAGE = re.compile(r"\.(/\w[\w.-]*)*(/|/\.\.\.)?", re.ASCII)
+"""Packages of the checkout itself."""
 _LIMIT = re.compile(r"(\d+(?:\.\d+)?) ?([A-Za-z]\S*)\Z")
 _TESTS = (":(glob)**/*_test.go", ":(glob)**/testdata/**")
 
@@ -111,28 +118,39 @@ def run(
 def command_words(command: str) -> tuple[dict[str, str], list[str]]:
     """Split a ``go test`` command into environment and arguments.
 
-    Go variables may precede it (``GOWORK=off go test …``). Raises UsageError for other commands.
+    Some variables of Go may precede it (``GOWORK=off go test …``). Raises UsageError for any other
+    command, variable, flag or package.
     """
     try:
         words = shlex.split(command)
     except ValueError as exc:
-        raise UsageError(f"regression_test {command!r}: {exc}") from exc
+        raise UsageError(f"regression_test can't be read: {exc}") from exc
     environment = {}
-    while words and _ENV.match(words[0]):
-        name, _, value = words.pop(0).partition("=")
-        if HIDDEN in redact_text(value):
+    while words and "=" in words[0]:
+        name, _, value = (word := words.pop(0)).partition("=")
+        if not _ENV.fullmatch(word):
             raise UsageError(
-                f"regression_test is stored in the case, and its {name} contains a secret: "
-                f"export {name} in your shell instead"
+                f"regression_test is stored in the case, so it can't set {name[:40]!r}: if you "
+                "need that variable, export it in your shell"
             )
         environment[name] = value
-    if words[:2] != ["go", "test"] or not any(w.startswith(("-run", "--run")) for w in words):
+    flags, rest = set(), iter(words[2:])
+    for word in rest if words[:2] == ["go", "test"] else ():
+        flag, has_value, _ = word.removeprefix("-").removeprefix("-").partition("=")
+        if word.startswith("-") and flag in (*_SWITCHES, *_OPTIONS):
+            flags.add(flag)
+            if flag in _OPTIONS and not has_value and next(rest, "-").startswith("-"):
+                raise UsageError(f"regression_test: -{flag} needs a value")
+        elif not _PACKAGE.fullmatch(word):
+            raise UsageError(
+                f"regression_test can't have {word[:80]!r}: only packages such as ./pkg/x, and "
+                f"-{', -'.join((*_OPTIONS, *_SWITCHES))}. Export other flags as GOFLAGS"
+            )
+    if "run" not in flags:
         raise UsageError(
-            f"regression_test {command!r}: must be one focused test, such as "
+            "regression_test must be one focused test, such as "
             "'go test ./internal/gateway -run TestDispatchIsBounded'"
         )
-    if taken := [word for word in words if _OWN.match(word)]:
-        raise UsageError(f"regression_test {command!r}: leave out {taken[0]}")
     return environment, [*words[:2], "-json", "-count=1", "-benchmem", *words[2:]]
 
 
