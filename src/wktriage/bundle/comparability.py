@@ -63,6 +63,11 @@ def other_class(one: Mapping[str, Any], other: Mapping[str, Any]) -> dict[str, s
             "Coverage counters slow the servers down, and only one of these builds has them. Build "
             "both with them, or both without."
         )
+    if len({bool(each["inputs"].get("quiet_window")) for each in (one, other)}) > 1:
+        found["quiet_window"] = (
+            "Scrapes add to the costs per message, and only one of these runs left them out. Run "
+            "both with the same quiet_window."
+        )
     if one["inputs"].get("memprofilerate") != other["inputs"].get("memprofilerate"):
         found["memprofilerate"] = (
             "Sampling allocations costs CPU time, and these runs sample at different rates. Run "
@@ -80,7 +85,8 @@ def differing(
     scenario's name into ``custom``; that is not a second variable. Mode and profiling are refused
     separately.
     """
-    left = [path for path in paths if path not in {*CODE, "mode", "profiled", "memprofilerate"}]
+    apart = {*CODE, "mode", "profiled", "memprofilerate", "quiet_window"}
+    left = [path for path in paths if path not in apart]
     renamed = "custom" in (one.get("scenario"), other.get("scenario"))
     if renamed and any(path.startswith("workload.") for path in left):
         left = [path for path in left if path != "scenario"]

@@ -50,6 +50,7 @@ class Inputs(TypedDict):
     connect_rate: float | None
     profiled: Literal["onset", "during", "after", "none"] | bool | None
     counters: NotRequired[bool]
+    quiet_window: NotRequired[bool]
     memprofilerate: NotRequired[Count]
 
 
@@ -163,6 +164,7 @@ def inputs_of(run: RunRecord, driver: str, hosts: Iterable[str]) -> dict[str, An
         "connect_rate": run.connect_rate,
         "profiled": _asked_profiles(run),
         **({"counters": True} if run.counters else {}),
+        **({"quiet_window": True} if run.quiet_window else {}),
         **({} if run.memprofilerate is None else {"memprofilerate": run.memprofilerate}),
     }
 

@@ -48,6 +48,7 @@ class RunRecord(msgspec.Struct, frozen=True):
     profile: str | None = None
     profile_seconds: int | float | None = None
     counters: bool = False
+    quiet_window: bool = False
     git: Checkout | None = None
     boot_id: str | None = None
 

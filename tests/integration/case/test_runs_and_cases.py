@@ -14,6 +14,8 @@ from tests.support.experimentlab import INPUTS, Lab, bundle, changed
 from tests.support.experimentlab import lab as lab
 from tests.support.verdictfakes import verdict_with
 
+from wktriage.bundle import fingerprint
+from wktriage.bundle.run_record import RunRecord
 from wktriage.case.store import Case
 from wktriage.cli.main import group
 from wktriage.core.errors import UsageError
@@ -142,6 +144,17 @@ def test_compare_says_inputs_first_and_refuses_other_modes(tmp_path: Path) -> No
     assert "the other on accumulated data" in refused.output
 
 
+def test_a_quiet_window_is_not_compared_with_a_scraped_one(tmp_path: Path) -> None:
+    for name, quiet in (("a", False), ("b", True)):
+        inputs = fingerprint.inputs_of(RunRecord.of({"quiet_window": quiet}), "compose", [])
+        bundle(tmp_path, name, {**inputs, **INPUTS})
+    refused = CliRunner().invoke(
+        group, ["runs", "compare", "a", "b", "--runs-dir", str(tmp_path)], standalone_mode=False
+    )
+    assert refused.return_value == 2
+    assert "quiet_window" in refused.output
+
+
 def test_cases_are_listed_and_shown(lab: Lab) -> None:
     lab.control()
     lab.play("experiment", most=2, control="control", proposal="1")
@@ -170,6 +183,7 @@ REQUESTS: list[tuple[dict[str, Any], dict[str, Any], dict[str, Any]]] = [
     ({}, {}, {"rate": "0.25/s", "users": 1000, "duration": 60, "connect_rate": 100}),
     ({"node_env": {"GOGC": "50"}}, {}, {"node_env": {"GOGC": "50"}}),
     ({"node_env": {"WK_T": "REDACTED"}}, {"node_env": {"WK_T": "t"}}, {"node_env": {"WK_T": "t"}}),
+    ({"quiet_window": True}, {}, {"quiet_window": True}),
     ({"profiled": "none"}, {}, {"profile_seconds": 0}),
     ({"profiled": "onset"}, {}, {"profile": "onset"}),
     (BUILT, {}, {"code": None}),
