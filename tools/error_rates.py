@@ -4,8 +4,8 @@ python -m tools.error_rates [--comparisons 1000]
 
 Each row is a machine with some multiple of our scatter. It is new, has learned its scatter from its
 earlier comparisons, or has learned ours and then got noisier or quieter. Its comparisons are of
-equal builds, or have one signal changed by exactly its limit, up or down. The exit code is 1 if an
-error rate is above its promise.
+equal builds, or have one signal changed by exactly its limit, up or down, or have one up by
+its limit beside a gain in another. The exit code is 1 if an error rate is above its promise.
 """
 
 from __future__ import annotations
@@ -18,10 +18,11 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from itertools import product
 from random import Random
-from statistics import median_high
+from statistics import fmean, median_high
 
 from wktriage.case.document import LATENCY, LIMITS, MOVED, Run
 from wktriage.case.registration import BundleRef
+from wktriage.searches.regress import Regress
 from wktriage.trials.decisions import costs, scatter
 from wktriage.trials.designs.commits import FEWEST_PAIRS, MOST_PAIRS
 
@@ -36,6 +37,8 @@ OURS = {
 """The standard deviation of the ratio between equal builds on our machine with two cores."""
 
 FALSE_ALARMS, MISSES = 0.05, 0.1
+GAIN = -0.1
+"""The gain beside a regression: 10 % fewer allocations, or else less CPU time."""
 FACTORS = (0.5, 1, 1.5, 2, 4)
 NOISES: Mapping[str, Callable[[Random], float]] = {
     "normal": lambda random: random.gauss(0, 1),
@@ -58,8 +61,11 @@ class Machine:
     factor: float
     knows: str
 
-    def results(self, count: int, *, changed: bool) -> list[Result]:
-        """Simulate comparisons of equal or ``changed`` builds, always with the same draws."""
+    def results(self, count: int, *, changed: bool, gain: bool = False) -> list[Result]:
+        """Simulate comparisons of equal or ``changed`` builds, always with the same draws.
+
+        With ``gain``, the change is a regression, and another signal gets better.
+        """
         random = Random(f"{self} {changed}")
         memory: list[scatter.Scatter] = []
         results = []
@@ -68,6 +74,9 @@ class Machine:
                 memory.insert(0, self._compare(random, 1, {}, scatter.learned(memory))[1])
             name = random.choice(list(LIMITS))
             change = {name: random.choice((-1, 1)) * LIMITS[name]} if changed else {}
+            if gain:
+                other = "cost_cpu" if name == "cost_allocations" else "cost_allocations"
+                change = {name: LIMITS[name], other: GAIN}
             result, seen = self._compare(random, self.factor, change, scatter.learned(memory))
             if self.knows == LEARNED:
                 memory.insert(0, seen)
@@ -101,6 +110,11 @@ def shares(results: list[Result]) -> tuple[float, float, int]:
     return moved / len(results), outcomes["same"] / len(results), pairs
 
 
+def passed(results: list[Result]) -> float:
+    """Return the share of the answers with exit code 0."""
+    return fmean(Regress.EXIT_CODES.get(outcome) == 0 for outcome, _ in results)
+
+
 def main() -> int:
     """Print a Markdown table with a row for each machine."""
     parser = argparse.ArgumentParser(
@@ -110,17 +124,18 @@ def main() -> int:
     count, kept = parser.parse_args().comparisons, True
     print(
         "| noise | scatter | knows | equal: false alarm | same | pairs "
-        "| at the limit: called same | found | pairs |"
+        "| at the limit: called same | found | pairs | beside a gain: exit 0 |"
     )
-    print("| --- " * 9 + "|")
+    print("| --- " * 10 + "|")
     for noise, knows, factor in product(NOISES, KNOWLEDGE, FACTORS):
         machine = Machine(noise, factor, knows)
         alarms, same, pairs = shares(machine.results(count, changed=False))
         found, missed, changed_pairs = shares(machine.results(count, changed=True))
-        kept &= alarms <= FALSE_ALARMS and missed <= MISSES
+        hidden = passed(machine.results(count, changed=True, gain=True))
+        kept &= alarms <= FALSE_ALARMS and max(missed, hidden) <= MISSES
         print(
             f"| {noise} | {factor:g} times | {knows} | {alarms:.1%} | {same:.0%} | {pairs} "
-            f"| {missed:.1%} | {found:.0%} | {changed_pairs} |".replace("%", " %"),
+            f"| {missed:.1%} | {found:.0%} | {changed_pairs} | {hidden:.1%} |".replace("%", " %"),
             flush=True,
         )
     return 0 if kept else 1

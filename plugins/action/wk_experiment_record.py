@@ -23,9 +23,10 @@ class ActionModule(TriageAction):
     def act(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
         cases = Path(arguments["cases_dir"] or work_dir() / "cases").expanduser()
         case = Case.load(cases, arguments["case"])
-        before, after = finding.record(case, Path(arguments["checkout"]), dry=self.dry)
-        if not self.dry:
-            case_page.write(case)
-            self.say(f"Recorded: {case.document.finding}")
+        with case.guarded():
+            before, after = finding.record(case, Path(arguments["checkout"]), dry=self.dry)
+            if not self.dry:
+                case_page.write(case)
+                self.say(f"Recorded: {case.document.finding}")
         # Only shown with --diff.
         return {"changed": before != after, "diff": {"before": before, "after": after}}

@@ -140,7 +140,9 @@ class Cluster:
     def _scrape(self, load: Load, warm_up: float) -> str:
         commits = 'wukongim_storage_commit_batch_duration_seconds_count{stage="commit",store="a"}'
         series = {
-            'wukongim_gateway_sendacks_total{reason="success"}': warm_up + load.messages,
+            'wukongim_gateway_sendacks_total{class="none",reason="success"}': (
+                warm_up + load.messages
+            ),
             commits: load.messages,
             'wukongim_transport_rpc_total{result="ok",service="route lookup"}': self.calls(load),
             "wukongim_zz_end": 1,  # the last family of a scrape may be cut, so it is not read

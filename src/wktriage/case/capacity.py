@@ -14,7 +14,8 @@ class Point(msgspec.Struct, frozen=True):
 
     ``clean`` is false on the cluster that found the region of the limit. ``p99`` and ``mean`` are
     the clients' send latency, ``stages`` its known parts, in seconds. A failure doesn't count if a
-    single stall, an earlier overload or the profilers explain it.
+    single stall, an earlier overload or the profilers explain it. A step that passed doesn't count
+    if a whole window at its rate had errors or a crash.
     """
 
     rate: float

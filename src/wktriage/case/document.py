@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import takewhile
 from statistics import fmean
-from typing import Any, Literal
+from typing import Annotated, Any, Literal
 
 import msgspec
 
@@ -44,12 +44,20 @@ WEAK = (DELIVERY, "cost_written", "cost_commits", "cost_collections", "sent_rate
 busy machine, and the rate is the offered one. A side whose deliveries are late counts as failed."""
 
 
+class Flaw(msgspec.Struct, frozen=True):
+    """Why a run supports no passing answer. ``text`` ends a sentence that begins with the run."""
+
+    kind: Literal["crash", "errors", "lost_deliveries", "missing_evidence"]
+    text: str
+
+
 class Run(msgspec.Struct, frozen=True):
     """A finished run, with the category of its verdict.
 
     ``failure`` says why it didn't carry its load, or didn't meet its trial's expectation.
     ``measured`` is false if its evidence can't tell. ``values`` are signals, ``idle`` the costs per
-    second without load, ``stops`` the texts of hard stops by their ids.
+    second without load, ``stops`` the texts of hard stops by their ids. A run with a ``flaw``
+    always has a failure, or is not measured.
     """
 
     bundle: BundleRef
@@ -59,6 +67,17 @@ class Run(msgspec.Struct, frozen=True):
     values: dict[str, float] = {}
     idle: dict[str, float] = {}
     stops: dict[str, str] = {}
+    flaw: Flaw | None = None
+
+    @property
+    def lacks_evidence(self) -> bool:
+        """Whether a crash, an error or a lost delivery may have gone unseen in it."""
+        return self.flaw is not None and self.flaw.kind == "missing_evidence"
+
+    @property
+    def passed(self) -> bool:
+        """Whether it is known to have carried its load, or to have met its expectation."""
+        return self.measured and self.failure is None
 
 
 class Rules(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -329,7 +348,8 @@ class Subject(msgspec.Struct, frozen=True, omit_defaults=True):
     """What a case is about. A command with the same subject continues the case.
 
     ``program`` is the search, ``build`` stands for the build command, ``run`` has the extra vars
-    that define a run, and ``asked`` all options of an investigation.
+    that define a run, ``asked`` all options of an investigation, and ``inputs`` is a hash of all
+    else that its runs depend on.
     """
 
     program: str = "experiment"
@@ -339,6 +359,7 @@ class Subject(msgspec.Struct, frozen=True, omit_defaults=True):
     expect: str | None = None
     run: dict[str, Any] = {}
     asked: dict[str, Any] = {}
+    inputs: str = ""
 
 
 class Experiment(msgspec.Struct, frozen=True):
@@ -350,7 +371,7 @@ class Experiment(msgspec.Struct, frozen=True):
 
     registration: Registration
     sha256: str
-    repeats: int
+    repeats: Annotated[int, msgspec.Meta(ge=1, le=10_000)]
     stopped: str | None = None
     outcomes: tuple[Evaluation, ...] = ()
 
@@ -384,7 +405,11 @@ class Condition(msgspec.Struct, frozen=True):
 
 
 class CaseFile(msgspec.Struct, frozen=True):
-    """The contents of case.json."""
+    """The contents of case.json.
+
+    ``foreign`` means that somebody else wrote it first. ``verified_with`` is the hash of the inputs
+    of the runs that verify its fix.
+    """
 
     id: str
     question: str
@@ -400,11 +425,18 @@ class CaseFile(msgspec.Struct, frozen=True):
     answer: Answer | None = None
     eligibility: tuple[Condition, ...] = ()
     verification: Answer | None = None
+    verified_with: str = ""
     finding: str | None = None
+    foreign: bool = False
 
     def series(self, name: str) -> Series:
         """Return the trials of a series; there may be none yet."""
         return Series([trial for trial in self.trials if trial.series == name])
+
+    @property
+    def counted(self) -> Series:
+        """The trials of all series that count."""
+        return Series(Series(self.trials).counted)
 
     @property
     def steps(self) -> list[Trial]:

@@ -16,7 +16,7 @@ from wktriage.case.document import Condition
 from wktriage.case.gotest import Result, TestRun
 from wktriage.case.results import Outcome
 from wktriage.case.store import VERDICT, Case
-from wktriage.core import categories
+from wktriage.core import categories, private_files
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import runs_dir
 from wktriage.core.suggestions import did_you_mean
@@ -159,8 +159,8 @@ def _simpler_cause(case: Case) -> str | None:
 
 def _unexplained_fix(case: Case) -> str | None:
     """Return what to add if the case doesn't say how the fix keeps cluster semantics."""
-    path = case.evidence(SEMANTICS)
-    if path.is_file() and len(path.read_bytes()[:10_000].split()) >= _FEWEST_WORDS:
+    text = private_files.read(case.evidence(SEMANTICS), 10_000) or b""
+    if len(text.split()) >= _FEWEST_WORDS:
         return None
     return (
         "Explain how the fix keeps cluster semantics and adds no local-only branch, with -e "

@@ -11,14 +11,17 @@ Bundles are referred to by id and manifest hash; they and their verdicts never c
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, TypeVar
 
 import msgspec
+from msgspec.structs import replace
 
-from wktriage.case.document import VERSION, CaseFile, Comparison, Experiment, Subject, Trial
+from wktriage.case.document import VERSION, Answer, CaseFile, Comparison, Experiment, Subject, Trial
 from wktriage.case.registration import BundleRef, Registration, TamperedError
-from wktriage.core import private_files
+from wktriage.core import private_files, receipts
 from wktriage.core.errors import TriageError, UsageError
 from wktriage.core.paths import runs_dir
 from wktriage.core.times import utc_now
@@ -30,6 +33,10 @@ T = TypeVar("T")
 NAME = "case.json"
 VERDICT = "verdict.json"
 
+CAP = 64 << 20
+"""The most bytes that are read of a file. The output of a test has up to 4 MB before escaping."""
+
+_UNREADABLE = (OSError, msgspec.DecodeError, UnicodeError, RecursionError)
 _ID = re.compile(r"[a-z0-9][a-z0-9-]{0,62}\Z")
 
 
@@ -65,15 +72,20 @@ class Case:
     def load(cls, cases: Path, case_id: str) -> Case:
         """Open a case. Raises UsageError if it can't be read, TamperedError if it was edited.
 
-        The hashes reveal edited registrations and bundles, but not a case forged as a whole.
+        The hashes reveal edited registrations and bundles, but not a case forged as a whole. So one
+        that was not written here is marked as foreign, and loses what we would run or recommend.
         """
         path = cases / case_id / NAME
         if not _ID.match(case_id) or not path.is_file():
             known = ", ".join(sorted(p.parent.name for p in cases.glob(f"*/{NAME}"))) or "none"
             raise UsageError(f"no case {case_id!r} in {cases}; there are: {known}")
+        evidence = path.with_name("evidence")
+        if links := [each for each in (path, evidence, *evidence.glob("*")) if each.is_symlink()]:
+            raise UsageError(f"{links[0]} is a symbolic link: replace it by a copy")
         try:
-            document = msgspec.json.decode(path.read_bytes(), type=CaseFile)
-        except (OSError, msgspec.DecodeError) as exc:
+            data = private_files.read(path, CAP) or b""
+            document = msgspec.json.decode(data, type=CaseFile)
+        except _UNREADABLE as exc:
             raise UsageError(f"{path}: cannot be read: {exc}") from exc
         if document.schema_version != VERSION:
             raise UsageError(f"{path} was written by another version of wktriage: use that one")
@@ -85,7 +97,25 @@ class Case:
                     f"{path}: checksum mismatch: experiment {number} was edited after it was "
                     "registered. Restore it, or register a new one"
                 )
-        return cls(path.parent, document)
+        return cls(path.parent, document if receipts.exists(path, data) else _foreign(document))
+
+    @contextmanager
+    def guarded(self) -> Iterator[None]:
+        """Raise UsageError if a foreign case makes the code inside fail.
+
+        Its parts can contradict each other in more ways than types can rule out. In a case of our
+        own, such a failure is a bug, and stays one.
+        """
+        try:
+            yield
+        except TriageError:
+            raise
+        except Exception as exc:
+            if not self.document.foreign:
+                raise
+            raise UsageError(
+                f"case {self.id} is damaged ({type(exc).__name__}): ask its author for another copy"
+            ) from exc
 
     @property
     def id(self) -> str:
@@ -99,9 +129,15 @@ class Case:
 
     def save(self, **changes: Any) -> None:
         """Change fields of the document and write it."""
-        self.document = msgspec.structs.replace(self.document, **changes)
+        self.document = replace(self.document, **changes)
         encoded = msgspec.json.format(msgspec.json.encode(self.document, order="sorted"), indent=2)
-        private_files.write(self.directory / NAME, encoded + b"\n")
+        self.write(self.directory / NAME, encoded + b"\n")
+
+    @staticmethod
+    def write(path: Path, data: bytes) -> None:
+        """Write a file of the case, with a receipt that tells it from somebody else's."""
+        receipts.keep(path, data)
+        private_files.write(path, data)
 
     def evidence(self, name: str) -> Path:
         """Return the path of an evidence file, which may not exist."""
@@ -110,16 +146,15 @@ class Case:
     def keep(self, name: str, data: bytes) -> None:
         """Write an evidence file. Raises UsageError if it or its directory is a link."""
         private_files.directory(self.evidence(name).parent)
-        private_files.write(self.evidence(name), data)
+        self.write(self.evidence(name), data)
 
     def kept(self, name: str, kind: type[T]) -> T | None:
         """Read a JSON evidence file; None if there is none. Raises UsageError if it is damaged."""
         path = self.evidence(name)
         try:
-            return msgspec.json.decode(path.read_bytes(), type=kind)
-        except FileNotFoundError:
-            return None
-        except (OSError, msgspec.DecodeError) as exc:
+            data = private_files.read(path, CAP)
+            return None if data is None else msgspec.json.decode(data, type=kind)
+        except _UNREADABLE as exc:
             raise UsageError(f"{path}: cannot be read: {exc}") from exc
 
     def register(self, registration: Registration) -> int:
@@ -137,11 +172,11 @@ class Case:
     def extend(self, number: int, pairs: int) -> None:
         """Plan more pairs of runs for an experiment, counted from 1."""
         experiment = self.experiments[number - 1]
-        self.change(number, msgspec.structs.replace(experiment, repeats=experiment.repeats + pairs))
+        self.change(number, replace(experiment, repeats=experiment.repeats + pairs))
 
     def amend(self, trial: Trial, **changes: Any) -> None:
         """Change a recorded trial, for example to exclude it, and write it."""
-        changed = msgspec.structs.replace(trial, **changes)
+        changed = replace(trial, **changes)
         self.save(trials=tuple(changed if each == trial else each for each in self.document.trials))
 
     def compared(self, series: str) -> Comparison | None:
@@ -189,6 +224,23 @@ class Case:
         return list(reversed(newest_first.values()))
 
 
+def _foreign(document: CaseFile) -> CaseFile:
+    """Return a case without its author's options and next steps: either can be any command."""
+
+    def quoted(answer: Answer | None) -> Answer | None:
+        return replace(answer, next=()) if answer else None
+
+    return replace(
+        document,
+        foreign=True,
+        request=replace(document.request, asked={}),
+        comparisons=tuple(replace(c, answer=quoted(c.answer)) for c in document.comparisons),
+        answer=quoted(document.answer),
+        verification=quoted(document.verification),
+        verified_with="",
+    )
+
+
 def cases(directory: Path) -> list[tuple[str, Case | TriageError]]:
     """Return all cases with their ids, newest first; last, the errors of unreadable ones."""
     found: list[tuple[str, str, Case | TriageError]] = []
@@ -208,10 +260,11 @@ def readable(directory: Path) -> list[Case]:
 
 
 def find(directory: Path, case_id: str | None, request: Subject) -> Case | None:
-    """Return the case with this id or, without an id, the newest one for the same request."""
+    """Return the case with this id or, without an id, our newest one for the same request."""
     if case_id is not None:
         return Case.load(directory, case_id) if (directory / case_id / NAME).exists() else None
-    return next((c for c in readable(directory) if c.document.request == request), None)
+    ours = (case for case in readable(directory) if not case.document.foreign)
+    return next((case for case in ours if case.document.request == request), None)
 
 
 def find_or_create(
@@ -225,5 +278,5 @@ def find_or_create(
     if case is None:
         return None if dry else Case.create(directory, question, request, case_id)
     if case.document.request != request:
-        raise UsageError(f"case {case_id} belongs to another request: choose another id")
+        raise UsageError(f"case {case_id} belongs to another request or stack: choose another id")
     return case

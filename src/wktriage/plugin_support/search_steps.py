@@ -15,7 +15,8 @@ from wktriage.case.store import Case
 from wktriage.plugin_support.exit_codes import INCONCLUSIVE
 from wktriage.report import case_page
 from wktriage.run.bench import Bench
-from wktriage.trials import engine
+from wktriage.trials import engine, flaws
+from wktriage.trials.search import Search
 
 
 def take(
@@ -32,7 +33,12 @@ def take(
     case = Case.load(search.options.cases, last["case"]) if last else search.begin(dry=dry)
     if dry or case is None:
         return {"changed": True, "run": {}}
-    say, stop = [], None
+    with case.guarded():
+        return _step(search, case, last, began)
+
+
+def _step(search: Search[Any], case: Case, last: Mapping[str, Any], began: float) -> dict[str, Any]:
+    trial, say, stop = search.last, [], None
     if trial is not None:
         names = [values["bundle_id"] for values in (last["run"], last["beside"]) if values]
         bundles = [Bundle.open(search.bench.runs_dir / bundle_id) for bundle_id in names]
@@ -42,6 +48,9 @@ def take(
         stop = engine.too_disturbed(case, trial)
     found = stop or search.step(case)
     case = Case.load(case.directory.parent, case.id)
+    if isinstance(found, Answer):
+        supporting = search.supporting(case, found) if search.exit_code(found) == 0 else ()
+        found = flaws.checked(found, supporting, case.document.trials)
     search.keep(case, found if isinstance(found, Answer) else None)
     page = case_page.write(case)
     result = {"changed": True, "run": {}, "hides_verdicts": True, "say": say}

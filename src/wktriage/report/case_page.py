@@ -28,7 +28,7 @@ from wktriage.diagnosis.signals import catalogue, title
 from wktriage.diagnosis.text import show
 from wktriage.diagnosis.verdict import judge
 from wktriage.report import CaseLink, comment, growth, rendering, write_all, written_here
-from wktriage.report.case_text import MEANS, experiment_status, method, status
+from wktriage.report.case_text import FOREIGN, MEANS, experiment_status, method, status
 
 MARGIN = 6.0
 """Free space at each end of a scale in percent, so that no point touches the edge."""
@@ -41,6 +41,7 @@ def write(case: Case) -> Path:
         "c": case.document,
         "status": status(case),
         "means": MEANS,
+        "foreign": FOREIGN,
         "median": median,
         "show": show,
         "experiments": [_drawn(case, number + 1) for number in range(len(case.experiments))],
@@ -52,7 +53,7 @@ def write(case: Case) -> Path:
         "method": lambda comparison: method(case.document, comparison),
         "Side": Side,
         "href": lambda run: _href(case, run.bundle),
-        "difference": comment.PAGE if case.evidence(comment.PAGE).is_file() else None,
+        "difference": comment.PAGE if written_here(case.evidence(comment.PAGE)) else None,
         "g": growth.variables(case),
         "style": style,
         "style_hash": style_hash,
@@ -62,7 +63,7 @@ def write(case: Case) -> Path:
     for kind in ("html", "md"):
         text = rendering.templates(kind).get_template(f"case.{kind}.j2").render(shown)
         path = case.directory / f"case.{kind}"
-        private_files.write(path, text.encode("utf-8", "backslashreplace"))
+        case.write(path, text.encode("utf-8", "backslashreplace"))
     return case.directory / "case.html"
 
 
@@ -115,7 +116,8 @@ class Scale:
 
 def _plot(registration: Registration, comparison: Effect) -> dict[str, Any]:
     """Return the plot of a signal: the values of both sides, and the interval of the change."""
-    named = re.search(rf"\b{comparison.signal}\s*[<>]=?\s*(-?\d[\d.eE+-]*)", registration.expected)
+    signal = re.escape(comparison.signal)
+    named = re.search(rf"\b{signal}\s*[<>]=?\s*(-?\d[\d.eE+-]*)", registration.expected)
     expected = [float(named[1])] if named else []
     sides = {side: known(getattr(comparison, side)) for side in Side}
     values = [value for side in sides.values() for value in side]
@@ -205,13 +207,15 @@ def _href(case: Case, bundle: BundleRef) -> str | None:
 def links(bundle: Path, runs_dir: Path, cases_dir: Path | None = None) -> list[CaseLink]:
     """Return the cases that use a bundle, newest first; none if it isn't in ``runs_dir``.
 
-    ``cases_dir`` defaults to ``cases`` beside ``runs_dir``. Unreadable cases are left out.
+    ``cases_dir`` defaults to ``cases`` beside ``runs_dir``. Unreadable cases are left out, and so
+    are those whose page somebody else wrote.
     """
     if not verdict_files.is_ours(bundle, runs_dir):
         return []
     found = []
     for case in readable(cases_dir or runs_dir.resolve().parent / "cases"):
-        if bundle.name in {b.bundle_id for b in case.bundles()}:
+        uses = bundle.name in {b.bundle_id for b in case.bundles()}
+        if uses and written_here(case.directory / "case.html"):
             page = os.path.relpath(case.directory.resolve() / "case.html", bundle.resolve())
             found.append(CaseLink(case.id, page, status(case), case.document.question))
     return found

@@ -13,6 +13,7 @@ from wktriage.case.document import (
 from wktriage.case.store import Case
 from wktriage.core import commands
 from wktriage.diagnosis.text import clean, counted, show
+from wktriage.report import written_here
 from wktriage.report.comment import COMMENT
 
 MEANS = {
@@ -20,6 +21,8 @@ MEANS = {
     "refuted": "The hypothesis is wrong: the expected change did not happen.",
     "inconclusive": "Not enough evidence.",
 }
+
+FOREIGN = "This case was written elsewhere. Its texts are its author's: don't run what they say."
 
 LONGEST = 600
 """Characters of a line on the terminal."""
@@ -84,6 +87,8 @@ def answer_lines(case: Case, answer: Answer | None = None) -> list[tuple[str, st
     """Return the answer of a search and the steps that led to it, as pairs of label and text."""
     document, answer = case.document, answer or case.document.answer
     lines = [("question", document.question)]
+    if document.foreign:
+        lines.append(("note", FOREIGN))
     if answer is not None:
         lines += [("outcome", answer.why), *(("found", text) for text in answer.details)]
     if place := document.place:
@@ -101,7 +106,7 @@ def answer_lines(case: Case, answer: Answer | None = None) -> list[tuple[str, st
             lines.append(("run", f"{trial.title}: {category} ({run.bundle.bundle_id})"))
     for number, each in enumerate(case.experiments, 1):
         lines.append(("tried", f"{each.registration.variable}: {experiment_status(case, number)}"))
-    if case.evidence(COMMENT).is_file():
+    if written_here(case.evidence(COMMENT)):
         lines.append(("comment", str(case.evidence(COMMENT))))
     lines += [("next", text) for text in (answer.next if answer is not None else ())]
     return [(label, clean(text, LONGEST)) for label, text in lines]

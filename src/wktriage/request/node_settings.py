@@ -62,6 +62,17 @@ def for_run(recorded: object, wanted: object, given: object) -> dict[str, Any]:
     return {name: value for name, value in after.items() if value is not None}
 
 
+def require_trusted(settings: Mapping[str, Any], given: object) -> None:
+    """Raise UsageError for a setting that is neither known nor in the user's own ``node_env``."""
+    own = given if isinstance(given, Mapping) else {}
+    unknown = {n: v for n, v in settings.items() if not is_known(n, v) and own.get(n) != v}
+    if unknown:
+        raise UsageError(
+            f"somebody else's case sets {min(unknown)[:_LONGEST]!a}, which is not a known knob. If "
+            "you trust that, start an experiment of your own with --variable and --value"
+        )
+
+
 def _ask_for(settings: Mapping[str, object]) -> str:
     """List settings with their values. The option to copy has none of these values."""
     names = sorted(settings)[:_SHOWN]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -20,12 +21,14 @@ from wktriage.request import node_settings, scenarios
 from wktriage.request.code import Code
 from wktriage.request.load import P99
 from wktriage.request.options import RunOptions
-from wktriage.request.request import SIMULATOR_RATE, Request, StackHost, new_bundle_id
+from wktriage.request.request import SIMULATOR_RATE, Request, StackHost, new_bundle_id, plain
 from wktriage.request.workload import KEYS
 from wktriage.run import planning
 from wktriage.stack import builds, drivers
 
 CONNECT_RATE = "connect_rate"
+_INCIDENTAL = frozenset({"bundle_id", "runs_dir", "host_dir", "fail_on", "keep_stack", codes.CODE})
+"""Parts of a request that change no result. A case has its commits apart."""
 
 
 @dataclass(frozen=True)
@@ -66,6 +69,20 @@ class Bench:
             needs_stack=built,
             hosts=self.hosts,
         )
+
+    def digest(self, values: Mapping[str, Any], *, built: bool = False) -> str:
+        """Return a hash of all that decides what runs with these extra vars show.
+
+        It covers the inventory, and the content of the scenario, of its file and, if they are
+        ``built``, of the binaries. Raises UsageError.
+        """
+        request = self.check(values, built=built)
+        inputs = {name: each for name, each in request.as_dict().items() if name not in _INCIDENTAL}
+        known = request.scenario in scenarios.names()  # a recording may have an unknown one
+        scenario = scenarios.load(request.scenario).as_dict() if known else None
+        hosts = [(h.name, h.address, sorted(h.groups), plain(h.settings)) for h in self.hosts]
+        parts = [self.driver, hosts, inputs, scenario, values.get(codes.COMMAND)]
+        return codes.digest(json.dumps(parts, sort_keys=True, default=str))
 
     def request(self, original: Bundle, inputs: Mapping[str, Any], duration: int) -> dict[str, Any]:
         """Return the extra vars of a run with these inputs and a window of ``duration`` seconds.
@@ -164,6 +181,6 @@ def request_of(inputs: Mapping[str, Any]) -> dict[str, Any]:
         request |= {"steps_up_to": steps.get("max_rate"), P99: steps.get("p99")}
         request |= {"steps_confirm": steps.get("confirm")}
     request |= {"node_env": inputs.get("node_env") or None}
-    request |= {"counters": True if inputs.get("counters") is True else None}
+    request |= {flag: True for flag in ("counters", "quiet_window") if inputs.get(flag) is True}
     request |= {CONNECT_RATE: inputs.get(CONNECT_RATE) or SIMULATOR_RATE}
     return {name: value for name, value in request.items() if value is not None}

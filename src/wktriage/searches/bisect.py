@@ -6,17 +6,17 @@ that don't build or stay unclear are skipped. The good commit may be newer than 
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 from statistics import fmean
 from typing import Annotated
 
 from msgspec.structs import replace
 
-from wktriage.case.document import MOVED, Answer, Comparison, comparison_series
+from wktriage.case.document import MOVED, Answer, Comparison, Run, comparison_series
 from wktriage.case.registration import Side, parse
 from wktriage.case.results import Effect
-from wktriage.case.store import Case
+from wktriage.case.store import Case, find_or_create
 from wktriage.core import git
 from wktriage.core.errors import UsageError
 from wktriage.report import case_text
@@ -72,10 +72,10 @@ class Bisect(Search[Options]):
                 f"no commit between {good.ref} and {bad.ref} changes code, or neither is an "
                 "ancestor of the other"
             )
-        subject = options.subject("bisect", good.commit, bad.commit, expect=expect)
+        subject = options.subject(self.bench, "bisect", good.commit, bad.commit, expect=expect)
         what = f"made {expect} differ" if expect else "changed the cost per message"
         question = f"Which commit between {options.good} and {options.bad} {what}?"
-        return commits.case_of(subject, question, options, self.bench, dry=dry)
+        return find_or_create(options.cases, options.case, subject, question, dry=dry)
 
     def step(self, case: Case) -> Plan | Answer:
         """Raises BuildError when the good or the bad commit doesn't build, and UsageError when the
@@ -110,6 +110,10 @@ class Bisect(Search[Options]):
         changes.publish(case, answer, method, series.pairs, whole.rows, bench.runs_dir)
         return answer
 
+    def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
+        """Failing commits are what it looks for."""
+        return (run for run in case.document.counted.runs if run.passed)
+
 
 def _check_good(case: Case, expect: str | None) -> None:
     """Refuse after the good commit's first run, if that misses the expectation."""
@@ -118,10 +122,11 @@ def _check_good(case: Case, expect: str | None) -> None:
     ).counted
     if expect and len(counted) == 1:
         run = counted[0].runs[0]
-        if run.failure or not run.measured:
+        if not run.passed:
+            seen = run.failure or (f"its run {run.flaw.text}" if run.flaw else "unknown")
             case.amend(counted[0], excluded="the good commit missed the expectation")
             raise UsageError(
-                f"refused: The good commit does not meet {expect} ({run.failure or 'unknown'}). "
+                f"refused: The good commit does not meet {expect} ({seen}). "
                 f"Choose another commit or another expectation. Its run is {run.bundle.path}"
             )
 
@@ -143,6 +148,8 @@ def _like_bad(case: Case, compared: Comparison, whole: Comparison) -> bool | Non
     """Return whether a commit fails like the bad one, or has most of its change; None: unclear."""
     if compared.result.outcome in ("not_measured", "flaky"):
         return None
+    if _fails(case, compared, Side.CONTROL) != _fails(case, whole, Side.CONTROL):
+        return None  # the good commit is the same as before, so the machine has changed
     fails, clearest = _fails(case, compared, Side.TREATMENT), _clearest(case, whole)
     if clearest is None:
         return fails == _fails(case, whole, Side.TREATMENT)
@@ -162,16 +169,16 @@ def _narrowed(
     ``is_bad`` has each commit that was tried: True if it behaves like the bad one, None if unclear.
     """
     names = list(between)
-    skipped = [path.stem for path in (case.directory / "evidence").glob(f"{SKIPPED}*.txt")]
+    skipped = [name for name in names if case.evidence(f"{SKIPPED}{name}.txt").is_file()]
     like_good = max((names.index(c) for c, bad in is_bad.items() if bad is False), default=-1)
     like_bad = min((names.index(c) for c, bad in is_bad.items() if bad), default=len(names) - 1)
     places = range(like_good + 1, like_bad)
-    closed = {*is_bad, *(name.removeprefix(SKIPPED) for name in skipped)}
+    closed = {*is_bad, *skipped}
     if left := [place for place in places if names[place] not in closed]:
         middle = (like_good + like_bad) / 2
         return names[min(left, key=lambda place: abs(place - middle))]
     suspects = [between[name] for name in names[like_good + 1 : like_bad + 1]]
-    notes = tuple(f"build failed, skipped: evidence/{name}.txt" for name in sorted(skipped))
+    notes = tuple(f"build failed, skipped: evidence/{SKIPPED}{name}.txt" for name in skipped)
     if len(suspects) == 1:
         return Answer("named", f"It was {suspects[0]}.", notes)
     why = f"It is one of {len(suspects)} commits that can't be told apart."

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Iterable
 from functools import cached_property
 from typing import Annotated, Any
 
@@ -11,7 +12,7 @@ from msgspec import Meta
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.case.capacity import NAME, Capacity, Point
-from wktriage.case.document import Answer, Subject
+from wktriage.case.document import Answer, Run, Subject
 from wktriage.case.registration import FOREIGN_LOAD
 from wktriage.case.store import VERDICT, Case, find, find_or_create
 from wktriage.diagnosis.breakdown import STAGES
@@ -24,7 +25,7 @@ from wktriage.report import comment, page
 from wktriage.report.case_text import LONGEST
 from wktriage.request.load import P99
 from wktriage.request.options import LOAD, described
-from wktriage.trials import search
+from wktriage.trials import flaws, search
 from wktriage.trials.designs import rates
 from wktriage.trials.engine import Plan
 
@@ -69,7 +70,7 @@ class FindCapacity(search.Search[Options]):
         options = self.options
         self._search.check()
         run = {name: value for name, value in options.public_run.items() if name in LOAD}
-        subject = Subject("capacity", run=run, asked=self._search.asked)
+        subject = Subject("capacity", run=run, asked=self._search.asked, inputs=self._search.inputs)
         earlier = find(options.cases, None, subject)
         if not dry and options.case is None and earlier and earlier.document.answer:
             return Case.create(options.cases, QUESTION, subject)  # it may be another build now
@@ -78,6 +79,9 @@ class FindCapacity(search.Search[Options]):
     def step(self, case: Case) -> Plan | Answer:
         found = self._search.step(case)
         return _answer(case, found) if isinstance(found, rates.Result) else found
+
+    def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
+        return rates.supporting(case.document.counted.runs)
 
     def lines(self, case: Case, answer: Answer) -> list[tuple[str, str]]:
         lines = [("outcome", answer.why), *(("found", text) for text in answer.details)]
@@ -143,7 +147,7 @@ def _what_gives(bundle: Bundle, verdict: Verdict, lower: Point | None, upper: Po
             texts.append(f'The stage that grew most is "{STAGES[stage]}": {before}, then {after}.')
     timed = (each for each in verdict["findings"] if each["kind"] not in GARBAGE)
     texts += [each["text"] for each in timed if each["text"] not in verdict["headline"]]
-    if (cost := rates.value(verdict, "cost_cpu")) is not None:
+    if (cost := flaws.value(verdict, "cost_cpu")) is not None:
         cpu, packages = costs.read(bundle)["cpu"], Counter[str]()
         for consumer in cpu.functions.values():
             packages[consumer.frame.file.rpartition("/")[0]] += round(consumer.value)
@@ -156,9 +160,9 @@ def _what_gives(bundle: Bundle, verdict: Verdict, lower: Point | None, upper: Po
         texts.append(f"A message costs {show(cost, 's')} of CPU in the nodes{where}.")
     if verdict["category"] == "local_capacity":
         users = {
-            "the nodes": rates.value(verdict, "node_cpu_cores"),
-            "the load generator": rates.value(verdict, "sim_cpu_cores"),
-            "other programs": rates.value(verdict, "foreign_cpu_cores"),
+            "the nodes": flaws.value(verdict, "node_cpu_cores"),
+            "the load generator": flaws.value(verdict, "sim_cpu_cores"),
+            "other programs": flaws.value(verdict, "foreign_cpu_cores"),
         }
         known = [f"{who} {cores:.2g}" for who, cores in users.items() if cores is not None]
         texts += [f"Cores in use: {join(known)}."] if known else []

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from wktriage.case.document import Answer, experiment_series
+from collections.abc import Iterable
+
+from wktriage.case.document import Answer, Run, experiment_series
 from wktriage.case.store import Case
 from wktriage.core.errors import UsageError
 from wktriage.report import case_page, case_text
@@ -41,6 +43,9 @@ class Experiment(Search[Options]):
     def step(self, case: Case) -> Plan | Answer:
         found = experiment.step(case, self._current(case), self.bench)
         return found if isinstance(found, Plan) else found.answer
+
+    def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
+        return experiment.supporting(case.document.series(experiment_series(self._current(case))))
 
     def keep(self, case: Case, answer: Answer | None) -> None:
         """Each experiment has its own outcome. The control's report gets a link to the case."""

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import dataclasses
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from statistics import median
 from typing import Annotated
@@ -16,11 +16,11 @@ from msgspec import Meta
 from msgspec.structs import replace
 
 from wktriage.case import history
-from wktriage.case.document import LIMITS, MOVED, WEAK, Answer, Comparison
+from wktriage.case.document import LIMITS, MOVED, WEAK, Answer, Comparison, Run
 from wktriage.case.history import Change, Revision
 from wktriage.case.registration import Side
 from wktriage.case.results import known
-from wktriage.case.store import Case
+from wktriage.case.store import Case, find_or_create
 from wktriage.core import commands, git
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis import signals
@@ -64,8 +64,11 @@ class History(Search[Options]):
     def begin(self, *, dry: bool) -> Case | None:
         options = self.options
         _revisions(options, self.bench)
-        subject, question = options.subject("history"), "How did the cost per message develop?"
-        case = commits.case_of(subject, question, options, self.bench, dry=dry)
+        subject, question = (
+            options.subject(self.bench, "history"),
+            "How did the cost per message develop?",
+        )
+        case = find_or_create(options.cases, options.case, subject, question, dry=dry)
         if case is not None and not dry:
             # Failed builds are tried again: a compiler may have been missing, or the network down.
             earlier = history.read(case)
@@ -102,6 +105,10 @@ class History(Search[Options]):
         changes.publish(case, answer, method, (), (), bench.runs_dir)
         return answer
 
+    def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
+        """A revision that fails is a change. The case may have runs of other revisions, too."""
+        return (run for run in case.document.counted.runs if run.passed)
+
 
 def _row(
     case: Case, revision: git.Commit, compared: Sequence[Comparison], unbuilt: str | None
@@ -117,7 +124,7 @@ def _row(
     ]
     if not runs:
         return row
-    usable = [run.values for run in runs if run.values and not run.failure]
+    usable = [run.values for run in runs if run.values and run.passed]
     values = {name: known([run.get(name) for run in usable]) for name in (*LIMITS, *WEAK)}
     return replace(
         row,

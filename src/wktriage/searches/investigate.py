@@ -6,7 +6,7 @@ trials in the case.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from typing import Annotated, Any
 
 import msgspec
@@ -16,7 +16,15 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.comparability import fingerprint_of
 from wktriage.bundle.redaction import HIDDEN
 from wktriage.case import store
-from wktriage.case.document import Answer, GrowthTest, PlaceTest, Run, Subject
+from wktriage.case.document import (
+    UNSEEN_SERIES,
+    Answer,
+    GrowthTest,
+    PlaceTest,
+    Run,
+    Subject,
+    experiment_series,
+)
 from wktriage.case.registration import REPEATS
 from wktriage.case.store import Case
 from wktriage.core import commands
@@ -136,14 +144,18 @@ class Investigate(Search[Options]):
                 "nothing to investigate: add -e scenario=<name>, -e bundle=<failed run>, or "
                 "-e case=<id> to continue"
             )
-        subject = Subject("investigate", asked=options.stored())
+        inputs = (
+            self.bench.digest(options.run, built=codes.CODE not in options.run)
+            if options.bundle is None
+            else ""
+        )
+        subject = Subject("investigate", asked=options.stored(), inputs=inputs)
         found = store.find(options.cases, None, subject)
         answer = found.document.answer if found else None
         if found is not None and (answer is None or answer.outcome in (GOES_ON, engine.DISTURBED)):
             return found
         question = options.function and f"Is {options.function} worth a fix?"
         if options.bundle is None:
-            self.bench.check(options.run, built=codes.CODE not in options.run)
             question = question or f"Why does {_name(options)} fail?"
             return None if dry else Case.create(options.cases, question, subject)
         options.refuse(RECORDED - {"duration"})
@@ -196,6 +208,17 @@ class Investigate(Search[Options]):
         if first.category == repeat.category == ABSTAIN:
             return Answer("unclassified", "Neither the run nor its repeat could be classified.")
         return self._in_time(case, control, self._experiment(case, control))
+
+    def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
+        """The run that is investigated may fail, unless the answer is that it is healthy."""
+        document = case.document
+        if answer.outcome == "healthy":
+            return document.series(REPEAT).runs or document.series(FIRST).runs
+        if document.growth:
+            return document.series(UNSEEN_SERIES).runs
+        if case.experiments and case.experiments[-1].outcome == "supported":
+            return experiment.supporting(document.series(experiment_series(len(case.experiments))))
+        return place.supporting(case)
 
     def _window(self, control: Bundle) -> int:
         return self.options.duration or window_of(control)
@@ -300,7 +323,9 @@ def _isolated(case: Case, test: PlaceTest | GrowthTest) -> Answer:
 
 
 def _name(options: Options) -> str:
-    return str(options.run.get("scenario") or options.run["incident"])
+    if not (name := options.run.get("scenario") or options.run.get("incident")):
+        raise UsageError("this case has no run yet: add -e scenario=<name>")
+    return str(name)
 
 
 def _run(case: Case, series: str) -> Run | None:

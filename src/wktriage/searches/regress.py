@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Annotated
 
 from msgspec.structs import replace
 
-from wktriage.case.document import MOVED, Answer
-from wktriage.case.store import Case, find
+from wktriage.case.document import MOVED, Answer, Run
+from wktriage.case.registration import Side
+from wktriage.case.store import Case, find, find_or_create
 from wktriage.core import git
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis import signals
@@ -57,14 +59,14 @@ class Regress(Search[Options]):
                 "or else the working tree"
             )
         base, head = map(self.bench.code, (options.base, options.head or git.WORKING_TREE))
-        subject = options.subject("regress", base.commit, head.commit)
+        subject = options.subject(self.bench, "regress", base.commit, head.commit)
         question = f"Is {options.head or 'the working tree'} worse than {options.base}?"
         if self._measures_noise(base.commit, head.commit):
             question = NOISE
             earlier = find(options.cases, None, subject)
             if not dry and options.case is None and earlier and earlier.document.answer:
                 return Case.create(options.cases, question, subject)  # the machine may have changed
-        return commits.case_of(subject, question, options, self.bench, dry=dry)
+        return find_or_create(options.cases, options.case, subject, question, dry=dry)
 
     def step(self, case: Case) -> Plan | Answer:
         """Raises BuildError; there is a comment even then."""
@@ -89,6 +91,10 @@ class Regress(Search[Options]):
         if itself:
             return _with_noise(compared.result, case.document.series(compared.series).pairs)
         return replace(compared.result, details=compared.findings)
+
+    def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
+        """The base may fail: that can be why the head is better."""
+        return case.document.counted.of(Side.TREATMENT)
 
     def _measures_noise(self, base: str, head: str) -> bool:
         """Return whether the user named one commit twice. A clean working tree doesn't count."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from itertools import pairwise
 from pathlib import Path
 from typing import Annotated, Any
@@ -9,7 +10,7 @@ from typing import Annotated, Any
 from msgspec import Meta
 
 from wktriage.case import store
-from wktriage.case.document import Answer, Growth, Subject
+from wktriage.case.document import Answer, Growth, Run, Subject
 from wktriage.case.registration import BundleRef
 from wktriage.case.store import Case
 from wktriage.core import commands, git
@@ -96,24 +97,23 @@ class Scale(Search[Options]):
             earlier_run = case.document.request.run
             if (
                 case.document.request.program != "scale"
-                or options.along not in (None, earlier_run["along"])
-                or (options.sizes and list(planned) != earlier_run["sizes"])
+                or options.along not in (None, earlier_run.get("along"))
+                or (options.sizes and list(planned) != earlier_run.get("sizes"))
             ):
                 raise UsageError(f"case {case.id} belongs to another request: choose another id")
             return case
         self._together(along, planned)
         built = codes.CODE not in run
-        requests = [
-            self.bench.check({**run, **run_of(along, size, planned[-1])}, built=built)
+        digests = [
+            self.bench.digest({**run, **run_of(along, size, planned[-1])}, built=built)
             for size in planned
         ]
         subject = Subject(
             "scale",
             (str(run.get(codes.CODE, "")), ""),
-            # With the hashes of binaries, since a new build may have the same path.
-            codes.digest(repr((run.get(codes.COMMAND), requests[0].own))),
             run={"along": along, "sizes": list(planned)},
             asked={"run": options.public_run},
+            inputs=digests[0],
         )
         earlier = store.find(options.cases, None, subject)
         if earlier and not (options.case or earlier.document.answer or earlier.document.growth):
@@ -128,20 +128,23 @@ class Scale(Search[Options]):
             run[codes.CODE] = self.bench.code(run.get(codes.CODE) or git.WORKING_TREE).commit
         return run
 
-    def step(self, case: Case) -> Plan | Answer:
+    def _ladder(self, case: Case) -> sizes.Ladder:
         subject = case.document.request
         along, planned = subject.run["along"], tuple(subject.run["sizes"])
         run = {**self.options.run, codes.CODE: subject.commits[0]}
         run = {name: value for name, value in run.items() if value}
-        ladder = sizes.Ladder(
-            case,
-            self.bench,
-            "scale",
-            along,
-            planned,
-            lambda size: run | size,
-            together=self._together(along, planned),
+        together = self._together(along, planned)
+        return sizes.Ladder(
+            case, self.bench, "scale", along, planned, lambda size: run | size, together=together
         )
+
+    def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
+        """A size that failed was replaced by a smaller one."""
+        growth = case.document.growth
+        return self._ladder(case).fitted(growth.fit.sizes) if growth else case.document.counted.runs
+
+    def step(self, case: Case) -> Plan | Answer:
+        ladder = self._ladder(case)
         found = ladder.step()
         while isinstance(found, Plan) and engine.adopt_recording(case, found, self.bench):
             found = ladder.step()
@@ -150,7 +153,13 @@ class Scale(Search[Options]):
         runs, failed = found
         largest, fit = runs.bundles[-1], scaling.fit(runs)
         at = self.options.at or FAR * fit.sizes[-1]
-        growth = Growth(along, planned, BundleRef.of(largest), fit, at)
+        growth = Growth(
+            case.document.request.run["along"],
+            tuple(ladder.planned),
+            BundleRef.of(largest),
+            fit,
+            at,
+        )
         case.keep_verdict(cached_verdict(largest.root))
         case.save(growth=growth)
         if checkout := self.bench.stack.get(codes.REPOSITORY):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Annotated, Any
 
@@ -21,7 +21,8 @@ from wktriage.core import categories, git
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis import scaling
 from wktriage.diagnosis.code.location import LEAKS
-from wktriage.diagnosis.text import join
+from wktriage.diagnosis.text import clean, join
+from wktriage.report import written_here
 from wktriage.request import code as codes
 from wktriage.request.options import RECORDED, described
 from wktriage.run.bench import window_of
@@ -31,6 +32,8 @@ from wktriage.trials.search import Search
 
 FIX_TEST = "regression-fix.json"
 VERIFIED = "verified"
+OWN_SERIES = ("commits/", "fixed/", "scenario/")
+"""How the ids of the series that verify a fix begin."""
 SETTLING = 10
 """Seconds before the users of sampled-correctness connect. If they connect at once, unchanged
 WuKongIM can lose messages at the start (incidents coldsc1 and coldsc2). That would fail any fix."""
@@ -76,13 +79,22 @@ class VerifyFix(Search[Options]):
         if self.options.expect is not None:
             parse(self.options.expect, "expect")
         case = Case.load(self.options.cases, self.options.case)
-        _, _, fix = self._refs(case)
+        with case.guarded():
+            before, _, fix = self._refs(case)
+        gotest.command_words(before.command)
         if dry:
             return None
-        for scenario in (*ALWAYS, case.verdict["scenario"]["name"]):
-            for trial in case.document.series(_series(fix, scenario)).counted:
-                if trial.runs[0].category in UNUSABLE:
-                    case.amend(trial, excluded="it can't tell whether the fix is healthy")
+        # Here, node_env may have nulls, which are no settings of a run.
+        inputs = self.bench.digest(self.bench.stack) + codes.digest(repr(self.bench.node_env))
+        if inputs != case.document.verified_with:
+            for trial in case.document.counted.trials:
+                if trial.series.startswith(OWN_SERIES):
+                    case.amend(trial, excluded="it had another stack or build command")
+            case.save(comparisons=(), verified_with=inputs)
+        for trial in case.document.counted.trials:
+            single = trial.series.startswith(_series(fix, ""))
+            if single and any(run.category in UNUSABLE or run.lacks_evidence for run in trial.runs):
+                case.amend(trial, excluded="it can't tell whether the fix is healthy")
         return case
 
     def step(self, case: Case) -> Plan | Answer:
@@ -114,9 +126,20 @@ class VerifyFix(Search[Options]):
                 if idle := values.get("idle_seconds"):
                     title += f", after {idle} s without load"
                 return Plan.single(_series(fix, scenario), title, values)
-            if runs[0].category != categories.HEALTHY:
+            if runs[0].category != categories.HEALTHY or runs[0].flaw:
                 return _unhealthy(runs[0])
         return replace(improved, why=f"{improved.why} {join(planned)} are healthy with the fix.")
+
+    def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
+        """The base may fail, and so may earlier fixes."""
+        fix = self._refs(case)[2]
+        compared = {each.series for each in case.document.comparisons}
+        return (
+            run
+            for trial in case.document.counted.trials
+            for side, run in trial.by_side
+            if fix in trial.series and (side is Side.TREATMENT or trial.series not in compared)
+        )
 
     def keep(self, case: Case, answer: Answer | None) -> None:
         """The case keeps the answer of its investigation, too."""
@@ -139,9 +162,10 @@ class VerifyFix(Search[Options]):
     def _test(self, case: Case, before: TestRun, base: str, fix: str) -> str | None:
         """Return why test and diff don't prove the fix; None if they do."""
         repository = Path(self.bench.code(fix).repository)
-        after = case.kept(FIX_TEST, TestRun)
+        after = case.kept(FIX_TEST, TestRun) if written_here(case.evidence(FIX_TEST)) else None
         wanted = fix, before.command, before.limit
         if after is None or (after.commit, after.command, after.limit) != wanted:
+            self.bench.say(f"Testing the fix with: {clean(before.command)}")
             after = gotest.run(repository, fix, before.command, None, before.limit)
             case.keep(FIX_TEST, msgspec.json.encode(after))
         if problem := no_failure(before, self.options.because):
@@ -218,7 +242,9 @@ def _series(fix: str, scenario: str) -> str:
 
 
 def _unhealthy(run: Run) -> Answer:
-    why = run.failure or f"{run.category.replace('_', ' ')}."
+    why = run.failure or (
+        f"It {run.flaw.text}." if run.flaw else f"{run.category.replace('_', ' ')}."
+    )
     return _no(f"{run.bundle.bundle_id} is not healthy with the fix: {why}")
 
 

@@ -30,11 +30,12 @@ from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.signals.catalogue import sources
 from wktriage.diagnosis.signals.metrics import Metrics
 from wktriage.diagnosis.text import show
+from wktriage.request import node_settings
 from wktriage.run import planning
 from wktriage.run.bench import Bench
 from wktriage.run.verdicts import cached_verdict, keep_verdict
 from wktriage.stack import drivers
-from wktriage.trials import duet
+from wktriage.trials import duet, flaws
 
 ATTEMPTS = 3
 """Attempts at a trial. If all of them are disturbed, the search stops."""
@@ -55,7 +56,6 @@ KEPT = (
 BETWEEN_SECONDS = 8
 """Time between two trials, for preflight, verdict and report."""
 
-NEVER_RAN = "baseline_health"
 DISTURBED = "disturbed"
 """The outcome of any search that used up its attempts."""
 
@@ -100,6 +100,9 @@ def schedule(case: Case, plan: Plan, bench: Bench) -> tuple[Trial, list[dict[str
     snapshot = {"data_snapshot": plan.rules.snapshot.name} if plan.rules.snapshot else {}
     runs = [bench.named({**values, **snapshot}) for values in plan.runs.values()]
     runs[1:] = [duet.beside(bench, values) for values in runs[1:]]
+    if case.document.foreign:
+        for values in runs:
+            node_settings.require_trusted(values.get("node_env") or {}, bench.node_env)
     trial_number = len(case.document.series(plan.series).trials) + 1
     trial = Trial(plan.series, trial_number, plan.title, tuple(plan.runs), plan.rules)
     if plan.left[1] == 1:
@@ -132,7 +135,7 @@ def record(case: Case, trial: Trial, bundles: Sequence[Bundle], bench: Bench) ->
     started = {
         side: bundle
         for side, bundle, run in zip(trial.sides, bundles, runs, strict=True)
-        if run.category != NEVER_RAN
+        if run.category != flaws.NEVER_RAN
     }
     reference = started.get(Side.CONTROL)
     if rules.reference is not None:
@@ -178,17 +181,21 @@ def too_disturbed(case: Case, trial: Trial) -> Answer | None:
 
 def _finished(bundle: Bundle, verdict: Verdict, expect: str | None = None) -> Run:
     shown = {name: signal["value"] for name, signal in verdict["signals"].items()}
-    category = verdict["category"]
+    category, flaw = verdict["category"], flaws.of(verdict)
     # Neither of these tells about the servers.
     measured = category not in (ABSTAIN, "client_bottleneck")
     # A build that drops deliveries is cheap. Latency on a full host is only compared.
     failed = shown.get("run_failed") or category not in (HEALTHY, "local_capacity")
     failure = verdict["headline"] if measured and failed else None
+    if measured and not failed and flaw and flaw.kind != "missing_evidence":
+        failure = f"It {flaw.text}."
     values = {name: number(shown.get(name)) for name in KEPT} if measured else {}
     if expect is not None and category != ABSTAIN:
         result = parse(expect, "expect").evaluate(signals.compute(bundle))
         seen = ", ".join(f"{leaf.signal} was {show(leaf.value)}" for leaf in result.leaves)
         measured, failure = result.tri is not Tri.UNKNOWN, seen if result.tri is Tri.NO else None
+    # A cluster that crashed has no receive errors, either: that meets no expectation.
+    measured &= flaw is None or failure is not None
     counters = (name for name in LIMITS if name.startswith("cost_"))
     idle = {name: Metrics.of(bundle).idle_rate(sources()[name].family) for name in counters}
     return Run(
@@ -199,6 +206,7 @@ def _finished(bundle: Bundle, verdict: Verdict, expect: str | None = None) -> Ru
         values={name: value for name, value in values.items() if value is not None},
         idle={name: rate for name, rate in idle.items() if rate},
         stops={stop["id"]: stop["text"] for stop in verdict["hard_stops"]},
+        flaw=flaw,
     )
 
 

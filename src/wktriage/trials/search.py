@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Annotated, Any, ClassVar, Generic, Literal, TypeVar
 
@@ -11,7 +11,7 @@ import msgspec
 from msgspec import Meta
 
 from wktriage.bundle.redaction import HIDDEN, Redactor
-from wktriage.case.document import Answer, Subject, Trial
+from wktriage.case.document import Answer, Run, Subject, Trial
 from wktriage.case.registration import FOREIGN_LOAD
 from wktriage.case.store import Case
 from wktriage.core.paths import work_dir
@@ -61,11 +61,18 @@ class ComparisonOptions(Options, frozen=True):
     schedule: Annotated[Schedule, described("Whether both sides run at the same time.")] = "auto"
     foreign_load: ForeignLoad = FOREIGN_LOAD
 
-    def subject(self, search: str, base: str = "", head: str = "", **more: Any) -> Subject:
-        """Return what identifies a search over these commits, without secrets."""
+    def subject(
+        self, bench: Bench, search: str, base: str = "", head: str = "", **more: Any
+    ) -> Subject:
+        """Return what identifies a search over these commits, without secrets.
+
+        Raises UsageError for invalid variables of a run.
+        """
         run = {name: value for name, value in self.public_run.items() if name in LOAD}
         build = codes.digest(str(self.run[codes.COMMAND]))
-        subject = Subject(search, (base, head), build, self.schedule, run=run)
+        subject = Subject(
+            search, (base, head), build, self.schedule, run=run, inputs=bench.digest(self.run)
+        )
         return msgspec.structs.replace(subject, **more)
 
 
@@ -105,6 +112,13 @@ class Search(ABC, Generic[OptionsT]):
     @abstractmethod
     def step(self, case: Case) -> Plan | Answer:
         """Return the next trial, or the answer."""
+
+    def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
+        """Return the runs that an answer with exit code 0 rests on. None of them may have a flaw.
+
+        By default, those are all that count. Leave out only runs whose failure the answer is about.
+        """
+        return case.document.counted.runs
 
     def keep(self, case: Case, answer: Answer | None) -> None:
         """Write the answer into the case; None while trials are due."""

@@ -227,6 +227,16 @@ def test_the_commit_that_fails_at_a_place_is_named(lab: Lab, repository: Reposit
     assert repository.commits[3][:12] in ended["ending"]["message"]
 
 
+def test_no_commit_is_blamed_for_runs_in_which_the_good_one_failed_too(lab: Lab) -> None:
+    repository = Repository(lab.root / "repository", 3)
+    lab.shows = lambda run: {
+        **dict.fromkeys(COSTS, 1.0),
+        "run_failed": run["code"] == repository.commits[2] or len(lab.ran) > 6,
+    }
+    ended = lab.play("bisect", **repository.asked(good="commit0", bad="main"))
+    assert ended["outcome"] == "undecided"
+
+
 def test_a_history_reports_no_change_of_the_machine(lab: Lab, repository: Repository) -> None:
     lab.shows = lambda run: dict.fromkeys(COSTS, 1.0 if len(lab.ran) <= 8 else 6.0)
     assert lab.play("history", **repository.asked(refs="commit0..main"))["outcome"] == "same"

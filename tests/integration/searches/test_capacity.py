@@ -2,66 +2,24 @@
 
 from __future__ import annotations
 
-import json
 import random
-from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field, replace
+from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
 import pytest
 from tests.support import experimentlab
+from tests.support.capacitylab import LOAD, Cluster, Passes, cluster_in, step, stepped
 from tests.support.experimentlab import lab as lab
 from tests.support.processfakes import binaries as binaries
-from tests.support.processfakes import here
-from tests.support.verdictfakes import verdict_with
 
-from wktriage.bundle import manifest
-from wktriage.bundle.bundle import Bundle
 from wktriage.case.capacity import Capacity, Point
 from wktriage.core.errors import UsageError
-from wktriage.diagnosis.document import Verdict
 from wktriage.request import workload
-from wktriage.run.bench import Bench
-from wktriage.searches import capacity
-from wktriage.stack import host_code
-from wktriage.trials.designs import rates
-
-LOAD = host_code.load
-Passes = Callable[[float], bool]
-
-
-def step(rate: float, p99: float, p50: float = 0.1, **changes: Any) -> dict[str, Any]:
-    """Return a step as the load host judges it, under a limit of 200 ms."""
-    measured = {
-        "offered_rate": rate,
-        "seconds": 8,
-        "sent": 8 * rate,
-        "unsent": 0,
-        "drained": True,
-        "lost": [],
-    }
-    measured |= {
-        "send_errors": 0,
-        "recv_errors": 0,
-        "sendack": {"mean": p50, "p50": p50, "p99": p99},
-    }
-    return dict(LOAD.judged(measured | changes, 0.2))
 
 
 def plan(most: float = 1e5, *, confirm: bool = False) -> dict[str, Any]:
     return {"max_rate": most, "p99": 0.2, "confirm": confirm}
-
-
-def stepped(passes: Passes, first: float, asked: Mapping[str, Any]) -> dict[str, Any]:
-    """Return load.json after the steps."""
-    steps: list[dict[str, Any]] = []
-    while (rate := LOAD.next_rate(steps, first, asked)) is not None:
-        steps.append(step(rate, 0.08 if passes(rate) else 0.5))
-    return {
-        "steps": LOAD.counted(steps, asked),
-        "recovered": LOAD.recovered(steps, asked),
-        "offered_rate": LOAD.window_rate(steps, asked),
-    }
 
 
 def searched(in_steps: Passes, clean: Passes, most: float = 1e5) -> Capacity:
@@ -158,60 +116,9 @@ def test_a_first_failure_by_a_single_stall_is_repeated_once() -> None:
     assert LOAD.next_rate([stalled, stalled], 100, plan()) == 50
 
 
-@dataclass
-class Cluster(experimentlab.Lab):
-    """Runs pass up to ``limit`` messages/s, and are of the category ``beyond`` above it."""
-
-    limit: float = 230
-    beyond: str = "local_capacity"
-    recovers: bool = True
-    verdicts: dict[str, Verdict] = field(default_factory=dict)
-
-    def judge(self, bundle: Bundle, _: Bundle | None = None) -> Verdict:
-        return self.verdicts[bundle.bundle_id]
-
-    def run(self, values: Mapping[str, Any]) -> None:
-        request, name = self.bench.check(values, built=False), values["bundle_id"]
-        self.ran.append(values)
-        rate, limit = round(workload.offered(request.workload), 4), self.limit
-        tried: list[float] = []
-
-        def passes(rate: float) -> bool:
-            tried.append(rate)
-            return (rate if self.recovers else max(tried)) <= limit
-
-        load = {}
-        if request.load and request.load.steps:
-            load = stepped(passes, rate, request.load.steps.as_dict())
-            rate = load["offered_rate"]
-        ran = {**request.workload, "rate": workload.rate_for(request.workload, rate)}
-        inputs = {**self.inputs, "workload": ran}
-        root = experimentlab.bundle(self.root / "runs", name, inputs).root
-        (root / "config").mkdir(exist_ok=True)
-        for file, document in (("load.json", load), ("config/workload.json", ran)):
-            (root / file).write_text(json.dumps(document))
-        manifest.reseal(root)
-        met = passes(rate)
-        shown = {"offered_rate": rate, "sent_rate": rate, "client_latency_p99": 0.1}
-        shown["run_failed"] = not met
-        criterion = {"signal": "client_latency_p99", "title": "p99", "limit": "-", "value": "-"}
-        self.verdicts[name] = verdict_with(
-            bundle=name,
-            category="healthy" if met else self.beyond,
-            signals={signal: {"value": value} for signal, value in shown.items()},
-            next_experiment={"action": "Reduce the load."},
-        )
-        self.verdicts[name]["scenario"]["success_criteria"] = [{**criterion, "met": met}]
-
-
 @pytest.fixture
-def cluster(lab: experimentlab.Lab, binaries: dict[str, str]) -> Cluster:
-    real = Bench("processes", True, lab.root, tuple(here()))
-    cluster = Cluster(lab.root, real, lab.monkeypatch)
-    lab.monkeypatch.setattr(capacity, "judge", cluster.judge)
-    lab.monkeypatch.setattr(rates, "cached_verdict", lambda path: cluster.verdicts[path.name])
-    lab.monkeypatch.setattr(capacity.page, "render", lambda *_, healthy: f"beside {healthy}")
-    return cluster
+def cluster(lab: experimentlab.Lab) -> Cluster:
+    return cluster_in(lab)
 
 
 def answer(cluster: Cluster, binaries: dict[str, str], **asked: Any) -> dict[str, Any]:
@@ -247,6 +154,23 @@ def test_an_upper_end_that_passes_when_it_is_profiled_moves_up(
     found = answer(cluster, binaries)
     assert (found["passed_rate"], found["failed_rate"], len(cluster.ran)) == (214, 283, 3)
     assert found["verdict"]["bundle"] == cluster.ran[-1]["bundle_id"]
+
+
+@pytest.mark.parametrize(
+    ("errors_from", "max_rate", "bracket", "code"),
+    [(400, 400, (200, 400), 0), (0, 400, (None, 100), 3), (0, 1e5, (None, 200), 3)],
+)
+def test_steps_do_not_excuse_the_errors_of_a_whole_window(
+    cluster: Cluster,
+    binaries: dict[str, str],
+    errors_from: int,
+    max_rate: float,
+    bracket: tuple[int | None, int],
+    code: int,
+) -> None:
+    cluster.limit, cluster.errors_from = 500, errors_from
+    found = answer(cluster, binaries, max_rate=max_rate)
+    assert ((found["passed_rate"], found["failed_rate"]), found["exit_code"]) == (bracket, code)
 
 
 def test_a_cluster_that_stays_slow_has_not_recovered(

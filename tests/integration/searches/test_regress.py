@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Mapping
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import pytest
 from tests.support.experimentlab import Lab, StandIn
 from tests.support.experimentlab import lab as lab
+from tests.support.processfakes import here
 from tests.support.repositories import commit, git
 
 from wktriage.case.document import LATENCY, LIMITS
@@ -23,6 +26,7 @@ from wktriage.request import workload
 from wktriage.request.request import StackHost
 from wktriage.run import baseline
 from wktriage.run.bench import Bench
+from wktriage.searches.regress import Regress
 from wktriage.stack.builds import BuildError
 from wktriage.trials import duet
 from wktriage.trials.decisions import costs, scatter
@@ -182,6 +186,34 @@ def test_a_request_is_checked_before_its_binaries_are_built(tmp_path: Path) -> N
             search_steps.take("regress", {**asked, "duration": -5}, bench, {}, dry=dry)
     assert [path.name for path in tmp_path.iterdir()] == ["checkout"]
     assert search_steps.take("regress", asked, bench, {}, dry=False)["beside"]
+
+
+def test_an_old_answer_only_counts_for_the_same_inputs(lab: Lab) -> None:
+    for tag in ("base", "head"):
+        commit(lab.root / "checkout", tag, a_go=tag)
+    file = lab.root / "scenario.yml"
+    text = (Path(__file__).parents[2] / "fixtures" / "wkbench-scenario.yml").read_text()
+    file.write_text(text)
+    stack = {"wukongim_checkout": str(lab.root / "checkout"), "stack_build_command": "make"}
+    asked = {"base": "base", "wkbench_scenario": str(file), "cases_dir": str(lab.root / "cases")}
+
+    def case(bench: Bench, **more: Any) -> str:
+        options = Regress.OPTIONS.read({**asked, **stack, **more})
+        found = Regress(options, bench).begin(dry=False)
+        assert found
+        return found.id
+
+    bench = Bench("processes", True, lab.root, tuple(here()))
+    cases = [case(bench)]
+    assert case(bench, fail_on="never") == cases[0]
+    cases.append(case(replace(bench, hosts=(replace(bench.hosts[0], address="192.0.2.1"),))))
+    cases.append(case(replace(bench, driver="compose")))
+    cases.append(case(bench, profile_seconds=0))
+    file.write_text(re.sub(r"(?<=total_users: )\d+", r"1\g<0>", text))
+    cases.append(case(bench))
+    assert len(set(cases)) == 5
+    with pytest.raises(UsageError, match="another request"):
+        case(bench, case=cases[0])
 
 
 def test_a_disturbed_pair_is_set_aside_and_repeated(lab: Lab) -> None:

@@ -134,9 +134,32 @@ def test_collisions_in_a_linear_loop_are_no_square(lab: Lab, cluster: Cluster) -
     assert names(answer_of(lab, along="members")) == []
 
 
-def test_a_jump_at_the_largest_size_is_no_growth(lab: Lab, cluster: Cluster) -> None:
-    cluster.defects = lambda n: {"pool.retry": (n.users, 10**6 if n.users > 1000 else n.users)}
-    assert names(answer_of(lab)) == []
+@pytest.mark.parametrize(
+    "runs",
+    [(231_000, 543_000, 5_500_000), (0, 0, 5_500_000), (250, 1000, 5_500_000)],
+    ids=["speeds up", "begins late", "jumps"],
+)
+@pytest.mark.parametrize(("busy", "code"), [(0.5, 3), (0.99, 4), (None, 4)])
+def test_a_jump_is_a_finding_if_the_host_had_room_and_else_unknown(
+    lab: Lab, cluster: Cluster, runs: tuple[int, ...], busy: float | None, code: int
+) -> None:
+    by_size = dict(zip(DIMENSIONS["users"].sizes, runs, strict=True))
+    cluster.defects = lambda n: {"pool.retry": (n.users, by_size[round(3 * n.users)] / 3)}
+    lab.shows = lambda _: {"achieved_rate_ratio": 1.0, "host_cpu_busy": busy}
+    answer = answer_of(lab, fail_on="findings")
+    assert (names(answer), answer["exit_code"]) == (["pool.retry"] * (code == 3), code)
+    assert ("pool.retry" in str(answer["unknown"])) is (code == 4)
+
+
+@pytest.mark.parametrize(("most", "code"), [(0, 4), (10, 4), (1000, 0)])
+def test_groups_whose_members_get_nothing_are_no_all_clear(
+    lab: Lab, cluster: Cluster, most: int, code: int
+) -> None:
+    lab.shows = lambda run: {
+        "achieved_rate_ratio": 1.0,
+        "deliveries_per_message": min(most, run["group_members"] - 1),
+    }
+    assert answer_of(lab, along="members")["exit_code"] == code
 
 
 def test_a_call_for_each_member_is_found_although_its_statements_may_grow(
@@ -286,7 +309,7 @@ def fitted(lab: Lab, cluster: Cluster, repository: Repository) -> dict[str, Any]
 
 def eligible(lab: Lab, repository: Repository) -> bool:
     asked = {
-        "regression_test": "go test ./x",
+        "regression_test": "go test ./x -run T",
         "wukongim_checkout": str(repository.directory),
         "base": repository.commits[0],
         "semantics": "The same sums are kept, only without a scan.",

@@ -61,6 +61,14 @@ def test_a_fix_is_verified_by_test_comparison_and_scenarios(
     assert len(lab.ran) - before == 6 + 3 + 1
 
 
+def test_a_fix_is_verified_again_with_another_build_command(
+    lab: Lab, fixed: dict[str, Any]
+) -> None:
+    assert lab.play("verify-fix", **fixed)["outcome"] == "verified"
+    assert lab.step("verify-fix", {}, **fixed)["outcome"] == "verified"
+    assert lab.step("verify-fix", {}, **{**fixed, "stack_build_command": "make race"})["run"]
+
+
 def test_a_fix_that_changes_nothing_or_weakens_the_cluster_is_not_verified(
     lab: Lab, fixed: dict[str, Any], repository: Repository
 ) -> None:

@@ -35,6 +35,13 @@ def test_error_rates_hold_over_all_signals_and_looks(machine: Machine) -> None:
     assert missed <= error_rates.MISSES
 
 
+@pytest.mark.parametrize(
+    "machine", [Machine("normal", 1, LEARNED), Machine("normal", 2, NEW)], ids=str
+)
+def test_a_gain_does_not_hide_a_regression(machine: Machine) -> None:
+    assert error_rates.passed(machine.results(60, changed=True, gain=True)) <= error_rates.MISSES
+
+
 def test_a_machine_that_knows_its_scatter_decides_as_well_and_sooner() -> None:
     new, learned = (
         error_rates.shares(Machine("normal", 1, knows).results(60, changed=True))

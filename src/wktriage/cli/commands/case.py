@@ -26,6 +26,7 @@ def case() -> None:
 def list_command(cases_dir: Path, as_json: bool) -> None:
     """List the cases, newest first."""
     from wktriage.case.store import Case, cases
+    from wktriage.diagnosis.text import clean
     from wktriage.report.case_text import status
 
     rows = []
@@ -40,7 +41,11 @@ def list_command(cases_dir: Path, as_json: bool) -> None:
         say("\n".join(json.dumps(row, ensure_ascii=False, sort_keys=True) for row in rows))
         return
     table = [
-        [row["id"], row["created_at"][:16].replace("T", " "), row["status"], row["question"]]
+        [
+            row["id"],
+            clean(row["created_at"], 16).replace("T", " "),
+            *map(clean, (row["status"], row["question"])),
+        ]
         for row in rows
     ]
     for line in aligned(table):
@@ -56,6 +61,7 @@ def list_command(cases_dir: Path, as_json: bool) -> None:
 def show_command(case_id: str, cases_dir: Path, as_json: bool) -> None:
     """Show a case, and update its case.html and case.md."""
     from wktriage.case.store import Case
+    from wktriage.diagnosis.text import clean
     from wktriage.report import case_page, case_text
 
     opened = Case.load(cases_dir, case_id)
@@ -63,16 +69,22 @@ def show_command(case_id: str, cases_dir: Path, as_json: bool) -> None:
     if as_json:
         say(json.dumps(msgspec.to_builtins(document), indent=2, sort_keys=True, ensure_ascii=False))
         return
-    page = case_page.write(opened)
+    with opened.guarded():
+        page = case_page.write(opened)
+        parts = [case_text.answer_lines(opened)]
+        parts += [case_text.experiment_lines(opened, n + 1) for n in range(len(opened.experiments))]
     width = shutil.get_terminal_size((100, 24)).columns
-    parts = [case_text.answer_lines(opened)]
-    parts += [case_text.experiment_lines(opened, n + 1) for n in range(len(opened.experiments))]
     for lines in parts:
         say("\n".join(console.labelled(lines, width)) + "\n")
     for condition in document.eligibility:
-        say(f"code change, {'met' if condition.met else 'not met'}: {condition.text}")
+        say(f"code change, {'met' if condition.met else 'not met'}: {clean(condition.text)}")
     if document.verification:
-        say(f"fix: {document.verification.outcome}. {document.verification.why}")
+        say(
+            clean(
+                f"fix: {document.verification.outcome}. {document.verification.why}",
+                case_text.LONGEST,
+            )
+        )
     say(f"page: {page}")
 
 
@@ -103,8 +115,9 @@ def eligible_command(
     from wktriage.request.request import given
 
     opened = Case.load(cases_dir, case_id)
-    conditions = eligibility.eligible(opened, read(extra) | given(options))
-    case_page.write(opened)
+    with opened.guarded():
+        conditions = eligibility.eligible(opened, read(extra) | given(options))
+        case_page.write(opened)
     unmet = next((condition.text for condition in conditions if not condition.met), None)
     say(f"code change needed: {'yes' if unmet is None else f'no. {unmet}'}")
     for condition in conditions:

@@ -1,8 +1,8 @@
 """Decides from pairs of runs whether head is worse than base, better, or the same.
 
 Equal builds are called worse or better in at most 5 %, and a change as large as its limit is called
-the same in at most 10 %, with every look and every signal counted. ``python -m tools.error_rates``
-simulates that.
+the same or better in at most 10 %, with every look and every signal counted.
+``python -m tools.error_rates`` simulates that.
 """
 
 from __future__ import annotations
@@ -14,6 +14,7 @@ from typing import Final
 from wktriage.case.document import LATENCY, LIMITS, MOVED, WEAK, Answer, Run, SignalChange
 from wktriage.case.results import Effect, known
 from wktriage.diagnosis.text import join, show
+from wktriage.trials import flaws
 from wktriage.trials.decisions import ranks, scatter, sequential
 from wktriage.trials.decisions.scatter import Scatter
 from wktriage.trials.decisions.sequential import Variance
@@ -38,6 +39,7 @@ FAILURES = 3
 2 of 64 comparisons, and at any other rate less often."""
 FISHER_ALPHA = 0.002
 """The level of each later look at a side that fails most of the time: 2 % for ten of them."""
+_TRIAGE = ("Triage a failed run, and start again with a new -e case=<id>.",)
 
 
 def variances(pairs: Pairs) -> Scatter:
@@ -66,8 +68,8 @@ def answer(pairs: Pairs, compared: Sequence[SignalChange], deciding: Collection[
     ``compared`` comes from :func:`rows`. Without ``deciding`` signals, only failures count.
     """
     if run := next((run for pair in pairs for run in pair if not run.measured), None):
-        verdict = run.category.replace("_", " ")
-        why = f"{run.bundle.bundle_id} can't be used, its verdict is {verdict}."
+        what = run.flaw.text if run.flaw else f"has the verdict {run.category.replace('_', ' ')}"
+        why = f"Run {run.bundle.bundle_id} can't be used: it {what}."
         return Answer("not_measured", why, ("Mend that, and start again with a new -e case=<id>.",))
     carried = _carried(pairs)
     if deciding and carried:
@@ -78,11 +80,14 @@ def answer(pairs: Pairs, compared: Sequence[SignalChange], deciding: Collection[
         by_signals = Answer(UNCLEAR, "Too few runs have finished.")
     if len(carried) == len(pairs):
         return by_signals
-    return by_signals if by_signals.outcome == "worse" else _by_failures(pairs) or by_signals
+    found = by_signals if by_signals.outcome == "worse" else _by_failures(pairs) or by_signals
+    if found.outcome in ("same", "better") and (flaw := flaws.first(head for _, head in pairs)):
+        return Answer("flaky", f"Head fails now and then. {flaw}", _TRIAGE)
+    return found
 
 
 def _carried(pairs: Pairs) -> Pairs:
-    return [(base, head) for base, head in pairs if not base.failure and not head.failure]
+    return [(base, head) for base, head in pairs if base.passed and head.passed]
 
 
 def _values(name: str, pairs: Pairs) -> list[tuple[float | None, float | None]]:
@@ -120,8 +125,8 @@ def _by_signals(deciding: Sequence[SignalChange]) -> Answer:
         return Answer("same", f"Any change is smaller than this: {', '.join(limits)}.")
     outcome: str = next((change for change in MOVED if change in changes), UNCLEAR)
     undecided = [row.effect for row in deciding if row.change == UNCLEAR]
-    if outcome == "better" and any(e.shift is None or e.shift >= e.min_effect for e in undecided):
-        outcome = UNCLEAR  # the gain may be paid for elsewhere
+    if outcome == "better" and any(e.high is None or e.high >= e.min_effect for e in undecided):
+        outcome = UNCLEAR  # the gain may be paid for elsewhere: rule that out as for "same"
     listed = join([f"{row.title} {row.difference}" for row in deciding if row.change == outcome])
     if outcome == UNCLEAR:
         return Answer(outcome, f"These may or may not be noise: {listed}.")
@@ -146,4 +151,4 @@ def _by_failures(pairs: Pairs) -> Answer | None:
     why = f"Some runs failed, {counts}: {(head or base)[-1]}"
     if len(pairs) < FAILURES or lead > len(pairs) / 2:
         return Answer(UNCLEAR, why)
-    return Answer("flaky", why, ("Triage a failed run, and start again with a new -e case=<id>.",))
+    return Answer("flaky", why, _TRIAGE)

@@ -19,11 +19,10 @@ from wktriage.case.document import (
     Comparison,
     Rules,
     Series,
-    Subject,
     comparison_series,
 )
 from wktriage.case.registration import DISTURBED, Side, Variable, exclusion_rule
-from wktriage.case.store import Case, find_or_create
+from wktriage.case.store import Case
 from wktriage.core.paths import cache_dir
 from wktriage.report import case_text
 from wktriage.request import code as codes
@@ -32,7 +31,7 @@ from wktriage.request.options import described
 from wktriage.request.request import MAX_PROFILE_SECONDS
 from wktriage.run import baseline
 from wktriage.run.bench import Bench
-from wktriage.trials import changes, duet, engine, search
+from wktriage.trials import changes, duet, engine, flaws, search
 from wktriage.trials.decisions import costs, scatter
 from wktriage.trials.engine import Plan
 
@@ -74,17 +73,6 @@ class Question:
     def values(self) -> dict[str, Any]:
         """The extra vars with the defaults of a comparison."""
         return dict(self.run) if self.expect else {**WINDOW, **self.run}
-
-
-def case_of(
-    subject: Subject, question: str, options: Options, bench: Bench, *, dry: bool
-) -> Case | None:
-    """Check the variables of the runs, and find or create the case; ``dry`` creates none.
-
-    Raises UsageError.
-    """
-    bench.check(options.run, built=False)
-    return find_or_create(options.cases, options.case, subject, question, dry=dry)
 
 
 def step(
@@ -232,7 +220,7 @@ def _rules(current: Comparison, series: Series, options: Options) -> Rules:
     if current.base != current.head:
         variable = Variable(codes.CODE, "code", codes.CODE, current.base, current.head)
     rules = Rules(None, variable, current.snapshot, DISTURBED, current.expect)
-    started = (run for run in series.of(Side.CONTROL) if run.category != engine.NEVER_RAN)
+    started = (run for run in series.of(Side.CONTROL) if run.category != flaws.NEVER_RAN)
     # Side by side, each pair has its own reference, and other programs disturb both alike.
     if current.together or (first := next(started, None)) is None:
         return rules

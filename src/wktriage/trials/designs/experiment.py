@@ -12,7 +12,7 @@ from wktriage.bundle import fingerprint
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.comparability import fingerprint_of, measured_mode
 from wktriage.case import store
-from wktriage.case.document import Experiment, Rules, Series, Subject, experiment_series
+from wktriage.case.document import Experiment, Rules, Run, Series, Subject, experiment_series
 from wktriage.case.registration import Registration, Side, Snapshot, effects, parse
 from wktriage.case.results import Evaluation, Outcome
 from wktriage.case.store import VERDICT, Case
@@ -24,7 +24,7 @@ from wktriage.diagnosis.verdict import judge
 from wktriage.incidents.run_names import lasting_directory, run_path
 from wktriage.report import case_text
 from wktriage.run.bench import Bench, window_of
-from wktriage.trials import changes, engine, variables
+from wktriage.trials import changes, engine, flaws, variables
 from wktriage.trials.decisions import costs
 from wktriage.trials.decisions.evaluation import evaluate
 from wktriage.trials.designs.hypothesis import Options, registration_of
@@ -175,13 +175,23 @@ def _evaluation(experiment: Experiment, series: Series, bench: Bench) -> Evaluat
         for side in (Side.CONTROL, Side.TREATMENT)
     )
     most = 0 if experiment.registration.together else MOST_EQUAL_RUNS
-    return evaluate(
+    result = evaluate(
         experiment.registration,
         control,
         treatment,
         spent=[look.level for look in experiment.outcomes],
         equal_runs=list(islice(_equal_runs(experiment.registration, series, bench), most)),
     )
+    if result.outcome is Outcome.SUPPORTED and (why := flaws.first(supporting(series))):
+        why = f"The expected change happened, but it does not count. {why}"
+        return replace(result, outcome=Outcome.INCONCLUSIVE, why=why, more_pairs=None)
+    return result
+
+
+def supporting(series: Series) -> list[Run]:
+    """Return the runs that must have no flaw. The control may fail: it shows the problem."""
+    blind = (run for run in series.of(Side.CONTROL) if run.lacks_evidence)
+    return [*series.of(Side.TREATMENT), *blind]
 
 
 def _case_of(options: Options, registration: Registration) -> Case | None:
@@ -190,7 +200,7 @@ def _case_of(options: Options, registration: Registration) -> Case | None:
         return store.find(options.cases, options.case, Subject())
     for case in store.readable(options.cases):
         controls = [each.registration.control.manifest_sha256 for each in case.experiments]
-        if registration.control.manifest_sha256 in controls:
+        if registration.control.manifest_sha256 in controls and not case.document.foreign:
             return case
     return None
 

@@ -31,7 +31,7 @@ from wktriage.report import verdict_text
 from wktriage.request import workload
 from wktriage.run import baseline
 from wktriage.run.bench import Bench, window_of
-from wktriage.trials import duet, variables
+from wktriage.trials import duet, flaws, variables
 from wktriage.trials.designs.validation import other_inputs, without_baseline
 from wktriage.trials.engine import Plan
 
@@ -133,7 +133,10 @@ def step(case: Case, test: PlaceTest, bench: Bench) -> Plan | PlaceTest:
         return test
     runs = case.document.series(PLACE_SERIES).runs
     if len(runs) >= RUNS:
-        shares = tuple(_share(test.location, run, bench) for run in runs)
+        unusable = [run for run in supporting(case) if run.flaw]
+        shares = tuple(
+            None if run in unusable else _share(test.location, run, bench) for run in runs
+        )
         case.save(place=(test := _evaluated(replace(test, shares=shares))))
         return test
     control = test.control.unchanged(bench.runs_dir)
@@ -146,6 +149,14 @@ def step(case: Case, test: PlaceTest, bench: Bench) -> Plan | PlaceTest:
         left=(RUNS - len(runs), RUNS - len(runs)),
         purpose=baseline.COMPARISON,
     )
+
+
+def supporting(case: Case) -> list[Run]:
+    """Return the runs that must have no flaw. They may fail as the run that is investigated did."""
+    flaw = flaws.of(case.verdict)
+    again = flaw.kind if flaw and flaw.kind != "missing_evidence" else None
+    runs = case.document.series(PLACE_SERIES).runs
+    return [run for run in runs if not (run.flaw and run.flaw.kind == again)]
 
 
 def _share(place: CodeLocation, run: Run, bench: Bench) -> float | None:

@@ -3,13 +3,14 @@
 The first steps through rates on one cluster (plugins/module_utils/wk_load.py), and is then profiled
 just below the limit. The second confirms both ends on a clean cluster, and is profiled at the upper
 one. Only steps decide that a rate fails, since profiles cost the nodes some capacity.
+But steps excuse only the latency and the rate of a window, never its errors or a crash.
 """
 
 from __future__ import annotations
 
 import math
 import tempfile
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
@@ -21,9 +22,8 @@ from msgspec.structs import replace
 from wktriage.bundle import fingerprint
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import prom
-from wktriage.bundle.readers.jsonl import number
 from wktriage.case.capacity import Capacity, Point
-from wktriage.case.document import Answer, Rules, Trial
+from wktriage.case.document import Answer, Rules, Run, Trial
 from wktriage.case.registration import BundleRef, Side, exclusion_rule
 from wktriage.case.store import Case
 from wktriage.core.categories import ABSTAIN
@@ -44,8 +44,9 @@ from wktriage.run import baseline
 from wktriage.run.bench import Bench
 from wktriage.run.verdicts import cached_verdict
 from wktriage.stack import drivers, host_code
-from wktriage.trials import engine
-from wktriage.trials.engine import NEVER_RAN, Plan
+from wktriage.trials import engine, flaws
+from wktriage.trials.engine import Plan
+from wktriage.trials.flaws import NEVER_RAN, value
 
 SERIES = "capacity"
 SCENARIO = "client-latency"
@@ -95,6 +96,11 @@ class Search:
         """What identifies it besides its runs."""
         return {"p99": self.limit, "max_rate": self.max_rate}
 
+    @property
+    def inputs(self) -> str:
+        """The hash of all else that its runs depend on. Raises UsageError."""
+        return self.bench.digest(self._finding(), built=self.run.get(codes.CODE) is None)
+
     def check(self) -> None:
         """Raise UsageError if this stack can't do the search."""
         if drivers.named(self.bench.driver).attached:
@@ -127,10 +133,14 @@ class Search:
         else:
             last, points = list(found.bundles.values())[-1], found.capacity.points
             rate = round(workload.offered(last.workload), 3)
-            settled = len(runs) > 1 and (found.failing or rate >= self.max_rate)
-            if settled or len(runs) >= MOST_RUNS:
+            windows = [point.rate for point in points if not point.step]
+            settled = len(runs) > 1 and (found.failing or max(rate, *windows) >= self.max_rate)
+            unproven = _unproven(found.capacity, runs) if settled else None
+            if (settled and unproven is None) or len(runs) >= MOST_RUNS:
                 return found
-            if len(runs) == 1 and any(point.passed for point in points):
+            if unproven is not None:
+                title, values = f"A whole window at {unproven:g} messages/s", self._at(unproven)
+            elif len(runs) == 1 and any(point.passed for point in points):
                 title, values = "Both ends on a clean cluster", self._at(rate, confirm=True)
             else:
                 # Nothing has passed yet, or the upper end did when it was profiled.
@@ -187,20 +197,42 @@ class Search:
             return _set_aside(case, first, passing)
         if recovered is False and run.measured and run.failure is None:
             recovered = True  # in time for its window
-        bundles, failing = {passing.bundle_id: passing}, None
+        bundles, failing, failed_at = {passing.bundle_id: passing}, None, math.inf
+        broken = []
+        # After an overload, errors may be what is left of that.
+        if run.flaw and not run.lacks_evidence and all(point.passed for point in points):
+            window = _of_window(cached_verdict(passing.root), passed=False)
+            points.append(replace(window, clean=False))
+            broken.append(window.rate)
         for trial in later:
-            bundle = trial.runs[0].bundle.unchanged(self.bench.runs_dir)
+            each = trial.runs[0]
+            bundle = each.bundle.unchanged(self.bench.runs_dir)
             verdict = cached_verdict(bundle.root)
             passed = _met(verdict) if verdict["category"] != NEVER_RAN else None
+            steps, window = (
+                _of_steps(bundle, clean=True)[0],
+                _of_window(verdict, passed=bool(passed)),
+            )
+            carried = any(p.passed and p.step and p.rate == window.rate for p in steps or points)
             # A slight miss may have no cause that shows. Missing evidence is another matter.
             blind = verdict["category"] == ABSTAIN and verdict["symptom"]["kind"] != CAPACITY
-            if passed is None or (blind and not passed) or _lost_a_worker(bundle):
+            blind |= each.lacks_evidence and bool(passed or carried)
+            if passed is None or blind or _lost_a_worker(bundle):
                 return _set_aside(case, trial, bundle)
-            steps, window = _of_steps(bundle, clean=True)[0], _of_window(verdict, passed=passed)
-            carried = any(step.passed and step.rate == window.rate for step in steps)
-            points += [*steps, replace(window, counts=passed or not carried)]
-            failing = None if passed or carried else bundle
+            if each.flaw and not each.lacks_evidence:
+                passed = carried = False
+                broken.append(window.rate)
+            points += [*steps, replace(window, passed=passed, counts=passed or not carried)]
+            if not (passed or carried):
+                failing, failed_at = bundle, window.rate
+            elif window.rate >= failed_at:
+                failing, failed_at = None, math.inf
             bundles[bundle.bundle_id] = bundle
+        lowest = min(broken, default=math.inf)
+        points = [
+            replace(p, counts=False) if p.passed and p.step and p.rate >= lowest else p
+            for p in points
+        ]
         found = Capacity(self.limit, self.max_rate, tuple(points), recovered)
         foreign = run.values.get("foreign_cpu_of_host")
         return Result(
@@ -208,12 +240,28 @@ class Search:
         )
 
 
+def supporting(runs: Sequence[Run]) -> Sequence[Run]:
+    """Return the runs that vouch for the lower end. Short steps alone don't: a window must, too."""
+    return [run for run in runs if run.flaw is None] or runs
+
+
+def _unproven(found: Capacity, runs: Sequence[Run]) -> float | None:
+    """Return the highest rate that only steps have passed, if no window vouches for a lower end."""
+    if found.lower and not flaws.first(supporting(runs)):
+        return None
+    counted = [point for point in found.points if point.counts]
+    limit = min((point.rate for point in counted if not point.passed), default=math.inf)
+    tried = {point.rate for point in found.points if not point.step}
+    passes = (p.rate for p in counted if p.passed and p.rate < limit and p.rate not in tried)
+    return max(passes, default=None) if flaws.first(runs) else None
+
+
 def _lost_a_worker(bundle: Bundle) -> bool:
     return bool(pointed(bundle.read_json(client.FILE), "/run/lost"))
 
 
 def _set_aside(case: Case, trial: Trial, bundle: Bundle) -> Answer:
-    headline = cached_verdict(bundle.root)["headline"]
+    headline = flaws.first(trial.runs) or cached_verdict(bundle.root)["headline"]
     case.amend(trial, excluded=headline)
     then = f"`wktriage open {bundle.bundle_id}` shows it. With --case {case.id}, it is repeated."
     return Answer("no_answer", f"A run tells nothing about the capacity. {headline}", (then,))
@@ -245,11 +293,6 @@ def _met(verdict: Verdict) -> bool | None:
     """Return whether a run met its criteria; None if one is unknown, and none was missed."""
     results = [criterion["met"] for criterion in verdict["scenario"]["success_criteria"]]
     return False if False in results else None if None in results else True
-
-
-def value(verdict: Verdict, signal: str) -> float | None:
-    """Return a signal of a verdict if it is a number."""
-    return number(verdict["signals"][signal]["value"]) if signal in verdict["signals"] else None
 
 
 def _of_window(verdict: Verdict, *, passed: bool) -> Point:

@@ -12,7 +12,6 @@ from msgspec.structs import replace
 from wktriage.bundle import counts
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.comparability import fingerprint_of
-from wktriage.bundle.readers.jsonl import number
 from wktriage.case.document import UNSEEN_SERIES, Answer, Growth, GrowthTest, Rules, Run
 from wktriage.case.registration import Side
 from wktriage.case.results import Outcome
@@ -21,12 +20,16 @@ from wktriage.core.categories import ABSTAIN
 from wktriage.core.errors import UsageError
 from wktriage.core.times import utc_now
 from wktriage.diagnosis import scaling
+from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.scaling.fit import EXCESS, Cost, Runs, amount
+from wktriage.diagnosis.signals.hosts import FULL
 from wktriage.diagnosis.text import join, show
+from wktriage.request import workload
 from wktriage.request.dimensions import DIMENSIONS, UNSEEN, Dimension, run_of
 from wktriage.run import baseline
 from wktriage.run.bench import Bench
 from wktriage.run.verdicts import cached_verdict
+from wktriage.trials import flaws
 from wktriage.trials.engine import Plan
 
 FEWEST = 3
@@ -72,6 +75,10 @@ class Ladder:
             return paired[size]
         return next(iter(series(self._series(size, short=short)).runs), None)
 
+    def fitted(self, sizes: Sequence[int]) -> list[Run]:
+        """Return the runs of a fit with these sizes."""
+        return list(filter(None, (*map(self.run, sizes), self.run(sizes[-1], short=True))))
+
     def _open(self, run: Run) -> Bundle:
         return run.bundle.unchanged(self.bench.runs_dir)
 
@@ -105,7 +112,9 @@ class Ladder:
                 series = self._series(sizes[-1], short=True)
                 return self._unclear(series, f"In the short run, {why}")
         bundles = [self._open(carried[size]) for size in sizes]
-        return Runs(dimension, sizes, bundles, short), list(failed.values())
+        return Runs(dimension, sizes, bundles, short, jumps=_had_room(bundles[-1])), list(
+            failed.values()
+        )
 
     def _side_by_side(self) -> Plan | None:
         """Return the plan of the two smallest sizes, once. If they fail, each gets its own run."""
@@ -167,15 +176,38 @@ class Ladder:
 
 def not_carried(bundle: Bundle) -> str | None:
     """Return why a run is of no use for a fit, as the end of a sentence; None if it is."""
-    if (short := scaling.shortfall(bundle)) is None:
-        return None
     verdict = cached_verdict(bundle.root)
+    if (short := scaling.shortfall(bundle) or _undelivered(bundle, verdict)) is None:
+        flaw = flaws.of(verdict)
+        return f"run {bundle.bundle_id} {flaw.text}." if flaw else None
     why = f"{short} ({bundle.bundle_id})."
     # Some windows are too short for a verdict, which is not why their load was not carried.
     if verdict["category"] == ABSTAIN:
-        busy = number(verdict["signals"]["host_cpu_busy"]["value"])
+        busy = flaws.value(verdict, "host_cpu_busy")
         return why if busy is None else f"{why} The host was {show(busy, 'share')} busy."
     return f"{why} {verdict['headline']}"
+
+
+def _undelivered(bundle: Bundle, verdict: Verdict) -> str | None:
+    """Say if most members got nothing. A verdict only asks for one receiver of each message."""
+    load, delivered = (
+        workload.valid(bundle.workload),
+        flaws.value(verdict, "deliveries_per_message"),
+    )
+    if delivered is None or len(load) < len(workload.KEYS):
+        return None
+    persons, groups = load["person_channels"], load["group_channels"]
+    due = (persons + groups * (load["group_members"] - 1)) / max(1, persons + groups)
+    if delivered >= scaling.CARRIED * due:
+        return None
+    return f"a message reached {delivered:.3g} of its {due:.3g} receivers"
+
+
+def _had_room(bundle: Bundle) -> bool:
+    """Return whether the host is known to have had CPU left."""
+    verdict = cached_verdict(bundle.root)
+    busy = flaws.value(verdict, "host_cpu_busy")
+    return busy is not None and busy < FULL and verdict["category"] != "local_capacity"
 
 
 def like_control(growth: Growth, bench: Bench, changed: Mapping[str, Any] | None = None) -> Values:

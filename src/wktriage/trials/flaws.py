@@ -1,0 +1,87 @@
+"""Decides for all searches whether a run can support a passing answer.
+
+A run with a crash, errors, lost deliveries or missing evidence can't. A run that is only slow can:
+whether latency or rate matter is the search's question.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from msgspec.structs import replace
+
+from wktriage.bundle.readers.jsonl import number
+from wktriage.case.document import Answer, Flaw, Run, Trial
+from wktriage.core.categories import ABSTAIN
+from wktriage.diagnosis.document import Verdict
+from wktriage.diagnosis.symptom import CAPACITY
+from wktriage.diagnosis.text import counted
+
+NEVER_RAN = "baseline_health"
+UNUSABLE = "unusable_run"
+"""The outcome of any search whose passing answer would rest on a flawed run."""
+
+ONE_UPDATE = 12
+"""Seconds that surely hold one update of the simulator's counters, which come every 10 s. A shorter
+window may have no verdict, and only the servers' counters show its errors."""
+
+_CRASHES = ("node_panics", "node_restarted", "node_exited", "node_killed", "node_oom_killed")
+_FAILING = ("send_path", "cold_start", "online_churn")
+_LOST = frozenset({"deliveries_per_message", "deliveries_unacknowledged_ratio"})
+_CHECKS = ("run", "sends", "deliveries", "connections")
+"""Without one of these checks, a crash, an error or a lost delivery may have gone unseen."""
+
+
+def value(verdict: Verdict, signal: str) -> float | None:
+    """Return a signal of a verdict if it is a number."""
+    return number(verdict["signals"][signal]["value"]) if signal in verdict["signals"] else None
+
+
+def of(verdict: Verdict) -> Flaw | None:
+    """Return the worst flaw of a run; None if it can support a passing answer."""
+    category, signals = verdict["category"], verdict["signals"]
+    if category == NEVER_RAN:
+        return Flaw("crash", "did not start")
+    crashes = (signals[name] for name in _CRASHES if name in signals)
+    if any(each["value"] or any(each.get("nodes", {}).values()) for each in crashes):
+        return Flaw("crash", "had a node that panicked, exited or restarted")
+    sends, receives, answers = (
+        value(verdict, name) or 0 for name in ("send_errors", "recv_errors", "sendack_errors")
+    )
+    if errors := round(max(sends, answers) + receives):
+        return Flaw("errors", f"had {counted(errors, 'error')}")
+    if category in _FAILING:
+        return Flaw("errors", "lost messages or connections")
+    if category == "delivery_path" or _LOST.intersection(verdict["symptom"]["signs"]):
+        return Flaw("lost_deliveries", "did not deliver all messages")
+    return Flaw("missing_evidence", "lacks evidence") if _lacks_evidence(verdict) else None
+
+
+def _lacks_evidence(verdict: Verdict) -> bool:
+    if any(gap.get("due") and gap.get("check") in _CHECKS for gap in verdict["unknown"]):
+        return True
+    # A slight miss of latency or rate may have no cause that shows.
+    if verdict["category"] != ABSTAIN or verdict["symptom"]["kind"] == CAPACITY:
+        return False
+    short = (value(verdict, "window_seconds") or ONE_UPDATE) < ONE_UPDATE
+    valid = verdict["signals"].get("collector_window_valid")
+    return not (short and valid and valid["value"] and value(verdict, "sendack_errors") == 0)
+
+
+def first(runs: Iterable[Run]) -> str | None:
+    """Return a sentence about the first of these runs that has a flaw; None if none has."""
+    return next((f"Run {run.bundle.bundle_id} {run.flaw.text}." for run in runs if run.flaw), None)
+
+
+def checked(answer: Answer, supporting: Iterable[Run], trials: Iterable[Trial]) -> Answer:
+    """Return an answer that names the flawed runs, and is withdrawn if one is ``supporting`` it."""
+    if why := first(supporting):
+        then = "Triage that run with `wktriage open`, and start again with a new -e case=<id>."
+        return Answer(UNUSABLE, f"No answer. {why}", (then,))
+    flawed = [run for trial in trials if not trial.disturbed for run in trial.runs if run.flaw]
+    told = " ".join((answer.why, *answer.details))
+    if not flawed or (len(flawed) == 1 and flawed[0].bundle.bundle_id in told):
+        return answer
+    others = f" {counted(len(flawed) - 1, 'earlier run')} failed or lacked evidence, too."
+    text = f"{first(flawed[-1:])}{others if flawed[1:] else ''}"
+    return replace(answer, details=(*answer.details, text))

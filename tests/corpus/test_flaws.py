@@ -1,0 +1,24 @@
+"""Which real runs can support a passing answer."""
+
+from __future__ import annotations
+
+import pytest
+from tests.support.incidents import recorded
+
+from wktriage.run.verdicts import cached_verdict
+from wktriage.trials import flaws
+
+
+@pytest.mark.parametrize(
+    ("incident", "kind"),
+    [
+        ("users-4000-for-5s", None),
+        ("capacity-ends", None),
+        ("kill-node1", "crash"),
+        ("delivery-off", "errors"),
+        ("interrupted-run", "missing_evidence"),
+    ],
+)
+def test_a_slow_or_short_run_has_no_flaw_and_a_broken_one_has(incident: str, kind: str) -> None:
+    flaw = flaws.of(cached_verdict(recorded(incident)))
+    assert (flaw and flaw.kind) == kind

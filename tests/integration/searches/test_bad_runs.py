@@ -1,0 +1,173 @@
+"""No search passes on a bad run. Every registered search goes through every kind."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+from typing import Any, ClassVar
+
+import pytest
+from tests.support import capacitylab, growthlab
+from tests.support.experimentlab import Lab
+from tests.support.experimentlab import lab as lab
+from tests.support.processfakes import binaries as binaries
+from tests.support.searchfakes import COSTS, EXPECT, Repository, load
+from tests.support.verdictfakes import verdict_with
+
+from wktriage import searches
+from wktriage.bundle.bundle import Bundle
+from wktriage.case import eligibility, gotest
+from wktriage.case.document import Answer, Subject
+from wktriage.case.gotest import Result, TestRun
+from wktriage.case.store import Case
+from wktriage.core.commands import SEARCHES
+from wktriage.diagnosis.document import Verdict
+from wktriage.diagnosis.scaling import window
+from wktriage.report import case_page
+from wktriage.trials import changes, flaws, search
+from wktriage.trials.decisions import scatter
+from wktriage.trials.decisions.sequential import Variance
+from wktriage.trials.engine import Plan
+
+GAP = {"signal": None, "check": "deliveries", "due": True, "what": "deliveries", "why": "Lost."}
+BAD: dict[str, dict[str, Any]] = {
+    "errors": {"signals": {"send_errors": {"value": 1300}}},
+    "crash": {"signals": {"node_exited": {"value": None, "nodes": {"wk-node2": True}}}},
+    "lost_deliveries": {"symptom": {"signs": ["deliveries_per_message"]}},
+    "missing_evidence": {"unknown": [GAP]},
+}
+"""What a bad run adds to its verdict. All else in it stays as good as the search could wish."""
+
+Setup = Callable[[Lab, pytest.FixtureRequest], tuple[Lab, dict[str, Any]]]
+
+
+def _commits(**asked: Any) -> Setup:
+    """Three commits that cost the same, but for the last if the search looks for a bad one."""
+
+    def setup(lab: Lab, _: pytest.FixtureRequest) -> tuple[Lab, dict[str, Any]]:
+        repository = Repository(lab.root / "repository", 2)
+        bad = repository.commits[-1] if "bad" in asked else None
+        lab.shows = lambda run: dict.fromkeys(COSTS, 2.0 if run["code"] == bad else 1.0)
+        return lab, repository.asked(**asked)
+
+    return setup
+
+
+def _experiment(lab: Lab, _: object) -> tuple[Lab, dict[str, Any]]:
+    lab.control()
+    return lab, {"control": "control", "proposal": "1"}
+
+
+def _investigate(lab: Lab, _: object) -> tuple[Lab, dict[str, Any]]:
+    return lab, load(concurrency=64)
+
+
+def _verify_fix(lab: Lab, _: object) -> tuple[Lab, dict[str, Any]]:
+    repository = Repository(lab.root / "repository", 2)
+    base = repository.commits[0]
+    lab.control()
+    lab.step("experiment", {}, control="control", proposal="1")
+
+    def test(_: object, ref: str, command: str, *__: object) -> TestRun:
+        result = Result.FAILED if ref == base else Result.PASSED
+        return TestRun(command, ref, ref, result, ("x.T",), "9, wanted 8")
+
+    lab.monkeypatch.setattr(gotest, "run", test)
+    asked = {"regression_test": "go test . -run T", "wukongim_checkout": ".", "base": base}
+    eligibility.eligible(lab.case(), asked)
+    lab.shows = lambda run: {"achieved_rate_ratio": 0.5 if run["code"] == base else 0.97}
+    return lab, repository.asked(case=lab.case().id, fix_ref="main", expect=EXPECT)
+
+
+def _scale(lab: Lab, _: object) -> tuple[Lab, dict[str, Any]]:
+    lab.monkeypatch.setattr(window, "METERS", ())
+    growthlab.Cluster(lab)
+    return lab, {"along": "members"}
+
+
+def _capacity(lab: Lab, request: pytest.FixtureRequest) -> tuple[Lab, dict[str, Any]]:
+    return capacitylab.cluster_in(lab), {**request.getfixturevalue("binaries"), "max_rate": 100}
+
+
+PASSING: dict[str, Setup] = {
+    "bisect": _commits(good="commit0", bad="commit1"),
+    "capacity": _capacity,
+    "experiment": _experiment,
+    "history": _commits(refs="commit0,commit1"),
+    "investigate": _investigate,
+    "regress": _commits(base="commit0", head="commit1"),
+    "scale": _scale,
+    "verify-fix": _verify_fix,
+}
+"""How a search that needs options, or a special cluster, gets to exit code 0."""
+
+
+def ending(
+    name: str, lab: Lab, request: pytest.FixtureRequest, bad: Callable[[int], dict[str, Any]]
+) -> tuple[dict[str, Any], list[str]]:
+    """Play a search; return its ending and its bad runs. ``bad`` gets a run's number from 1."""
+    known = dict.fromkeys(COSTS, Variance(1e-6, scatter.TRUSTED))
+    lab.monkeypatch.setattr(scatter.Memory, "recall", lambda _: known)
+    lab.monkeypatch.setattr(case_page, "write", lambda case: case.directory)
+    lab.monkeypatch.setattr(changes, "publish", lambda *given: given[4])
+    lab, asked = PASSING.get(name, lambda *_: (lab, {}))(lab, request)
+    judge = lab.judge
+
+    def spoiled(bundle: Bundle) -> Verdict:
+        verdict: Any = judge(bundle)
+        ran = [run["bundle_id"] for run in lab.ran]
+        parts = bad(ran.index(bundle.bundle_id) + 1) if bundle.bundle_id in ran else {}
+        both = {k: verdict[k] | v if isinstance(v, dict) else v for k, v in parts.items()}
+        return verdict_with(**{**verdict, **both}) if parts else verdict
+
+    lab.monkeypatch.setattr(lab, "judge", spoiled)
+    ended = lab.play(name, **asked)["ending"]
+    return ended, [run["bundle_id"] for n, run in enumerate(lab.ran, 1) if bad(n)]
+
+
+@pytest.mark.parametrize("name", SEARCHES)
+def test_good_runs_pass(name: str, lab: Lab, request: pytest.FixtureRequest) -> None:
+    ended, _ = ending(name, lab, request, lambda _: {})
+    assert ended["exit_code"] == 0, f"PASSING must say how {name} gets there: {ended['message']}"
+
+
+@pytest.mark.parametrize("kind", BAD)
+@pytest.mark.parametrize("name", SEARCHES)
+def test_bad_runs_never_pass_and_are_named(
+    name: str, kind: str, lab: Lab, request: pytest.FixtureRequest
+) -> None:
+    ended, bad = ending(name, lab, request, lambda _: BAD[kind])
+    assert ended["exit_code"] != 0
+    assert any(run in json.dumps(ended["answer"]) for run in bad)
+
+
+@pytest.mark.parametrize("name", sorted(set(SEARCHES) - {"investigate"}))
+def test_one_crash_among_good_runs_is_named(
+    name: str, lab: Lab, request: pytest.FixtureRequest
+) -> None:
+    ended, (bad,) = ending(name, lab, request, lambda n: BAD["crash"] if n == 2 else {})
+    assert bad in json.dumps(ended["answer"])
+
+
+class Careless(search.Search[search.Options]):
+    """A new search that never looks at its run."""
+
+    OPTIONS = search.Options
+    EXIT_CODES: ClassVar = {"fine": 0}
+
+    def begin(self, *, dry: bool) -> Case | None:
+        return Case.create(self.options.cases, "Is it fine?", Subject("careless"))
+
+    def step(self, case: Case) -> Plan | Answer:
+        run = Plan.single("one", "a run", load(concurrency=64))
+        return Answer("fine", "It is.") if case.document.trials else run
+
+
+@pytest.mark.parametrize("kind", [None, *BAD])
+def test_the_engine_guards_a_search_that_does_not_look(
+    kind: str | None, lab: Lab, request: pytest.FixtureRequest
+) -> None:
+    lab.monkeypatch.setattr(searches, "named", lambda _: Careless)
+    ended, _ = ending("careless", lab, request, lambda _: BAD.get(kind or "", {}))
+    assert ended["answer"]["outcome"] == (flaws.UNUSABLE if kind else "fine")
+    assert ended["exit_code"] == (4 if kind else 0)
