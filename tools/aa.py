@@ -2,9 +2,9 @@
 
 python -m tools.aa runs/2026*-smoke-*        bundles with equal inputs
 python -m tools.aa tests/fixtures/noise/*    recorded values of such bundles
-python -m tools.aa --costs runs/*smoke-*     print a table of the scatter of each cost per message
-python -m tools.aa --windows 4 runs/*smoke-* compare the scatter within runs to that between runs
-python -m tools.aa --synthetic 0.01 0.05     expected power for runs with this relative scatter
+python -m tools.aa --costs runs/*smoke-*     print a table of the noise of each cost per message
+python -m tools.aa --windows 4 runs/*smoke-* compare the noise within runs to that between runs
+python -m tools.aa --synthetic 0.01 0.05     expected power for runs with this relative noise
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ from wktriage.trials.decisions.evaluation import compare
 SIGNALS = ("achieved_rate_ratio", "sent_rate", "sendack_mean")
 FALSE_ALLOWED = 0.05
 WEAK = 0.03
-"""Scatter beyond which a cost says little about a change."""
+"""Noise beyond which a cost says little about a change."""
 
 
 def main() -> int:
@@ -52,7 +52,7 @@ def main() -> int:
     parser.add_argument("--planted", type=float, default=0.10, help="size of the planted effect")
     parser.add_argument("--comparisons", type=int, default=400)
     parser.add_argument("--synthetic", nargs="*", type=float, default=[], metavar="SIGMA")
-    parser.add_argument("--costs", action="store_true", help="scatter of each cost")
+    parser.add_argument("--costs", action="store_true", help="noise of each cost")
     parser.add_argument("--windows", type=int, help="parts to split each run's window into")
     asked = parser.parse_args()
     if asked.windows:
@@ -62,7 +62,7 @@ def main() -> int:
         asked.signal = [name for name in signals.catalogue() if name.startswith("cost_")]
     draw = random.Random(0)
     series = {
-        f"scatter {sigma:.1%}": [draw.lognormvariate(0, sigma) for _ in range(60)]
+        f"noise {sigma:.1%}": [draw.lognormvariate(0, sigma) for _ in range(60)]
         for sigma in asked.synthetic
     }
     try:
@@ -71,7 +71,7 @@ def main() -> int:
         print(error, file=sys.stderr)
         return 2
     if asked.costs:
-        print(*scatter(series), sep="\n")
+        print(*noise(series), sep="\n")
         return 0
     honest = [print_rates(name, values, asked) for name, values in series.items()]
     return 0 if honest and all(honest) else 1
@@ -97,9 +97,9 @@ def recorded(bundles: Sequence[Path], names: Sequence[str]) -> dict[str, list[fl
     }
 
 
-def scatter(series: Mapping[str, Sequence[float]]) -> Iterator[str]:
+def noise(series: Mapping[str, Sequence[float]]) -> Iterator[str]:
     """Yield a Markdown table with the mean and relative standard deviation of each cost."""
-    yield "| cost | runs | mean | scatter | |"
+    yield "| cost | runs | mean | noise | |"
     yield "| --- | --- | --- | --- | --- |"
     for name, values in series.items():
         if len(values) > 1 and (middle := mean(values)):
@@ -109,7 +109,7 @@ def scatter(series: Mapping[str, Sequence[float]]) -> Iterator[str]:
 
 
 def variances(bundles: Sequence[Path], parts: int) -> Iterator[str]:
-    """Yield a Markdown table with the scatter within equal runs, and what runs add to it."""
+    """Yield a Markdown table with the noise within equal runs, and what runs add to it."""
     runs = [list(split(Bundle.open(path), parts)) for path in bundles]
     yield f"| {len(runs)} runs, each in {parts} parts | within a run | between runs |"
     yield "| --- | --- | --- |"

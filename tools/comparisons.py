@@ -3,7 +3,7 @@
 python -m tools.comparisons FILE --label equal --times 10 -- --base A --head B ...   adds to FILE
 python -m tools.comparisons FILE                                                     only prints
 
-Comparisons whose label starts with "equal" also give the scatter within pairs, the others the mean
+Comparisons whose label starts with "equal" also give the noise within pairs, the others the mean
 change over all their pairs. For foreign load, run two of these at once: give each its own
 --stack-project, --data-root and -e port_offset=.
 """
@@ -53,7 +53,7 @@ def measure(label: str, options: Sequence[str]) -> dict[str, Any]:
 
 
 def tables(results: Sequence[dict[str, Any]]) -> Iterator[str]:
-    """Yield Markdown tables of the answers, and of the scatter between equal builds."""
+    """Yield Markdown tables of the answers, and of the noise between equal builds."""
     groups = defaultdict(list)
     for result in results:
         groups[result["label"]].append(result)
@@ -69,7 +69,7 @@ def tables(results: Sequence[dict[str, Any]]) -> Iterator[str]:
         yield f"| {label} | {counts} | {' to '.join(map(str, minutes))} | {100 * busy:.0f} % |"
     equal = {label: each for label, each in pairs.items() if label.startswith("equal")}
     others = {label: each for label, each in pairs.items() if label not in equal}
-    yield from _by_signal("scatter within a pair", equal, _scatter)
+    yield from _by_signal("noise within a pair", equal, _noise)
     yield from _by_signal("mean change", others, _change)
 
 
@@ -94,7 +94,7 @@ def _by_signal(
         yield f"| {signals.title(name)} |{cells}"
 
 
-def _scatter(logs: Sequence[float]) -> str:
+def _noise(logs: Sequence[float]) -> str:
     return f"{100 * math.sqrt(fmean(log**2 for log in logs)):.1f} %"
 
 

@@ -2,7 +2,7 @@
 
 python -m tools.error_rates [--comparisons 1000]
 
-Each row is a machine with some multiple of our scatter. It is new, has learned its scatter from its
+Each row is a machine with some multiple of our noise. It is new, has learned its noise from its
 earlier comparisons, or has learned ours and then got noisier or quieter. Its comparisons are of
 equal builds, or have one signal changed by exactly its limit, up or down, or have one up by
 its limit beside a gain in another. The exit code is 1 if an error rate is above its promise.
@@ -23,7 +23,7 @@ from statistics import fmean, median_high
 from wktriage.case.document import LATENCY, LIMITS, MOVED, Run
 from wktriage.case.registration import BundleRef
 from wktriage.searches.regress import Regress
-from wktriage.trials.decisions import costs, scatter
+from wktriage.trials.decisions import costs, noise
 from wktriage.trials.designs.commits import FEWEST_PAIRS, MOST_PAIRS
 
 OURS = {
@@ -55,9 +55,9 @@ Result = tuple[str, int]
 
 @dataclass(frozen=True)
 class Machine:
-    """A machine with ``factor`` times our scatter, that ``knows`` one of KNOWLEDGE."""
+    """A machine with ``factor`` times our noise, that ``knows`` one of KNOWLEDGE."""
 
-    noise: str
+    shape: str
     factor: float
     knows: str
 
@@ -67,33 +67,33 @@ class Machine:
         With ``gain``, the change is a regression, and another signal gets better.
         """
         random = Random(f"{self} {changed}")
-        memory: list[scatter.Scatter] = []
+        memory: list[noise.Noise] = []
         results = []
         for _ in range(WARM_UP + count):
             if self.knows == OUTDATED:
-                memory.insert(0, self._compare(random, 1, {}, scatter.learned(memory))[1])
+                memory.insert(0, self._compare(random, 1, {}, noise.learned(memory))[1])
             name = random.choice(list(LIMITS))
             change = {name: random.choice((-1, 1)) * LIMITS[name]} if changed else {}
             if gain:
                 other = "cost_cpu" if name == "cost_allocations" else "cost_allocations"
                 change = {name: LIMITS[name], other: GAIN}
-            result, seen = self._compare(random, self.factor, change, scatter.learned(memory))
+            result, seen = self._compare(random, self.factor, change, noise.learned(memory))
             if self.knows == LEARNED:
                 memory.insert(0, seen)
-            del memory[scatter.REMEMBERED :]
+            del memory[noise.REMEMBERED :]
             results.append(result)
         return results[WARM_UP:]
 
     def _compare(
-        self, random: Random, factor: float, change: Mapping[str, float], learned: scatter.Scatter
-    ) -> tuple[Result, scatter.Scatter]:
+        self, random: Random, factor: float, change: Mapping[str, float], learned: noise.Noise
+    ) -> tuple[Result, noise.Noise]:
         base = Run(BundleRef("", ""), "healthy", values=dict.fromkeys(LIMITS, 1.0))
         pairs: list[tuple[Run, Run]] = []
         outcome: str = costs.UNCLEAR
         while len(pairs) < MOST_PAIRS and outcome == costs.UNCLEAR:
             values = {
                 name: (1 + change.get(name, 0))
-                * math.exp(factor * size * NOISES[self.noise](random))
+                * math.exp(factor * size * NOISES[self.shape](random))
                 for name, size in OURS.items()
             }
             pairs.append((base, Run(base.bundle, base.category, values=values)))
@@ -123,18 +123,18 @@ def main() -> int:
     parser.add_argument("--comparisons", type=int, default=1000, help="of each kind, per row")
     count, kept = parser.parse_args().comparisons, True
     print(
-        "| noise | scatter | knows | equal: false alarm | same | pairs "
+        "| distribution | noise | knows | equal: false alarm | same | pairs "
         "| at the limit: called same | found | pairs | beside a gain: exit 0 |"
     )
     print("| --- " * 10 + "|")
-    for noise, knows, factor in product(NOISES, KNOWLEDGE, FACTORS):
-        machine = Machine(noise, factor, knows)
+    for shape, knows, factor in product(NOISES, KNOWLEDGE, FACTORS):
+        machine = Machine(shape, factor, knows)
         alarms, same, pairs = shares(machine.results(count, changed=False))
         found, missed, changed_pairs = shares(machine.results(count, changed=True))
         hidden = passed(machine.results(count, changed=True, gain=True))
         kept &= alarms <= FALSE_ALARMS and max(missed, hidden) <= MISSES
         print(
-            f"| {noise} | {factor:g} times | {knows} | {alarms:.1%} | {same:.0%} | {pairs} "
+            f"| {shape} | {factor:g} times | {knows} | {alarms:.1%} | {same:.0%} | {pairs} "
             f"| {missed:.1%} | {found:.0%} | {changed_pairs} | {hidden:.1%} |".replace("%", " %"),
             flush=True,
         )

@@ -20,10 +20,10 @@ others:
 
 # The changed lines that no test notices, and why that is fine.
 survivors:
-  - why: The same result. Counts are divided by their sum, and counted runs use no scatter.
+  - why: The same result. Counts are divided by their sum, and counted runs use no deviation.
     lines:
       - 'orders = [2] + [0] * (controls * treatments)'
-      - 'scatter = 1.0 if counted else math.sqrt((variance(control) + variance(treatment)) / 2)'
+      - 'deviation = 1.0 if counted else math.sqrt((variance(control) + variance(treatment)) / 2)'
   - why: Another seed, or the 95.2th percentile, is within the error of the simulation.
     lines:
       - 'random = Random(1)  # noqa: S311 (to be repeatable, not secret)'

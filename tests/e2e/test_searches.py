@@ -31,7 +31,7 @@ from wktriage.case.store import Case, readable
 from wktriage.core.times import utc_now
 from wktriage.run.verdicts import cached_verdict
 from wktriage.trials import duet
-from wktriage.trials.decisions import scatter
+from wktriage.trials.decisions import noise
 from wktriage.trials.decisions.sequential import Variance
 
 pytestmark = [
@@ -91,7 +91,7 @@ class Machine:
             data_root=self.folder / "data",
             runs_dir=self.folder / "runs",
             cases_dir=self.folder / "cases",
-            scatter_dir=self.folder / "scatter",
+            noise_dir=self.folder / "noise",
             wk_node_count=1,
             wk_first_port=FIRST_PORTS[search],
         )
@@ -127,15 +127,15 @@ class Machine:
         return finished
 
     def _in_next_trial(self) -> bool:
-        # The first pair that counts leaves its scatter.
-        judged = any(self.folder.glob("scatter/*/*.json"))
+        # The first pair that counts leaves its noise.
+        judged = any(self.folder.glob("noise/*/*.json"))
         return judged and len([*self.folder.glob("runs/.processes/*/wk-sim/pid")]) == 2
 
-    def learn_scatter(self) -> None:
+    def learn_noise(self) -> None:
         """Add what comparisons would learn on a quiet machine: two pairs are enough then."""
-        (own,) = self.folder.glob("scatter/*/*.json")
-        memory = scatter.Memory(own.parent, "calibrated.json", json.loads(own.read_text())["rate"])
-        memory.remember(dict.fromkeys(LIMITS, Variance(0.002**2, scatter.TRUSTED)))
+        (own,) = self.folder.glob("noise/*/*.json")
+        memory = noise.Memory(own.parent, "calibrated.json", json.loads(own.read_text())["rate"])
+        memory.remember(dict.fromkeys(LIMITS, Variance(0.002**2, noise.TRUSTED)))
 
     def comparison(self) -> tuple[str, dict[str, str]]:
         """Return the outcome in comparison.json, and the change of each signal that decides."""
@@ -167,7 +167,7 @@ def test_regress_finds_that_the_working_tree_allocates_more(machine: Machine) ->
     finished = machine.interrupt(words)
     assert machine.comparison()[0] == "unclear"
     assert machine.case.evidence("comment.md").is_file()
-    machine.learn_scatter()
+    machine.learn_noise()
 
     assert machine.run(words).returncode == 3
     first, second = machine.case.document.series(finished[0].series).counted
@@ -194,7 +194,7 @@ def test_bisect_names_the_commit_and_skips_one_that_does_not_build(machine: Mach
     words = machine.words("bisect", "--good", "good", "--bad", "bad", *LIGHT)
 
     finished = machine.interrupt(words)
-    machine.learn_scatter()
+    machine.learn_noise()
 
     done = machine.run(words)
     assert done.returncode == 0
@@ -244,7 +244,7 @@ def test_verify_fix_runs_the_test_the_comparison_and_the_scenarios(machine: Mach
 
     finished = machine.interrupt(words)
     assert machine.case.document.verification is None
-    machine.learn_scatter()
+    machine.learn_noise()
 
     assert machine.run(words).returncode == 0
     document = machine.case.document

@@ -176,7 +176,7 @@ def leak(second: float) -> float:
         (lambda s: 90e6 - 10e3 * s, False),
     ],
 )
-def test_growth_is_told_from_scatter_and_warming_up(
+def test_growth_is_told_from_noise_and_warming_up(
     tmp_path: Path, heap: Callable[[float], float], grows: bool
 ) -> None:
     def scrape(second: float) -> dict[str, float]:

@@ -215,7 +215,7 @@ class Comparison(msgspec.Struct, frozen=True):
     """Two commits, run ``together`` or in turn at a ``share`` of their scenario's load.
 
     Base is the control, head the treatment. ``probes`` are the numbers of the trials whose load did
-    not fit the machine. ``learning`` means that the machine's scatter was not known yet.
+    not fit the machine. ``learning`` means that the machine's noise was not known yet.
     """
 
     base: str

@@ -19,7 +19,7 @@ from wktriage.diagnosis.text import show
 from wktriage.request.options import described
 from wktriage.stack.builds import BuildError
 from wktriage.trials import changes
-from wktriage.trials.decisions import costs, scatter
+from wktriage.trials.decisions import costs, noise
 from wktriage.trials.designs import commits
 from wktriage.trials.engine import Plan
 from wktriage.trials.search import Search
@@ -79,7 +79,7 @@ class Regress(Search[Options]):
         itself, repository = self._measures_noise(base, head), self.bench.code(head).repository
         if not itself and not git.code_differs(Path(repository), base, head):
             return without_runs(Answer("same", "The code is the same, so nothing was run."))
-        fewest = (self.options.repeats or scatter.TRUSTED + 1) if itself else commits.FEWEST_PAIRS
+        fewest = (self.options.repeats or noise.TRUSTED + 1) if itself else commits.FEWEST_PAIRS
         question = commits.Question(self.options.run, fewest=fewest)
         try:
             compared = commits.step(case, (base, head), question, self.options, self.bench)

@@ -25,7 +25,7 @@ from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.scaling import window
 from wktriage.report import case_page
 from wktriage.trials import changes, flaws, search
-from wktriage.trials.decisions import scatter
+from wktriage.trials.decisions import noise
 from wktriage.trials.decisions.sequential import Variance
 from wktriage.trials.engine import Plan
 
@@ -106,8 +106,8 @@ def ending(
     name: str, lab: Lab, request: pytest.FixtureRequest, bad: Callable[[int], dict[str, Any]]
 ) -> tuple[dict[str, Any], list[str]]:
     """Play a search; return its ending and its bad runs. ``bad`` gets a run's number from 1."""
-    known = dict.fromkeys(COSTS, Variance(1e-6, scatter.TRUSTED))
-    lab.monkeypatch.setattr(scatter.Memory, "recall", lambda _: known)
+    known = dict.fromkeys(COSTS, Variance(1e-6, noise.TRUSTED))
+    lab.monkeypatch.setattr(noise.Memory, "recall", lambda _: known)
     lab.monkeypatch.setattr(case_page, "write", lambda case: case.directory)
     lab.monkeypatch.setattr(changes, "publish", lambda *given: given[4])
     lab, asked = PASSING.get(name, lambda *_: (lab, {}))(lab, request)

@@ -128,7 +128,7 @@ def test_the_commit_that_changed_a_cost_is_named_without_an_expectation(
     ended = lab.play("bisect", **asked)
     assert (ended["outcome"], ended["ending"]["exit_code"]) == ("named", 0)
     assert f"{repository.commits[6][:12]} commit6" in ended["ending"]["message"]
-    # The first comparison teaches the machine its scatter, so the others are shorter.
+    # The first comparison teaches the machine its noise, so the others are shorter.
     first, *later = (lab.case().document.series(c.series) for c in lab.case().document.comparisons)
     assert max(len(series.pairs) for series in later) < len(first.pairs)
     assert all(run["code"][:12] in str(ended["outcome_lines"]) for run in lab.ran)

@@ -29,7 +29,7 @@ from wktriage.run.bench import Bench
 from wktriage.searches.regress import Regress
 from wktriage.stack.builds import BuildError
 from wktriage.trials import duet
-from wktriage.trials.decisions import costs, scatter
+from wktriage.trials.decisions import costs, noise
 from wktriage.trials.decisions.sequential import Variance
 from wktriage.trials.designs import commits
 
@@ -46,7 +46,7 @@ def regress(
     """Compare two commits on a machine whose speed changes by half from pair to pair.
 
     ``head`` returns factors for the head's signals; ``capacity`` is in messages per second;
-    ``busy`` is the least usage of the host. With ``known``, the machine knows its scatter of 0.5 %.
+    ``busy`` is the least usage of the host. With ``known``, the machine knows its noise of 0.5 %.
     """
     checkout = lab.root / "checkout"
     if not checkout.exists():
@@ -64,8 +64,8 @@ def regress(
 
     lab.shows = shows
     if known:
-        learned = dict.fromkeys(LIMITS, Variance(0.005**2, scatter.TRUSTED))
-        lab.monkeypatch.setattr(scatter.Memory, "recall", lambda _: learned)
+        learned = dict.fromkeys(LIMITS, Variance(0.005**2, noise.TRUSTED))
+        lab.monkeypatch.setattr(noise.Memory, "recall", lambda _: learned)
     stack = {"wukongim_checkout": str(checkout), "stack_build_command": "make"}
     return str(lab.play("regress", base="base", **stack, **asked).get("outcome"))
 
@@ -144,10 +144,10 @@ def test_a_new_machine_takes_more_pairs_and_keeps_what_it_learns(lab: Lab) -> No
     for times in (1, 2):
         itself = lab.play("regress", base="base", head="base", **stack)["ending"]
         assert (itself["exit_code"], len(itself["answer"]["details"])) == (0, len(LIMITS))
-        assert len(lab.ran) - before == times * 2 * (scatter.TRUSTED + 1)
+        assert len(lab.ran) - before == times * 2 * (noise.TRUSTED + 1)
     assert compared("later") == (2, False)
     assert compared("longer-windows", duration=40) == first
-    assert compared("elsewhere", scatter_dir=str(lab.root / "other")) == first
+    assert compared("elsewhere", noise_dir=str(lab.root / "other")) == first
     lab.inputs["hosts"] = ["another"]
     assert compared("another-machine") == first
 

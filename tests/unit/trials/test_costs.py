@@ -13,7 +13,7 @@ from tools.error_rates import LEARNED, NEW, OUTDATED, Machine
 
 from wktriage.case.document import LIMITS, MOVED, Run
 from wktriage.case.registration import BundleRef
-from wktriage.trials.decisions import costs, scatter, sequential
+from wktriage.trials.decisions import costs, noise, sequential
 from wktriage.trials.decisions.sequential import Variance
 
 
@@ -42,7 +42,7 @@ def test_a_gain_does_not_hide_a_regression(machine: Machine) -> None:
     assert error_rates.passed(machine.results(60, changed=True, gain=True)) <= error_rates.MISSES
 
 
-def test_a_machine_that_knows_its_scatter_decides_as_well_and_sooner() -> None:
+def test_a_machine_that_knows_its_noise_decides_as_well_and_sooner() -> None:
     new, learned = (
         error_rates.shares(Machine("normal", 1, knows).results(60, changed=True))
         for knows in (NEW, LEARNED)
@@ -88,9 +88,9 @@ def test_only_known_values_have_a_ratio_and_zero_has_one_too() -> None:
 
 
 def test_a_machine_learns_from_its_newest_comparisons() -> None:
-    newer, older = ({"x": Variance(value, scatter.REMEMBERED // 2)} for value in (1.0, 3.0))
-    assert scatter.learned([newer, older, older]) == {"x": Variance(2.0, scatter.TRUSTED)}
-    assert scatter.learned([{"x": Variance(1.0, 1)}, {"y": Variance()}]) == {
+    newer, older = ({"x": Variance(value, noise.REMEMBERED // 2)} for value in (1.0, 3.0))
+    assert noise.learned([newer, older, older]) == {"x": Variance(2.0, noise.TRUSTED)}
+    assert noise.learned([{"x": Variance(1.0, 1)}, {"y": Variance()}]) == {
         "x": Variance(1.0, 1),
         "y": Variance(),
     }
@@ -98,16 +98,16 @@ def test_a_machine_learns_from_its_newest_comparisons() -> None:
 
 def test_only_samples_of_other_comparisons_at_a_similar_rate_are_recalled(tmp_path: Path) -> None:
     for name, rate, value in (("own", 50, 7.0), ("slower", 30, 1.0), ("much-faster", 150, 9.0)):
-        scatter.Memory(tmp_path, f"{name}.json", rate).remember({"x": Variance(value, 2)})
+        noise.Memory(tmp_path, f"{name}.json", rate).remember({"x": Variance(value, 2)})
     (tmp_path / "damaged.json").write_text("{")
-    assert scatter.Memory(tmp_path, "own.json", 50).recall() == {"x": Variance(1.0, 2)}
+    assert noise.Memory(tmp_path, "own.json", 50).recall() == {"x": Variance(1.0, 2)}
 
 
 def run(values: dict[str, float], failure: str | None = None) -> Run:
     return Run(BundleRef("", ""), "healthy", failure=failure, values=values)
 
 
-def outcome(pairs: costs.Pairs, learned: scatter.Scatter, deciding: object = LIMITS) -> str:
+def outcome(pairs: costs.Pairs, learned: noise.Noise, deciding: object = LIMITS) -> str:
     return costs.answer(pairs, costs.rows(pairs, learned), deciding).outcome
 
 
@@ -142,7 +142,7 @@ def test_real_comparisons_keep_their_answer_or_ask_for_more_pairs() -> None:
     for each, pairs in zip(recorded, series, strict=True):
         others = [costs.variances(other) for other in series if other is not pairs]
         for count in range(2, len(pairs) + 1):
-            now = outcome(pairs[:count], scatter.learned(others))
+            now = outcome(pairs[:count], noise.learned(others))
             assert now in (each["outcome"], costs.UNCLEAR), each["label"]
             decided.add(now)
     assert decided & set(MOVED)

@@ -15,8 +15,8 @@ from wktriage.case.document import LATENCY, LIMITS, MOVED, WEAK, Answer, Run, Si
 from wktriage.case.results import Effect, known
 from wktriage.diagnosis.text import join, show
 from wktriage.trials import flaws
-from wktriage.trials.decisions import ranks, scatter, sequential
-from wktriage.trials.decisions.scatter import Scatter
+from wktriage.trials.decisions import noise, ranks, sequential
+from wktriage.trials.decisions.noise import Noise
 from wktriage.trials.decisions.sequential import Variance
 
 Pairs = Sequence[tuple[Run, Run]]
@@ -42,18 +42,18 @@ FISHER_ALPHA = 0.002
 _TRIAGE = ("Triage a failed run, and start again with a new -e case=<id>.",)
 
 
-def variances(pairs: Pairs) -> Scatter:
-    """Return the scatter of the deciding signals, in the pairs that carried their load."""
+def variances(pairs: Pairs) -> Noise:
+    """Return the noise of the deciding signals, in the pairs that carried their load."""
     logs = {name: sequential.log_ratios(_values(name, _carried(pairs))) for name in LIMITS}
     return {name: Variance.of(each) for name, each in logs.items() if each}
 
 
-def rows(pairs: Pairs, learned: Scatter) -> tuple[SignalChange, ...]:
-    """Compare the signals that at least one side has. ``learned`` is the machine's scatter.
+def rows(pairs: Pairs, learned: Noise) -> tuple[SignalChange, ...]:
+    """Compare the signals that at least one side has. ``learned`` is the machine's noise.
 
     What a failed run costs says little, so such pairs are only shown if there are no others.
     """
-    earlier = scatter.widened(learned, variances(pairs))
+    earlier = noise.widened(learned, variances(pairs))
     shown = _carried(pairs) or pairs
     return tuple(
         _row(name, shown, earlier.get(name, sequential.UNKNOWN))

@@ -95,13 +95,13 @@ def more_pairs(
     standard deviation.
     """
     # One run per side is enough to draw from, but has no variance.
-    scatter = 0.0 if counted else math.sqrt((variance(control) + variance(treatment)) / 2)
+    deviation = 0.0 if counted else math.sqrt((variance(control) + variance(treatment)) / 2)
 
     def like(side: Sequence[float], random: Random, pairs: int) -> list[float]:
         if counted:
             return random.choices(side, k=pairs)
         middle = median(side)
-        return [random.gauss(middle, scatter) for _ in range(pairs)]
+        return [random.gauss(middle, deviation) for _ in range(pairs)]
 
     for pairs in MORE_PAIRS:
         random = Random(pairs)  # noqa: S311 (to be repeatable, not secret)

@@ -2,7 +2,7 @@
 
 It is the confidence sequence of the mixture sequential t-test (Lai 1976, *On confidence
 sequences*), in the closed form of Lindon, Ham, Tingley & Bojinov 2022, *Anytime-valid linear models
-and regression adjusted causal inference*. It needs no table of scatter. Earlier pairs with other
+and regression adjusted causal inference*. It needs no table of noise. Earlier pairs with other
 means add degrees of freedom to the estimate of the variance, as in any linear model.
 """
 

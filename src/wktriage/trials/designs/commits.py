@@ -32,7 +32,7 @@ from wktriage.request.request import MAX_PROFILE_SECONDS
 from wktriage.run import baseline
 from wktriage.run.bench import Bench
 from wktriage.trials import changes, duet, engine, flaws, search
-from wktriage.trials.decisions import costs, scatter
+from wktriage.trials.decisions import costs, noise
 from wktriage.trials.engine import Plan
 
 WINDOW = {"scenario": "smoke-default", "duration": 20, "mode": "clean"}
@@ -40,7 +40,7 @@ PROFILE_SECONDS = 5
 """The length of the CPU profile after a window, if the sides run in turn."""
 FEWEST_PAIRS, MOST_PAIRS = 2, 12
 """Each side has been in both places after two pairs. Twelve decide half of the comparisons on a
-machine with twice our scatter (``python -m tools.error_rates``)."""
+machine with twice our noise (``python -m tools.error_rates``)."""
 MOST_PROBES = 2
 IDLE_SECONDS = 4
 """How long the clusters of the first pair are measured without load."""
@@ -51,8 +51,8 @@ class Options(search.ComparisonOptions, frozen=True):
 
     FIXED = frozenset({codes.CODE})
 
-    scatter_dir: Annotated[
-        str | None, described("Where this machine keeps its scatter. Default: in the cache.")
+    noise_dir: Annotated[
+        str | None, described("Where this machine keeps its noise. Default: in the cache.")
     ] = None
 
 
@@ -147,15 +147,15 @@ def _decided(
 ) -> Comparison:
     """Look at the pairs so far. There is a comment after each, in case of an interruption."""
     pairs = case.document.series(current.series).pairs
-    learned: scatter.Scatter = {}
+    learned: noise.Noise = {}
     if pairs and question.expect is None:
-        root = Path(options.scatter_dir or cache_dir() / "scatter").expanduser()
+        root = Path(options.noise_dir or cache_dir() / "noise").expanduser()
         setup = current.together, str(question.values["duration"])
         first, rate = pairs[0][0].bundle, pairs[-1][0].values.get("offered_rate", 0.0)
-        memory = scatter.Memory.of(root, first.open(bench.runs_dir), rate, *setup)
+        memory = noise.Memory.of(root, first.open(bench.runs_dir), rate, *setup)
         learned, own = memory.recall(), costs.variances(pairs)
         memory.remember(own)
-        current = replace(current, learning=not scatter.is_known(learned, own))
+        current = replace(current, learning=not noise.is_known(learned, own))
     rows = costs.rows(pairs, learned)
     answer = costs.answer(pairs, rows, () if question.expect else question.signals)
     method = case_text.method(case.document, current)
@@ -191,7 +191,7 @@ def _plan(
         f"{workload.offered(load):.3g} messages/s"
     )
     if current.learning:
-        title += " (more are needed until this machine's scatter is known)"
+        title += " (more are needed until this machine's noise is known)"
     least, at_most = (
         max(1, (2 * pairs - len(series.runs)) // len(sides)) for pairs in (question.fewest, most)
     )

@@ -296,7 +296,7 @@ def still_grows(before: Growth, cost: Cost, after: scaling.Fit, value: float) ->
         # A tenth, so that the same loop under another name is found, but no small one by chance.
         if (each.function, each.label) not in known and each.weight >= cost.weight / 10:
             return f"The growth has moved. {each.text}"
-    # Samples scatter, so their fit can miss what it found before. Without the growth of the last
+    # Samples are noisy, so their fit can miss what it found before. Without the growth of the last
     # step, the cost would have fallen.
     smaller, larger = before.fit.sizes[-2:]
     if cost.kind != "statements" and value > cost.values[-1] * (smaller / larger) ** (EXCESS / 2):

@@ -1,4 +1,4 @@
-"""What a machine has learned about its own noise: how much the pairs of a comparison scatter.
+"""What a machine has learned about its own noise: how much the pairs of a comparison vary.
 
 Each comparison leaves the variance of its pairs around their own mean, so it doesn't matter whether
 its builds were equal. One file for each, so that two commands can write at the same time.
@@ -22,11 +22,11 @@ from wktriage.core import private_files
 from wktriage.core.errors import TriageError
 from wktriage.trials.decisions.sequential import Variance
 
-Scatter = Mapping[str, Variance]
+Noise = Mapping[str, Variance]
 """The variance of log ratios within pairs, by signal."""
 
 REMEMBERED = 30
-"""Degrees of freedom to estimate from, newest first: the scatter is then known to 13 %."""
+"""Degrees of freedom to estimate from, newest first: the noise is then known to 13 %."""
 
 TRUSTED = 8
 """Degrees of freedom that this estimate counts for at most, since a machine's noise changes from
@@ -34,11 +34,11 @@ day to day. With more, a machine that got twice as noisy raises too many false a
 (``python -m tools.error_rates``)."""
 
 SIMILAR_RATE = 2.0
-"""Comparisons at up to this many times the rate, or as many times less, have a similar scatter."""
+"""Comparisons at up to this many times the rate, or as many times less, have a similar noise."""
 
 
 class Sample(msgspec.Struct, frozen=True):
-    """The scatter of one comparison, at ``rate`` messages per second."""
+    """The noise of one comparison, at ``rate`` messages per second."""
 
     rate: float
     variances: dict[str, Variance]
@@ -56,7 +56,7 @@ class Memory:
     def of(cls, root: Path, first: Bundle, rate: float, *setup: object) -> Memory:
         """Return the memory for a comparison with this first run. Raises UsageError.
 
-        ``setup`` is whatever else the scatter depends on, such as the length of the window.
+        ``setup`` is whatever else the noise depends on, such as the length of the window.
         """
         document = fingerprint_of(first)
         machine = [document["inputs"].get(name) for name in ("driver", "hosts", "mode")]
@@ -64,7 +64,7 @@ class Memory:
         key = hashlib.sha256(msgspec.json.encode([machine, setup])).hexdigest()[:16]
         return cls(root / key, f"{first.root.name}.json", rate)
 
-    def recall(self) -> Scatter:
+    def recall(self) -> Noise:
         """Return what other comparisons have shown. Damaged files are left out."""
         samples = []
         for path in sorted(self.directory.glob("*.json"), reverse=True):
@@ -75,39 +75,39 @@ class Memory:
                     samples.append(sample.variances)
         return learned(samples)
 
-    def remember(self, variances: Scatter) -> None:
-        """Keep the scatter of this comparison. If that fails, later ones only take longer."""
+    def remember(self, variances: Noise) -> None:
+        """Keep the noise of this comparison. If that fails, later ones only take longer."""
         with suppress(OSError, TriageError):
             private_files.directory(self.directory)
             data = msgspec.json.encode(Sample(self.rate, dict(variances)))
             private_files.write(self.directory / self.name, data, synced=False)
 
 
-def learned(samples: Sequence[Scatter]) -> Scatter:
-    """Return the scatter of a machine from that of its comparisons, newest first."""
-    scatter = {}
+def learned(samples: Sequence[Noise]) -> Noise:
+    """Return the noise of a machine from that of its comparisons, newest first."""
+    noise = {}
     for name in {name for sample in samples for name in sample}:
         parts = [sample[name] for sample in samples if name in sample]
         enough = sum(total < REMEMBERED for total in accumulate(part.degrees for part in parts))
         value, degrees = Variance.pooled(parts[: enough + 1])
-        scatter[name] = Variance(value, min(degrees, TRUSTED))
-    return scatter
+        noise[name] = Variance(value, min(degrees, TRUSTED))
+    return noise
 
 
-def is_known(scatter: Scatter, names: Iterable[str]) -> bool:
+def is_known(noise: Noise, names: Iterable[str]) -> bool:
     """Return whether more pairs would not make later comparisons on these signals any shorter."""
-    return all(name in scatter and scatter[name].degrees >= TRUSTED for name in names)
+    return all(name in noise and noise[name].degrees >= TRUSTED for name in names)
 
 
-def widened(scatter: Scatter, now: Scatter) -> Scatter:
-    """Return the learned scatter, scaled up if the machine is noisier ``now`` than it was.
+def widened(noise: Noise, now: Noise) -> Noise:
+    """Return the learned noise, scaled up if the machine is noisier ``now`` than it was.
 
     Two pairs can agree by chance in one signal, but hardly in all of them.
     """
     ratios = [
-        variance.value / scatter[name].value
+        variance.value / noise[name].value
         for name, variance in now.items()
-        if variance.degrees and name in scatter and scatter[name].value
+        if variance.degrees and name in noise and noise[name].value
     ]
     factor = max(1.0, fmean(ratios)) if ratios else 1.0
-    return {name: Variance(factor * value, degrees) for name, (value, degrees) in scatter.items()}
+    return {name: Variance(factor * value, degrees) for name, (value, degrees) in noise.items()}
