@@ -1,5 +1,5 @@
 ---
-# How many messages a second does the cluster carry, and what gives first? -e p99=200ms -e max_rate=5000
+# How many messages a second does the cluster carry, and what is the bottleneck? -e p99=200ms -e max_rate=5000
 - name: Find the capacity
   hosts: wk_stack
   gather_facts: false

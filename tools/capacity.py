@@ -2,7 +2,7 @@
 
 python -m tools.capacity --wkbench FILE -- -i processes -e wukongim_binary=… -e wkbench_binary=…
 
-Prints each bracket with its time and what gave first, and whether the brackets overlap. The options
+Prints each bracket with its time and its bottleneck, and whether the brackets overlap. The options
 after ``--`` describe the stack, whose nodes must be processes on this machine for the comparison.
 Without ``--wkbench`` only our search runs: for a planted limit, once with ``--repeats 1``.
 """

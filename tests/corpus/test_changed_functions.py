@@ -19,7 +19,7 @@ from wktriage.diagnosis.verdict import judge
 from wktriage.report import comment
 from wktriage.trials import changes, engine
 from wktriage.trials.decisions import costs
-from wktriage.trials.designs import place
+from wktriage.trials.designs import call_site
 
 
 def pair_of(case: Case, base: Bundle, head: Bundle) -> list[tuple[Run, Run]]:
@@ -47,8 +47,8 @@ def test_the_function_behind_a_real_change_is_named(
     assert line in case.evidence(comment.COMMENT).read_text()
     assert healthy.bundle_id in case.evidence(comment.PAGE).read_text()
     location = verdict["code_locations"][0]
-    shares = [place.share_of(location, run) for run in (healthy, broken)]
-    assert shares[0] < place.REMAINS * location["share"] < shares[1]
+    shares = [call_site.share_of(location, run) for run in (healthy, broken)]
+    assert shares[0] < call_site.REMAINS * location["share"] < shares[1]
 
 
 @pytest.mark.parametrize(("change", "count"), [(0.001, 1), (100, changes.FUNCTIONS)])
@@ -70,7 +70,7 @@ def test_a_run_without_cpu_profiles_does_not_clear_a_function(tmp_path: Path) ->
     for profile in root.glob("pprof/*-cpu.pb.gz"):
         profile.unlink()
     manifest.reseal(root)
-    assert place.share_of(location, Bundle.open(root)) is None
+    assert call_site.share_of(location, Bundle.open(root)) is None
 
 
 def test_idle_work_is_the_growth_between_two_scrapes_of_every_node(tmp_path: Path) -> None:

@@ -33,7 +33,7 @@ from wktriage.profiles.stacks import MODULE, Frame
 from wktriage.report import summary, verdict_text
 from wktriage.request import knobs
 from wktriage.run import baseline
-from wktriage.trials.designs.place import suspect
+from wktriage.trials.designs.call_site import suspect
 
 SLOW = {"send_server_latency_mean": 1.0, "send_server_latency_p99": 2.4, "sendack_rate": 100}
 CALLS = {

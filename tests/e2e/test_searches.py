@@ -24,7 +24,7 @@ from tests.support.programs import extra, processes
 from tests.support.repositories import commit, git
 
 from wktriage.bundle.bundle import Bundle
-from wktriage.case.document import LIMITS, PlaceTest, Subject, Trial
+from wktriage.case.document import LIMITS, CallSiteTest, Subject, Trial
 from wktriage.case.registration import BundleRef, Variable
 from wktriage.case.results import Outcome
 from wktriage.case.store import Case, readable
@@ -217,7 +217,7 @@ def proven_place(machine: Machine) -> Case:
     case = Case.create(machine.folder / "cases", "Why so many allocations?", Subject())
     case.keep_verdict(cached_verdict(control.root))
     location = cached_verdict(incidents.recorded("healthy"))["code_locations"][0]
-    place = PlaceTest(
+    place = CallSiteTest(
         BundleRef.of(control),
         {**location, "kind": "allocations", "function": fakebuild.ALLOCATING},
         Variable("rate", "workload", "workload.rate", "0.25/s", "0.05/s"),
@@ -226,7 +226,7 @@ def proven_place(machine: Machine) -> Case:
         registered_at=utc_now(),
         outcome=Outcome.SUPPORTED,
     )
-    case.save(place=place)
+    case.save(call_site=place)
     return case
 
 

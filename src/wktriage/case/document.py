@@ -1,6 +1,6 @@
 """The types of case.json.
 
-Every run of a case is in one of its ``trials``. Experiments, comparisons and the test of a place
+Every run of a case is in one of its ``trials``. Experiments, comparisons and call site tests
 hold what was planned and what was decided, and find their trials by the id of their series.
 """
 
@@ -26,7 +26,7 @@ from wktriage.profiles.stacks import Frame
 from wktriage.request.dimensions import DIMENSIONS, UNSEEN, Along
 
 VERSION = 2
-PLACE_SERIES, UNSEEN_SERIES = "place", "unseen"
+CALL_SITE_SERIES, UNSEEN_SERIES = "place", "unseen"
 
 LATENCY, DELIVERY = "send_server_latency_mean", "delivery_delay"
 LIMITS = {
@@ -114,7 +114,7 @@ class Trial(msgspec.Struct, frozen=True, omit_defaults=True):
 
     @property
     def by_side(self) -> list[tuple[Side, Run]]:
-        """Its runs with their sides, in the order in which they were started."""
+        """The trial's runs with their sides, in the order in which they were started."""
         return list(zip(self.sides, self.runs, strict=True))
 
 
@@ -182,7 +182,7 @@ class SignalChange(msgspec.Struct, frozen=True):
 
     @property
     def decides(self) -> bool:
-        """Whether it counts for the answer."""
+        """Whether this signal counts for the answer."""
         return self.signal in LIMITS
 
     @property
@@ -231,12 +231,12 @@ class Comparison(msgspec.Struct, frozen=True):
 
     @property
     def series(self) -> str:
-        """The id of its trials' series."""
+        """The id of the series with this comparison's trials."""
         return comparison_series(self.base, self.head, self.expect)
 
     @property
     def result(self) -> Answer:
-        """Its answer, also before it has one."""
+        """The comparison's answer; "unclear" until it has finished."""
         return self.answer or Answer("unclear", "The comparison has not finished.")
 
     @property
@@ -257,11 +257,11 @@ def experiment_series(number: int) -> str:
     return f"experiment/{number}"
 
 
-class PlaceTest(msgspec.Struct, frozen=True):
-    """The test of a place in the code, registered before its first run.
+class CallSiteTest(msgspec.Struct, frozen=True):
+    """The test of a call site, registered before its first run.
 
-    With ``variable`` changed, each run must show the place with ``least_share`` or more.
-    ``settings`` may govern the place, so they have to be ruled out, too.
+    With ``variable`` changed, each run must show the call site with ``least_share`` or more.
+    ``settings`` may govern the call site, so they have to be ruled out, too.
     """
 
     control: BundleRef
@@ -277,8 +277,8 @@ class PlaceTest(msgspec.Struct, frozen=True):
     @property
     def name(self) -> str:
         """Function and line, for a sentence."""
-        place = self.location
-        return named(Frame(place["function"], place["file"], place["line"], own=True)).strip()
+        site = self.location
+        return named(Frame(site["function"], site["file"], site["line"], own=True)).strip()
 
     @property
     def expectation(self) -> str:
@@ -384,12 +384,12 @@ class Experiment(msgspec.Struct, frozen=True):
 
     @property
     def outcome(self) -> Outcome | None:
-        """Its outcome; None while it is under way, or if it stopped early."""
+        """The experiment's outcome; None while it is under way, or if it stopped early."""
         return self.judged.outcome if self.judged else None
 
     @property
     def answer(self) -> Answer:
-        """Its outcome with the reason, once no run is left."""
+        """The experiment's outcome with the reason, once no run is left."""
         if self.judged is None:
             return Answer("stopped", str(self.stopped))
         return Answer(str(self.judged.outcome), self.judged.why)
@@ -418,7 +418,7 @@ class CaseFile(msgspec.Struct, frozen=True):
     request: Subject = Subject()
     trials: tuple[Trial, ...] = ()
     experiments: tuple[Experiment, ...] = ()
-    place: PlaceTest | None = None
+    call_site: CallSiteTest | None = msgspec.field(default=None, name="place")
     growth: Growth | None = None
     growth_test: GrowthTest | None = None
     comparisons: tuple[Comparison, ...] = ()
@@ -445,18 +445,18 @@ class CaseFile(msgspec.Struct, frozen=True):
         return [t for t in self.trials if t.rules.variable is None and t.series not in compared]
 
     @property
-    def proven(self) -> PlaceTest | GrowthTest | None:
-        """The test of a place in the code, if it supports that place."""
-        test = self.place or self.growth_test
+    def proven(self) -> CallSiteTest | GrowthTest | None:
+        """The test of a call site, if it supports that call site."""
+        test = self.call_site or self.growth_test
         return test if test and test.outcome is Outcome.SUPPORTED else None
 
     @property
     def open_settings(self) -> list[str]:
-        """The settings that may govern the proven place, and that no experiment has refuted."""
+        """The settings that may govern the proven call site, and that no experiment has refuted."""
         refuted = [
             each.registration.variable.fingerprint_input
             for each in self.experiments
             if each.outcome is Outcome.REFUTED
         ]
-        settings = self.place.settings if self.place and self.proven else ()
+        settings = self.call_site.settings if self.call_site and self.proven else ()
         return [name for name in settings if f"node_env.{name}" not in refuted]

@@ -77,21 +77,21 @@ def eligible(case: Case, asked: Mapping[str, Any]) -> tuple[Condition, ...]:
         case.keep(SEMANTICS, str(asked["semantics"]).encode())
     verdict, test = case.verdict, case.kept(BASE_TEST, TestRun)
     no_plan = None if case.evidence(PLAN).is_file() else "No runs are planned to verify the fix."
-    place, component = case.document.proven, str(verdict["component"]).replace("_", " ")
+    proven, component = case.document.proven, str(verdict["component"]).replace("_", " ")
     healthy = verdict["category"] == categories.HEALTHY
     checks = (
         (
             "named_failure_mode",
             # In a healthy run, the evidence is the profile; for growth, it is the fit.
-            None if place and (healthy or case.document.growth) else _unnamed(verdict),
+            None if proven and (healthy or case.document.growth) else _unnamed(verdict),
             f"evidence/{VERDICT}",
-            f"The evidence points to {place.name if place else component}.",
+            f"The evidence points to {proven.name if proven else component}.",
         ),
         (
             "experiments",
             _simpler_cause(case),
             "case.json",
-            place.why if place else "Workload and configuration experiments do not explain it.",
+            proven.why if proven else "Workload and configuration experiments do not explain it.",
         ),
         (
             "regression_test",
@@ -153,7 +153,7 @@ def _simpler_cause(case: Case) -> str | None:
         if not refuted and not case.document.proven:
             return f"No {word} experiment has been refuted: {word} may still explain it."
     if settings := case.document.open_settings:
-        return f"{join(settings)} may govern this place: rule that out with an experiment."
+        return f"{join(settings)} may govern this call site: rule that out with an experiment."
     return None
 
 

@@ -119,12 +119,12 @@ class Case:
 
     @property
     def id(self) -> str:
-        """Its id."""
+        """The name of the case's directory."""
         return self.document.id
 
     @property
     def experiments(self) -> tuple[Experiment, ...]:
-        """Its experiments, in order."""
+        """The case's experiments, in the order of their registration."""
         return self.document.experiments
 
     def save(self, **changes: Any) -> None:
@@ -195,7 +195,7 @@ class Case:
 
     @property
     def verdict(self) -> Verdict:
-        """The verdict on the run that it is about, judged again if an older version wrote it.
+        """The verdict on the run that the case is about, judged again if an older version wrote it.
 
         Raises UsageError without one.
         """
@@ -206,9 +206,9 @@ class Case:
 
     @property
     def control(self) -> BundleRef:
-        """The run that its first test started from. Raises UsageError if there was none yet."""
-        if self.document.place is not None:
-            return self.document.place.control
+        """The run that the case's first test started from. Raises UsageError without a test."""
+        if self.document.call_site is not None:
+            return self.document.call_site.control
         if self.document.growth is not None:
             return self.document.growth.control
         if not self.experiments:
@@ -218,7 +218,7 @@ class Case:
     def bundles(self) -> list[BundleRef]:
         """Return the bundles that the case refers to, each once; those of the last trial last."""
         references = [each.registration.control for each in self.experiments]
-        references += [self.document.place.control] if self.document.place else []
+        references += [self.document.call_site.control] if self.document.call_site else []
         references += [run.bundle for trial in self.document.trials for run in trial.runs]
         newest_first = {reference.bundle_id: reference for reference in reversed(references)}
         return list(reversed(newest_first.values()))

@@ -91,7 +91,7 @@ def answer_lines(case: Case, answer: Answer | None = None) -> list[tuple[str, st
         lines.append(("note", FOREIGN))
     if answer is not None:
         lines += [("outcome", answer.why), *(("found", text) for text in answer.details)]
-    if place := document.place:
+    if place := document.call_site:
         lines.append(("tried", f"{place.variable}: {place.outcome or 'under way'}"))
     if test := document.growth_test:
         lines.append(("tried", f"{test.size} {test.items}: {test.outcome or 'under way'}"))

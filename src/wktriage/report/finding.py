@@ -46,8 +46,8 @@ def record(case: Case, checkout: Path, *, dry: bool = False) -> tuple[str, str]:
 
 def section_of(case: Case) -> str:
     """Return the section about a case. Raises UsageError when it has no outcome."""
-    place = case.document.place or case.document.growth_test
-    if not (place and place.outcome) and not any(
+    test = case.document.call_site or case.document.growth_test
+    if not (test and test.outcome) and not any(
         experiment.judged for experiment in case.experiments
     ):
         raise UsageError(f"case {case.id}: no experiment has an outcome yet")

@@ -172,11 +172,11 @@ def _narrowed(
     skipped = [name for name in names if case.evidence(f"{SKIPPED}{name}.txt").is_file()]
     like_good = max((names.index(c) for c, bad in is_bad.items() if bad is False), default=-1)
     like_bad = min((names.index(c) for c, bad in is_bad.items() if bad), default=len(names) - 1)
-    places = range(like_good + 1, like_bad)
+    positions = range(like_good + 1, like_bad)
     closed = {*is_bad, *skipped}
-    if left := [place for place in places if names[place] not in closed]:
+    if left := [position for position in positions if names[position] not in closed]:
         middle = (like_good + like_bad) / 2
-        return names[min(left, key=lambda place: abs(place - middle))]
+        return names[min(left, key=lambda position: abs(position - middle))]
     suspects = [between[name] for name in names[like_good + 1 : like_bad + 1]]
     notes = tuple(f"build failed, skipped: evidence/{SKIPPED}{name}.txt" for name in skipped)
     if len(suspects) == 1:

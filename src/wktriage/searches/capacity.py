@@ -1,4 +1,4 @@
-"""Answers how many messages a second a cluster carries, and what gives first."""
+"""Answers how many messages a second a cluster carries, and the bottleneck."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ from wktriage.trials import flaws, search
 from wktriage.trials.designs import rates
 from wktriage.trials.engine import Plan
 
-QUESTION = "How much can it take, and what gives first?"
+QUESTION = "How much can it take, and what is the bottleneck?"
 
 
 class Options(search.Options, frozen=True):
@@ -47,11 +47,11 @@ class Options(search.Options, frozen=True):
 
 
 class FindCapacity(search.Search[Options]):
-    """Find how many messages a second the cluster carries, and what gives first.
+    """Find how many messages a second the cluster carries, and the bottleneck.
 
     Varies the rate of a scenario of wkbench run (default: client-latency), and nothing else. A rate
     passes if its messages are sent without errors, and within --p99.
-    Exit codes: 0 found, 2 refused, 3 no rate passed, 4 no answer, or the load generator gave first.
+    Exit codes: 0 found, 2 refused, 3 no rate passed, 4 no answer, or a slow load generator.
     """
 
     OPTIONS = Options
@@ -60,9 +60,9 @@ class FindCapacity(search.Search[Options]):
     EXIT_CODES = {"limit_found": 0, "maximum_carried": 0, "nothing_carried": 3}
 
     @cached_property
-    def _search(self) -> rates.Search:
+    def _search(self) -> rates.RateSearch:
         options = self.options
-        return rates.Search(
+        return rates.RateSearch(
             self.bench, options.run, options.p99, options.max_rate, options.foreign_load
         )
 
@@ -78,7 +78,7 @@ class FindCapacity(search.Search[Options]):
 
     def step(self, case: Case) -> Plan | Answer:
         found = self._search.step(case)
-        return _answer(case, found) if isinstance(found, rates.Result) else found
+        return _answer(case, found) if isinstance(found, rates.Measurements) else found
 
     def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
         return rates.supporting(case.document.counted.runs)
@@ -91,7 +91,7 @@ class FindCapacity(search.Search[Options]):
     def figures(self, case: Case) -> dict[str, Any]:
         found = case.kept(NAME, Capacity) or Capacity(**self._search.asked)
         verdict = case.verdict if case.evidence(VERDICT).is_file() else None
-        # The cluster's own limit is unknown if the load generator gave first.
+        # The cluster's own limit is unknown if the load generator was the bottleneck.
         upper = found.upper if verdict and verdict["category"] != rates.CLIENT else None
         return {
             **msgspec.to_builtins(found),
@@ -101,7 +101,7 @@ class FindCapacity(search.Search[Options]):
         }
 
 
-def _answer(case: Case, result: rates.Result) -> Answer:
+def _answer(case: Case, result: rates.Measurements) -> Answer:
     found = rates.with_stages(result)
     case.keep(NAME, msgspec.json.format(msgspec.json.encode(found), indent=2))
     lower, upper, failing = found.lower, found.upper, result.failing
@@ -122,19 +122,19 @@ def _answer(case: Case, result: rates.Result) -> Answer:
     case.keep(comment.PAGE, text.encode("utf-8", "backslashreplace"))
     headline = verdict["headline"]
     action = tuple(filter(None, [verdict["next_experiment"]["action"]]))
-    details = (*_what_gives(failing, verdict, lower, upper), *notes)
+    details = (*_bottleneck(failing, verdict, lower, upper), *notes)
     if verdict["category"] == rates.CLIENT:
         carried = f"Carries at least {lower.rate:g} messages/s {within}. " if lower else ""
-        why = f"{carried}At {upper.rate:g} messages/s the load generator gives first. {headline}"
+        why = f"{carried}At {upper.rate:g} messages/s the load generator is the limit. {headline}"
         return Answer("load_generator_limit", why, action, notes)
     if lower is None:
         why = f"Does not carry even {upper.rate:g} messages/s {within}. {headline}"
         return Answer("nothing_carried", why, action, details)
     why = f"Carries {lower.rate:g} to {upper.rate:g} messages/s {within}."
-    return Answer("limit_found", f"{why} What gives first: {headline}", action, details)
+    return Answer("limit_found", f"{why} Bottleneck: {headline}", action, details)
 
 
-def _what_gives(bundle: Bundle, verdict: Verdict, lower: Point | None, upper: Point) -> list[str]:
+def _bottleneck(bundle: Bundle, verdict: Verdict, lower: Point | None, upper: Point) -> list[str]:
     """Say how the failing side failed, where its time went, and who used the CPU."""
     sent, p99 = show(upper.sent_rate, "1/s"), show(upper.p99, "s")
     errors = f" and {upper.errors:g} errors" if upper.errors else ""

@@ -150,14 +150,14 @@ def _answer(
     details, hints = [], []
     for each in (each for each in compared if each.result.outcome != "same"):
         between = git.commits(repository, each.base, each.head)
-        place = f"{each.base[:12]}..{each.head[:12]} ({counted(len(between), 'commit')})"
+        span = f"{each.base[:12]}..{each.head[:12]} ({counted(len(between), 'commit')})"
         moved = [
             f"{signals.title(c.signal)} {100 * c.share:+.1f} %" for c in _changes(case, [each])
         ]
         what = f"{', '.join(moved)}." if moved else each.result.why
         claims = [f'"{commit.subject}"' for commit in between if CLAIM.search(commit.subject)]
         claimed = f" Claimed: {', '.join(claims[:CLAIMS])}" if claims else ""
-        details.append(f"{days[each.head]}, {place}: {what}{claimed}")
+        details.append(f"{days[each.head]}, {span}: {what}{claimed}")
         if len(between) > 1 and each.result.outcome in MOVED:
             ends = commands.options(good=each.base[:12], bad=each.head[:12])
             hints.append(f"Bisect it with {ends}")

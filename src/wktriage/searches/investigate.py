@@ -1,6 +1,6 @@
 """Finds the cause of a failure with a run, a repeat, and then one experiment after another.
 
-If the verdict names a place in the code, that is tested first. The next step depends only on the
+If the verdict names a call site, that is tested first. The next step depends only on the
 trials in the case.
 """
 
@@ -19,8 +19,8 @@ from wktriage.case import store
 from wktriage.case.document import (
     UNSEEN_SERIES,
     Answer,
+    CallSiteTest,
     GrowthTest,
-    PlaceTest,
     Run,
     Subject,
     experiment_series,
@@ -41,7 +41,7 @@ from wktriage.request import knobs
 from wktriage.request.options import RECORDED, described
 from wktriage.run.bench import Bench, window_of
 from wktriage.trials import engine, search
-from wktriage.trials.designs import experiment, hypothesis, place, sizes
+from wktriage.trials.designs import call_site, experiment, hypothesis, sizes
 from wktriage.trials.engine import Plan
 from wktriage.trials.search import Search
 
@@ -161,7 +161,7 @@ class Investigate(Search[Options]):
         options.refuse(RECORDED - {"duration"})
         bundle = experiment.open_bundle(options.bundle, self.bench.runs_dir)
         verdict = judge(bundle)
-        place.suspect(verdict, options.function)
+        call_site.suspect(verdict, options.function)
         if dry:
             return None
         title = "the first run" if verdict["category"] == HEALTHY else "the run that failed"
@@ -218,7 +218,7 @@ class Investigate(Search[Options]):
             return document.series(UNSEEN_SERIES).runs
         if case.experiments and case.experiments[-1].outcome == "supported":
             return experiment.supporting(document.series(experiment_series(len(case.experiments))))
-        return place.supporting(case)
+        return call_site.supporting(case)
 
     def _window(self, control: Bundle) -> int:
         return self.options.duration or window_of(control)
@@ -233,14 +233,14 @@ class Investigate(Search[Options]):
         return found
 
     def _in_code(self, case: Case, control: Bundle, first: Run) -> Plan | Answer | None:
-        """Test the place in the code that the verdict names; None if other causes must be tried."""
-        if case.document.place is None:
+        """Test the call site that the verdict names; None if other causes must be tried."""
+        if case.document.call_site is None:
             verdict = judge(control)
-            if location := place.suspect(verdict, self.options.function):
-                place.register(case, control, verdict, location, self.bench)
-        if case.document.place is None:
+            if location := call_site.suspect(verdict, self.options.function):
+                call_site.register(case, control, verdict, location, self.bench)
+        if case.document.call_site is None:
             return None
-        test = place.step(case, case.document.place, self.bench)
+        test = call_site.step(case, case.document.call_site, self.bench)
         if isinstance(test, Plan):
             return test
         if test.outcome != "supported":
@@ -313,7 +313,7 @@ class Investigate(Search[Options]):
         return Answer("nothing_left", why, (*undecided, *left_out))
 
 
-def _isolated(case: Case, test: PlaceTest | GrowthTest) -> Answer:
+def _isolated(case: Case, test: CallSiteTest | GrowthTest) -> Answer:
     eligible = commands.line("wktriage", "case", "eligible", case.id)
     then = (
         f"Write a Go test or benchmark that fails because of {test.name}.",

@@ -216,10 +216,10 @@ class VerifyFix(Search[Options]):
         self, case: Case, refs: tuple[str, str], target: Mapping[str, Any]
     ) -> Plan | Answer:
         """Compare base and fix by what the case has shown: a cost per message, or a failure."""
-        place, expect = case.document.proven and case.document.place, self.options.expect
-        if place is None and expect is None:
+        site, expect = case.document.proven and case.document.call_site, self.options.expect
+        if site is None and expect is None:
             if not case.experiments:
-                return _no("No experiment supports the place in the code, or says what to expect.")
+                return _no("No experiment supports the call site, or says what to expect.")
             expect = case.experiments[0].registration.expected
         own = () if expect else ("duration", "profile", "profile_seconds")
         run = {name: value for name, value in target.items() if name not in own}
@@ -227,7 +227,7 @@ class VerifyFix(Search[Options]):
         if isinstance(compared, Plan):
             return compared
         # A leak or a rare error costs nothing in a short window: the target has to show it.
-        cause = place.location["kind"] if place and place.location["is_cause"] else None
+        cause = site.location["kind"] if site and site.location["is_cause"] else None
         free = expect is None and cause in (*LEAKS, "error", "panic")
         if compared.result.outcome not in (("better", "same") if free else ("better",)):
             return _no(f"The fix is no improvement. {compared.result.why}")

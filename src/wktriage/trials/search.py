@@ -89,7 +89,7 @@ class Search(ABC, Generic[OptionsT]):
     OPTIONS: type[OptionsT]
     PLAYBOOK: ClassVar[str]
     SECTION: ClassVar[Section]
-    """Its heading in ``wktriage --help``."""
+    """The command's heading in ``wktriage --help``."""
     EXIT_CODES: ClassVar[Mapping[str, int]]
     """By outcome. Any other is inconclusive (4)."""
 

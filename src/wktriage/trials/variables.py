@@ -77,12 +77,12 @@ def applied(inputs: Mapping[str, Any], variable: Variable) -> dict[str, Any]:
     if variable.kind == "code":
         return changed | codes.turned(changed, str(variable.after))
     *parents, name = variable.fingerprint_input.split(".")
-    place = changed
+    section = changed
     for parent in parents:
-        place[parent] = place = dict(place.get(parent) or {})
-    place[name] = str(variable.after) if variable.kind == "config" else variable.after
+        section[parent] = section = dict(section.get(parent) or {})
+    section[name] = str(variable.after) if variable.kind == "config" else variable.after
     if variable.after is None:
-        del place[name]
+        del section[name]
     changed["scenario"] = scenario_of(changed)
     return changed
 

@@ -26,7 +26,7 @@ from wktriage.core.model import Citation
 from wktriage.diagnosis.proposals import Proposal
 from wktriage.report import finding
 from wktriage.stack.builds import BuildError
-from wktriage.trials.designs import place
+from wktriage.trials.designs import call_site
 
 
 @pytest.fixture
@@ -156,7 +156,7 @@ def eligible(lab: Lab, repository: Repository, proposals: list[Proposal]) -> Cal
         "component": "gateway",
         "code_locations": [PLACE],
     }
-    lab.monkeypatch.setattr(place, "proposals", lambda control: proposals)
+    lab.monkeypatch.setattr(call_site, "proposals", lambda control: proposals)
 
     def run(checkout: Path, ref: str, command: str, *_: Any) -> TestRun:
         result = Result.FAILED if ref == repository.commits[0] else Result.PASSED
@@ -166,7 +166,7 @@ def eligible(lab: Lab, repository: Repository, proposals: list[Proposal]) -> Cal
         shares: Any = (0.4, 0.5), busy: float = 0.5, control: Any = (), **asked: Any
     ) -> bool:
         seen = iter(shares)
-        lab.monkeypatch.setattr(place, "share_of", lambda *_: next(seen))
+        lab.monkeypatch.setattr(call_site, "share_of", lambda *_: next(seen))
         lab.shows = lambda run: {"achieved_rate_ratio": 0.5, "host_cpu_busy": busy}
         lab.control(**dict(control))
         lab.play("investigate", bundle="control", **asked)
@@ -192,7 +192,7 @@ def test_a_line_that_stays_at_a_place_may_be_changed(
     lab: Lab, eligible: Callable[..., bool], shares: Any, busy: float, outcome: str
 ) -> None:
     assert eligible(shares, busy) is (outcome == "supported")
-    assert lab.case().document.place.outcome == outcome
+    assert lab.case().document.call_site.outcome == outcome
     assert [run["rate"] for run in lab.ran[:2]] == ["0.1/s"] * 2
     assert (len(lab.ran) == 2) is (outcome == "supported")
 
@@ -229,10 +229,12 @@ def test_a_line_is_not_tested_on_another_stack(lab: Lab, eligible: Callable[...,
 def test_a_line_does_not_get_past_a_hard_stop(stop: str) -> None:
     verdict = {"code_locations": [PLACE], "hard_stops": [], "category": "server_hot_path"}
     verdict["findings"] = []
-    assert place.suspect(verdict, None) == PLACE
-    assert place.suspect({**verdict, "hard_stops": [{"id": stop, "text": "No."}]}, "send") is None
+    assert call_site.suspect(verdict, None) == PLACE
+    assert (
+        call_site.suspect({**verdict, "hard_stops": [{"id": stop, "text": "No."}]}, "send") is None
+    )
     with pytest.raises(UsageError, match="function"):
-        place.suspect({**verdict, "code_locations": [{**PLACE, "is_cause": False}]}, "send")
+        call_site.suspect({**verdict, "code_locations": [{**PLACE, "is_cause": False}]}, "send")
 
 
 @pytest.mark.parametrize(

@@ -60,7 +60,7 @@ CLIENT = "client_bottleneck"
 
 
 @dataclass(frozen=True)
-class Result:
+class Measurements:
     """What a search has measured: the runs with the profiles of its two sides, if they exist.
 
     ``foreign`` is the share of a host's CPU that other programs used in the first run.
@@ -75,7 +75,7 @@ class Result:
 
 
 @dataclass(frozen=True)
-class Search:
+class RateSearch:
     """A search with the extra vars ``run``, a duration as the ``p99``, and ``max_rate`` in 1/s."""
 
     bench: Bench
@@ -93,7 +93,7 @@ class Search:
 
     @property
     def asked(self) -> dict[str, Any]:
-        """What identifies it besides its runs."""
+        """The limits of the search, which are part of its case's subject."""
         return {"p99": self.limit, "max_rate": self.max_rate}
 
     @property
@@ -116,14 +116,14 @@ class Search:
                 "allow that with --max-rate, or use fewer users and members"
             )
 
-    def step(self, case: Case) -> Plan | Answer | Result:
+    def step(self, case: Case) -> Plan | Answer | Measurements:
         """Return the next trial, the result, or an answer if a run can't tell anything."""
         found = self._next(case)
         while isinstance(found, Plan) and engine.adopt_recording(case, found, self.bench):
             found = self._next(case)
         return found
 
-    def _next(self, case: Case) -> Plan | Answer | Result:
+    def _next(self, case: Case) -> Plan | Answer | Measurements:
         runs = case.document.series(SERIES).runs
         found = self._measured(case) if runs else None
         if isinstance(found, Answer):
@@ -187,7 +187,7 @@ class Search:
         first = min(workload.offered(self._request.workload), self.max_rate)
         return {**self._at(first, confirm=False), "duration": PASSING_SECONDS}
 
-    def _measured(self, case: Case) -> Result | Answer:
+    def _measured(self, case: Case) -> Measurements | Answer:
         """Return what the runs so far show. One that can't tell anything is set aside."""
         first, *later = case.document.series(SERIES).counted
         run = first.runs[0]
@@ -235,7 +235,7 @@ class Search:
         ]
         found = Capacity(self.limit, self.max_rate, tuple(points), recovered)
         foreign = run.values.get("foreign_cpu_of_host")
-        return Result(
+        return Measurements(
             found, bundles, run.bundle, passing if found.lower else None, failing, foreign
         )
 
@@ -275,7 +275,7 @@ class _Latency(msgspec.Struct):
     p99: float
 
 
-class _Step(msgspec.Struct):
+class _RecordedStep(msgspec.Struct):
     """A step in load.json."""
 
     offered_rate: float = 0.0
@@ -315,7 +315,9 @@ def _of_steps(bundle: Bundle, *, clean: bool) -> tuple[list[Point], bool | None]
     """Return the steps of a run up to one that lost a worker, and whether its cluster recovered."""
     load = bundle.read_json(client.FILE) or {}
     recorded, recovered = load.get("steps"), load.get("recovered")
-    steps = [salvage(each, _Step) for each in recorded] if isinstance(recorded, list) else []
+    steps = (
+        [salvage(each, _RecordedStep) for each in recorded] if isinstance(recorded, list) else []
+    )
     points = []
     for position, step in enumerate(steps, 1):
         if step.lost or step.seconds <= 0 or step.offered_rate <= 0:
@@ -337,7 +339,7 @@ def _of_steps(bundle: Bundle, *, clean: bool) -> tuple[list[Point], bool | None]
     return points, recovered if isinstance(recovered, bool) else None
 
 
-def with_stages(result: Result) -> Capacity:
+def with_stages(result: Measurements) -> Capacity:
     """Return the measurements with the latency breakdown of each step, which takes a while."""
     points = (
         replace(point, stages=_stages(result.bundles[point.bundle_id], point))

@@ -1,4 +1,4 @@
-"""Tests a place in the code by running the same build at a light load.
+"""Tests a call site by running the same build at a light load.
 
 On a saturated cluster, innocent code shows up in profiles, because work piles up in front of it. A
 defect costs every message, so it is still there when nothing is saturated.
@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.comparability import fingerprint_of
-from wktriage.case.document import PLACE_SERIES, PlaceTest, Rules, Run
+from wktriage.case.document import CALL_SITE_SERIES, CallSiteTest, Rules, Run
 from wktriage.case.registration import DISTURBED, BundleRef, Side
 from wktriage.case.results import Outcome
 from wktriage.case.store import Case
@@ -37,8 +37,8 @@ from wktriage.trials.engine import Plan
 
 RUNS, SECONDS = 2, 30
 REMAINS = 1 / 3
-"""The part of its share that a place must keep. Idle work and the usual steps of a send weigh up to
-three times as much at a light load."""
+"""The part of its share that a call site must keep. Idle work and the usual steps of a send weigh
+up to three times as much at a light load."""
 LEAST_SHARE = 0.05
 """A function that the user names must have this share: no comparison could verify less."""
 SHOWN_BY: Mapping[Kind, tuple[Kind, ...]] = {
@@ -47,22 +47,22 @@ SHOWN_BY: Mapping[Kind, tuple[Kind, ...]] = {
     "error": (),
     "panic": (),
 }
-"""A healthy run has no places of these kinds. Places of the listed kinds (or of any kind) show that
-its evidence would have had them."""
+"""A healthy run has no call sites of these kinds. Call sites of the listed kinds (or of any)
+show that its evidence would have had them."""
 
 
 def suspect(verdict: Verdict, function: str | None) -> CodeLocation | None:
-    """Return the place to test: the verdict's cause, or the ``function`` that the user named.
+    """Return the call site to test: the verdict's cause, or the ``function`` that the user named.
 
     Raises UsageError if the verdict doesn't list that function, or if the run failed and the
     function is neither its cause nor a finding.
     """
-    places = verdict["code_locations"]
+    sites = verdict["code_locations"]
     first = hard_stops.before_code(verdict["hard_stops"])
-    cause = next((place for place in places if place["is_cause"]), None)
+    cause = next((site for site in sites if site["is_cause"]), None)
     for position, finding in verdict_text.by_position(verdict).items():
         if not first and function in (finding["function"], finding["function"].rpartition("/")[2]):
-            return places[position]
+            return sites[position]
     if function is None or (cause and function in cause["function"]):
         return None if first else cause
     if verdict["category"] != categories.HEALTHY or first:
@@ -70,16 +70,16 @@ def suspect(verdict: Verdict, function: str | None) -> CodeLocation | None:
             f"function={function} is not what made this run fail. Leave it out to investigate the "
             "failure first, or start from a healthy run"
         )
-    large = [p for p in places if p["share"] >= LEAST_SHARE and p["kind"] != "heap"]
-    named = [place for place in large if function in place["function"]]
+    large = [p for p in sites if p["share"] >= LEAST_SHARE and p["kind"] != "heap"]
+    named = [site for site in large if function in site["function"]]
     if not named:
         listed = ", ".join(dict.fromkeys(p["function"].rpartition("/")[2] for p in large))
         raise UsageError(f"function={function}: this run's largest are {listed or 'not known'}")
-    return max(named, key=lambda place: place["share"])
+    return max(named, key=lambda site: site["share"])
 
 
 def register(
-    case: Case, control: Bundle, verdict: Verdict, place: CodeLocation, bench: Bench
+    case: Case, control: Bundle, verdict: Verdict, site: CodeLocation, bench: Bench
 ) -> None:
     """Write the test into the case, before its first run.
 
@@ -97,11 +97,11 @@ def register(
         raise UsageError(f"refused (inputs): {why}")
     case.keep_verdict(verdict)
     case.save(
-        place=PlaceTest(
+        call_site=CallSiteTest(
             control=BundleRef.of(control),
-            location=place,
+            location=site,
             variable=variable,
-            least_share=REMAINS * place["share"],
+            least_share=REMAINS * site["share"],
             settings=_governing(control, str(verdict["component"])),
             registered_at=utc_now(),
         )
@@ -109,7 +109,7 @@ def register(
 
 
 def _governing(control: Bundle, component: str) -> tuple[str, ...]:
-    """Return the settings that may govern a place in this component.
+    """Return the settings that may govern a call site in this component.
 
     They differ from the shipped ones or limit something in this run, and are not known to belong to
     another component. For code without a component, any of them may.
@@ -124,25 +124,25 @@ def _governing(control: Bundle, component: str) -> tuple[str, ...]:
     return tuple(dict.fromkeys(names))
 
 
-def step(case: Case, test: PlaceTest, bench: Bench) -> Plan | PlaceTest:
+def step(case: Case, test: CallSiteTest, bench: Bench) -> Plan | CallSiteTest:
     """Return the next trial of a case's test, or the test with its outcome.
 
     Raises TamperedError for a bundle that was replaced or edited.
     """
     if test.outcome is not None:
         return test
-    runs = case.document.series(PLACE_SERIES).runs
+    runs = case.document.series(CALL_SITE_SERIES).runs
     if len(runs) >= RUNS:
         unusable = [run for run in supporting(case) if run.flaw]
         shares = tuple(
             None if run in unusable else _share(test.location, run, bench) for run in runs
         )
-        case.save(place=(test := _evaluated(replace(test, shares=shares))))
+        case.save(call_site=(test := _evaluated(replace(test, shares=shares))))
         return test
     control = test.control.unchanged(bench.runs_dir)
     inputs = variables.applied(fingerprint_of(control)["inputs"], test.variable)
     return Plan(
-        PLACE_SERIES,
+        CALL_SITE_SERIES,
         f"{test.expectation} Run {len(runs) + 1} of {RUNS}",
         {Side.TREATMENT: bench.request(control, inputs, min(SECONDS, window_of(control)))},
         Rules(test.control, test.variable, disturbed_if=DISTURBED),
@@ -155,39 +155,39 @@ def supporting(case: Case) -> list[Run]:
     """Return the runs that must have no flaw. They may fail as the run that is investigated did."""
     flaw = flaws.of(case.verdict)
     again = flaw.kind if flaw and flaw.kind != "missing_evidence" else None
-    runs = case.document.series(PLACE_SERIES).runs
+    runs = case.document.series(CALL_SITE_SERIES).runs
     return [run for run in runs if not (run.flaw and run.flaw.kind == again)]
 
 
-def _share(place: CodeLocation, run: Run, bench: Bench) -> float | None:
+def _share(site: CodeLocation, run: Run, bench: Bench) -> float | None:
     # Without free CPU, goroutines queue up whatever the load is. Only a sleep is none of that.
-    queues = place["kind"] in set(WAITS) - {"sleep", "stuck"}
+    queues = site["kind"] in set(WAITS) - {"sleep", "stuck"}
     busy = run.values.get("host_cpu_busy", 1.0) >= BUSY
     if run.category == categories.ABSTAIN or (queues and busy):
         return None
-    return share_of(place, run.bundle.unchanged(bench.runs_dir))
+    return share_of(site, run.bundle.unchanged(bench.runs_dir))
 
 
-def share_of(place: CodeLocation, bundle: Bundle) -> float | None:
-    """Return the share of a place's function in another run; None if that lacks such profiles.
+def share_of(site: CodeLocation, bundle: Bundle) -> float | None:
+    """Return the share of a call site's function in another run; None if that lacks such profiles.
 
     Waits count alike: where nobody queues for a lock any more, its holder still takes its time.
     """
     found = code.find(bundle, signals.compute(bundle))
-    kinds = WAITS if place["kind"] in WAITS else (place["kind"],)
-    function = Frame(place["function"], place["file"], place["line"], own=True).declaration
+    kinds = WAITS if site["kind"] in WAITS else (site["kind"],)
+    function = Frame(site["function"], site["file"], site["line"], own=True).declaration
     same = [
         other.share
         for other in found
         if other.kind in kinds
-        and (other.frame.declaration, other.frame.file) == (function, place["file"])
+        and (other.frame.declaration, other.frame.file) == (function, site["file"])
     ]
-    shown_by = SHOWN_BY.get(place["kind"], kinds)
+    shown_by = SHOWN_BY.get(site["kind"], kinds)
     measured = any(other.kind in shown_by or not shown_by for other in found)
     return max(same, default=0.0) if measured else None
 
 
-def _evaluated(test: PlaceTest) -> PlaceTest:
+def _evaluated(test: CallSiteTest) -> CallSiteTest:
     kept = {None if share is None else share >= test.least_share for share in test.shares}
     shares = join([show(share, "share") for share in test.shares])
     seen = f"Its share was {show(test.location['share'], 'share')}; at the light load, {shares}."
