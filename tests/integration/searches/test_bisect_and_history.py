@@ -253,7 +253,9 @@ def test_a_commit_whose_runs_were_disturbed_is_tried_again(
         "achieved_rate_ratio": 0.97 if run["code"] == repository.commits[0] else 0.5,
         "foreign_cpu_of_host": 0.9 if len(lab.ran) in (2, 3, 4) else 0.2,
         # Errors of a bad commit are what is searched for, so they stop nothing.
-        "hard_stops": [] if run["code"] == repository.commits[0] else [{"id": "x", "text": "x"}],
+        "hard_stops": []
+        if run["code"] == repository.commits[0]
+        else [{"id": "classify_before_optimisation", "text": "x"}],
     }
     asked = repository.asked(good="commit0", bad="commit1", expect=EXPECT, **load())
     ended = lab.play("bisect", **asked)

@@ -99,7 +99,12 @@ def test_it_stops_on_a_disturbed_machine_and_the_same_command_continues(lab: Lab
 @pytest.mark.parametrize(
     ("asked", "shows", "why", "runs"),
     [
-        ({}, {"hard_stops": [{"id": "x", "text": "Errors"}]}, "Hard stop: Errors", 1),
+        (
+            {},
+            {"hard_stops": [{"id": "classify_before_optimisation", "text": "Errors"}]},
+            "Hard stop: Errors",
+            1,
+        ),
         ({"stop_if": "send_errors > 9"}, {"send_errors": 10}, "stop condition", 1),
     ],
 )
@@ -231,7 +236,11 @@ def test_a_decided_experiment_is_not_extended(lab: Lab) -> None:
     "shows",
     [
         {"send_errors": None},
-        {"send_errors": 10, "clock_step": 9, "hard_stops": [{"id": "x", "text": "x"}]},
+        {
+            "send_errors": 10,
+            "clock_step": 9,
+            "hard_stops": [{"id": "classify_before_optimisation", "text": "x"}],
+        },
     ],
     ids=["unknown", "disturbed"],
 )
