@@ -99,8 +99,8 @@ def test_a_faster_fix_is_not_verified_unless_it_is_known_to_be_healthy(
         usual(run) | (shows if (run["scenario"], run["code"]) == affected else {})
     )
     assert lab.play("verify-fix", **fixed)["outcome"] == "not_verified"
-    measured = shows.get("send_errors", 0) is not None
-    assert (lab.case().document.comparisons[0].result.outcome == "better") is measured
+    usable = "send_errors" not in shows
+    assert (lab.case().document.comparisons[0].result.outcome == "better") is usable
 
 
 def test_only_a_scenario_without_a_result_is_run_again(lab: Lab, fixed: dict[str, Any]) -> None:
