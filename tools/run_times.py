@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import argparse
 import json
+import os
 import re
 import shlex
 import signal
@@ -67,10 +68,13 @@ def pair_seconds(
         wukongim_checkout=str(folder / "repository"),
         stack_build_command=" && ".join(copies),
         cases_dir=str(folder / "cases"),
-        scatter_dir=str(folder / "variance"),
     )
     announced: list[float] = []
-    with subprocess.Popen(command, cwd=checkout, stdout=subprocess.PIPE, text=True) as search:
+    # With noise that it has learned, it would decide after two pairs.
+    env = os.environ | {"XDG_CACHE_HOME": str(folder / "cache")}
+    with subprocess.Popen(
+        command, cwd=checkout, env=env, stdout=subprocess.PIPE, text=True
+    ) as search:
         for line in search.stdout or ():
             if re.search(r": pair \d+ at ", line):
                 announced.append(time.monotonic())

@@ -3,7 +3,7 @@
 # itself. That works about 240 times, which is why each time is good for many trials.
 - name: Do the next trials
   ansible.builtin.include_tasks: next_trial.yml
-  loop: "{{ range(50) | list }}"
+  loop: "{{ range(search_turns | default(50) | int) | list }}"
   loop_control:
     loop_var: search_turn
 

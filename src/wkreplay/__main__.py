@@ -51,6 +51,7 @@ def _parser() -> argparse.ArgumentParser:
     add("--pidfile", type=Path, help="run in the background, and wait for `begin`")
     add("--log-dir", type=Path, help="write app.log, error.log, ... here as recorded")
     add("--log-stdout", action="store_true", help="write the console log to stdout")
+    add("--from-window", action="store_true", help="begin where the recorded window does")
     add("--any-port", action="store_true", help="use a free port if the given one is in use")
     add = command("begin", "start a waiting replay", lambda o: process.begin(o.pidfile, o.start_at))
     add("--pidfile", required=True, type=Path)

@@ -207,6 +207,8 @@ def serve(options: argparse.Namespace) -> None:
     a port is invalid.
     """
     recording, pidfile = Recording(options.bundle), options.pidfile
+    if options.from_window:
+        recording.begin = recording.window[0]
     if pidfile and process.running(pidfile):
         raise ReplayError(f"a replay is running already ({pidfile}); stop it first")
     ports = _claim(options, recording)

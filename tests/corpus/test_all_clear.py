@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 from tests.support import incidents
-from tests.support.incidents import copied, recorded, wktriage
+from tests.support.incidents import copied, in_full, recorded, wktriage
 from tools import robustness, score
 from tools.robustness import RENAME, Trial
 
@@ -101,9 +101,9 @@ def due(verdict: Verdict) -> set[str | None]:
     [
         ("ticker-leak", dropped("pprof/series/*/1*", keep=3), "goroutine_leaks"),
         ("rpc-buffer-leak", dropped("pprof/node1-heap-before.pb.gz"), "heap_leaks"),
-        ("heapleak", dropped("pprof/*"), "heap_leaks"),
+        in_full("heapleak", dropped("pprof/*"), "heap_leaks"),
         ("slowdelivery", renamed("wukongim_delivery"), "deliveries"),
-        ("rpc-buffer-leak", embedded, "heap_leaks"),
+        in_full("rpc-buffer-leak", embedded, "heap_leaks"),
         ("ticker-leak", embedded, "goroutine_leaks"),
         ("baseline", dropped("window.json"), "run"),
         ("baseline", dropped("metrics/node2-before.prom"), "sends"),
@@ -119,7 +119,7 @@ def test_a_check_that_was_due_and_not_made_is_inconclusive(
     assert check in due(verdict)
 
 
-@pytest.mark.parametrize("name", ["rpc-buffer-leak", "ticker-leak", "healthy"])
+@pytest.mark.parametrize("name", [in_full("rpc-buffer-leak"), "ticker-leak", in_full("healthy")])
 def test_a_fork_gets_the_verdict_of_the_original(name: str, tmp_path: Path) -> None:
     fork, original = verdict_of(damaged(name, forked, tmp_path)), incidents.verdict(name)
     assert (exit_code(fork), fork["headline"]) == (exit_code(original), original["headline"])

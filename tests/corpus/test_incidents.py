@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from tests.corpus.test_findings import EXPLAINED
 from tests.support import incidents
-from tests.support.incidents import copied, recorded
+from tests.support.incidents import copied, in_full, mostly_in_full, recorded
 from tools import code_score, robustness, score
 
 from wktriage.bundle import clocks, collected, fingerprint, manifest, redaction
@@ -36,6 +36,12 @@ KINDS = {(case.label, case.components): case.name for case in OF_DEV_SIM if case
 PLAIN = [*KINDS.values(), "freeze1"]
 #: WuKongIM's script records neither other programs on the host nor a quota that is set later.
 BEYOND_PLAIN = ("s20261124-11", "quotaall")
+#: make test judges an incident of each cause, each category, and each kind of defect in the code.
+OF_A_CAUSE = {EXPLAINED[name]: name for name in reversed(CASES) if name in EXPLAINED}
+OF_A_CATEGORY = {case.label: case.name for case in OWN} | {
+    CASES[name].label: name for name in OF_A_CAUSE.values()
+}
+USUAL = {*OF_A_CAUSE.values(), *OF_A_CATEGORY.values(), "mutex", "regexp", "heapleak", "deadlock"}
 DOCUMENTS = {
     "manifest.json": manifest.Manifest,
     "fingerprint.json": fingerprint.Fingerprint,
@@ -55,7 +61,7 @@ def check(name: str, verdict: Verdict, layout: str = "") -> None:
         assert [c["element"] for c in verdict["causes"] if c["result"] == "cause"] == [cause]
 
 
-@pytest.mark.parametrize("name", CASES)
+@pytest.mark.parametrize("name", mostly_in_full(CASES, USUAL))
 def test_verdict_is_right_cited_and_proposes_a_command(name: str) -> None:
     verdict = incidents.verdict(name)
     bundle = Bundle.open(recorded(name))
@@ -77,7 +83,7 @@ def test_verdict_is_right_cited_and_proposes_a_command(name: str) -> None:
         assert verdict["findings"] == []
 
 
-@pytest.mark.parametrize("name", CASES)
+@pytest.mark.parametrize("name", mostly_in_full(CASES, USUAL))
 def test_recorded_files_are_of_their_types(name: str) -> None:
     root = recorded(name)
     for file, kind in DOCUMENTS.items():
@@ -88,7 +94,7 @@ def test_recorded_files_are_of_their_types(name: str) -> None:
             assert collected.check_rows(root / file) is None, file
 
 
-@pytest.mark.parametrize("name", PLAIN)
+@pytest.mark.parametrize("name", mostly_in_full(PLAIN, ("freeze1", *BEYOND_PLAIN)))
 def test_what_the_plain_layout_leaves_is_enough(name: str, tmp_path: Path) -> None:
     bundle = copied(name, tmp_path / "b")
     robustness.plain(bundle)
@@ -100,7 +106,7 @@ def test_what_the_plain_layout_leaves_is_enough(name: str, tmp_path: Path) -> No
         check(name, verdict, "/plain")
 
 
-@pytest.mark.parametrize("name", ["p01", "slowvol2", "delivery-off"])
+@pytest.mark.parametrize("name", ["p01", in_full("slowvol2"), in_full("delivery-off")])
 def test_neither_moving_nor_redaction_changes_a_verdict(name: str, tmp_path: Path) -> None:
     bundle = copied(name, tmp_path / "renamed and moved")
     assert dump(verdict_of(bundle)) == dump(incidents.verdict(name))

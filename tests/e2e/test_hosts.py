@@ -1,4 +1,7 @@
-"""Four fresh hosts over SSH, with the example inventory as it is copied."""
+"""Four fresh hosts over SSH, with the example inventory as it is copied.
+
+Runs that fail at their start are repetitions of Molecule's scenario pair, over SSH.
+"""
 
 from __future__ import annotations
 
@@ -73,6 +76,7 @@ def test_a_check_tells_all_that_is_wrong_at_once(bench: Bench) -> None:
         assert len([line for line in wrong if what in line]) == 1, said
 
 
+@pytest.mark.full
 def test_a_full_disk_ends_the_run_and_purge_removes_what_was_copied(
     bench: Bench, tmp_path: Path
 ) -> None:
@@ -105,6 +109,7 @@ def test_a_full_disk_ends_the_run_and_purge_removes_what_was_copied(
     ]
 
 
+@pytest.mark.full
 def test_a_node_that_keeps_exiting_ends_the_run_on_all_hosts(bench: Bench, tmp_path: Path) -> None:
     refuses = "echo 'unknown config key: delivery.recipient_worker_concurrency' >&2; exit 1"
     program = tmp_path / "program"

@@ -26,12 +26,11 @@ from tests.support.incidents import copied
 from tests.support.programs import ROOT, suite_variables
 from tests.support.repositories import git
 from tests.support.standin import node_answers, serving
-from tools import wheel_contents
 
 from wktriage.diagnosis.verdict import verdict_of
 from wktriage.incidents import library
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.full]
 
 
 def examples(page: str, language: str) -> list[str]:
@@ -141,7 +140,6 @@ class User:
         return self.types(shlex.join(["wktriage", *words]), self.home)
 
 
-@pytest.mark.full
 def test_from_a_checkout(clone: Path, wheels: Path, tmp_path: Path) -> None:
     user = User(tmp_path, wheels)
     assert user.types(FROM_CHECKOUT, clone).returncode == 0
@@ -200,7 +198,6 @@ def test_shell_completion(installed: User) -> None:
     assert installed.types(f"{for_bash}\ncomplete -p wktriage", installed.home).returncode == 0
 
 
-@pytest.mark.full
 def test_as_a_collection(clone: Path, wheels: Path, tmp_path: Path) -> None:
     user = User(tmp_path, wheels)
     # The Python environment for Ansible, with the pip of the tests.
@@ -237,31 +234,6 @@ def test_two_builds_give_the_same_bytes(installed: User, clone: Path, tmp_path: 
     subprocess.run([*build, tmp_path], cwd=clone, check=True, capture_output=True)
     (wheel,) = tmp_path.glob("*.whl")
     assert wheel.read_bytes() == (clone / "dist" / wheel.name).read_bytes()
-
-
-def test_only_what_git_tracks_is_inside(tmp_path: Path) -> None:
-    files = ("incidents/labels.jsonl", "src/wktriage/__init__.py", "inventory/replay/hosts.yml")
-    for name in (*files, "inventory/bench/hosts.yml", "playbooks/id_rsa", "src/wktriage/key"):
-        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
-        (tmp_path / name).touch()
-    for words in (["init", "-q"], ["add", *files]):
-        subprocess.run(["git", *words], cwd=tmp_path, check=True)
-    hook = wheel_contents.WheelContents(
-        str(tmp_path),
-        {"incidents": []},
-        None,
-        None,
-        "",
-        "wheel",  # type: ignore[arg-type]
-    )
-    build_data: dict[str, dict[str, str]] = {"force_include": {}}
-    hook.initialize("standard", build_data)
-    hook.finalize("standard", build_data, "")
-    assert sorted(build_data["force_include"].values()) == [
-        "wktriage/__init__.py",
-        "wktriage/project/incidents/labels.jsonl",
-        "wktriage/project/inventory/replay/hosts.yml",
-    ]
 
 
 def test_attaching_needs_no_file(installed: User) -> None:

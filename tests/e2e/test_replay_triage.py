@@ -68,6 +68,11 @@ def test_a_replayed_run_is_reproduced_from_its_bundle(tmp_path: Path) -> None:
     # Nothing of it runs on.
     assert not (runs / ".replay" / "e2e-replay").exists()
     (old,) = (path for path in runs.iterdir() if not path.name.startswith("."))
+    # Every output says what it is.
+    for name in ("manifest.json", "verdict.json"):
+        assert json.loads((old / name).read_text())["replay_of"] == "baseline"
+    for text in (done.stdout, *((old / n).read_text() for n in ("summary.md", "report.html"))):
+        assert "REPLAY" in text
     done = _reproduce(old, tmp_path / "again")
     assert done.returncode == 0, done.stdout[-4000:]
     (new,) = (path for path in (tmp_path / "again").glob("2*"))

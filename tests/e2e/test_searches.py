@@ -18,7 +18,7 @@ from tests.support.repositories import commit, git
 from tests.support.searchmachine import LIGHT, Machine, allocating
 
 from wktriage.bundle.bundle import Bundle
-from wktriage.case.document import LIMITS, PlaceTest, Subject
+from wktriage.case.document import LIMITS, CallSiteTest, Subject
 from wktriage.case.registration import BundleRef, Variable
 from wktriage.case.results import Outcome
 from wktriage.case.store import Case
@@ -61,7 +61,7 @@ def test_regress_finds_that_the_working_tree_allocates_more(machine: Machine) ->
     finished = machine.interrupt(words)
     assert machine.comparison()[0] == "unclear"
     assert machine.case.evidence("comment.md").is_file()
-    machine.learn_scatter()
+    machine.learn_noise()
 
     assert machine.run(words).returncode == 3
     first, second = machine.case.document.series(finished[0].series).counted
@@ -89,7 +89,7 @@ def test_bisect_names_the_commit_and_skips_one_that_does_not_build(machine: Mach
     words = machine.words("bisect", "--good", "good", "--bad", "bad", *LIGHT)
 
     finished = machine.interrupt(words)
-    machine.learn_scatter()
+    machine.learn_noise()
 
     done = machine.run(words)
     assert done.returncode == 0
@@ -112,7 +112,7 @@ def proven_place(machine: Machine) -> Case:
     case = Case.create(machine.folder / "cases", "Why so many allocations?", Subject())
     case.keep_verdict(cached_verdict(control.root))
     location = cached_verdict(incidents.recorded("healthy"))["code_locations"][0]
-    place = PlaceTest(
+    place = CallSiteTest(
         BundleRef.of(control),
         {**location, "kind": "allocations", "function": fakebuild.ALLOCATING},
         Variable("rate", "workload", "workload.rate", "0.25/s", "0.05/s"),
@@ -121,7 +121,7 @@ def proven_place(machine: Machine) -> Case:
         registered_at=utc_now(),
         outcome=Outcome.SUPPORTED,
     )
-    case.save(place=place)
+    case.save(call_site=place)
     return case
 
 
@@ -140,7 +140,7 @@ def test_verify_fix_runs_the_test_the_comparison_and_the_scenarios(machine: Mach
 
     finished = machine.interrupt(words)
     assert machine.case.document.verification is None
-    machine.learn_scatter()
+    machine.learn_noise()
 
     assert machine.run(words).returncode == 0
     document = machine.case.document

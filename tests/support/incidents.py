@@ -7,9 +7,11 @@ import functools
 import json
 import os
 import shutil
+from collections.abc import Container, Iterable
 from pathlib import Path
 from typing import cast
 
+import pytest
 from click.testing import CliRunner
 
 from wktriage.cli import main
@@ -49,3 +51,13 @@ def wktriage(*words: str | Path) -> tuple[int, str]:
         main.group, [str(word) for word in words], standalone_mode=False, catch_exceptions=False
     )
     return int(ended.return_value or 0), ended.output
+
+
+def in_full(*values: object) -> object:
+    """Return parameters that repeat a test with another recording, for ``make test-full``."""
+    return pytest.param(*values, marks=pytest.mark.full)
+
+
+def mostly_in_full(names: Iterable[str], usual: Container[str]) -> list[object]:
+    """Return these names as parameters, of which only the ``usual`` ones run in ``make test``."""
+    return [name if name in usual else in_full(name) for name in names]

@@ -19,7 +19,7 @@ from tests.support.programs import extra, processes
 from wktriage.case.document import LIMITS, Trial
 from wktriage.case.store import Case, readable
 from wktriage.trials import duet
-from wktriage.trials.decisions import scatter
+from wktriage.trials.decisions import noise
 from wktriage.trials.decisions.sequential import Variance
 
 LIGHT = extra(scenario="custom", users=80, person_channels=40, group_channels=40, duration=10)
@@ -67,7 +67,7 @@ class Machine:
             data_root=self.folder / "data",
             runs_dir=self.folder / "runs",
             cases_dir=self.folder / "cases",
-            scatter_dir=self.folder / "scatter",
+            noise_dir=self.folder / "noise",
             wk_node_count=1,
             wk_first_port=FIRST_PORTS[search],
         )
@@ -128,15 +128,15 @@ class Machine:
         return [Path(f"/tmp/wktriage-{self.project}{end}.lock") for end in ("", duet.SUFFIX)]
 
     def _in_next_trial(self) -> bool:
-        # The first pair that counts leaves its scatter.
-        judged = any(self.folder.glob("scatter/*/*.json"))
+        # The first pair that counts leaves its noise.
+        judged = any(self.folder.glob("noise/*/*.json"))
         return judged and len([*self.folder.glob("runs/.processes/*/wk-sim/pid")]) == 2
 
-    def learn_scatter(self) -> None:
+    def learn_noise(self) -> None:
         """Add what comparisons would learn on a quiet machine: two pairs are enough then."""
-        (own,) = self.folder.glob("scatter/*/*.json")
-        memory = scatter.Memory(own.parent, "calibrated.json", json.loads(own.read_text())["rate"])
-        memory.remember(dict.fromkeys(LIMITS, Variance(0.002**2, scatter.TRUSTED)))
+        (own,) = self.folder.glob("noise/*/*.json")
+        memory = noise.Memory(own.parent, "calibrated.json", json.loads(own.read_text())["rate"])
+        memory.remember(dict.fromkeys(LIMITS, Variance(0.002**2, noise.TRUSTED)))
 
     def comparison(self) -> tuple[str, dict[str, str]]:
         """Return the outcome in comparison.json, and the change of each signal that decides."""

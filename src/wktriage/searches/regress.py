@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Annotated
 
 from msgspec.structs import replace
 
-from wktriage.case.document import MOVED, Answer
-from wktriage.case.store import Case, find
+from wktriage.case.document import MOVED, Answer, Run
+from wktriage.case.registration import Side
+from wktriage.case.store import Case, find, find_or_create
 from wktriage.core import git
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis import signals
@@ -17,7 +19,7 @@ from wktriage.diagnosis.text import show
 from wktriage.request.options import described
 from wktriage.stack.builds import BuildError
 from wktriage.trials import changes
-from wktriage.trials.decisions import costs, scatter
+from wktriage.trials.decisions import costs, noise
 from wktriage.trials.designs import commits
 from wktriage.trials.engine import Plan
 from wktriage.trials.search import Search
@@ -57,14 +59,14 @@ class Regress(Search[Options]):
                 "or else the working tree"
             )
         base, head = map(self.bench.code, (options.base, options.head or git.WORKING_TREE))
-        subject = options.subject("regress", base.commit, head.commit)
+        subject = options.subject(self.bench, "regress", base.commit, head.commit)
         question = f"Is {options.head or 'the working tree'} worse than {options.base}?"
         if self._measures_noise(base.commit, head.commit):
             question = NOISE
             earlier = find(options.cases, None, subject)
             if not dry and options.case is None and earlier and earlier.document.answer:
                 return Case.create(options.cases, question, subject)  # the machine may have changed
-        return commits.case_of(subject, question, options, self.bench, dry=dry)
+        return find_or_create(options.cases, options.case, subject, question, dry=dry)
 
     def step(self, case: Case) -> Plan | Answer:
         """Raises BuildError; there is a comment even then."""
@@ -77,7 +79,7 @@ class Regress(Search[Options]):
         itself, repository = self._measures_noise(base, head), self.bench.code(head).repository
         if not itself and not git.code_differs(Path(repository), base, head):
             return without_runs(Answer("same", "The code is the same, so nothing was run."))
-        fewest = (self.options.repeats or scatter.TRUSTED + 1) if itself else commits.FEWEST_PAIRS
+        fewest = (self.options.repeats or noise.TRUSTED + 1) if itself else commits.FEWEST_PAIRS
         question = commits.Question(self.options.run, fewest=fewest)
         try:
             compared = commits.step(case, (base, head), question, self.options, self.bench)
@@ -89,6 +91,10 @@ class Regress(Search[Options]):
         if itself:
             return _with_noise(compared.result, case.document.series(compared.series).pairs)
         return replace(compared.result, details=compared.findings)
+
+    def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
+        """The base may fail: that can be why the head is better."""
+        return case.document.counted.of(Side.TREATMENT)
 
     def _measures_noise(self, base: str, head: str) -> bool:
         """Return whether the user named one commit twice. A clean working tree doesn't count."""

@@ -128,7 +128,7 @@ def test_the_commit_that_changed_a_cost_is_named_without_an_expectation(
     ended = lab.play("bisect", **asked)
     assert (ended["outcome"], ended["ending"]["exit_code"]) == ("named", 0)
     assert f"{repository.commits[6][:12]} commit6" in ended["ending"]["message"]
-    # The first comparison teaches the machine its scatter, so the others are shorter.
+    # The first comparison teaches the machine its noise, so the others are shorter.
     first, *later = (lab.case().document.series(c.series) for c in lab.case().document.comparisons)
     assert max(len(series.pairs) for series in later) < len(first.pairs)
     assert all(run["code"][:12] in str(ended["outcome_lines"]) for run in lab.ran)
@@ -227,6 +227,16 @@ def test_the_commit_that_fails_at_a_place_is_named(lab: Lab, repository: Reposit
     assert repository.commits[3][:12] in ended["ending"]["message"]
 
 
+def test_no_commit_is_blamed_for_runs_in_which_the_good_one_failed_too(lab: Lab) -> None:
+    repository = Repository(lab.root / "repository", 3)
+    lab.shows = lambda run: {
+        **dict.fromkeys(COSTS, 1.0),
+        "run_failed": run["code"] == repository.commits[2] or len(lab.ran) > 6,
+    }
+    ended = lab.play("bisect", **repository.asked(good="commit0", bad="main"))
+    assert ended["outcome"] == "undecided"
+
+
 def test_a_history_reports_no_change_of_the_machine(lab: Lab, repository: Repository) -> None:
     lab.shows = lambda run: dict.fromkeys(COSTS, 1.0 if len(lab.ran) <= 8 else 6.0)
     assert lab.play("history", **repository.asked(refs="commit0..main"))["outcome"] == "same"
@@ -243,7 +253,9 @@ def test_a_commit_whose_runs_were_disturbed_is_tried_again(
         "achieved_rate_ratio": 0.97 if run["code"] == repository.commits[0] else 0.5,
         "foreign_cpu_of_host": 0.9 if len(lab.ran) in (2, 3, 4) else 0.2,
         # Errors of a bad commit are what is searched for, so they stop nothing.
-        "hard_stops": [] if run["code"] == repository.commits[0] else [{"id": "x", "text": "x"}],
+        "hard_stops": []
+        if run["code"] == repository.commits[0]
+        else [{"id": "classify_before_optimisation", "text": "x"}],
     }
     asked = repository.asked(good="commit0", bad="commit1", expect=EXPECT, **load())
     ended = lab.play("bisect", **asked)

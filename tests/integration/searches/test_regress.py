@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Mapping
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import pytest
 from tests.support.experimentlab import Lab, StandIn
 from tests.support.experimentlab import lab as lab
+from tests.support.processfakes import here
 from tests.support.repositories import commit, git
 
 from wktriage.case.document import LATENCY, LIMITS
@@ -23,9 +26,10 @@ from wktriage.request import workload
 from wktriage.request.request import StackHost
 from wktriage.run import baseline
 from wktriage.run.bench import Bench
+from wktriage.searches.regress import Regress
 from wktriage.stack.builds import BuildError
 from wktriage.trials import duet
-from wktriage.trials.decisions import costs, scatter
+from wktriage.trials.decisions import costs, noise
 from wktriage.trials.decisions.sequential import Variance
 from wktriage.trials.designs import commits
 
@@ -42,7 +46,7 @@ def regress(
     """Compare two commits on a machine whose speed changes by half from pair to pair.
 
     ``head`` returns factors for the head's signals; ``capacity`` is in messages per second;
-    ``busy`` is the least usage of the host. With ``known``, the machine knows its scatter of 0.5 %.
+    ``busy`` is the least usage of the host. With ``known``, the machine knows its noise of 0.5 %.
     """
     checkout = lab.root / "checkout"
     if not checkout.exists():
@@ -60,8 +64,8 @@ def regress(
 
     lab.shows = shows
     if known:
-        learned = dict.fromkeys(LIMITS, Variance(0.005**2, scatter.TRUSTED))
-        lab.monkeypatch.setattr(scatter.Memory, "recall", lambda _: learned)
+        learned = dict.fromkeys(LIMITS, Variance(0.005**2, noise.TRUSTED))
+        lab.monkeypatch.setattr(noise.Memory, "recall", lambda _: learned)
     stack = {"wukongim_checkout": str(checkout), "stack_build_command": "make"}
     return str(lab.play("regress", base="base", **stack, **asked).get("outcome"))
 
@@ -140,10 +144,10 @@ def test_a_new_machine_takes_more_pairs_and_keeps_what_it_learns(lab: Lab) -> No
     for times in (1, 2):
         itself = lab.play("regress", base="base", head="base", **stack)["ending"]
         assert (itself["exit_code"], len(itself["answer"]["details"])) == (0, len(LIMITS))
-        assert len(lab.ran) - before == times * 2 * (scatter.TRUSTED + 1)
+        assert len(lab.ran) - before == times * 2 * (noise.TRUSTED + 1)
     assert compared("later") == (2, False)
     assert compared("longer-windows", duration=40) == first
-    assert compared("elsewhere", scatter_dir=str(lab.root / "other")) == first
+    assert compared("elsewhere", noise_dir=str(lab.root / "other")) == first
     lab.inputs["hosts"] = ["another"]
     assert compared("another-machine") == first
 
@@ -182,6 +186,34 @@ def test_a_request_is_checked_before_its_binaries_are_built(tmp_path: Path) -> N
             search_steps.take("regress", {**asked, "duration": -5}, bench, {}, dry=dry)
     assert [path.name for path in tmp_path.iterdir()] == ["checkout"]
     assert search_steps.take("regress", asked, bench, {}, dry=False)["beside"]
+
+
+def test_an_old_answer_only_counts_for_the_same_inputs(lab: Lab) -> None:
+    for tag in ("base", "head"):
+        commit(lab.root / "checkout", tag, a_go=tag)
+    file = lab.root / "scenario.yml"
+    text = (Path(__file__).parents[2] / "fixtures" / "wkbench-scenario.yml").read_text()
+    file.write_text(text)
+    stack = {"wukongim_checkout": str(lab.root / "checkout"), "stack_build_command": "make"}
+    asked = {"base": "base", "wkbench_scenario": str(file), "cases_dir": str(lab.root / "cases")}
+
+    def case(bench: Bench, **more: Any) -> str:
+        options = Regress.OPTIONS.read({**asked, **stack, **more})
+        found = Regress(options, bench).begin(dry=False)
+        assert found
+        return found.id
+
+    bench = Bench("processes", True, lab.root, tuple(here()))
+    cases = [case(bench)]
+    assert case(bench, fail_on="never") == cases[0]
+    cases.append(case(replace(bench, hosts=(replace(bench.hosts[0], address="192.0.2.1"),))))
+    cases.append(case(replace(bench, driver="compose")))
+    cases.append(case(bench, profile_seconds=0))
+    file.write_text(re.sub(r"(?<=total_users: )\d+", r"1\g<0>", text))
+    cases.append(case(bench))
+    assert len(set(cases)) == 5
+    with pytest.raises(UsageError, match="another request"):
+        case(bench, case=cases[0])
 
 
 def test_a_disturbed_pair_is_set_aside_and_repeated(lab: Lab) -> None:

@@ -19,11 +19,10 @@ from wktriage.case.document import (
     Comparison,
     Rules,
     Series,
-    Subject,
     comparison_series,
 )
 from wktriage.case.registration import DISTURBED, Side, Variable, exclusion_rule
-from wktriage.case.store import Case, find_or_create
+from wktriage.case.store import Case
 from wktriage.core.paths import cache_dir
 from wktriage.report import case_text
 from wktriage.request import code as codes
@@ -32,8 +31,8 @@ from wktriage.request.options import described
 from wktriage.request.request import MAX_PROFILE_SECONDS
 from wktriage.run import baseline
 from wktriage.run.bench import Bench
-from wktriage.trials import changes, duet, engine, search
-from wktriage.trials.decisions import costs, scatter
+from wktriage.trials import changes, duet, engine, flaws, search
+from wktriage.trials.decisions import costs, noise
 from wktriage.trials.engine import Plan
 
 WINDOW = {"scenario": "smoke-default", "duration": 20, "mode": "clean"}
@@ -41,7 +40,7 @@ PROFILE_SECONDS = 5
 """The length of the CPU profile after a window, if the sides run in turn."""
 FEWEST_PAIRS, MOST_PAIRS = 2, 12
 """Each side has been in both places after two pairs. Twelve decide half of the comparisons on a
-machine with twice our scatter (``python -m tools.error_rates``)."""
+machine with twice our noise (``python -m tools.error_rates``)."""
 MOST_PROBES = 2
 IDLE_SECONDS = 4
 """How long the clusters of the first pair are measured without load."""
@@ -52,8 +51,8 @@ class Options(search.ComparisonOptions, frozen=True):
 
     FIXED = frozenset({codes.CODE})
 
-    scatter_dir: Annotated[
-        str | None, described("Where this machine keeps its scatter. Default: in the cache.")
+    noise_dir: Annotated[
+        str | None, described("Where this machine keeps its noise. Default: in the cache.")
     ] = None
 
 
@@ -74,17 +73,6 @@ class Question:
     def values(self) -> dict[str, Any]:
         """The extra vars with the defaults of a comparison."""
         return dict(self.run) if self.expect else {**WINDOW, **self.run}
-
-
-def case_of(
-    subject: Subject, question: str, options: Options, bench: Bench, *, dry: bool
-) -> Case | None:
-    """Check the variables of the runs, and find or create the case; ``dry`` creates none.
-
-    Raises UsageError.
-    """
-    bench.check(options.run, built=False)
-    return find_or_create(options.cases, options.case, subject, question, dry=dry)
 
 
 def step(
@@ -159,15 +147,15 @@ def _decided(
 ) -> Comparison:
     """Look at the pairs so far. There is a comment after each, in case of an interruption."""
     pairs = case.document.series(current.series).pairs
-    learned: scatter.Scatter = {}
+    learned: noise.Noise = {}
     if pairs and question.expect is None:
-        root = Path(options.scatter_dir or cache_dir() / "scatter").expanduser()
+        root = Path(options.noise_dir or cache_dir() / "noise").expanduser()
         setup = current.together, str(question.values["duration"])
         first, rate = pairs[0][0].bundle, pairs[-1][0].values.get("offered_rate", 0.0)
-        memory = scatter.Memory.of(root, first.open(bench.runs_dir), rate, *setup)
+        memory = noise.Memory.of(root, first.open(bench.runs_dir), rate, *setup)
         learned, own = memory.recall(), costs.variances(pairs)
         memory.remember(own)
-        current = replace(current, learning=not scatter.is_known(learned, own))
+        current = replace(current, learning=not noise.is_known(learned, own))
     rows = costs.rows(pairs, learned)
     answer = costs.answer(pairs, rows, () if question.expect else question.signals)
     method = case_text.method(case.document, current)
@@ -203,7 +191,7 @@ def _plan(
         f"{workload.offered(load):.3g} messages/s"
     )
     if current.learning:
-        title += " (more are needed until this machine's scatter is known)"
+        title += " (more are needed until this machine's noise is known)"
     least, at_most = (
         max(1, (2 * pairs - len(series.runs)) // len(sides)) for pairs in (question.fewest, most)
     )
@@ -232,7 +220,7 @@ def _rules(current: Comparison, series: Series, options: Options) -> Rules:
     if current.base != current.head:
         variable = Variable(codes.CODE, "code", codes.CODE, current.base, current.head)
     rules = Rules(None, variable, current.snapshot, DISTURBED, current.expect)
-    started = (run for run in series.of(Side.CONTROL) if run.category != engine.NEVER_RAN)
+    started = (run for run in series.of(Side.CONTROL) if run.category != flaws.NEVER_RAN)
     # Side by side, each pair has its own reference, and other programs disturb both alike.
     if current.together or (first := next(started, None)) is None:
         return rules
