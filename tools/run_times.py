@@ -12,7 +12,6 @@ from __future__ import annotations
 
 import argparse
 import json
-import os
 import re
 import shlex
 import signal
@@ -70,11 +69,7 @@ def pair_seconds(
         cases_dir=str(folder / "cases"),
     )
     announced: list[float] = []
-    # With noise that it has learned, it would decide after two pairs.
-    env = os.environ | {"XDG_CACHE_HOME": str(folder / "cache")}
-    with subprocess.Popen(
-        command, cwd=checkout, env=env, stdout=subprocess.PIPE, text=True
-    ) as search:
+    with subprocess.Popen(command, cwd=checkout, stdout=subprocess.PIPE, text=True) as search:
         for line in search.stdout or ():
             if re.search(r": pair \d+ at ", line):
                 announced.append(time.monotonic())

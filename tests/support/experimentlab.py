@@ -248,9 +248,6 @@ class Lab:
                 module, "cached_verdict", lambda path: self.judge(Bundle.open(path))
             )
         self.monkeypatch.setattr(
-            engine, "keep_verdict", lambda run: engine.cached_verdict(run.root)
-        )
-        self.monkeypatch.setattr(
             catalogue_of, "compute", lambda bundle: signals(**self._signals(bundle.bundle_id))
         )
         self.monkeypatch.setattr(search_steps.time, "time", lambda: self.now)
