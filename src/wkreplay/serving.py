@@ -206,9 +206,7 @@ def serve(options: argparse.Namespace) -> None:
     replay ends, as nobody could stop it any more. Raises ReplayError when the recording, a name or
     a port is invalid.
     """
-    recording, pidfile = Recording(options.bundle), options.pidfile
-    if options.from_window:
-        recording.begin = recording.window[0]
+    recording, pidfile = Recording(options.bundle, options.from_window), options.pidfile
     if pidfile and process.running(pidfile):
         raise ReplayError(f"a replay is running already ({pidfile}); stop it first")
     ports = _claim(options, recording)

@@ -6,6 +6,7 @@ that this code got exactly this verdict from exactly these files.
 
 from __future__ import annotations
 
+import os
 from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
@@ -69,7 +70,7 @@ _judged_once = lru_cache(maxsize=8)(_judged)
 def _state(folder: Path) -> list[tuple[str, int, int]]:
     """Describe all files. Unlike the time of modification, that of the last change can't be set."""
     return [
-        (str(folder / name), size, (folder / name).lstat().st_ctime_ns)
+        (path := f"{folder}/{name}", size, os.lstat(path).st_ctime_ns)
         for name, size in layout.walk(folder)
         if "__pycache__" not in name
     ]
