@@ -24,8 +24,8 @@ import msgspec
 
 from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
-from wktriage.diagnosis.code import costs
 from wktriage.diagnosis.document import CodeLocation, Verdict
+from wktriage.diagnosis.findings.evidence import usage
 from wktriage.diagnosis.text import LIKELY, confidence_word
 from wktriage.diagnosis.verdict import judge
 from wktriage.incidents import labels
@@ -67,7 +67,7 @@ def rank(places: Sequence[CodeLocation], label: labels.Label | Answer) -> int | 
 def pprof_top(bundle: Bundle) -> str:
     """Return the function with most CPU time of its own on all nodes, or "-"."""
     flat: Counter[str] = Counter()
-    for stack in costs.read(bundle)["cpu"].stacks():
+    for stack in usage(bundle)["cpu"].stacks():
         flat.update({innermost.name: round(stack.value) for innermost in stack.frames[:1]})
     return next((name for name, _ in flat.most_common(1)), "-")
 

@@ -21,7 +21,7 @@ from wktriage.bundle import clocks, collected, counts, fingerprint, manifest, re
 from wktriage.core import topology
 from wktriage.core.categories import MEANINGS
 from wktriage.core.declarations import schema
-from wktriage.diagnosis import causes
+from wktriage.diagnosis.decision import causes, rules
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.scaling.fit import Cost
 from wktriage.incidents import labels, library
@@ -138,8 +138,8 @@ def signal_page() -> str:
 
 def cause_page() -> str:
     """Return the page of causes: when each holds, and the category that it leads to."""
-    text = f"# Causes\n\n{NOTE}\nThey are tried in this order. A line of code can come first. "
-    text += "Those of the last kind, `wait`, are checked along the slowest stages of a message.\n"
+    text = f"# Causes\n\n{NOTE}\nA cause that holds does not always win: see [Rules](rules.md). "
+    text += "Where a rule leaves a choice, the causes count in this order.\n"
     entries = [(cause.kind, cause.entry) for cause in causes.load().values()]
     for kind in dict.fromkeys(kind for kind, _ in entries):
         rows = [
@@ -150,6 +150,19 @@ def cause_page() -> str:
         text += f"\n## {kind.capitalize()}\n\n"
         text += table(("cause", "meaning", "category", "holds when"), rows)
     return text
+
+
+def rule_page() -> str:
+    """Return the page of the rules that choose among the causes, with the reason of each."""
+    rows = [[code(name), reason] for name, reason in rules.reasons().items()]
+    excluding = len(rules.EXCLUSIONS)
+    return (
+        f"# Rules\n\n{NOTE}\nSeveral [causes](causes.md) and lines of code may fit one run. "
+        "`wktriage explain` says which rule decided.\n\n## Causes that are left out\n\n"
+        + table(("rule", "reason"), rows[:excluding])
+        + "\n## The first rule that applies decides\n\n"
+        + table(("rule", "reason"), rows[excluding:])
+    )
 
 
 def knob_page() -> str:
@@ -270,6 +283,7 @@ def pages() -> dict[Path, str]:
     written[reference / "plugins.md"] = plugin_page()
     written[reference / "command.md"] = command_page()
     written[reference / "causes.md"] = cause_page()
+    written[reference / "rules.md"] = rule_page()
     written[reference / "knobs.md"] = knob_page()
     written[reference / "faults.md"] = fault_page()
     written[reference / "incidents.md"] = incident_page()

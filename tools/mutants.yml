@@ -4,7 +4,7 @@
 
 # No mutant of these may survive.
 hard_stops:
-  diagnosis.hard_stops: ["*"]
+  diagnosis.advice.hard_stops: ["*"]
   run.baseline: [gate, needed, find_baseline, earlier_runs, missed_closely, _identity, _is_recent]
   trials.designs.validation: [refusals, without_baseline, other_inputs, _isolated_first, _has_run]
   bundle.comparability: [other_class, measured_mode, differing]
@@ -12,7 +12,7 @@ hard_stops:
   case.eligibility: [semantics_problem, _unnamed]
 
 others:
-  diagnosis.eligibility: ["*"]
+  diagnosis.advice.eligibility: ["*"]
   trials.decisions.evaluation: ["*"]
   trials.decisions.ranks: ["*"]
   trials.decisions.sequential: ["*"]

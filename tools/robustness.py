@@ -41,7 +41,7 @@ from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.core.model import Citation
 from wktriage.core.paths import PROJECT
 from wktriage.core.times import parse_time
-from wktriage.diagnosis import verdict
+from wktriage.diagnosis.reading import read
 from wktriage.diagnosis.signals.metrics import ACTIVE, FAMILIES, STARTED, Labels, Metrics
 from wktriage.diagnosis.text import LIKELY
 
@@ -113,7 +113,7 @@ class Answer(NamedTuple):
     @classmethod
     def of(cls, bundle: Bundle) -> Answer:
         """Judge a bundle."""
-        reading = verdict.read(bundle)
+        reading = read(bundle)
         found = reading.diagnosis
         place = (found.code.frame.declaration or found.code.frame.file) if found.code else ""
         cause = found.cause.element if found.cause else place

@@ -13,7 +13,9 @@ from wktriage.bundle.redaction import redact_text
 from wktriage.core.categories import SERVERS
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import PROJECT
-from wktriage.diagnosis import causes, next_experiment
+from wktriage.diagnosis.advice import next_experiment
+from wktriage.diagnosis.advice.inputs import RunInputs
+from wktriage.diagnosis.decision import causes
 from wktriage.diagnosis.signals.hosts import BUSY, FULL
 
 HALF = {"achieved_rate_ratio": 0.5, "worst_achieved_rate_ratio": 0.5}
@@ -89,13 +91,13 @@ def test_every_category_can_be_the_answer() -> None:
 
 
 def test_redaction_leaves_the_advice_for_mixed_traffic_alone() -> None:
-    run = next_experiment.Run("mixed-highrate", {}, "clean", 60)
+    run = RunInputs("mixed-highrate", {}, "clean", 60)
     texts = next_experiment._isolate(run).values()
     assert [text for text in texts if redact_text(text) != text] == []
 
 
 def test_a_host_is_busy_or_full_from_the_same_usage_everywhere() -> None:
-    files = [*PROJECT.glob("causes/*.yml"), *PROJECT.glob("src/wktriage/diagnosis/*.yml")]
+    files = [*PROJECT.glob("causes/*.yml"), *PROJECT.glob("src/wktriage/diagnosis/wording/*.yml")]
     usage = re.compile(r"host_cpu_busy [<>]=? ([\d.]*\d)")
     limits = {float(limit) for file in files for limit in usage.findall(file.read_text())}
     assert limits == {BUSY, FULL}

@@ -18,7 +18,8 @@ from tools.robustness import RENAME, Trial
 from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.paths import PROJECT
-from wktriage.diagnosis import checks, signals
+from wktriage.diagnosis import signals
+from wktriage.diagnosis.decision import checks
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.signals import families
 from wktriage.diagnosis.signals.metrics import DELIVERED, FAMILIES

@@ -14,19 +14,22 @@ from typing import Any
 import pytest
 from tests.support import hostileplants
 from tests.support.incidents import copied, recorded, wktriage
-from tests.support.signalfakes import NODES, diagnose, element, run
+from tests.support.signalfakes import NODES, descent, diagnose, element, run
 
 from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.logs import innermost_error
 from wktriage.core.errors import UsageError
 from wktriage.core.model import Tri
-from wktriage.diagnosis import causes, code, findings
-from wktriage.diagnosis.code.location import LEAKS, Gain, Location, Proof
-from wktriage.diagnosis.code.ranking import ranked, stands_out
+from wktriage.diagnosis import detectors
+from wktriage.diagnosis.decision import causes, worth_fixing
+from wktriage.diagnosis.findings import comparison
+from wktriage.diagnosis.findings.finding import LEAKS, Finding, Gain, Proof
+from wktriage.diagnosis.findings.ranking import ranked, stands_out
+from wktriage.diagnosis.reading import read
 from wktriage.diagnosis.signals import compute
 from wktriage.diagnosis.text import LIKELY
-from wktriage.diagnosis.verdict import judge, read, verdict_of
+from wktriage.diagnosis.verdict import judge, verdict_of
 from wktriage.plugin_support.exit_codes import exit_code
 from wktriage.profiles import pprof
 from wktriage.profiles.stacks import MODULE, Frame
@@ -83,7 +86,7 @@ def write(path: Path, stacks: Mapping[str, int], second: int, *kinds: str, perio
 def accused(root: Path, **signals: Any) -> str:
     """Return kind and line of the cause in a bundle's profiles, or ""."""
     found = run(**signals)
-    place = diagnose(found, locations=code.find(Bundle.open(root), found)).code
+    place = diagnose(found, locations=detectors.find(Bundle.open(root), found)).code
     return f"{place.kind} {place.frame.position}" if place else ""
 
 
@@ -170,7 +173,7 @@ def test_one_dump_proves_a_deadlock_only_by_its_age(
 def test_in_one_dump_the_lone_waiter_comes_before_its_victims(tmp_path: Path) -> None:
     dump = "pprof/node1-goroutine.txt"
     (hostileplants.make(tmp_path) / dump).write_bytes((recorded("deadlock") / dump).read_bytes())
-    assert code.find(Bundle.open(tmp_path), run())[0].frame.position == "append.go:30"
+    assert detectors.find(Bundle.open(tmp_path), run())[0].frame.position == "append.go:30"
 
 
 def test_a_full_host_does_not_explain_a_holder_that_is_stuck(tmp_path: Path) -> None:
@@ -194,7 +197,7 @@ POOL = {FUTURE: 200, "select a:1 b:1 c:1 pool:1": 30}
 def test_the_lead_in_a_chain_of_waits_is_first_but_not_accused(
     chain: dict[str, Any], tmp_path: Path
 ) -> None:
-    first = code.find(Bundle.open(sampled(tmp_path, chain)), run(**SLOW))[0]
+    first = detectors.find(Bundle.open(sampled(tmp_path, chain)), run(**SLOW))[0]
     assert first.frame.position in ("f.go:1", "Call.go:1")
     assert first.proof is Proof.NONE
 
@@ -231,7 +234,7 @@ def test_who_answers_for_cpu_time(
     others = {f"other{n}:1": 1 for n in range(8)}
     stacks = {stack: value * 10**9 for stack, value in (seconds | others).items()}
     write(hostileplants.make(tmp_path) / "pprof/node1-cpu.pb.gz", stacks, 0, pprof.CPU)
-    found = code.find(Bundle.open(tmp_path), run(**SLOW, host_cpu_busy=0.99))
+    found = detectors.find(Bundle.open(tmp_path), run(**SLOW, host_cpu_busy=0.99))
     assert [place.frame.position for place in found if stands_out(place)] == expected
     assert [place.frame.position for place in found if place.proof] == expected[:1]
 
@@ -278,7 +281,7 @@ def test_goroutines_leak_unless_they_level_off(most: int, expected: str, tmp_pat
 def test_a_crowd_in_a_single_dump_is_a_lead(count: int, kinds: list[str], tmp_path: Path) -> None:
     stacks = {IDLE: 500, "select f:1": count}
     write(hostileplants.make(tmp_path) / "pprof/series/node1/1.pb.gz", stacks, 0, pprof.GOROUTINES)
-    leads = [place for place in code.find(Bundle.open(tmp_path), run()) if stands_out(place)]
+    leads = [place for place in detectors.find(Bundle.open(tmp_path), run()) if stands_out(place)]
     assert [place.kind for place in leads] == kinds
     assert all((place.frame.position, place.proof) == ("f.go:1", Proof.NONE) for place in leads)
 
@@ -317,8 +320,8 @@ def test_which_growth_is_a_leak(
 def found_in(root: Path, **signals: Any) -> list[str]:
     """Return kind and line of each finding in a bundle's profiles."""
     measured = run(**signals)
-    places = code.find(Bundle.open(root), measured)
-    found = findings.of(diagnose(measured, locations=places), places)
+    places = detectors.find(Bundle.open(root), measured)
+    found = worth_fixing.of(diagnose(measured, locations=places), places)
     return [f"{place.kind} {place.frame.position}" for place in found]
 
 
@@ -370,7 +373,7 @@ def test_what_a_function_calls_tells_what_its_select_waits_for(
 
 
 def test_the_largest_gain_is_first_and_few_samples_count_less() -> None:
-    def place(kind: Any, share: float, samples: float | None = None) -> Location:
+    def place(kind: Any, share: float, samples: float | None = None) -> Finding:
         return replace(PILE, kind=kind, gain=Gain("send_time", share, samples=samples))
 
     best_first = [
@@ -434,10 +437,10 @@ def test_a_function_that_fills_the_host_is_the_cause_of_failures_too(tmp_path: P
     assert accused(tmp_path, **failing, containers_cpu_of_host=0.95) == "cpu f.go:1"
     assert accused(tmp_path, **failing, containers_cpu_of_host=0.3) == ""
     assert found_in(tmp_path, host_cpu_busy=0.99) == ["cpu f.go:1"], "not its caller, too"
-    places = code.find(Bundle.open(tmp_path), run(host_cpu_busy=0.99))
+    places = detectors.find(Bundle.open(tmp_path), run(host_cpu_busy=0.99))
     paused = run({"wk-node2": {"node_paused": True}}, **failing, containers_cpu_of_host=0.95)
     diagnosis = diagnose(paused, locations=places)
-    assert (element(diagnosis), findings.of(diagnosis, places)) == ("paused", [])
+    assert (element(diagnosis), worth_fixing.of(diagnosis, places)) == ("paused", [])
 
 
 def test_the_first_finding_of_a_healthy_run_is_what_to_test_next() -> None:
@@ -478,7 +481,7 @@ def test_an_error_of_starved_servers_is_not_accused() -> None:
     assert accused(root, **failed, host_cpu_busy=0.99) == ""
 
 
-PILE = Location("lock", Frame("p.f", "p/f.go", 1, True), 0.9, "text", (), Proof.WEAK)
+PILE = Finding("lock", Frame("p.f", "p/f.go", 1, True), 0.9, (), (), Proof.WEAK)
 DISK = {"storage_commit_mean": 0.2, "storage_device_share": 0.95}
 
 
@@ -530,9 +533,9 @@ def test_a_full_host_is_only_likely_if_it_can_hide_nothing() -> None:
     reading = read(Bundle.open(recorded("healthy")))
     usual = replace(PILE, kind="cpu", gain=Gain("cpu_time", 0.15), proof=Proof.NONE)
 
-    def likely(places: list[Location], **more: Any) -> bool:
-        found = diagnose(run(**SLOW, host_cpu_busy=0.99, **more))
-        return replace(reading, diagnosis=found, locations=places).confidence >= LIKELY
+    def likely(places: list[Finding], **more: Any) -> bool:
+        found = descent(run(**SLOW, host_cpu_busy=0.99, **more), locations=places)
+        return replace(reading, **vars(found)).confidence >= LIKELY
 
     assert likely([usual])
     assert not likely([])
@@ -573,7 +576,7 @@ def test_sendacks_alone_make_no_run_healthy(deliveries: dict[str, Any]) -> None:
 def test_beside_a_healthy_run_what_was_added_comes_first() -> None:
     usual = replace(PILE, per_message=0.5, gain=Gain("send_time", 0.9))
     added = replace(usual, frame=Frame("p.g", "p/g.go", 1, True), gain=Gain("send_time", 0.07))
-    first, second = code.beside([usual, added], [usual])
+    first, second = comparison.beside([usual, added], [usual])
     assert (first, second.proof) == (added, Proof.NONE)
 
 

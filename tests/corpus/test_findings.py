@@ -10,8 +10,8 @@ import yaml
 from tests.support.signalfakes import diagnose, element, signal_set
 
 from wktriage.core.categories import ABSTAIN, HEALTHY
-from wktriage.diagnosis import causes
-from wktriage.diagnosis.drilldown import Diagnosis
+from wktriage.diagnosis.decision import causes
+from wktriage.diagnosis.decision.drilldown import Diagnosis
 
 FILE = Path(__file__).resolve().parents[1] / "fixtures" / "findings.yml"
 FINDINGS: list[dict[str, Any]] = yaml.safe_load(FILE.read_text("utf-8"))["findings"]

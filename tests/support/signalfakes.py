@@ -6,9 +6,10 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from wktriage.core.model import Signal, SignalSet
-from wktriage.diagnosis import breakdown, drilldown, signals, symptom
-from wktriage.diagnosis.code.location import Location
-from wktriage.diagnosis.drilldown import Diagnosis
+from wktriage.diagnosis import signals
+from wktriage.diagnosis.decision import breakdown, causes, drilldown, rules, symptom
+from wktriage.diagnosis.decision.drilldown import Diagnosis
+from wktriage.diagnosis.findings.finding import Finding
 from wktriage.request import scenarios
 
 NODES = ("wk-node1", "wk-node2", "wk-node3")
@@ -66,14 +67,19 @@ def run(nodes: Mapping[str, Mapping[str, Any]] | None = None, **changes: Any) ->
     return signal_set({**HEALTHY, **changes}, by_node)
 
 
+def descent(
+    found: SignalSet, success: Mapping[str, Any] = SUCCESS, locations: Sequence[Finding] = ()
+) -> drilldown.Descent:
+    """Return what the rules decide on."""
+    impact, states = symptom.of(found, success), causes.states(found)
+    return drilldown.Descent(impact, breakdown.of(found), found, states, locations)
+
+
 def diagnose(
-    found: SignalSet, success: Mapping[str, Any] = SUCCESS, locations: Sequence[Location] = ()
+    found: SignalSet, success: Mapping[str, Any] = SUCCESS, locations: Sequence[Finding] = ()
 ) -> Diagnosis:
     """Return what is diagnosed from signals."""
-    user_impact = symptom.of(found, success)
-    return drilldown.find(
-        user_impact, breakdown.of(found), found, drilldown.states(found), locations
-    )
+    return rules.decide(descent(found, success, locations))
 
 
 def element(diagnosis: Diagnosis) -> str:

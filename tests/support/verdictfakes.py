@@ -5,7 +5,8 @@ from __future__ import annotations
 import copy
 from typing import Any
 
-from wktriage.diagnosis import eligibility, verdict_files
+from wktriage.diagnosis import verdict_files
+from wktriage.diagnosis.advice import eligibility
 from wktriage.diagnosis.document import Verdict
 
 _BLANK: dict[str, Any] = {
@@ -19,6 +20,7 @@ _BLANK: dict[str, Any] = {
     **dict.fromkeys(("manifest_sha256", "replay_of", "since", "since_not_before")),
     **{key: [] for key in ("mismatches", "nodes", "code_locations", "unknown", "hard_stops")},
     **{key: [] for key in ("findings", "walk", "causes", "settings", "inferred")},
+    "decided_by": "unexplained",
     "evidence": {},
     "missing_metrics": {},
     "signals": {},

@@ -53,7 +53,7 @@ class Bundle(EvidenceFiles):
 
     ``window`` is (start, end) in epoch seconds, None when unknown. ``inferred`` lists what the
     bundle does not say itself, ``problems`` what is damaged. ``added`` are files that the manifest
-    does not list; they are ignored. ``pasted``: it was made of loose logs, dumps and profiles.
+    does not list; they are ignored.
     """
 
     manifest: dict[str, Any] | None = None
@@ -64,7 +64,6 @@ class Bundle(EvidenceFiles):
     workload: dict[str, Any] = field(default_factory=dict)
     window: tuple[float, float] | None = None
     added: tuple[str, ...] = ()
-    pasted: bool = False
 
     @classmethod
     def open(cls, path: Path, budget: Budget | None = None) -> Bundle:
@@ -85,14 +84,17 @@ class Bundle(EvidenceFiles):
                 f"{root} is not a bundle: it has none of {', '.join(_MARKS)}; "
                 "use the directory with status.jsonl or manifest.json"
             )
-        bundle = cls(root=root, budget=budget or Budget())
+        bundle: Bundle = cls(root=root, budget=budget or Budget())
         bundle._load()
+        if bundle.topology.pasted and bundle.topology.nodes:
+            bundle = PastedFiles(root=root, budget=bundle.budget)
+            bundle._load()
         return bundle
 
     @cached_property
     def texts(self) -> list[str]:
-        """The pasted texts in their order. Each may have log lines, stacks and pprof's table."""
-        return [file for file in self.files if self.pasted and file.startswith(f"{layout.PASTED}/")]
+        """The files that may each have log lines, stacks and pprof's table. A run has none."""
+        return []
 
     # -- identity and citations ---------------------------------------------------------------
 
@@ -260,7 +262,6 @@ class Bundle(EvidenceFiles):
         topology = self.topology
         self.driver = self._text(manifest, "driver") or topology.driver or "unknown"
         self.replay_of = self._text(manifest, "replay_of") or topology.replay_of or None
-        self.pasted = topology.pasted and bool(topology.nodes)
         self.nodes = self._find_nodes()
         self._load_workload(manifest)
         self._load_window()
@@ -322,3 +323,16 @@ class Bundle(EvidenceFiles):
     def _text(source: dict[str, Any] | None, key: str) -> str | None:
         value = (source or {}).get(key)
         return value[:EXCERPT_CAP] if isinstance(value, str) and value else None
+
+
+class PastedFiles(Bundle):
+    """Loose logs, dumps and profiles of one process. They have no window, load or metrics."""
+
+    @cached_property
+    def texts(self) -> list[str]:
+        """The pasted texts in their order."""
+        return [file for file in self.files if file.startswith(f"{layout.PASTED}/")]
+
+    def lost(self, silent: Container[str] = ()) -> float:
+        """Return 0: no file is expected."""
+        return 0.0

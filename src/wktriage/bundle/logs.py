@@ -166,7 +166,7 @@ def scan(
     app and compose logs.
     """
     logs = NodeLogs()
-    if bundle.pasted:
+    if bundle.texts:
         return _scan_pasted(bundle) if node in bundle.nodes else logs
     severe = [f for k in ("warn", "error") if bundle.exists(f := f"logs/{k}/{node}.log")]
     others = [f for k in ("app", "compose") if bundle.exists(f := f"logs/{k}/{node}.log")]

@@ -69,7 +69,7 @@ class NodeProfiles:
         inside = [file for file in self._sample_files if "/before-" not in file]
         files = [f for part in (before, inside) for f in part[:: -(-len(part) // SAMPLES_MAX) or 1]]
         samples = [s for file in files if (s := self._goroutines(file))]
-        samples += self._logged if self._bundle.pasted else []
+        samples += self._logged if self._bundle.texts else []
         return samples or ([self.dump] if self.dump else [])
 
     @property

@@ -34,7 +34,7 @@ def read(bundle: Bundle, file: str) -> dumps.Traces:
     """Return the stacks in a log; it is only searched once."""
 
     def search() -> dumps.Traces:
-        reader = dumps.Reader(IN_FULL if bundle.pasted else 0)
+        reader = dumps.Reader(IN_FULL if bundle.texts else 0)
         traces = reader.read(bundle.grep(file, *dumps.MARKS, wants_next=reader.wants_next))
         kept = [
             *(stack.frames for dump in traces.dumps for stack in dump.stacks),
@@ -67,5 +67,5 @@ def _crashes(bundle: Bundle, node: str) -> Iterator[Crash]:
             blamed, earlier = stacks.blamed(frames, message), stacks.blamed(other, message)
             yield Crash(kind, message, blamed, earlier, frames, file, line)
         # The compose log repeats the error log.
-        if not bundle.pasted and any(crash.frames for crash in found):
+        if not bundle.texts and any(crash.frames for crash in found):
             return

@@ -17,8 +17,8 @@ import msgspec
 from wktriage.case.registration import BundleRef, Registration, Side, Snapshot, Variable
 from wktriage.case.results import Effect, Evaluation, Outcome, known
 from wktriage.diagnosis import signals
-from wktriage.diagnosis.code.location import named
 from wktriage.diagnosis.document import CodeLocation
+from wktriage.diagnosis.findings.finding import named
 from wktriage.diagnosis.scaling import Fit
 from wktriage.diagnosis.scaling.fit import EXCESS, Cost, amount
 from wktriage.diagnosis.text import show

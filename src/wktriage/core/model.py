@@ -117,6 +117,12 @@ class SignalSet:
         signal = self.get(name, node)
         return signal.value if signal is not None else None
 
+    def number(self, name: str, node: str | None = None) -> float | None:
+        """Return the signal's value if it is a number, else None."""
+        value = self.value(name, node)
+        is_number = isinstance(value, int | float) and not isinstance(value, bool)
+        return float(value or 0) if is_number else None
+
     def require(self, name: str) -> None:
         """Raise UnknownSignalError for a name that is not in the catalogue."""
         if name not in self.names:

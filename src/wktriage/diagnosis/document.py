@@ -57,13 +57,8 @@ def one_of(*values: str) -> Meta:
     return Meta(extra_json_schema={"enum": list(values)})
 
 
-class CodeLocation(TypedDict):
-    """A line of the server's code. Unless is_cause is true, it is only worth a look.
-
-    The share is of a message's time, of the CPU, of the memory or of the failures, and per_message
-    is in seconds, bytes or a count, both depending on the kind. For an error, file and line are
-    where it was logged, and the function is empty. No nodes means all.
-    """
+class MeasuredLine(TypedDict):
+    """A line of the server's code, and what was measured there."""
 
     kind: Kind
     function: str
@@ -72,11 +67,21 @@ class CodeLocation(TypedDict):
     share: Share
     per_message: float | None
     nodes: list[str]
+    text: Text
+    citations: list[Cited]
+
+
+class CodeLocation(MeasuredLine):
+    """A line of the server's code. Unless is_cause is true, it is only worth a look.
+
+    The share is of a message's time, of the CPU, of the memory or of the failures, and per_message
+    is in seconds, bytes or a count, both depending on the kind. For an error, file and line are
+    where it was logged, and the function is empty. No nodes means all.
+    """
+
     callers: list[str]
     error: str | None
     is_cause: bool
-    text: Text
-    citations: list[Cited]
 
 
 class MostGain(TypedDict):
@@ -91,27 +96,18 @@ class MostGain(TypedDict):
     text: Text
 
 
-class Finding(TypedDict):
+class WorthFixing(MeasuredLine):
     """Something worth fixing, which a healthy run can have, too.
 
     Share and per_message are as in its entry of code_locations. The command tests it; there is
     none if the run can't be repeated by this tool, if a hard stop comes first, or for an error.
     """
 
-    kind: Kind
-    function: str
-    file: str
-    line: int
-    nodes: list[str]
-    share: Share
-    per_message: float | None
-    text: Text
     gain: MostGain
     command: Text | None
-    citations: list[Cited]
 
 
-class Step(TypedDict):
+class WalkStep(TypedDict):
     """A step from the symptom to the cause, with the seconds of a message that it accounts for."""
 
     level: Level
@@ -339,7 +335,7 @@ class Verdict(TypedDict):
     nodes: list[str]
     since: Time | None
     since_not_before: Time | None
-    findings: list[Finding]
+    findings: list[WorthFixing]
     code_locations: list[CodeLocation]
     reasons: Annotated[list[Reason], Meta(min_length=1)]
     alternatives: Annotated[list[Alternative], Meta(min_length=1)]
@@ -351,7 +347,8 @@ class Verdict(TypedDict):
     fix_eligibility: Eligibility
     symptom: Impact
     breakdown: Times
-    walk: list[Step]
+    walk: list[WalkStep]
+    decided_by: Text
     causes: list[CheckedCause]
     scenario: RunScenario
     settings: list[ChangedSetting]

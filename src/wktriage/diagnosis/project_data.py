@@ -6,7 +6,8 @@ from pathlib import Path
 
 from wktriage.core.declarations import shown
 from wktriage.core.paths import PROJECT
-from wktriage.diagnosis import causes, predicates, signals
+from wktriage.diagnosis import predicates, signals
+from wktriage.diagnosis.decision import causes
 from wktriage.incidents import library
 from wktriage.request import knobs, scenarios
 

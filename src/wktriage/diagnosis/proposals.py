@@ -9,11 +9,12 @@ import msgspec
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.categories import HEALTHY
-from wktriage.diagnosis import next_experiment
+from wktriage.diagnosis.advice import next_experiment
+from wktriage.diagnosis.advice.next_experiment import UNEXPLAINED, of_setting
+from wktriage.diagnosis.advice.settings import Setting
 from wktriage.diagnosis.document import Experiment, Hypothesis
-from wktriage.diagnosis.next_experiment import UNEXPLAINED, of_setting
-from wktriage.diagnosis.settings import Setting
-from wktriage.diagnosis.verdict import Reading, read
+from wktriage.diagnosis.reading import Reading, read
+from wktriage.diagnosis.wording.explanation import step_formatter
 from wktriage.request import scenarios
 
 
@@ -42,7 +43,7 @@ def proposals(bundle: Bundle) -> list[Proposal]:
     if diagnosis.category == HEALTHY:
         return []
     found: dict[str, Proposal] = {}
-    suspected = reading.suspects
+    suspected = reading.suspect_settings
     for place, setting in enumerate(suspected):
         name = of_setting(setting)
         cause = name if place == 0 else setting.name
@@ -60,7 +61,7 @@ def _proposal(
     name: str, share: float, reading: Reading, cause: str, setting: Setting | None = None
 ) -> Proposal:
     proposed = next_experiment.hypothetical(
-        name, reading.run, reading.formatter, setting, reading.signals
+        name, reading.run, step_formatter(reading), setting, reading.signals
     )
     return Proposal(cause, share, *proposed)
 

@@ -57,7 +57,7 @@ _SIGNS: tuple[tuple[Activity, tuple[str, ...]], ...] = (
 
 
 @dataclass
-class Place:
+class CallSite:
     """The goroutines with work to do that were seen at one line of the server's code.
 
     ``counts`` has their number in each sample of a node. ``workers`` is the mean number of all
@@ -114,8 +114,8 @@ def activity(frames: Frames, state: str) -> Activity:
     return "running"
 
 
-def places(samples: Mapping[str, Sequence[Profile]], idle: Iterable[Profile]) -> list[Place]:
-    """Return where goroutines with work were in the samples of each node, the largest pile first.
+def call_sites(samples: Mapping[str, Sequence[Profile]], idle: Iterable[Profile]) -> list[CallSite]:
+    """Return where goroutines with work were in the samples of each node, the most first.
 
     ``idle`` are samples from before the load, if there are any.
     """
@@ -124,7 +124,7 @@ def places(samples: Mapping[str, Sequence[Profile]], idle: Iterable[Profile]) ->
     calls = _calls({stack.frames for stack in (*everything, *before_load)})
     parked = _idle(everything, before_load, calls)
     with_queue = {own[-1].function for own in parked if own}
-    found: dict[tuple[Frame, Activity], Place] = {}
+    found: dict[tuple[Frame, Activity], CallSite] = {}
     for node, profiles in samples.items():
         workers: dict[str, float] = defaultdict(float)
         loops: dict[tuple[Frame, Activity], dict[str, None]] = defaultdict(dict)
@@ -137,23 +137,21 @@ def places(samples: Mapping[str, Sequence[Profile]], idle: Iterable[Profile]) ->
                 workers[loop] += stack.value / len(profiles)
                 if own in parked:
                     continue
-                place = found.setdefault((own[0], doing), Place(own[0], doing, len(own)))
-                place.counts.setdefault(node, [0.0] * len(profiles))[position] += stack.value
-                place.for_minutes |= stack.state.endswith(MINUTES)
-                place.takes_work |= loop in with_queue or len(own) >= LOOP_DEPTH
-                place.stacks[stack.frames] += stack.value / len(profiles)
-                place.samples[stack.frames].add((node, position))
+                site = found.setdefault((own[0], doing), CallSite(own[0], doing, len(own)))
+                site.counts.setdefault(node, [0.0] * len(profiles))[position] += stack.value
+                site.for_minutes |= stack.state.endswith(MINUTES)
+                site.takes_work |= loop in with_queue or len(own) >= LOOP_DEPTH
+                site.stacks[stack.frames] += stack.value / len(profiles)
+                site.samples[stack.frames].add((node, position))
                 loops[own[0], doing][loop] = None
         for key, names in loops.items():
             found[key].workers[node] = sum(workers[name] for name in names)
     return sorted(found.values(), key=lambda p: (-p.goroutines, p.frame, p.activity))
 
 
-def busy_stacks(found: Iterable[Place]) -> list[Stack]:
-    """Return the stacks of these places, each with its mean number of goroutines."""
-    return [
-        Stack(frames, n, place.activity) for place in found for frames, n in place.stacks.items()
-    ]
+def busy_stacks(found: Iterable[CallSite]) -> list[Stack]:
+    """Return the stacks of these call sites, each with its mean number of goroutines."""
+    return [Stack(frames, n, site.activity) for site in found for frames, n in site.stacks.items()]
 
 
 def _idle(
@@ -190,7 +188,7 @@ def _calls(stacks: Iterable[Frames]) -> dict[Frames, Frames]:
     }
 
 
-def holder(waiters: Place, others: Iterable[Place]) -> Place | None:
+def holder(waiters: CallSite, others: Iterable[CallSite]) -> CallSite | None:
     """Return where the goroutines are that hold a lock or semaphore, if their stacks show it.
 
     Go does not record holders. One has passed the line at which the others wait and is still in
@@ -219,7 +217,7 @@ def holder(waiters: Place, others: Iterable[Place]) -> Place | None:
     return max(ranked, key=lambda entry: entry[0])[1] if ranked else None
 
 
-def _meanwhile(waiters: Place, other: Place, ways: Iterable[Frames]) -> float:
+def _meanwhile(waiters: CallSite, other: CallSite, ways: Iterable[Frames]) -> float:
     """Return the share of the waiters that were seen with a goroutine on a way to ``other``."""
     samples = {sample for way in ways for sample in other.samples[way]}
     together = sum(waiters.counts[node][n] for node, n in samples if node in waiters.counts)

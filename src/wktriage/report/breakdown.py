@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from wktriage.bundle.readers.jsonl import exact_sum
+from wktriage.diagnosis.decision import rules
 from wktriage.diagnosis.document import StageTime, Times, Verdict
 from wktriage.diagnosis.text import clean, counted, join, show
 from wktriage.report.verdict_text import percent
@@ -44,6 +45,8 @@ def lines(verdict: Verdict) -> list[str]:
     if verdict["walk"]:
         found += ["", "How the cause was found:"]
         found += [f"  {n}. {clean(step['text'])}" for n, step in enumerate(verdict["walk"], 1)]
+    rule = verdict["decided_by"]
+    found += ["", f'Decided by the rule "{rule.replace("_", " ")}": {rules.reasons()[rule]}']
     return found
 
 

@@ -23,7 +23,7 @@ from wktriage.case.results import Effect, known
 from wktriage.case.store import Case, readable
 from wktriage.core import json_files, private_files
 from wktriage.diagnosis import verdict_files
-from wktriage.diagnosis.breakdown import STAGES
+from wktriage.diagnosis.decision.breakdown import STAGES
 from wktriage.diagnosis.signals import catalogue, title
 from wktriage.diagnosis.text import show
 from wktriage.diagnosis.verdict import judge

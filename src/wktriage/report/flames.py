@@ -14,9 +14,9 @@ from typing import Any
 from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
 from wktriage.diagnosis import signals
-from wktriage.diagnosis.code import costs, waits
-from wktriage.diagnosis.code.location import WAITS, Load
 from wktriage.diagnosis.document import Verdict
+from wktriage.diagnosis.findings import evidence
+from wktriage.diagnosis.findings.finding import WAITS
 from wktriage.diagnosis.text import clean, counted, show
 from wktriage.profiles import consumers, waiting
 from wktriage.profiles.stacks import Frame, Stack
@@ -91,21 +91,23 @@ def read(bundle: Bundle, verdict: Verdict, healthy: Bundle | None) -> dict[str, 
         "no_graphs": [title for kind, (title, _) in GRAPHS.items() if kind not in measured],
         "no_profiles": [(node, why) for node, why in failures.items() if why][:NODES_SHOWN],
         "compared_with": healthy.bundle_id if healthy else None,
-        "groups": [_group(bundle, place, name) for place in waits.places(bundle)[:GROUPS_SHOWN]],
+        "groups": [
+            _group(bundle, place, name) for place in evidence.call_sites(bundle)[:GROUPS_SHOWN]
+        ],
         "samples": max((len(of.samples) for of in profiles.read(bundle).values()), default=0),
     }
 
 
 def _measure(bundle: Bundle) -> dict[str, Measured]:
     """Return the kinds of profiles that a run has stacks of."""
-    load = Load.of(signals.compute(bundle))
-    blocked = waiting.busy_stacks(p for p in waits.places(bundle) if p.activity != "running")
+    rate = evidence.Evidence(bundle, signals.compute(bundle)).rate
+    blocked = waiting.busy_stacks(p for p in evidence.call_sites(bundle) if p.activity != "running")
     sampled = sum(bool(of.samples) for of in profiles.read(bundle).values())
     # Little's law: goroutines at a line, divided by messages per second, are seconds per message.
-    measured = {"waiting": Measured(blocked, sampled, 1 / load.rate if load.rate else None)}
-    for kind, cost in costs.read(bundle).items():
+    measured = {"waiting": Measured(blocked, sampled, 1 / rate if rate else None)}
+    for kind, cost in evidence.usage(bundle).items():
         stacks = [stack for stack in cost.stacks() if stack.value > 0]
-        factor = 1.0 if kind == "heap" else cost.per_message(1.0, load)
+        factor = 1.0 if kind == "heap" else cost.per_message(1.0, rate)
         since_start = kind not in ("cpu", "heap") and cost.seconds <= 0
         measured[kind] = Measured(stacks, len(cost.sources), factor, since_start)
     return {kind: run for kind, run in measured.items() if run.stacks}
@@ -189,7 +191,7 @@ def _boxes(runs: Sequence[Measured], factors: Sequence[float], name: Namer) -> d
     return {"functions": list(functions), "boxes": boxes}
 
 
-def _group(bundle: Bundle, place: waiting.Place, name: Namer) -> dict[str, Any]:
+def _group(bundle: Bundle, place: waiting.CallSite, name: Namer) -> dict[str, Any]:
     """Return the goroutines at one line, with their most frequent stack."""
 
     def shown(frame: Frame) -> dict[str, Any]:
@@ -202,5 +204,5 @@ def _group(bundle: Bundle, place: waiting.Place, name: Namer) -> dict[str, Any]:
         "activity": _ACTIVITIES[place.activity],
         "nodes": ", ".join(f"{show(round(mean, 2))} on {clean(node, 60)}" for node, mean in nodes),
         "frames": [shown(frame) for frame in place.frames[:FRAMES_SHOWN]],
-        "citations": [citation.as_dict() for citation in waits.citations(bundle, place)],
+        "citations": [citation.as_dict() for citation in evidence.cite_goroutines(bundle, place)],
     }

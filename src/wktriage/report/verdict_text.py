@@ -13,7 +13,7 @@ from pathlib import Path
 
 from wktriage.core import commands
 from wktriage.core.model import Value
-from wktriage.diagnosis.document import CodeLocation, Finding, Verdict
+from wktriage.diagnosis.document import CodeLocation, Verdict, WorthFixing
 from wktriage.diagnosis.text import clean, confidence_word, show
 
 FAMILIES_SHOWN = 4
@@ -134,7 +134,7 @@ def cause(verdict: Verdict) -> CodeLocation | None:
     return next((p for p in verdict["code_locations"] if p["is_cause"]), None)
 
 
-def by_position(verdict: Verdict) -> dict[int, Finding]:
+def by_position(verdict: Verdict) -> dict[int, WorthFixing]:
     """Return the findings in their order, by the index of their entry in ``code_locations``."""
     key = itemgetter("kind", "function", "line")
     # One line may log several errors; the finding is the first of them.

@@ -13,12 +13,13 @@ from wktriage.case.capacity import NAME, Capacity, Point
 from wktriage.case.document import Answer, Subject
 from wktriage.case.registration import FOREIGN_LOAD
 from wktriage.case.store import VERDICT, Case, find, find_or_create
-from wktriage.diagnosis.breakdown import STAGES
-from wktriage.diagnosis.code import costs
-from wktriage.diagnosis.code.location import GARBAGE
+from wktriage.diagnosis.decision.breakdown import STAGES
 from wktriage.diagnosis.document import Verdict
+from wktriage.diagnosis.findings.evidence import usage
+from wktriage.diagnosis.findings.finding import GARBAGE
+from wktriage.diagnosis.reading import is_lighter
 from wktriage.diagnosis.text import clean, join, show
-from wktriage.diagnosis.verdict import is_lighter, judge
+from wktriage.diagnosis.verdict import judge
 from wktriage.report import comment, page
 from wktriage.report.case_text import LONGEST
 from wktriage.request.options import LOAD
@@ -139,7 +140,7 @@ def _what_gives(bundle: Bundle, verdict: Verdict, lower: Point | None, upper: Po
     timed = (each for each in verdict["findings"] if each["kind"] not in GARBAGE)
     texts += [each["text"] for each in timed if each["text"] not in verdict["headline"]]
     if (cost := rates.value(verdict, "cost_cpu")) is not None:
-        cpu, packages = costs.read(bundle)["cpu"], Counter[str]()
+        cpu, packages = usage(bundle)["cpu"], Counter[str]()
         for consumer in cpu.functions.values():
             packages[consumer.frame.file.rpartition("/")[0]] += round(consumer.value)
         total = sum(cpu.totals.values())

@@ -20,7 +20,7 @@ from wktriage.case.store import Case
 from wktriage.core import categories, git
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis import scaling
-from wktriage.diagnosis.code.location import LEAKS
+from wktriage.diagnosis.findings.finding import LEAKS
 from wktriage.diagnosis.text import join
 from wktriage.request import code as codes
 from wktriage.request.options import RECORDED, described

@@ -16,9 +16,9 @@ from wktriage.case.document import DELIVERY, LATENCY, MOVED, Answer, Run, Signal
 from wktriage.case.results import known
 from wktriage.case.store import Case
 from wktriage.diagnosis import signals
-from wktriage.diagnosis.code import costs, waits
-from wktriage.diagnosis.code.location import named
 from wktriage.diagnosis.document import Kind
+from wktriage.diagnosis.findings import evidence
+from wktriage.diagnosis.findings.finding import named
 from wktriage.diagnosis.text import show
 from wktriage.profiles.waiting import PASSIVE
 from wktriage.report import comment
@@ -94,7 +94,7 @@ def _per_message(signal: str, run: Run, bundle: Bundle) -> list[tuple[str, str, 
     """Return function, its name with a line, and its part of a signal in one run."""
     total, rate = run.values.get(signal), run.values.get("sent_rate")
     if total and signal in PROFILES:
-        cost = costs.read(bundle)[PROFILES[signal]]
+        cost = evidence.usage(bundle)[PROFILES[signal]]
         return [
             (function, named(consumer.frame), total * consumer.value / sum(cost.totals.values()))
             for function, consumer in cost.functions.items()
@@ -104,7 +104,7 @@ def _per_message(signal: str, run: Run, bundle: Bundle) -> list[tuple[str, str, 
         # Little's law. Callers that wait for a result would only repeat what their servers show.
         return [
             (place.frame.declaration, named(place.frame), place.goroutines / rate)
-            for place in waits.places(bundle)
+            for place in evidence.call_sites(bundle)
             if place.activity not in (*PASSIVE, "running")
         ]
     return []

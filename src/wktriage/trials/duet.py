@@ -12,7 +12,6 @@ from wktriage.case.registration import Variable
 from wktriage.core.errors import UsageError
 from wktriage.core.model import SignalSet
 from wktriage.diagnosis.signals.hosts import BUSY, FULL
-from wktriage.diagnosis.symptom import number
 from wktriage.run.bench import Bench
 from wktriage.stack import drivers
 
@@ -68,7 +67,7 @@ def has_room(control: SignalSet, component: str, variable: Variable) -> bool:
 
     A treatment that helps sends all that is offered, and one on the workload may send any amount.
     """
-    used, sent = number(control, "containers_cpu_of_host"), number(control, "achieved_rate_ratio")
+    used, sent = control.number("containers_cpu_of_host"), control.number("achieved_rate_ratio")
     if used is None or not sent or component in SHARED or variable.kind == "workload":
         return False
     return 2 * used / min(1.0, sent) <= BUSY

@@ -16,7 +16,7 @@ from wktriage.case.eligibility import eligible
 from wktriage.case.store import Case
 from wktriage.core.git import GitState
 from wktriage.core.paths import PROJECT
-from wktriage.diagnosis import eligibility
+from wktriage.diagnosis.advice import eligibility
 from wktriage.diagnosis.text import POSSIBLE, confidence_word
 from wktriage.request.code import CLEAN_DIFF
 from wktriage.trials.designs import validation

@@ -9,7 +9,8 @@ from tests.support.signalfakes import NODES, SUCCESS, diagnose, element, run, si
 
 from wktriage.core.errors import UnknownSignalError
 from wktriage.core.model import Signal, SignalSet, Tri
-from wktriage.diagnosis import breakdown, signals, symptom
+from wktriage.diagnosis import signals
+from wktriage.diagnosis.decision import breakdown, symptom
 from wktriage.diagnosis.text import SentenceFormatter, show
 
 HALF = {"messages_sent": 6000, "achieved_rate_ratio": 0.5, "worst_achieved_rate_ratio": 0.4}

@@ -18,7 +18,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.case import eligibility as case_eligibility
 from wktriage.case.registration import TamperedError
 from wktriage.core.model import Citation, Signal
-from wktriage.diagnosis import eligibility, hard_stops
+from wktriage.diagnosis.advice import eligibility, hard_stops
 from wktriage.diagnosis.signals.window import NO_TWIN
 from wktriage.run import differences
 

@@ -13,8 +13,10 @@ from tests.support.signalfakes import run as signals_of_run
 
 from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
-from wktriage.diagnosis import eligibility, next_experiment, settings, signals, typed_predicates
-from wktriage.diagnosis.settings import Setting
+from wktriage.diagnosis import signals, typed_predicates
+from wktriage.diagnosis.advice import eligibility, next_experiment, settings
+from wktriage.diagnosis.advice.inputs import RunInputs
+from wktriage.diagnosis.advice.settings import Setting
 from wktriage.diagnosis.text import SentenceFormatter
 from wktriage.diagnosis.verdict import judge, verdict_of
 from wktriage.diagnosis.verdict_files import decode, dump, write
@@ -58,9 +60,7 @@ FORMATTER = SentenceFormatter(RUN, ("wk-node2",), {"start": "docker start wk-nod
 
 
 def proposed(name: str, *, isolate: bool = False, **changes: Any) -> dict[str, Any]:
-    run = next_experiment.Run(
-        changes.pop("scenario", "mixed-highrate"), WORKLOAD | changes, "clean", 60
-    )
+    run = RunInputs(changes.pop("scenario", "mixed-highrate"), WORKLOAD | changes, "clean", 60)
     return next_experiment.propose(name, run, FORMATTER, isolate=isolate)[1]
 
 
@@ -68,7 +68,7 @@ def test_mixed_load_proposes_the_isolated_scenarios_and_nothing_else() -> None:
     experiment = proposed("more_cpu", isolate=True)
     assert experiment["kind"] == "isolate"
     assert "scenario=person-hotpath" in experiment["command"]
-    run = next_experiment.Run("mixed-highrate", WORKLOAD, "clean", 60)
+    run = RunInputs("mixed-highrate", WORKLOAD, "clean", 60)
     assert next_experiment.must_isolate(run)
     assert not next_experiment.must_isolate(replace(run, scenario="smoke-default"))
 
@@ -92,7 +92,7 @@ def test_experiment_changes_exactly_one_variable(
 
 def test_command_keeps_what_the_run_was_and_nothing_that_ansible_would_template() -> None:
     env = {"WK_CLUSTER_MAX_CHANNELS": "40", "WK_X": "{{ lookup('pipe', 'id') }}", "HOME": "x"}
-    run = next_experiment.Run(
+    run = RunInputs(
         "person-hotpath", WORKLOAD | {"group_channels": 0}, "clean", 60, "target", env, 100
     )
     _, experiment = next_experiment.propose("data_device", run, FORMATTER)
@@ -115,7 +115,7 @@ def test_command_keeps_what_the_run_was_and_nothing_that_ansible_would_template(
 @pytest.mark.parametrize("name", sorted(knobs.hypotheses()))
 @pytest.mark.parametrize("nodes", [(), ("wk-node1", "wk-node2")])
 def test_every_hypothesis_can_be_said_of_any_nodes(name: str, nodes: tuple[str, ...]) -> None:
-    run = next_experiment.Run("person-hotpath", WORKLOAD | {"group_channels": 0}, "clean", 60)
+    run = RunInputs("person-hotpath", WORKLOAD | {"group_channels": 0}, "clean", 60)
     run = replace(run, refused=("WK_X",) if name == "refused_setting" else ())
     suspects = {
         next_experiment.SHIPPED: Setting("WK_X", "config", "400ms", "1ms"),
@@ -166,7 +166,7 @@ def test_a_workload_that_is_not_the_scenarios_own_is_suspected_as_settings_are()
     # Group members act on deliveries, which have no part in it.
     assert [s.name for s in named] == ["concurrency", FLUSH]
     assert [s.name for s in settings.suspects(told, "node_process", way, by_load=False)] == [FLUSH]
-    run = next_experiment.Run("smoke-default", {"concurrency": 1}, "clean", 60, bundle="b-1")
+    run = RunInputs("smoke-default", {"concurrency": 1}, "clean", 60, bundle="b-1")
     failed = signals_of_run(achieved_rate_ratio=0.4)
     said = next_experiment.propose(
         "raise_concurrency", run, SentenceFormatter(failed), named[0], failed
@@ -175,7 +175,7 @@ def test_a_workload_that_is_not_the_scenarios_own_is_suspected_as_settings_are()
 
 
 def test_the_setting_is_taken_away_before_anything_else_is_tried() -> None:
-    run = next_experiment.Run(
+    run = RunInputs(
         "smoke-default", {"rate": "0.25/s"}, "clean", 60, node_env={FLUSH: "400ms"}, bundle="b-1"
     )
     failed = signals_of_run(send_error_ratio=0.4, send_errors=40)
@@ -196,7 +196,7 @@ def test_what_a_person_must_do_says_how_it_is_checked() -> None:
     assert "nodes_unreachable == 0" in step["check"]
     # A check that the failed run satisfies shows nothing.
     failed = signals_of_run(host_cpu_busy=0.8, achieved_rate_ratio=0.6)
-    run = next_experiment.Run("smoke-default", {}, "clean", 60)
+    run = RunInputs("smoke-default", {}, "clean", 60)
     _, step = next_experiment.propose("more_cpu", run, SentenceFormatter(failed), None, failed)
     assert step["check"] == "achieved_rate_ratio >= 0.95"
 
@@ -270,7 +270,7 @@ def test_what_differs_from_the_shipped_configuration_is_listed() -> None:
 
 
 def test_proposed_clean_run_leaves_the_old_data_alone() -> None:
-    run = next_experiment.Run("accumulated-data", {}, "accumulated", 60)
+    run = RunInputs("accumulated-data", {}, "accumulated", 60)
     _, experiment = next_experiment.propose("accumulated_data", run, SentenceFormatter(RUN))
     assert "mode=clean" in experiment["command"]
     assert "data_root=.data-clean" in experiment["command"]

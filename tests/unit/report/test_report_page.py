@@ -13,7 +13,7 @@ from tests.support.recorded import Scenario
 from wktriage.bundle import logs
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.citations import verify_citation
-from wktriage.diagnosis.breakdown import STAGES
+from wktriage.diagnosis.decision.breakdown import STAGES
 from wktriage.diagnosis.verdict import judge
 from wktriage.report import breakdown, evidence, page, plots, rendering
 

@@ -95,7 +95,9 @@ def _waiting(bundle: Bundle, blame: Blame) -> Measured | None:
     measured = Measured(sample=1 / min(map(len, samples.values())))
     measured.files = [each.samples[-1].files[0] for each in nodes.values()]
     idle = [each.idle.profile for each in nodes.values() if each.idle]
-    for stack in sorted(waiting.busy_stacks(waiting.places(samples, idle)), key=lambda s: -s.value):
+    for stack in sorted(
+        waiting.busy_stacks(waiting.call_sites(samples, idle)), key=lambda s: -s.value
+    ):
         own = tuple(frame for frame in stack.frames if frame.own)
         if own and stack.state != "running":
             frame = blame(own)

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from datetime import UTC, datetime
-from itertools import pairwise
 from typing import NamedTuple
 
 from wktriage.bundle import profiles
@@ -24,22 +22,20 @@ from wktriage.diagnosis.signals.metrics import (
     QUEUES,
     SENDACKS,
 )
+from wktriage.diagnosis.signals.trend import Points, Trend
 from wktriage.diagnosis.text import show
 from wktriage.profiles import consumers
 from wktriage.profiles.stacks import Profile, difference
 
-PARTS = 8
-STEADY = 0.25
-"""Smallest step between two parts for steady growth, as a share of the mean step."""
+TREND = Trend(parts=8, every_step=0.25)
+"""In random data, eight minimums all rise in one of 40 000 cases. Steps of very different size mean
+a cache that fills up, or random changes."""
 
-SHORTEST = 600.0
+SHORTEST_GROWTH_S = 600.0
 """Shortest window for growth, in seconds: before that, it may just be warm-up."""
 
 HORIZON = 30 * 86_400.0
 """Growth is only reported if the limit is reached within this time, in seconds."""
-
-Points = Sequence[tuple[float, float]]
-"""Pairs of time (epoch seconds) and value."""
 
 
 class Quantity(NamedTuple):
@@ -81,24 +77,12 @@ def readings(before: Scrape, after: Scrape, seconds: float) -> dict[Quantity, fl
 
 
 def steady(points: Points) -> float | None:
-    """Return the growth per second, or None if it is not steady.
-
-    The time is divided into eight parts, and their minimums are compared, as these don't depend on
-    garbage collections, compactions and bursts. In random data, all eight rise in one of 40 000
-    cases. Steps of very different size mean a cache that fills up, or random changes.
-    """
-    start, span = (points[0][0], points[-1][0] - points[0][0]) if points else (0.0, 0.0)
-    if span < SHORTEST:
-        return None
-    floors = [math.inf] * PARTS
-    for time, value in points:
-        part = min(int((time - start) / span * PARTS), PARTS - 1)
-        floors[part] = min(floors[part], value)
-    mean = (floors[-1] - floors[0]) / (PARTS - 1)
-    if math.inf in floors or mean <= 0:
-        return None
-    even = min(b - a for a, b in pairwise(floors)) >= STEADY * mean
-    return mean * PARTS / span if even else None
+    """Return the growth per second; None if it is not steady, or may still be the warm-up."""
+    return (
+        TREND.growth(points)
+        if points and points[-1][0] - points[0][0] >= SHORTEST_GROWTH_S
+        else None
+    )
 
 
 def forecasts(
@@ -175,7 +159,7 @@ def _goroutines_gain(ctx: Context, node: str) -> Found:
 @of_nodes(
     *(quantity.signal for quantity in QUANTITIES),
     "node_heap_holder",
-    why=f"fewer than {SHORTEST / 60:g} minutes of scrapes",
+    why=f"fewer than {SHORTEST_GROWTH_S / 60:g} minutes of scrapes",
 )
 def _growth(ctx: Context, node: str) -> Found:
     history: dict[Quantity, list[tuple[float, float]]] = {}
@@ -183,7 +167,7 @@ def _growth(ctx: Context, node: str) -> Found:
     for start, end, before, after in steps:
         for quantity, value in readings(before, after, end - start).items():
             history.setdefault(quantity, []).append((end, value))
-    if not steps or steps[-1][1] - steps[0][1] < SHORTEST:
+    if not steps or steps[-1][1] - steps[0][1] < SHORTEST_GROWTH_S:
         return {}
     last = steps[-1][3]
     samples = ctx.usage[node].samples if node in ctx.usage else []

@@ -44,7 +44,7 @@ ERRORS = ("send_errors", "recv_errors")
 
 
 @dataclass(frozen=True)
-class Step:
+class CounterStep:
     """The change of the counters between two publications.
 
     ``before`` has the last sample before each of the two. It is None if one is missing, or if the
@@ -91,7 +91,7 @@ class Step:
         return self.send_errors + self.recv_errors
 
 
-def steps(samples: Sequence[Sample], window: tuple[float, float] | None) -> list[Step]:
+def steps(samples: Sequence[Sample], window: tuple[float, float] | None) -> list[CounterStep]:
     """Return the counter steps whose middle is in the window.
 
     A step lasts from one publication of the counters to the next (ten seconds). If the counters
@@ -99,7 +99,7 @@ def steps(samples: Sequence[Sample], window: tuple[float, float] | None) -> list
     """
     if window is None:
         return []
-    counted: list[Step] = []
+    counted: list[CounterStep] = []
     mark: Sample | None = None
     before_mark: Sample | None = None
     last: Sample | None = None
@@ -119,25 +119,25 @@ def steps(samples: Sequence[Sample], window: tuple[float, float] | None) -> list
                 mark = sample
         elif sample.total > mark.total:
             both = None if before is None or before_mark is None else (before_mark, before)
-            counted.append(Step(mark, sample, both))
+            counted.append(CounterStep(mark, sample, both))
             mark, before_mark = sample, before
     if mark is not None and last is not None and last.time - mark.time >= STALL_S:
-        counted.append(Step(mark, last))
+        counted.append(CounterStep(mark, last))
     start, end = window
     return [
         s for s in counted if start <= (s.first.time + s.last.time) / 2 and s.last.time <= end + 1
     ]
 
 
-def _steps(ctx: Context) -> list[Step]:
+def _steps(ctx: Context) -> list[CounterStep]:
     return ctx.bundle.once("steps", lambda: steps(ctx.samples, ctx.window))
 
 
-def _seconds(of: Sequence[Step]) -> float:
+def _seconds(of: Sequence[CounterStep]) -> float:
     return exact_sum(step.seconds for step in of)
 
 
-def _cite(ctx: Context, field: str, of: Sequence[Step]) -> list[Citation]:
+def _cite(ctx: Context, field: str, of: Sequence[CounterStep]) -> list[Citation]:
     """Cite a counter before the first and after the last of some steps."""
     return ctx.cite_status(field, of[0].first, of[-1].last) if of else []
 
@@ -257,7 +257,7 @@ def _share_of(offered: float, messages: float, seconds: float) -> float:
     return min(1.0, messages / (offered * seconds))
 
 
-def _unsent_beside_failures(step: Step, offered: float) -> float:
+def _unsent_beside_failures(step: CounterStep, offered: float) -> float:
     """Return how many messages in a step were not sent because of failures, at least.
 
     ``offered`` is in messages per second. A failed message is in flight for longer than a
@@ -302,7 +302,7 @@ def _errors(ctx: Context) -> Found:
     return found
 
 
-def _refine(ctx: Context, name: str, step: Step) -> tuple[float, list[Citation]]:
+def _refine(ctx: Context, name: str, step: CounterStep) -> tuple[float, list[Citation]]:
     """Return when the failures in a step started: as logged, or else the end of the step."""
     needle = "send_failed" if name == "send_errors" else "plan_incomplete"
     inside = [

@@ -21,9 +21,8 @@ from wktriage.case.registration import (
 from wktriage.core import commands
 from wktriage.core.errors import UsageError
 from wktriage.core.times import utc_now
+from wktriage.diagnosis.advice.next_experiment import SHIPPED
 from wktriage.diagnosis.document import Experiment, Hypothesis
-from wktriage.diagnosis.next_experiment import SHIPPED
-from wktriage.diagnosis.symptom import number
 from wktriage.request import code as codes
 from wktriage.request.options import RECORDED, described
 from wktriage.run.bench import Bench, window_of
@@ -116,7 +115,7 @@ def registration_of(options: Options, bench: Bench, control: Control) -> Registr
         # Side by side, other programs disturb both alike.
         disturbed_if=DISTURBED
         if together
-        else exclusion_rule(number(control.signals, "foreign_cpu_of_host"), options.foreign_load),
+        else exclusion_rule(control.signals.number("foreign_cpu_of_host"), options.foreign_load),
         together=together,
         stops=tuple(stop["id"] for stop in verdict["hard_stops"]),
         attribution_only=options.attribution_only,

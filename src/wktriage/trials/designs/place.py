@@ -20,9 +20,10 @@ from wktriage.core import categories
 from wktriage.core.durations import parse_rate
 from wktriage.core.errors import UsageError
 from wktriage.core.times import utc_now
-from wktriage.diagnosis import code, hard_stops, signals
-from wktriage.diagnosis.code.location import WAITS
+from wktriage.diagnosis import detectors, signals
+from wktriage.diagnosis.advice import hard_stops
 from wktriage.diagnosis.document import CodeLocation, Kind, Verdict
+from wktriage.diagnosis.findings.finding import WAITS
 from wktriage.diagnosis.proposals import proposals
 from wktriage.diagnosis.signals.hosts import BUSY
 from wktriage.diagnosis.text import join, show
@@ -162,7 +163,7 @@ def share_of(place: CodeLocation, bundle: Bundle) -> float | None:
 
     Waits count alike: where nobody queues for a lock any more, its holder still takes its time.
     """
-    found = code.find(bundle, signals.compute(bundle))
+    found = detectors.find(bundle, signals.compute(bundle))
     kinds = WAITS if place["kind"] in WAITS else (place["kind"],)
     function = Frame(place["function"], place["file"], place["line"], own=True).declaration
     same = [

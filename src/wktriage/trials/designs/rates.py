@@ -31,11 +31,12 @@ from wktriage.core.categories import ABSTAIN
 from wktriage.core.declarations import salvage
 from wktriage.core.durations import parse_duration
 from wktriage.core.errors import UsageError
-from wktriage.diagnosis import breakdown, signals
+from wktriage.diagnosis import signals
+from wktriage.diagnosis.decision import breakdown
+from wktriage.diagnosis.decision.symptom import CAPACITY
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.signals import client
 from wktriage.diagnosis.signals.context import pointed
-from wktriage.diagnosis.symptom import CAPACITY
 from wktriage.diagnosis.text import join
 from wktriage.request import code as codes
 from wktriage.request import scenario_file, scenarios, workload

@@ -19,8 +19,8 @@ from wktriage.core.categories import ABSTAIN
 from wktriage.core.durations import parse_rate
 from wktriage.core.git import git_state
 from wktriage.core.model import SignalSet, Tri
+from wktriage.diagnosis.advice.next_experiment import BASELINES
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.next_experiment import BASELINES
 from wktriage.request import code as codes
 from wktriage.request import scenarios
 from wktriage.run.baseline import earlier_runs

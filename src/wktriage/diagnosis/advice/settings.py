@@ -29,7 +29,6 @@ class Setting:
     kind: str
     value: str
     shipped: str | None
-    knob: str | None = None
     components: tuple[str, ...] = ()
     affects: str = ""
 
@@ -42,12 +41,6 @@ class Setting:
             "shipped": self.shipped,
             "affects": self.affects,
         }
-
-    @property
-    def text(self) -> str:
-        """The setting with its value and the default."""
-        other = "shipped" if self.kind == "config" else "the scenario's own"
-        return f"{self.name} = {self.value} ({other}: {self.shipped or 'not known'})"
 
 
 def differing(
@@ -63,35 +56,21 @@ def differing(
         knob = by_env.get(name)
         shipped = None if knob is None else _text(knob.default)
         if shipped != value:
-            settings.append(
-                Setting(
-                    clean(name, LARGEST),
-                    "config",
-                    clean(value, LARGEST),
-                    shipped,
-                    knob.name if knob else None,
-                    knob.components if knob else (),
-                    knob.affects if knob else "",
-                )
-            )
+            settings.append(_setting(name, "config", value, shipped, knob))
     if scenario is not None and scenario.name != scenarios.CUSTOM and not scenario.wkbench:
         own = msgspec.structs.asdict(scenario.workload)
         for key in KEYS:
-            ran = workload.get(key)
-            if ran is not None and str(ran) != str(own[key]):
+            if (ran := workload.get(key)) is not None and str(ran) != str(own[key]):
                 knob = knobs.load().get(key)
-                settings.append(
-                    Setting(
-                        key,
-                        "workload",
-                        clean(ran, LARGEST),
-                        _text(own[key]),
-                        key,
-                        knob.components if knob else (),
-                        knob.affects if knob else "",
-                    )
-                )
+                settings.append(_setting(key, "workload", ran, _text(own[key]), knob))
     return settings
+
+
+def _setting(
+    name: str, kind: str, value: object, shipped: str | None, knob: knobs.Knob | None
+) -> Setting:
+    components, affects = (knob.components, knob.affects) if knob else ((), "")
+    return Setting(clean(name, LARGEST), kind, clean(value, LARGEST), shipped, components, affects)
 
 
 def suspects(

@@ -93,8 +93,7 @@ class Symptom:
 
     ``missed`` says for each kind whether one of its criteria was missed, ``shares`` the affected
     share of the offered messages (None if unknown). ``dominant`` says whether failed_sends,
-    failed_receives or capacity accounts for most of the symptom, and ``failures`` whether the first
-    two together do. ``missing`` are signals that are needed to decide this, ``signs`` those with a
+    failed_receives or capacity accounts for most of the symptom. ``signs`` are the signals with a
     missed criterion. ``at_gateways`` means that there is no simulator: only the gateways' view of
     the clients is known. ``deliveries`` are the signals that miss :func:`delivery_criteria`.
     """
@@ -103,8 +102,6 @@ class Symptom:
     missed: Mapping[str, Tri]
     shares: Mapping[str, float | None]
     dominant: Mapping[SymptomKind, Tri]
-    failures: Tri
-    missing: tuple[str, ...] = ()
     signs: tuple[str, ...] = ()
     nodes: Mapping[str, Mapping[str, float | None]] = field(default_factory=dict)
     since: str | None = None
@@ -155,8 +152,6 @@ def of(signal_set: SignalSet, success: Mapping[str, Any]) -> Symptom:
             FAILED_RECEIVES: kleene_and([failures, receives]),
             CAPACITY: capacity,
         },
-        failures,
-        _missing(success, failures, capacity, signal_set),
         _signs(success, signal_set),
         _by_node(signal_set),
         dated.since if dated else None,
@@ -201,14 +196,8 @@ def _missed(kind: str, success: Mapping[str, Any], signal_set: SignalSet) -> Tri
     return ~kleene_and(met) if met else Tri.NO
 
 
-def number(signal_set: SignalSet, name: str, node: str | None = None) -> float | None:
-    """Return a signal's value if it is a number, else None."""
-    value = signal_set.value(name, node)
-    return float(value) if isinstance(value, int | float) and not isinstance(value, bool) else None
-
-
 def _shares(missed: Mapping[str, Tri], signal_set: SignalSet) -> dict[str, float | None]:
-    sent = number(signal_set, "achieved_rate_ratio")
+    sent = signal_set.number("achieved_rate_ratio")
     failed = _of_offer("send_errors", "send_error_ratio", sent, signal_set)
     lost = _of_offer("recv_errors", "recv_error_ratio", sent, signal_set)
     gap = None if sent is None or failed is None else max(0.0, 1 - sent - failed)
@@ -217,8 +206,8 @@ def _shares(missed: Mapping[str, Tri], signal_set: SignalSet) -> dict[str, float
     if missed[NOT_SENT] is not Tri.NO:
         not_sent = None if gap is None or displaced is None else gap - displaced
         # The offer is met on average: count only what is missing in the worst interval.
-        worst = number(signal_set, "worst_achieved_rate_ratio")
-        intervals = number(signal_set, "counter_intervals")
+        worst = signal_set.number("worst_achieved_rate_ratio")
+        intervals = signal_set.number("counter_intervals")
         if not_sent is not None and not_sent < 0.05 and worst is not None and intervals:
             not_sent = max(not_sent, (1 - worst) / intervals - (failed or 0.0) - (displaced or 0.0))
     return {
@@ -234,20 +223,20 @@ def _shares_at_gateways(
     missed: Mapping[str, Tri], signal_set: SignalSet
 ) -> dict[str, float | None]:
     """Return the shares of the sends that reached a gateway, as the offered load is unknown."""
-    failed = number(signal_set, "sendack_error_ratio")
+    failed = signal_set.number("sendack_error_ratio")
     shares: dict[str, float | None] = dict.fromkeys((FAILED_RECEIVES, DISPLACED, NOT_SENT), 0.0)
     return {**shares, FAILED_SENDS: failed, SLOW: _slow(missed[SLOW], failed, 1.0, signal_set)}
 
 
 def _of_offer(count: str, ratio: str, sent: float | None, signal_set: SignalSet) -> float | None:
     """Return failed messages as a share of the offered ones, from counts or else their ratio."""
-    failures = number(signal_set, count)
+    failures = signal_set.number(count)
     if failures == 0:
         return 0.0
-    messages = number(signal_set, "messages_sent")
+    messages = signal_set.number("messages_sent")
     if failures is not None and messages and sent is not None:
         return failures / messages * sent
-    share = number(signal_set, ratio)
+    share = signal_set.number(ratio)
     if share is None or sent is None or share >= 1:
         return share
     return sent * share / (1 - share)
@@ -264,7 +253,7 @@ def _displaced(
     if holding == 0 or gap == 0:
         return 0.0
     offered, limit, beside = (
-        number(signal_set, name)
+        signal_set.number(name)
         for name in ("offered_rate", "in_flight_limit", "unsent_beside_failures_ratio")
     )
     if offered is None or not limit:
@@ -278,7 +267,7 @@ def _slow(
     """Return the share of the offered messages that were sent, but slowly."""
     if missed is Tri.NO:
         return 0.0
-    share = number(signal_set, "sends_slow_share")
+    share = signal_set.number("sends_slow_share")
     if share is None or sent is None:
         return None
     # Sends that time out are slow, too, but count as failed.
@@ -302,20 +291,8 @@ def _receives(missed: Mapping[str, Tri], signal_set: SignalSet) -> Tri:
     """Return whether more receives than sends failed."""
     if Tri.NO in (missed[FAILED_SENDS], missed[FAILED_RECEIVES]):
         return missed[FAILED_RECEIVES]
-    received, failed = number(signal_set, "recv_errors"), number(signal_set, "send_errors")
+    received, failed = signal_set.number("recv_errors"), signal_set.number("send_errors")
     return Tri.of(None if received is None or failed is None else received > failed)
-
-
-def _missing(
-    success: Mapping[str, Any], failures: Tri, capacity: Tri, signal_set: SignalSet
-) -> tuple[str, ...]:
-    """Return the unknown signals that are needed to find the dominant kind."""
-    if Tri.UNKNOWN not in (failures, capacity):
-        return ()
-    asked = [str(leaf["signal"]) for leaf in _leaves(success)]
-    if failures is Tri.UNKNOWN:
-        asked += ["messages_sent", "in_flight_limit", "sends_slow_share"]
-    return tuple(name for name in dict.fromkeys(asked) if signal_set.value(name) is None)
 
 
 def _most(shares: Mapping[str, float | None]) -> Tri:
@@ -349,5 +326,5 @@ def _by_node(signal_set: SignalSet) -> dict[str, dict[str, float | None]]:
         "node_unreachable_seconds",
     )
     return {
-        node: {name: number(signal_set, name, node) for name in names} for node in signal_set.nodes
+        node: {name: signal_set.number(name, node) for name in names} for node in signal_set.nodes
     }

@@ -20,7 +20,7 @@ from wktriage.bundle.readers import status
 from wktriage.core.json_files import parse_object
 from wktriage.core.model import SignalSet
 from wktriage.core.times import parse_time
-from wktriage.diagnosis.code import leaks
+from wktriage.diagnosis.detectors import leaks
 from wktriage.diagnosis.document import Check, Unknown
 from wktriage.diagnosis.signals import families, metrics
 from wktriage.diagnosis.signals.metrics import Metrics
@@ -44,7 +44,7 @@ DELIVERIES = (metrics.DELIVERY, metrics.DELIVERY_QUEUE, metrics.DELIVERED, metri
 CONNECTIONS = (metrics.ACTIVE, metrics.STARTED)
 """The metric families that these checks need of every node."""
 
-SAMPLED_WINDOW = leaks.SHORTEST + 10
+SAMPLED_WINDOW = leaks.SHORTEST_LEAK_S + 10
 """From so many seconds on, a window must have samples enough for a trend. The first and the last
 one of the goroutines may each be 5 s away from its ends."""
 
@@ -88,8 +88,6 @@ class Gap:
 
 def gaps(bundle: Bundle, signal_set: SignalSet) -> list[Gap]:
     """Return the checks that were not made, those that were due first."""
-    if bundle.pasted:
-        return []
     if bundle.only_clients:
         why = "the report has no evidence of the servers"
         return [Gap(check, why, due=True, may_hide=True) for check in ("deliveries", "connections")]
@@ -213,7 +211,9 @@ class _Evidence:
     def goroutine_trend(self, node: str) -> str:
         samples = profiles.read(self.bundle)[node].through_window
         span = leaks.span(samples)
-        if len(samples) >= leaks.PARTS and span >= max(leaks.SHORTEST, self._seconds / 2):
+        if len(samples) >= leaks.TREND.parts and span >= max(
+            leaks.SHORTEST_LEAK_S, self._seconds / 2
+        ):
             return _other_program(samples[-1])
         return f"the samples of the goroutines cover only {span:.0f} s of {self._seconds:.0f} s"
 

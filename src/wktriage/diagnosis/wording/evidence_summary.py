@@ -7,8 +7,10 @@ from collections.abc import Sequence
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.layout import PROMETHEUS
 from wktriage.core.model import SignalSet
-from wktriage.diagnosis.code.location import LEAKS, WAITS, Location, first_of
+from wktriage.diagnosis.findings.finding import LEAKS, WAITS, Finding
+from wktriage.diagnosis.findings.ranking import first_of
 from wktriage.diagnosis.text import SentenceFormatter, clean, counted, show
+from wktriage.diagnosis.wording import findings
 
 _REFUSALS = 4
 
@@ -17,7 +19,7 @@ COST = "{cost_cpu} of CPU, {cost_allocations} allocations, {cost_calls} calls be
 
 
 def evidence_lines(
-    bundle: Bundle, signal_set: SignalSet, locations: Sequence[Location]
+    bundle: Bundle, signal_set: SignalSet, listed: Sequence[Finding]
 ) -> dict[str, str]:
     """Return a line about each kind of evidence, by its field in the report."""
     lines = {"status": _status(bundle, signal_set)}
@@ -34,7 +36,7 @@ def evidence_lines(
         lines["metrics"] += f", from Prometheus with {clean(bundle.topology.project)}"
     if bundle.scraped_once:
         lines["metrics"] += ", counted since each node started"
-    firsts = [p.text for p in first_of(locations, LEAKS, WAITS, ["cpu"], ["allocated_bytes"])]
+    firsts = map(findings.text, first_of(listed, LEAKS, WAITS, ["cpu"], ["allocated_bytes"]))
     files = [f"pprof/{k}-{w}" for k in keys for w in ("cpu.pb.gz", "heap.pb.gz", "goroutine.txt")]
     lines["pprof"] = (
         " ".join(firsts).removesuffix(".") or f"nothing readable in {_files(bundle, files)}"

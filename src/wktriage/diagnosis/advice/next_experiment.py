@@ -7,7 +7,7 @@ experiment changes exactly one variable.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from typing import Any
 
 import msgspec
@@ -16,8 +16,9 @@ from wktriage.core import commands
 from wktriage.core.durations import parse_rate
 from wktriage.core.model import SignalSet, Tri
 from wktriage.diagnosis import signals, typed_predicates
+from wktriage.diagnosis.advice.inputs import ATTACHED, RunInputs
+from wktriage.diagnosis.advice.settings import Setting
 from wktriage.diagnosis.document import Experiment, Hypothesis
-from wktriage.diagnosis.settings import Setting
 from wktriage.diagnosis.text import SentenceFormatter
 from wktriage.request import knobs, node_settings, scenario_file, scenarios
 from wktriage.request import workload as workloads
@@ -40,8 +41,6 @@ SYMPTOMS = (
 that the run meets already."""
 
 RECUR = "the same run again"
-ATTACHED = "attached"
-"""The mode of a run with the attach driver, on a cluster with its own load."""
 BASELINES = frozenset({"smoke-default", "accumulated-data"})
 """Scenarios with mixed traffic that are never split: no other scenario may run before them."""
 
@@ -50,55 +49,9 @@ CHECKOUT = "PATH"
 """Placeholder for the WuKongIM checkout in commands."""
 
 
-@dataclass(frozen=True)
-class Run:
-    """What was run. ``duration`` is the length of the window in seconds.
-
-    ``connect_rate`` is in users per second, None for the simulator's default.
-    """
-
-    scenario: str
-    workload: Mapping[str, Any]
-    mode: str
-    duration: int
-    purpose: str = "target"
-    node_env: Mapping[str, str] = field(default_factory=dict)
-    connect_rate: int | None = None
-    refused: tuple[str, ...] = ()
-    """Settings because of which a node refused to start."""
-    profiled: str = "after"
-    """When profiles were taken (after, during, onset, none), which costs CPU time."""
-    bundle: str = ""
-    """The run's bundle, which an experiment can use as its control."""
-    replayed: bool = False
-    from_checkout: bool = True
-    """Whether the stack runs from a checkout, not from two binaries."""
-    carried: scenarios.Scenario | None = None
-    """The scenario in the bundle; None uses the installation's scenario with that name."""
-
-    @property
-    def repeatable(self) -> bool:
-        """Whether ``investigate`` can run its build again."""
-        return bool(self.bundle) and self.mode != ATTACHED and not self.replayed
-
-    @property
-    def definition(self) -> scenarios.Scenario | None:
-        """The scenario that was run; None if it is unknown."""
-        if self.carried is None and self.scenario in scenarios.names():
-            return scenarios.load(self.scenario)
-        return self.carried
-
-    @property
-    def mixed(self) -> bool:
-        """Whether the load had both person and group channels."""
-        return (
-            _count(self.workload, "person_channels") > 0 < _count(self.workload, "group_channels")
-        )
-
-
 def propose(
     name: str,
-    run: Run,
+    run: RunInputs,
     formatter: SentenceFormatter,
     suspect: Setting | None = None,
     seen: SignalSet | None = None,
@@ -125,7 +78,7 @@ def propose(
 
 def hypothetical(
     name: str,
-    run: Run,
+    run: RunInputs,
     formatter: SentenceFormatter,
     suspect: Setting | None = None,
     seen: SignalSet | None = None,
@@ -154,7 +107,7 @@ def _format(formatter: SentenceFormatter, template: str) -> str:
     return sentence.text if sentence is not None else ""
 
 
-def must_isolate(run: Run) -> bool:
+def must_isolate(run: RunInputs) -> bool:
     """Return whether the isolated scenarios must run before any other experiment."""
     return run.mixed and run.scenario not in BASELINES
 
@@ -168,7 +121,7 @@ _NO_TERMS = {
 def _terms(
     entry: knobs.Hypothesis,
     experiment: Mapping[str, Any],
-    run: Run,
+    run: RunInputs,
     formatter: SentenceFormatter,
     seen: SignalSet | None,
 ) -> dict[str, Any]:
@@ -196,7 +149,7 @@ def _terms(
     return terms
 
 
-def investigation(run: Run, function: str | None = None) -> str:
+def investigation(run: RunInputs, function: str | None = None) -> str:
     """Return the command that tests a run's cause in the code, or else ``function``."""
     return _on_stack(run, "investigate", bundle=run.bundle, function=function)
 
@@ -213,7 +166,7 @@ def _holds(text: str, seen: SignalSet) -> Tri:
     return predicate.evaluate(seen).tri
 
 
-def _on_stack(run: Run, command: str, /, **variables: object) -> str:
+def _on_stack(run: RunInputs, command: str, /, **variables: object) -> str:
     """Return a command that ends with what the user must complete: the path of the code."""
     if run.from_checkout:
         return commands.line("wktriage", command, **variables, wukongim_checkout=CHECKOUT)
@@ -237,7 +190,9 @@ def of_setting(suspect: Setting) -> str:
     return SHIPPED if suspect.kind == "config" else OWN
 
 
-def _experiment(entry: knobs.Hypothesis, run: Run, formatter: SentenceFormatter) -> dict[str, Any]:
+def _experiment(
+    entry: knobs.Hypothesis, run: RunInputs, formatter: SentenceFormatter
+) -> dict[str, Any]:
     """Return kind, variable, old and new value of an experiment, with its command."""
     plan, setting = entry.experiment, formatter.words["setting"]
     turned: tuple[str, str, Any, Any, str | None]
@@ -292,10 +247,10 @@ def _changed(before: Any, plan: knobs.WorkloadChange, knob: knobs.Knob) -> Any:
     return f"{value:g}/s" if knob.type == "rate" else round(value)
 
 
-def _isolate(run: Run) -> dict[str, Any]:
+def _isolate(run: RunInputs) -> dict[str, Any]:
     """Return an experiment that runs the parts of a mix one after the other."""
     isolates = run.definition.isolates if run.definition else ()
-    person, group = _count(run.workload, "person_channels"), _count(run.workload, "group_channels")
+    person, group = run.count("person_channels"), run.count("group_channels")
     if isolates:
         to = " first, then ".join(isolates)
         command = _command(run, scenario=isolates[0])
@@ -317,7 +272,7 @@ def _isolate(run: Run) -> dict[str, Any]:
 
 
 def _command(
-    run: Run,
+    run: RunInputs,
     *,
     scenario: str | None = None,
     mode: str | None = None,
@@ -358,8 +313,3 @@ def _amount(value: Any) -> float | None:
     """Convert a knob's value to a number: a count, or a rate per second."""
     is_number = isinstance(value, int | float) and not isinstance(value, bool)
     return float(value) if is_number else parse_rate(value)
-
-
-def _count(workload: Mapping[str, Any], key: str) -> int:
-    value = workload.get(key, 0)
-    return value if isinstance(value, int) and not isinstance(value, bool) else 0

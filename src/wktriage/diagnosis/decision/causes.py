@@ -23,9 +23,9 @@ from wktriage.core.paths import PROJECT
 from wktriage.core.suggestions import did_you_mean
 from wktriage.core.yaml_files import load_typed
 from wktriage.diagnosis import predicates, signals, typed_predicates
-from wktriage.diagnosis.breakdown import StageName
+from wktriage.diagnosis.decision.breakdown import StageName
+from wktriage.diagnosis.decision.symptom import ANY, SymptomKind
 from wktriage.diagnosis.predicates import Evaluation, Predicate
-from wktriage.diagnosis.symptom import ANY, SymptomKind
 from wktriage.request import knobs
 
 DIRECTORY = PROJECT / "causes"
@@ -149,6 +149,13 @@ class State:
         mine = [x for x in holding if x.node is None or x.node in self.nodes or not self.nodes]
         return tuple(dict.fromkeys(c for leaf in mine for c in leaf.citations[:2]))
 
+    @property
+    def moments(self) -> list[tuple[str, str]]:
+        """The latest and earliest possible start of each of its signs (ISO times in UTC)."""
+        holding = (leaf for leaf in self.evaluation.leaves if leaf.result is Tri.YES)
+        mine = (leaf for leaf in holding if leaf.node is None or leaf.node in self.nodes)
+        return [(leaf.since, leaf.since_not_before or leaf.since) for leaf in mine if leaf.since]
+
     def category(self, kind: SymptomKind) -> str | None:
         """Return the category for a kind of symptom, None if the cause can't explain it."""
         entry = self.cause.entry
@@ -178,6 +185,11 @@ def load(directory: Path = DIRECTORY) -> Mapping[str, Cause]:
                 tuple(condition(text, f"{where}/nodes", of_node=True) for text in entry.nodes),
             )
     return found
+
+
+def states(signal_set: SignalSet) -> list[State]:
+    """Check all causes, in their order."""
+    return [cause.state(signal_set) for cause in load().values()]
 
 
 def condition(text: str, where: str, *, of_node: bool = False) -> Predicate:

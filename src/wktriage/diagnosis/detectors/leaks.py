@@ -12,23 +12,26 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
 
 from wktriage.bundle import profiles
-from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.bundle import PastedFiles
 from wktriage.bundle.profiles import Source
-from wktriage.diagnosis.code import location
-from wktriage.diagnosis.code.location import Gain, Load, Location, Proof, named
+from wktriage.diagnosis.findings.evidence import (
+    Evidence,
+    cite_function,
+)
+from wktriage.diagnosis.findings.finding import Fact, Finding, Gain, Proof
 from wktriage.diagnosis.signals.metrics import ACTIVE, HEAP, Metrics
-from wktriage.diagnosis.text import show
+from wktriage.diagnosis.signals.trend import Trend
 from wktriage.profiles import consumers, pprof
 from wktriage.profiles.consumers import Consumer
 from wktriage.profiles.stacks import Frame, Frames, difference, owner
 
-PARTS = 4
-"""The window is cut into so many parts; the lowest value must rise from each to the next."""
-
 GOES_ON = 0.4
 """Growth has levelled off if it ends at less than this share of its mean speed."""
 
-SHORTEST = 15.0
+TREND = Trend(parts=4, last_step=GOES_ON)
+"""A window has only about a dozen samples."""
+
+SHORTEST_LEAK_S = 15.0
 """Least seconds of growth for a leak: timeouts keep work alive for up to 10 s."""
 
 GOROUTINES, BYTES = 100, 16e6
@@ -42,28 +45,49 @@ CROWD = 1000
 """Least goroutines in one function of a single dump. A healthy node has about 600 in all."""
 
 
-def find(bundle: Bundle, load: Load) -> Iterator[Location]:
+class GoroutinesGrow(Fact, frozen=True):
+    """So many goroutines were ``added`` at this line in the window, and more keep coming."""
+
+    added: float
+
+
+class ManyGoroutines(Fact, frozen=True):
+    """``count`` of a dump's ``total`` goroutines are here; ``at_first`` in an earlier dump."""
+
+    count: float
+    total: float
+    at_first: float | None
+
+
+class HeapGrows(Fact, frozen=True):
+    """The function's live memory keeps growing; ``large`` if that is enough to fail a run."""
+
+    bytes_per_second: float
+    large: bool
+
+
+def find(evidence: Evidence) -> Iterator[Finding]:
     """Yield the leaks. Nodes that gained connections are left out: these need memory, too."""
-    nodes = []
+    bundle, nodes = evidence.bundle, []
     for node in bundle.nodes:
         connections = Metrics.of(bundle).levels(node, ACTIVE)
         if not connections or connections[-1] <= 1.1 * connections[0]:
             nodes.append(node)
     seconds = bundle.window[1] - bundle.window[0] if bundle.window else 0.0
-    yield from _crowds(bundle, load)
-    if seconds >= SHORTEST:
-        yield from _goroutines(bundle, nodes, load, seconds)
-        yield from _heap(bundle, nodes, load, seconds)
+    yield from _crowds(evidence)
+    if seconds >= SHORTEST_LEAK_S:
+        yield from _goroutines(evidence, nodes, seconds)
+        yield from _heap(evidence, nodes, seconds)
 
 
-def _least(growth: float, load: Load) -> float:
-    """Return the least growth for a leak: more while messages are held up, as they pile up, too."""
-    return 10 * growth if load.is_slow else growth
+def _least(growth: float, evidence: Evidence) -> float:
+    """Return the least growth for a leak: more while held-up messages add to it."""
+    return 10 * growth if evidence.is_slow else growth
 
 
-def _beyond_chance(before: float, after: float, load: Load) -> bool:
-    """Return whether a count grew by more than it scatters (Poisson), with no messages held up."""
-    return not load.is_slow and after - before > SIGMAS * math.sqrt(max(0.0, before + after))
+def _beyond_chance(before: float, after: float, evidence: Evidence) -> bool:
+    """Return whether a count grew by more than its noise (Poisson), with no messages held up."""
+    return not evidence.is_slow and after - before > SIGMAS * math.sqrt(max(0.0, before + after))
 
 
 def span(samples: Sequence[Source]) -> float:
@@ -71,24 +95,18 @@ def span(samples: Sequence[Source]) -> float:
     return samples[-1].profile.time - samples[0].profile.time if samples else 0.0
 
 
-def rises(values: Sequence[float]) -> bool:
+def _rises(values: Sequence[float]) -> bool:
     """Return whether evenly spaced values rise all the time, without levelling off."""
-    if len(values) < PARTS:
-        return False
-    size = len(values) // PARTS
-    starts = [round(part * (len(values) - size) / (PARTS - 1)) for part in range(PARTS)]
-    floors = [min(values[start : start + size]) for start in starts]
-    steps = [later - earlier for earlier, later in pairwise(floors)]
-    return min(steps) > 0 and steps[-1] >= GOES_ON * sum(steps) / len(steps)
+    return TREND.growth(list(enumerate(values))) is not None
 
 
-def _goroutines(bundle: Bundle, nodes: list[str], load: Load, seconds: float) -> Iterator[Location]:
-    of = profiles.read(bundle)
+def _goroutines(evidence: Evidence, nodes: list[str], seconds: float) -> Iterator[Finding]:
+    of = profiles.read(evidence.bundle)
     grown: dict[Frame, dict[str, float]] = defaultdict(dict)
     ways: dict[Frame, Frames] = {}
     for node in nodes:
         samples, counts = of[node].through_window, dict[Frame, list[float]]()
-        if span(samples) < SHORTEST:
+        if span(samples) < SHORTEST_LEAK_S:
             continue
         for position, sample in enumerate(samples):
             for stack in sample.profile.stacks:
@@ -96,63 +114,59 @@ def _goroutines(bundle: Bundle, nodes: list[str], load: Load, seconds: float) ->
                     counts.setdefault(frame, [0.0] * len(samples))[position] += stack.value
                     ways[frame] = stack.frames
         for frame, series in counts.items():
-            large = series[-1] - series[0] >= _least(GOROUTINES, load)
-            if (large or _beyond_chance(series[0], series[-1], load)) and rises(series):
+            large = series[-1] - series[0] >= _least(GOROUTINES, evidence)
+            if (large or _beyond_chance(series[0], series[-1], evidence)) and _rises(series):
                 grown[frame][node] = series[-1] - series[0]
     for frame, by_node in grown.items():
         added = sum(by_node.values())
         alive = sum(of[node].through_window[-1].profile.total for node in by_node)
         files = [of[node].through_window[end].files[0] for node in by_node for end in (0, -1)]
         share, large = added / max(added, alive), max(by_node.values()) >= GOROUTINES
-        per_message = added / seconds / load.rate if load.rate else None
-        yield Location(
+        per_message = added / seconds / evidence.rate if evidence.rate else None
+        yield Finding(
             "goroutine_leak",
             frame,
             share,
-            f"Goroutines pile up in {named(frame)}: {show(added)} more at the end of the window, "
-            "and their number still grows.",
-            location.cite(bundle, files, frame),
+            (GoroutinesGrow(added),),
+            cite_function(evidence.bundle, files, frame),
             Proof.FIRM if large else Proof.NONE,
             per_message,
-            location.affected(bundle, by_node),
+            evidence.affected(by_node),
             ways[frame],
             gain=Gain("goroutines", share, per_message),
         )
 
 
-def _crowds(bundle: Bundle, load: Load) -> Iterator[Location]:
+def _crowds(evidence: Evidence) -> Iterator[Finding]:
     """Yield the line with most goroutines of a node that has only one dump, if they are many.
 
     They may be idle workers or serve one connection each, so that is no proof. Of several pasted
     dumps, the last is compared with the first.
     """
-    for node, of in profiles.read(bundle).items():
-        if not of.samples or (of.samples[1:] and not bundle.pasted):
+    for node, of in profiles.read(evidence.bundle).items():
+        if not of.samples or (of.samples[1:] and not isinstance(evidence.bundle, PastedFiles)):
             continue
         dump, files = of.samples[-1]
         before, now = (consumers.by_function({node: of.samples[n].profile.stacks}) for n in (0, -1))
         grown = {name: c.value - before.get(name, Consumer()).value for name, c in now.items()}
         name = max(now, key=lambda name: (grown[name] >= GOROUTINES, now[name].value), default="")
         crowd, more = now.get(name, Consumer()), grown.get(name, 0)
-        trend = "Another dump would show whether they pile up."
-        if of.samples[1:]:
-            trend = f"The first dump had {show(crowd.value - more)}."
-        if more >= GOROUTINES or crowd.value >= max(_least(CROWD, load), dump.total / 2):
-            yield Location(
+        at_first = crowd.value - more if of.samples[1:] else None
+        if more >= GOROUTINES or crowd.value >= max(_least(CROWD, evidence), dump.total / 2):
+            yield Finding(
                 "goroutine_leak",
                 crowd.frame,
                 crowd.value / dump.total,
-                f"{show(crowd.value)} of {show(dump.total)} goroutines are in "
-                f"{named(crowd.frame)}. {trend}",
-                location.cite(bundle, files, crowd.frame),
-                nodes=location.affected(bundle, crowd.nodes),
+                (ManyGoroutines(crowd.value, dump.total, at_first),),
+                cite_function(evidence.bundle, files, crowd.frame),
+                nodes=evidence.affected(crowd.nodes),
                 frames=crowd.heaviest.frames,
                 gain=Gain("goroutines", crowd.value / dump.total),
             )
 
 
-def _heap(bundle: Bundle, nodes: list[str], load: Load, seconds: float) -> Iterator[Location]:
-    of = profiles.read(bundle)
+def _heap(evidence: Evidence, nodes: list[str], seconds: float) -> Iterator[Finding]:
+    of = profiles.read(evidence.bundle)
     speeds: dict[str, dict[str, float]] = defaultdict(dict)
     holders: dict[str, Consumer] = {}
     for node in nodes:
@@ -160,14 +174,14 @@ def _heap(bundle: Bundle, nodes: list[str], load: Load, seconds: float) -> Itera
         if len(heaps) == 3:
             growing = _by_profiles(heaps)
         else:
-            growing = _by_metrics(heaps, Metrics.of(bundle).levels(node, HEAP), seconds)
+            growing = _by_metrics(heaps, Metrics.of(evidence.bundle).levels(node, HEAP), seconds)
         for consumer, speed in growing:
-            if speed * seconds < _least(BYTES, load):
+            if speed * seconds < _least(BYTES, evidence):
                 continue
             speeds[consumer.frame.declaration][node] = speed
             holders[consumer.frame.declaration] = consumer
     large = set(speeds)
-    for name, consumer in _on_all_nodes({node: of[node].heaps for node in nodes}, load).items():
+    for name, consumer in _on_all_nodes({node: of[node].heaps for node in nodes}, evidence).items():
         if name not in large:
             speeds[name] = {
                 node: size / seconds for node, size in consumer.nodes.items() if size > 0
@@ -176,32 +190,30 @@ def _heap(bundle: Bundle, nodes: list[str], load: Load, seconds: float) -> Itera
     for name, by_node in speeds.items():
         frame, speed = holders[name].frame, sum(by_node.values())
         live = sum(of[node].heaps[-1].profile.total for node in by_node)
-        per_message = speed / load.rate if load.rate else None
-        each = f", {show(per_message, 'bytes')} per message" if per_message else ""
+        per_message = speed / evidence.rate if evidence.rate else None
         files = [heap.files[0] for node in by_node for heap in of[node].heaps]
         share = speed * seconds / max(speed * seconds, live)
-        yield Location(
+        yield Finding(
             "heap_leak",
             frame,
             share,
-            f"Memory {'leaks' if name in large else 'may leak'} in {named(frame)}: the live heap "
-            f"grows by {show(60 * speed, 'bytes')} a minute{each}, and does not level off.",
-            location.cite(bundle, files, frame),
+            (HeapGrows(speed, name in large),),
+            cite_function(evidence.bundle, files, frame),
             Proof.FIRM if name in large else Proof.NONE,
             per_message,
-            location.affected(bundle, by_node),
+            evidence.affected(by_node),
             holders[name].heaviest.frames,
             gain=Gain("memory", share, per_message),
         )
 
 
-def _on_all_nodes(heaps: Mapping[str, Sequence[Source]], load: Load) -> dict[str, Consumer]:
+def _on_all_nodes(heaps: Mapping[str, Sequence[Source]], evidence: Evidence) -> dict[str, Consumer]:
     """Return what each function gained in the window, if that shows when nodes are added up."""
     whole = {node: [heap.profile for heap in of] for node, of in heaps.items() if len(of) == 3}
     during = {node: difference(first, second) for node, (first, second, _) in whole.items()}
     after = {node: difference(second, third) for node, (_, second, third) in whole.items()}
     seconds, more = (min((p.duration for p in d.values()), default=0) for d in (during, after))
-    if seconds < SHORTEST or more <= 0:
+    if seconds < SHORTEST_LEAK_S or more <= 0:
         return {}
     start, grown, later = (
         consumers.by_function({node: profile.stacks for node, profile in part.items()})
@@ -211,8 +223,8 @@ def _on_all_nodes(heaps: Mapping[str, Sequence[Source]], load: Load) -> dict[str
     for name, consumer in grown.items():
         before = start.get(name, Consumer()).value / sample
         goes_on = later.get(name, Consumer()).value / more >= GOES_ON * consumer.value / seconds
-        grew = _beyond_chance(before, before + consumer.value / sample, load)
-        kept = consumer.value >= KEPT * seconds * (load.rate or 0.0)
+        grew = _beyond_chance(before, before + consumer.value / sample, evidence)
+        kept = consumer.value >= KEPT * seconds * (evidence.rate or 0.0)
         if grew and kept and goes_on and not consumer.in_library:
             found[name] = consumer
     return found
@@ -221,7 +233,7 @@ def _on_all_nodes(heaps: Mapping[str, Sequence[Source]], load: Load) -> dict[str
 def _by_profiles(heaps: Sequence[Source]) -> Iterator[tuple[Consumer, float]]:
     """Yield what grew in the window and went on growing after it, with its bytes per second."""
     during, after = (difference(a.profile, b.profile) for a, b in pairwise(heaps))
-    if during.duration < SHORTEST or after.duration <= 0:
+    if during.duration < SHORTEST_LEAK_S or after.duration <= 0:
         return
     later = consumers.by_function({"": after.stacks})
     for name, consumer in consumers.by_function({"": during.stacks}).items():
@@ -238,7 +250,7 @@ def _by_metrics(
 
     Less than that may be garbage: Go lets the heap double between two collections.
     """
-    if heaps and rises(in_use) and in_use[-1] >= 2 * in_use[0]:
+    if heaps and _rises(in_use) and in_use[-1] >= 2 * in_use[0]:
         last = heaps[-1].profile
         for consumer in list(consumers.by_function({"": last.stacks}).values())[:1]:
             if consumer.value >= last.total / 2 and not consumer.in_library:

@@ -5,9 +5,10 @@ from __future__ import annotations
 import itertools
 import re
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from functools import cache
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 import msgspec
 
@@ -16,29 +17,33 @@ from wktriage.core import commands
 from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.core.model import Citation, SignalSet, Tri
 from wktriage.core.yaml_files import read_mapping
-from wktriage.diagnosis import causes, signals
-from wktriage.diagnosis.breakdown import Breakdown
-from wktriage.diagnosis.causes import Clause, State
-from wktriage.diagnosis.checks import Gap
-from wktriage.diagnosis.code.location import WAITS, Location, first_of
-from wktriage.diagnosis.code.ranking import is_finding, stands_out
+from wktriage.diagnosis import signals
+from wktriage.diagnosis.decision import causes
+from wktriage.diagnosis.decision.breakdown import Breakdown
+from wktriage.diagnosis.decision.causes import Clause, State
+from wktriage.diagnosis.decision.checks import Gap
+from wktriage.diagnosis.decision.drilldown import DELIVERY, TITLES, Diagnosis, Hop
+from wktriage.diagnosis.decision.result import BASELINE, Decision
+from wktriage.diagnosis.decision.symptom import (
+    Symptom,
+)
 from wktriage.diagnosis.document import (
     Alternative,
     CheckedCause,
     CodeLocation,
     Comparison,
     Criterion,
+    Experiment,
     Reason,
-    Step,
     Unknown,
+    WalkStep,
 )
-from wktriage.diagnosis.drilldown import DELIVERY, TITLES, Diagnosis, Hop
-from wktriage.diagnosis.signals.start import NODE_ENV
-from wktriage.diagnosis.symptom import (
-    Symptom,
-    SymptomKind,
-)
-from wktriage.diagnosis.text import Sentence, SentenceFormatter, clean, counted, join, show
+from wktriage.diagnosis.findings.finding import WAITS, named
+from wktriage.diagnosis.findings.ranking import first_of, is_worth_fixing, stands_out
+from wktriage.diagnosis.text import Sentence, SentenceFormatter, clean
+from wktriage.diagnosis.wording import findings
+from wktriage.diagnosis.wording.evidence_summary import evidence_lines
+from wktriage.diagnosis.wording.templates import say
 from wktriage.request import knobs
 
 CITATIONS = 4
@@ -46,8 +51,6 @@ CITATIONS = 4
 
 SKEWED = 1.15
 """From this ratio of appends to its peers on, a node leads too many channels."""
-
-BASELINE = "references/baseline.json"
 
 OTHERS = 3
 """Most alternatives that are listed."""
@@ -61,8 +64,6 @@ GROWTH = (
     "node_cost_growth",
 )
 """Signals for slow growth on a node."""
-
-CONSEQUENCE = "That is a consequence of the cause, or minor compared with it."
 
 DETAILS = {
     "worst_achieved_rate_ratio": "achieved_rate_ratio",
@@ -85,7 +86,36 @@ _COMPONENT = re.compile(r'"component": ?"([^"]+)"')
 _ERROR = re.compile(r'"error": ?"([^"]*)("?)')
 _SHORTEST_ERROR = 10
 """A truncated error message with fewer characters is left out."""
-_REFUSED_SETTING = re.compile(r"unknown config env:? \"?(WK_[A-Z0-9_]{1,80})")
+
+
+class Answer(NamedTuple):
+    """The parts of a verdict that are worded differently for a run and for pasted files."""
+
+    headline: str
+    reasons: list[Reason]
+    next_step: Experiment
+    evidence: dict[str, str]
+
+
+def answer(decision: Decision, proposed: Experiment, criteria: Sequence[Criterion]) -> Answer:
+    """Return what is said about a run with these success criteria."""
+    missed = [row for row in criteria if row["met"] is False]
+    return Answer(
+        _headline(decision),
+        [*_reasons(decision, missed), *_worth_a_look(decision), *_growing(decision.signals)],
+        {**proposed, "action": _step_of_baseline(decision) or proposed["action"]},
+        evidence_lines(decision.bundle, decision.signals, decision.listed),
+    )
+
+
+def step_formatter(decision: Decision) -> SentenceFormatter:
+    """Return what fills a next step: with the cause, or in a healthy run the first finding."""
+    formatter = _formatter(decision.signals, decision.diagnosis.cause)
+    code = decision.diagnosis.code or next(iter(decision.worth_fixing), None)
+    place, error = (named(code.frame), code.error or "") if code else ("", "")
+    words = step_words(decision.bundle, formatter.nodes, place, error)
+    words["function"] = code.frame.name if code else ""
+    return replace(formatter, words={**formatter.words, **words})
 
 
 def step_words(bundle: Bundle, nodes: Sequence[str], place: str, error: str) -> dict[str, str]:
@@ -114,47 +144,36 @@ def step_words(bundle: Bundle, nodes: Sequence[str], place: str, error: str) -> 
     }
 
 
-def step_of_baseline(
-    bundle: Bundle, diagnosis: Diagnosis, signal_set: SignalSet, nodes: Sequence[str]
-) -> str:
+def _step_of_baseline(decision: Decision) -> str:
     """Return what a person has to do about the failed baseline; "" if that is not known.
 
     The bundle only chooses one of our own sentences.
     """
-    hypothesis = knobs.hypotheses().get(of_baseline(bundle, diagnosis, "hypothesis"))
+    hypothesis = knobs.hypotheses().get(str(decision.failed_baseline.get("hypothesis")))
     plan = hypothesis.experiment if hypothesis else None
     if not isinstance(plan, knobs.StateChange) or plan.person is None:
         return ""
-    cause = next((p for p in code_of_baseline(bundle, diagnosis) if p["is_cause"]), None)
+    cause = next((p for p in _code_of_baseline(decision) if p["is_cause"]), None)
     place, error = (f"{cause['file']}:{cause['line']}", cause["error"]) if cause else ("", "")
-    words = step_words(bundle, nodes, place, error or "")
-    sentence = SentenceFormatter(signal_set, tuple(nodes), words).format(plan.person)
+    words = step_words(decision.bundle, decision.nodes, place, error or "")
+    sentence = SentenceFormatter(decision.signals, decision.nodes, words).format(plan.person)
     return sentence.text if sentence else ""
 
 
-def formatter_for(signal_set: SignalSet, state: State | None) -> SentenceFormatter:
+def _formatter(signal_set: SignalSet, state: State | None) -> SentenceFormatter:
     """Return a formatter for a cause, with its nodes and start time."""
-    named = () if state is None else state.nodes or (signal_set.nodes if state.everywhere else ())
+    nodes = () if state is None else state.nodes or (signal_set.nodes if state.everywhere else ())
     host = signal_set.value("busiest_host")
     words = {"host": f"Host {clean(host, 80)}" if host else "The host", "at": ""}
     if state is not None:
-        moment = min((m for m, _ in moments(state)), default=None)
+        moment = min((m for m, _ in state.moments), default=None)
         words["at"] = f" at {moment[11:19]}" if moment else ""
-    return SentenceFormatter(signal_set, named, words)
+    return SentenceFormatter(signal_set, nodes, words)
 
 
-def moments(state: State) -> list[tuple[str, str]]:
-    """Return the latest and earliest possible start of each sign of a cause (ISO times in UTC)."""
-    return [
-        (leaf.since, leaf.since_not_before or leaf.since)
-        for leaf in state.evaluation.leaves
-        if leaf.result is Tri.YES and leaf.since and (leaf.node is None or leaf.node in state.nodes)
-    ]
-
-
-def message(state: State, signal_set: SignalSet) -> list[Sentence]:
+def _message(state: State, signal_set: SignalSet) -> list[Sentence]:
     """Return the sentences about a cause, without those with unknown values."""
-    formatter = formatter_for(signal_set, state)
+    formatter = _formatter(signal_set, state)
     sentences = []
     for part in state.cause.entry.message:
         if isinstance(part, Clause):
@@ -163,168 +182,139 @@ def message(state: State, signal_set: SignalSet) -> list[Sentence]:
         else:
             sentences.append(formatter.format(part))
     return [s for s in sentences if s is not None] or [
-        Sentence(f"This is {state.cause.entry.title}.", state.citations)
+        Sentence(say("cause", title=state.cause.entry.title), state.citations)
     ]
 
 
-def unchecked(due: Sequence[Gap]) -> str:
-    """Return the headline of a run that only these checks keep from being healthy, else ""."""
-    if not due:
-        return ""
-    return f"No problem was seen, but this could not be checked: {'; '.join(g.what for g in due)}."
+def _said(part: Iterable[str], formatter: SentenceFormatter) -> list[Sentence]:
+    """Return those of these sentences whose values are known."""
+    return [sentence for sentence in map(formatter.format, part) if sentence]
 
 
-def of_clients(
-    bundle: Bundle, diagnosis: Diagnosis, symptom: Symptom, signal_set: SignalSet
-) -> str:
-    """Return the headline of a report of the clients alone, if no cause is known; else ""."""
-    if diagnosis.cause is not None or not bundle.only_clients:
-        return ""
-    templates = _templates("only_clients")
-    figures = (SentenceFormatter(signal_set).format(each) for each in templates["figures"])
-    result = templates[
-        "missed" if symptom.signs else "met" if symptom.kind == "none" else "unknown"
-    ]
-    return " ".join([result, *(each.text for each in figures if each), templates["limit"]])
-
-
-def headline(
-    bundle: Bundle,
-    diagnosis: Diagnosis,
-    signal_set: SignalSet,
-    locations: Sequence[Location],
-    gaps: Sequence[Gap],
-) -> str:
+def _headline(decision: Decision) -> str:
     """Return what happened in one sentence; for a failed baseline, add its own headline."""
+    diagnosis, signal_set = decision.diagnosis, decision.signals
+    if diagnosis.cause is None and decision.bundle.only_clients:
+        return _of_clients(decision.symptom, signal_set)
+    if decision.unchecked:
+        return say("unchecked", gaps=decision.unchecked)
+    others = [_message(state, signal_set)[0].text for state in diagnosis.other_failures]
     if diagnosis.code is not None:
-        others = (message(state, signal_set)[0].text for state in diagnosis.other_failures)
-        return " ".join([diagnosis.code.text, *others])
+        return " ".join([findings.text(diagnosis.code), *others])
     if diagnosis.cause is not None:
-        states = (diagnosis.cause, *diagnosis.other_failures)
-        sentences = " ".join(message(state, signal_set)[0].text for state in states)
-        return f"{sentences} {of_baseline(bundle, diagnosis, 'headline')}".strip()
+        own = clean(decision.failed_baseline.get("headline") or "")
+        return " ".join([_message(diagnosis.cause, signal_set)[0].text, *others, own]).strip()
     if diagnosis.category == HEALTHY:
-        if signal_set.value("delivery_delay") is None:
-            return "Sends meet all criteria. The servers delivered nothing."
-        found = f", with {counted(len(locations), 'finding')}" if locations else ""
-        if skipped := next((gap for gap in gaps if gap.check == "heap_leaks"), None):
-            return f"All criteria are met{found}. Leaks were not checked: {skipped.why}."
-        if locations:
-            return f"All criteria are met{found}. {locations[0].text}"
-        return "The run is healthy: all criteria are met."
-    if not diagnosis.path:
-        return "There is not enough evidence to decide."
-    problem = _templates("problems")[
-        "too_few" if diagnosis.category == ABSTAIN else diagnosis.path[0].name
-    ]
-    if not diagnosis.stage:
-        return f"{problem} The cause is open."
-    longest = f"{show(diagnosis.path[-1].seconds, 's')} ({TITLES[diagnosis.stage]})"
-    leads = (place for place in locations if place.kind in (*WAITS, "cpu") and is_finding(place))
-    if diagnosis.category != ABSTAIN and (lead := next(leads, None)):
-        return f"{lead.text} That is the best lead, but no cause is proven."
-    return f"{problem} The slowest stage takes {longest}. The cause is open."
+        return say(
+            "healthy",
+            delivered=signal_set.value("delivery_delay") is not None,
+            no_leak_check=next((gap for gap in decision.gaps if gap.check == "heap_leaks"), None),
+            count=len(decision.worth_fixing),
+            first=next(map(findings.text, decision.worth_fixing), ""),
+        )
+    return _without_cause(decision) if diagnosis.path else say("undecided")
 
 
-def of_baseline(bundle: Bundle, diagnosis: Diagnosis, key: str) -> str:
-    """Return a value from the verdict of the failed baseline, "" if it did not fail."""
-    if diagnosis.cause is None or diagnosis.cause.element != "baseline_failed":
-        return ""
-    return clean((bundle.read_json(BASELINE) or {}).get(key) or "")
+def _of_clients(symptom: Symptom, signal_set: SignalSet) -> str:
+    """Return the headline of a report of the clients alone."""
+    templates = _templates("only_clients")
+    figures = _said(templates["figures"], SentenceFormatter(signal_set))
+    result = "missed" if symptom.signs else "met" if symptom.kind == "none" else "unknown"
+    return " ".join([templates[result], *(each.text for each in figures), templates["limit"]])
 
 
-def reasons(
-    bundle: Bundle,
-    diagnosis: Diagnosis,
-    symptom: Symptom,
-    missed: Sequence[Criterion],
-    signal_set: SignalSet,
-    gaps: Sequence[Gap],
-) -> list[Reason]:
-    """Return the symptom and its cause with their citations.
+def _without_cause(decision: Decision) -> str:
+    """Return the headline of a path that ends at the symptom, or at a stage."""
+    diagnosis = decision.diagnosis
+    blames_servers = diagnosis.category != ABSTAIN
+    leads = (f for f in decision.listed if f.kind in (*WAITS, "cpu") and is_worth_fixing(f))
+    if diagnosis.stage and blames_servers and (lead := next(leads, None)):
+        return say("best_lead", lead=findings.text(lead))
+    problem = _templates("problems")[diagnosis.path[0].name if blames_servers else "too_few"]
+    stage, seconds = TITLES.get(diagnosis.stage), diagnosis.path[-1].seconds
+    return say("open", problem=problem, stage=stage, seconds=seconds)
 
-    ``missed`` are the success criteria that were not met, as returned by :func:`text.criteria`.
-    """
-    state = diagnosis.cause
+
+def _reasons(decision: Decision, missed: Sequence[Criterion]) -> list[Reason]:
+    """Return the symptom and its cause with their citations; ``missed`` are success criteria."""
+    diagnosis, signal_set = decision.diagnosis, decision.signals
+    state, formatter = diagnosis.cause, _formatter(signal_set, diagnosis.cause)
     if state is None and diagnosis.category == HEALTHY:
-        return [_healthy(signal_set)]
+        return [_reason(HEALTHY, _said(_templates("healthy"), formatter))]
     if state is None and diagnosis.category == ABSTAIN and not diagnosis.path:
-        return [_undecided(bundle, signal_set, gaps)]
-    gate = state is not None and state.cause.kind == "run"
-    formatter = formatter_for(signal_set, state)
-    symptom_sentences = (
-        []
-        if gate
-        else [s for t in _templates("symptoms").get(symptom.kind, ()) if (s := formatter.format(t))]
-    )
-    symptom_sentences += [] if symptom_sentences or gate else _missed(missed, signal_set)
-    stated = [_reason("symptom", symptom_sentences)] if symptom_sentences else []
-    if diagnosis.code is not None:
-        stated.append(_reason("code", [Sentence(diagnosis.code.text, diagnosis.code.citations)]))
+        return [_undecided(decision.bundle, signal_set, decision.gaps)]
+    stated, extra = list[Reason](), list[Reason]()
+    if state is not None and state.cause.kind == "run":
+        quotes = _refused_starts(signal_set) if state.element != "node_keeps_exiting" else []
+        extra = quotes + _of_baseline(decision.bundle)
+    else:
+        noticed = _said(_templates("symptoms").get(decision.symptom.kind, ()), formatter)
+        noticed = noticed or _missed(missed, signal_set)
+        stated += [_reason("symptom", noticed)] if noticed else []
+    if code := diagnosis.code:
+        stated.append(_reason("code", [Sentence(findings.text(code), code.citations)]))
     elif state is None:
         stated.append(_unexplained(diagnosis, signal_set))
-    if state is not None:
-        sentences = message(state, signal_set)
-        quotes = _refused_starts(signal_set) if state.element != "node_keeps_exiting" else []
-        extra = quotes + _of_baseline(bundle) if gate else []
-        stated = [
-            *extra[:1],
-            *stated,
-            _reason(state.element, sentences, state.citations),
-            *extra[1:],
-        ]
-    for other in diagnosis.other_failures:
-        stated.append(_reason(other.element, message(other, signal_set), other.citations))
+    of_causes = [
+        _reason(each.element, _message(each, signal_set), each.citations)
+        for each in filter(None, (state, *diagnosis.other_failures))
+    ]
+    stated = [*extra[:1], *stated, *of_causes[:1], *extra[1:], *of_causes[1:]]
     # Claims without a citation are left out.
     return [r for r in stated if r["citations"]] or stated[:1]
 
 
-def worth_a_look(
-    diagnosis: Diagnosis, locations: Sequence[Location], findings: Sequence[Location]
-) -> list[Reason]:
+def _worth_a_look(decision: Decision) -> list[Reason]:
     """Return where time and CPU go, if the cause is open or the servers fill their host."""
+    diagnosis, listed = decision.diagnosis, decision.listed
     if diagnosis.category == HEALTHY or (diagnosis.category != "local_capacity" and diagnosis.kind):
         return []
-    largest = first_of(locations, () if diagnosis.kind else WAITS, ["cpu"], ["allocated_bytes"])
-    largest = [p for p in locations[:1] if stands_out(p) and p not in largest] + largest
-    shown = [p for p in (largest if diagnosis.path else locations[:OTHERS]) if p not in findings]
-    return [_reason("profiles", [Sentence(f"Worth a look: {p.text}", p.citations)]) for p in shown]
+    largest = first_of(listed, () if diagnosis.kind else WAITS, ["cpu"], ["allocated_bytes"])
+    largest = [f for f in listed[:1] if stands_out(f) and f not in largest] + largest
+    return [
+        _reason("profiles", [Sentence(say("worth_a_look", text=findings.text(f)), f.citations)])
+        for f in (largest if diagnosis.path else listed[:OTHERS])
+        if f not in decision.worth_fixing
+    ]
 
 
-def code_of_baseline(bundle: Bundle, diagnosis: Diagnosis) -> list[CodeLocation]:
-    """Return the places in the code that the verdict of the failed baseline lists."""
-    if not of_baseline(bundle, diagnosis, "category"):
-        return []
+def code_locations(decision: Decision) -> list[CodeLocation]:
+    """Return the lines of code that a verdict lists; for a failed baseline, those of its own."""
+    cause = decision.diagnosis.code
+    own = [findings.code_location(f, is_cause=f is cause) for f in decision.listed]
+    return _code_of_baseline(decision) or own
+
+
+def _code_of_baseline(decision: Decision) -> list[CodeLocation]:
+    baseline = decision.failed_baseline
     try:
-        listed = (bundle.read_json(BASELINE) or {}).get("code_locations")
-        places = msgspec.convert(listed, list[CodeLocation])[:OTHERS]
+        listed = baseline.get("code_locations") if baseline.get("category") else []
+        lines = msgspec.convert(listed, list[CodeLocation])[:OTHERS]
     except msgspec.ValidationError:
         return []
-    for position, place in enumerate(places):
+    for position, line in enumerate(lines):
         pointer = f"/code_locations/{position}/line"
-        place["citations"] = [bundle.cite(BASELINE, pointer=pointer, value=place["line"]).as_dict()]
-    return places
+        cited = decision.bundle.cite(BASELINE, pointer=pointer, value=line["line"])
+        line["citations"] = [cited.as_dict()]
+    return lines
 
 
-def growing(signal_set: SignalSet) -> list[Reason]:
+def _growing(signal_set: SignalSet) -> list[Reason]:
     """Return what grows slowly on each node, whatever the verdict is."""
-    return [
-        _reason("growth", [Sentence(f"{node}'s {clean(signal.value)}{by}.", signal.citations)])
-        for name in GROWTH
-        for node, signal in signal_set.per_node(name).items()
-        if signal.value not in (None, "none")
-        for holder in [name == GROWTH[0] and signal_set.value("node_heap_holder", node)]
-        for by in [f". Most of the new memory is held by {clean(holder)}" if holder else ""]
-    ]
+    stated = []
+    for name in GROWTH:
+        for node, signal in signal_set.per_node(name).items():
+            if signal.value not in (None, "none"):
+                holder = name == GROWTH[0] and signal_set.value("node_heap_holder", node)
+                text = say("growth", node=node, forecast=signal.value, holder=holder)
+                stated.append(_reason("growth", [Sentence(text, signal.citations)]))
+    return stated
 
 
 def _missed(rows: Sequence[Criterion], signal_set: SignalSet) -> list[Sentence]:
     """Return a sentence for each missed criterion, with its value and limit."""
     return [
-        Sentence(
-            f"{str(row['title']).capitalize()}: {row['value']} (limit: {row['limit']}).",
-            signal.citations if (signal := signal_set.get(row["signal"])) else (),
-        )
+        Sentence(say("missed", **row), s.citations if (s := signal_set.get(row["signal"])) else ())
         for row in rows
         if row["limit"] and DETAILS.get(row["signal"]) not in {other["signal"] for other in rows}
     ]
@@ -343,31 +333,17 @@ def _reason(rule: str, sentences: Sequence[Sentence], more: Iterable[Citation] =
     }
 
 
-def _healthy(signal_set: SignalSet) -> Reason:
-    sentences = [
-        SentenceFormatter(signal_set).format(text)
-        for text in (
-            "The simulator sent {sent_rate} of the {offered_rate} offered, and nothing failed.",
-            "A send took {send_server_latency_mean} (p99 {send_server_latency_p99}).",
-            "Clients waited {client_latency_mean} for it (p99 {client_latency_p99}).",
-        )
-    ]
-    return _reason(HEALTHY, [s for s in sentences if s is not None])
-
-
 def _unexplained(diagnosis: Diagnosis, signal_set: SignalSet) -> Reason:
     """Without a known cause, return the slowest stage and the most frequent log message."""
-    formatter = SentenceFormatter(signal_set)
-    sentences = [Sentence("No cause is proven.")]
+    sentences = [Sentence(say("unproven"))]
     if diagnosis.stage:
-        text = f"Messages spend most of their time here: {TITLES[diagnosis.stage]}."
+        text = say("slowest_stage", stage=TITLES[diagnosis.stage])
         latency = signal_set.get("send_server_latency_mean")
         sentences.append(Sentence(text, latency.citations if latency else ()))
     top = signal_set.get("log_top_template")
     if top is not None and top.value not in (None, "none"):
-        text = f'The most frequent log message: "{show(top.value)}".'
-        sentences.append(Sentence(text, top.citations))
-    sentences += [s for s in [formatter.format("{send_errors:send} failed.")] if s is not None]
+        sentences.append(Sentence(say("top_message", message=top.value), top.citations))
+    sentences += _said(_templates("unexplained"), SentenceFormatter(signal_set))
     return _reason("unexplained", sentences)
 
 
@@ -375,12 +351,11 @@ def _undecided(bundle: Bundle, signal_set: SignalSet, gaps: Sequence[Gap]) -> Re
     names = ("send_errors", "achieved_rate_ratio", "send_server_latency_mean", "workload_ran")
     missing = [signals.title(n) for n in names if signal_set.value(n) is None]
     missing[:0] = [gap.what for gap in gaps if gap.due]
-    text = f"There is not enough evidence to decide. Unknown: {'; '.join(missing) or 'the cause'}."
     known = tuple(c for n in names if (s := signal_set.get(n)) for c in s.citations[:1])
     if not known:
         readable = (rel for rel in bundle.files if bundle.sha256(rel))
         known = tuple(bundle.cite(rel) for rel in itertools.islice(readable, 1))
-    return _reason(ABSTAIN, [Sentence(text, known)])
+    return _reason(ABSTAIN, [Sentence(say("undecided", missing=missing), known)])
 
 
 def _refused_starts(signal_set: SignalSet) -> list[Reason]:
@@ -390,13 +365,13 @@ def _refused_starts(signal_set: SignalSet) -> list[Reason]:
     if quoted is None:
         return []
     everybody = len(failed) == len(signal_set.nodes) > 1
-    who = "No node started" if everybody else f"{join(failed)} did not start"
-    text = f'{who}. {quoted[0]} logged: "{own_words(quoted[1].excerpt)}".'
+    node, words = quoted[0], _own_words(quoted[1].excerpt)
+    text = say("start_failed", everybody=everybody, nodes=failed, node=node, words=words)
     cited = tuple(c for s in failed.values() for c in s.citations[:1])
     return [_reason("start_failed", [Sentence(text, cited)])]
 
 
-def own_words(excerpt: str) -> str:
+def _own_words(excerpt: str) -> str:
     """Return a log line's message, component and error, without time, source and other fields."""
     line = _LOG_TIMES.sub("", clean(excerpt))
     structured = _STRUCTURED.search(line)
@@ -411,49 +386,34 @@ def own_words(excerpt: str) -> str:
     return clean(words, 300)
 
 
-def refused_settings(signal_set: SignalSet) -> tuple[str, ...]:
-    """Return the settings that nodes name in the log when they refuse to start."""
-    lines = [
-        citation.excerpt
-        for signal in signal_set.per_node("node_start_failed").values()
-        if signal.value is True
-        for citation in signal.citations
-    ]
-    named = [m.group(1) for line in lines if (m := _REFUSED_SETTING.search(line)) is not None]
-    for about in signal_set.per_node("node_last_words_about").values():
-        setting, _, where = str(about.value).partition(" in ")
-        named += [setting] if where == NODE_ENV else []
-    return tuple(dict.fromkeys(named))
-
-
 def _of_baseline(bundle: Bundle) -> list[Reason]:
     reference = bundle.read_json(BASELINE) or {}
     if reference.get("category") in (None, HEALTHY):
         return []
-    name = clean(reference.get("bundle_id", "of unknown name"), 80)
+    text = say("baseline", bundle=reference.get("bundle_id", "of unknown name"))
     cite = bundle.cite(BASELINE, pointer="/category", value=clean(reference["category"], 80))
-    return [_reason("baseline", [Sentence(f"The baseline was the run {name}.", (cite,))])]
+    return [_reason("baseline", [Sentence(text, (cite,))])]
 
 
 # -- steps from the symptom to the cause -----------------------------------------------------------
 
 
-def walk(diagnosis: Diagnosis, breakdown: Breakdown, signal_set: SignalSet) -> list[Step]:
+def walk(decision: Decision) -> list[WalkStep]:
     """Return each hop of the descent in words."""
+    diagnosis, signal_set = decision.diagnosis, decision.signals
 
     def text(hop: Hop) -> str:
         if hop.level == "code" and diagnosis.code:
-            return diagnosis.code.text
+            return findings.text(diagnosis.code)
         if hop.level == "resource" and diagnosis.cause:
-            return message(diagnosis.cause, signal_set)[0].text
+            return _message(diagnosis.cause, signal_set)[0].text
         if hop.level == "stage":
-            return _stage(hop, breakdown, signal_set)
-        one = "A delivery" if diagnosis.stage == DELIVERY else "A message"
-        takes = f" {one} takes {show(hop.seconds, 's')}." if hop.seconds else ""
-        return f"{_templates('problems')[hop.name]}{takes}"
+            return _stage(hop, decision.breakdown, signal_set)
+        problem, late = _templates("problems")[hop.name], diagnosis.stage == DELIVERY
+        return say("symptom", problem=problem, seconds=hop.seconds, of_deliveries=late)
 
     return [
-        Step(
+        WalkStep(
             level=hop.level,
             name=hop.name,
             text=text(hop),
@@ -468,63 +428,46 @@ def _stage(hop: Hop, breakdown: Breakdown, signal_set: SignalSet) -> str:
     """Return the time of a stage, its slowest node, and what serves it there."""
     by_node = {a.node: s for a in breakdown.nodes if (s := a.stages.get(hop.name))}
     slowest = max(by_node, key=lambda n: by_node[n], default=None)
-    text = f"{show(hop.seconds, 's')} of it: {TITLES[hop.name]}"
-    if slowest is not None and len(by_node) > 1:
-        text += f", longest on {slowest} ({show(by_node[slowest], 's')})"
+    text = say(
+        "stage", seconds=hop.seconds, stage=TITLES[hop.name], by_node=by_node, slowest=slowest
+    )
     formatter = SentenceFormatter(signal_set, (slowest,) if slowest else ())
-    skewed = float(signal_set.value("appends_vs_peers", slowest) or 0) >= SKEWED
+    skewed = (signal_set.number("appends_vs_peers", slowest) or 0) >= SKEWED
     templates = [
         t
         for t in _templates("servers").get(hop.name, ())
         if skewed or "{appends_vs_peers}" not in t
     ]
-    return " ".join([f"{text}.", *(s.text for s in map(formatter.format, templates) if s)])
+    return " ".join([text, *(sentence.text for sentence in _said(templates, formatter))])
 
 
 # -- alternatives, unknowns and all causes ---------------------------------------------------------
 
 
-def alternatives(
-    diagnosis: Diagnosis,
-    kind: SymptomKind,
-    signal_set: SignalSet,
-    confidence: float,
-) -> list[Alternative]:
+def alternatives(decision: Decision) -> list[Alternative]:
     """Return other possible categories, and why they were ruled out."""
     stated: dict[str, str] = {}
+    diagnosis, signal_set = decision.diagnosis, decision.signals
     category = diagnosis.category
     if diagnosis.cause is not None:
         failures = {state.element for state in diagnosis.other_failures}
         for other in (state for state in diagnosis.others if state.element not in failures):
-            name = other.category(kind)
+            name = other.category(decision.symptom.kind)
             if name not in (None, category) and other.cause.kind not in ("run", "wait"):
-                title = other.cause.entry.title
-                stated.setdefault(str(name), f"Also seen: {title}. {CONSEQUENCE}")
+                stated.setdefault(str(name), say("also_seen", title=other.cause.entry.title))
     for entry in _templates("ruled_out"):
         applies = causes.condition(entry["if"], "ruled_out").evaluate(signal_set).tri is Tri.YES
         sentence = SentenceFormatter(signal_set).format(entry["say"]) if applies else None
         if sentence is not None and entry["category"] not in (category, *stated):
             stated[entry["category"]] = sentence.text
-    kept = list(stated.items())[:OTHERS] or [
-        (HEALTHY, "A success criterion was missed or not measured.")
-    ]
-    return [
-        {"category": name, "confidence": round((1 - confidence) / len(kept), 2), "why_not": why}
-        for name, why in kept
-    ]
+    kept = list(stated.items())[:OTHERS] or [(HEALTHY, say("not_healthy"))]
+    each = round((1 - decision.confidence) / len(kept), 2)
+    return [{"category": name, "confidence": each, "why_not": why} for name, why in kept]
 
 
-def unknowns(
-    diagnosis: Diagnosis,
-    states: Sequence[State],
-    signal_set: SignalSet,
-    *,
-    at_gateways: bool = False,
-) -> list[Unknown]:
-    """Return missing evidence that could have changed the verdict.
-
-    ``at_gateways`` means that there was no simulator; this is mentioned only once.
-    """
+def unknowns(decision: Decision) -> list[Unknown]:
+    """Return the checks that were not made, and missing signals that could change the verdict."""
+    diagnosis, states, signal_set = decision.diagnosis, decision.states, decision.signals
     rows = _disturbances(signal_set)
     if diagnosis.category == HEALTHY and signal_set.value("delivery_delay") is None:
         rows.append(_unknown(**_templates("deliveries_unseen")))
@@ -538,7 +481,8 @@ def unknowns(
         why = clean((signal.why_unknown if signal else None) or "it is not recorded", 200)
         what = state.cause.entry.title
         rows.append(_unknown(name, what, f"{why.rstrip('.')}."))
-    if at_gateways:
+    # That there was no simulator is said only once.
+    if decision.symptom.at_gateways:
         others = [row for row in rows if not str(row["signal"]).startswith(("sim_", "workload_"))]
         by_reason: dict[str, Unknown] = {}
         for row in others:
@@ -546,7 +490,7 @@ def unknowns(
             if first is not row:
                 first["what"] += f", {row['what']}"
         rows = [_unknown(**_templates("clients_unseen")), *by_reason.values()]
-    return rows[:12]
+    return [*(gap.as_dict() for gap in decision.gaps), *rows[:12]]
 
 
 def _unknown(signal: str, what: str, why: str) -> Unknown:

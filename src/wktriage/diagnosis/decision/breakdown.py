@@ -19,7 +19,6 @@ from wktriage.bundle.readers.jsonl import exact_sum
 from wktriage.core.categories import ComponentName
 from wktriage.core.model import SignalSet
 from wktriage.diagnosis.document import Failures, Times
-from wktriage.diagnosis.symptom import number
 
 StageName = Literal[
     "client", "gateway", "create", "route", "append_pool", "own_store", "followers", "append_rest"
@@ -169,13 +168,13 @@ def sources_of(stage: str) -> tuple[str, ...]:
 
 
 def _account(signal_set: SignalSet, node: str | None) -> Account:
-    measured = {stage: number(signal_set, name, node) for stage, name in _MEASURED.items()}
-    servers = number(signal_set, "send_server_latency_mean", node)
-    append = number(signal_set, "append_mean", node)
+    measured = {stage: signal_set.number(name, node) for stage, name in _MEASURED.items()}
+    servers = signal_set.number("send_server_latency_mean", node)
+    append = signal_set.number("append_mean", node)
     # Little's law needs a simulator that always has the maximum in flight: only one that can't keep
     # up does. Otherwise the share is only known where the clients measured their time.
-    outside = number(signal_set, "cycle_share_outside_servers")
-    cycle = number(signal_set, "send_cycle_time") if outside is not None else None
+    outside = signal_set.number("cycle_share_outside_servers")
+    cycle = signal_set.number("send_cycle_time") if outside is not None else None
     client = None
     if node is None and cycle is not None and servers is not None:
         client = max(0.0, cycle - servers)
@@ -205,7 +204,7 @@ def _rest(whole: float | None, parts: Iterable[float | None]) -> float | None:
 def _failures(signal_set: SignalSet) -> Iterator[Failures]:
     for where, name, reasons in _FAILURES:
         for node in signal_set.nodes:
-            if count := number(signal_set, name, node):
+            if count := signal_set.number(name, node):
                 known = [v for r in reasons if (v := signal_set.value(r, node)) not in _NO_REASON]
                 yield Failures(
                     where=where, node=node, count=count, reason=str(known[0]) if known else None

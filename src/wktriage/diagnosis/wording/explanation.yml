@@ -11,6 +11,16 @@ symptoms:
     - "{recv_errors:message} did not arrive, although the servers had accepted them."
     - "{send_errors:send} failed as well."
 
+# What a healthy run achieved.
+healthy:
+  - "The simulator sent {sent_rate} of the {offered_rate} offered, and nothing failed."
+  - "A send took {send_server_latency_mean} (p99 {send_server_latency_p99})."
+  - "Clients waited {client_latency_mean} for it (p99 {client_latency_p99})."
+
+# What is known if the cause is not.
+unexplained:
+  - "{send_errors:send} failed."
+
 # Why other categories are ruled out, with the condition for each sentence.
 ruled_out:
   - category: client_bottleneck

@@ -7,16 +7,17 @@ from collections import defaultdict
 from collections.abc import Iterator
 
 from wktriage.bundle import traces
-from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.bundle import Bundle, PastedFiles
 from wktriage.bundle.logs import Repeats, Template
 from wktriage.bundle.readers import log_entries
-from wktriage.core.model import SignalSet
-from wktriage.diagnosis.code import location
-from wktriage.diagnosis.code.location import Gain, Load, Location, Proof
+from wktriage.diagnosis.findings.evidence import (
+    CITED,
+    Evidence,
+)
+from wktriage.diagnosis.findings.finding import Fact, Finding, Gain, Proof
 from wktriage.diagnosis.signals import Context
 from wktriage.diagnosis.signals.plain import SLOW_S
-from wktriage.diagnosis.symptom import number
-from wktriage.diagnosis.text import clean, counted, join
+from wktriage.diagnosis.text import clean
 from wktriage.profiles import stacks
 from wktriage.profiles.stacks import Frame
 
@@ -30,10 +31,10 @@ WEIGHTS = {"WARN": 0.3, log_entries.GUESSED: 0.3}
 """What an entry of a pasted log counts beside one of level ERROR."""
 
 CONSEQUENCE = 0.03
-"""What a pasted error counts that only reports a delay or an overload: less than any pile."""
+"""What a pasted error counts that only reports a delay or an overload: less than any wait."""
 
 EXAMINED = 30
-"""Most errors of a pasted log that are put into words."""
+"""Most errors of a pasted log that are looked at."""
 
 _CONSEQUENCE = re.compile(
     r"(?i)deadline|time ?out|timed out|cancel|connection|dial|EOF|broken pipe|closed|stopped"
@@ -42,17 +43,45 @@ _CONSEQUENCE = re.compile(
 """Errors that report a delay, an overload or a missing peer. What caused that is not in them."""
 
 
-def find(bundle: Bundle, signals: SignalSet) -> Iterator[Location]:
+class Logged(Fact, frozen=True):
+    """The error was logged ``count`` times in a run with so many ``failures``, if any."""
+
+    count: int
+    failures: float | None
+
+
+class Occurs(Fact, frozen=True):
+    """A pasted log has ``count`` such entries, from the time ``first`` to ``last``.
+
+    ``words`` are those of the first entry, and ``shared`` the values that all have. With
+    ``has_error``, they are grouped by a field for the error, and their messages may differ.
+    """
+
+    level: str
+    count: int
+    words: str
+    has_error: bool
+    first: str
+    last: str
+    shared: tuple[str, ...]
+
+
+def find(evidence: Evidence) -> Iterator[Finding]:
     """Yield the errors grouped by their text."""
-    context = Context(bundle)
-    counts = (number(signals, name) for name in ("send_errors", "sendack_errors", "recv_errors"))
+    bundle = evidence.bundle
+    return _by_gravity(bundle) if isinstance(bundle, PastedFiles) else _by_failures(evidence)
+
+
+def _by_failures(evidence: Evidence) -> Iterator[Finding]:
+    """Weigh the errors of a run against the failed messages that they must explain."""
+    bundle, context = evidence.bundle, Context(evidence.bundle)
+    counts = map(evidence.signals.number, ("send_errors", "sendack_errors", "recv_errors"))
     failures = max((count for count in counts if count), default=None)
     # If messages fail without any wait, their error is the best lead, whatever it says.
-    send = number(signals, "send_server_latency_mean")
+    send = evidence.send
     refused = failures and send is not None and send <= SLOW_S
     # Servers that are starved of CPU fail with errors of all kinds, whatever they are called.
-    load = Load.of(signals)
-    proof = Proof.WEAK if load.host_busy and send is not None and send > SLOW_S else Proof.FIRM
+    proof = Proof.WEAK if evidence.host_busy and send is not None and send > SLOW_S else Proof.FIRM
 
     def lines(template: Template) -> int:
         return template.in_window if bundle.window else template.count
@@ -72,24 +101,21 @@ def find(bundle: Bundle, signals: SignalSet) -> Iterator[Location]:
         # An error that is logged far more often than messages fail comes from something else.
         share, error = min(1.0, times, RETRIES / times), clean(bundle.shown(error), 200)
         explains = not _CONSEQUENCE.search(error) and (failures or not bundle.window)
-        text = f'The error "{error}" was logged {counted(count, "time")}' + (
-            f" at {site}" if file else ""
-        )
-        cited = list(sites[site].values())[: location.CITED]
-        yield Location(
+        cited = list(sites[site].values())[:CITED]
+        yield Finding(
             "error",
             Frame("", file, int(line), True),
             share,
-            f"{text}, while {counted(failures, 'message')} failed." if failures else f"{text}.",
+            (Logged(count, failures),),
             tuple(context.cite_templates(cited, window=bool(bundle.window))),
             proof if explains and share >= 0.5 and count >= FEW else Proof.NONE,
-            nodes=location.affected(bundle, {n: lines(t) for n, t in sites[site].items()}),
+            nodes=evidence.affected({n: lines(t) for n, t in sites[site].items()}),
             error=error,
             gain=Gain("failures", share, samples=count) if explains or refused else None,
         )
 
 
-def of_pasted(bundle: Bundle) -> Iterator[Location]:
+def _by_gravity(bundle: Bundle) -> Iterator[Finding]:
     """Yield the errors of logs without metrics: last words, the system's errors, then floods."""
     node = bundle.nodes[0]
     crashes = {(crash.file, crash.line): crash.message for crash in traces.crashes(bundle, node)}
@@ -114,11 +140,11 @@ def of_pasted(bundle: Bundle) -> Iterator[Location]:
         file, _, line = site.rpartition(":")
         frames = stacks.blamed(traces.read(bundle, template.file).logged.get(template.line, ()), "")
         frame = frames[0] if frames and not file else Frame("", file, int(line), True)
-        yield Location(
+        yield Finding(
             "error",
             frame,
             template.count / logged,
-            _sentences(error, template, repeats, frame),
+            (_occurs(template, repeats),),
             (bundle.cite(template.file, line=template.line, excerpt=template.excerpt),),
             Proof.WEAK if remedy else Proof.NONE,
             frames=frames,
@@ -147,22 +173,8 @@ def _weigh(template: Template, repeats: Repeats, logged: int) -> tuple[float, st
     return max(share * weight, CONSEQUENCE * (template.level == "ERROR") * (1 + share)), ""
 
 
-def _sentences(error: str, template: Template, repeats: Repeats, frame: Frame) -> str:
-    """Say what was logged, how often, since when, and what its entries share."""
-    words, many = clean(repeats.entry.words, 300), template.count > 1
-    # The entries of one error may have different messages and callers.
-    grouped = many and bool(repeats.entry.error) and error != words
-    kind = {"WARN": "warning", "FATAL": "fatal error", "PANIC": "fatal error"}.get(template.level)
-    text = f'The {kind or "error"} "{error if grouped else words}" occurs '
-    text += (counted(template.count, "time") if many else "once") + (
-        f" at {frame.position}" if frame.file else ""
-    )
+def _occurs(template: Template, repeats: Repeats) -> Occurs:
     first, last = (stamp[:19].decode(errors="replace") for stamp in (repeats.first, repeats.last))
-    if first != last:
-        day = first.rpartition(" ")[0]
-        text += f", from {first} to {last.removeprefix(f'{day} ')}"
-    elif first:
-        text += f", on {first}"
-    if many and repeats.shared:
-        text += f". All are about {join(list(dict.fromkeys(repeats.shared.values()))[:3])}"
-    return f'{text}. It began with "{words}".' if grouped else f"{text}."
+    words, has_error = clean(repeats.entry.words, 300), bool(repeats.entry.error)
+    shared = tuple(dict.fromkeys(repeats.shared.values()))
+    return Occurs(template.level, template.count, words, has_error, first, last, shared)

@@ -1,0 +1,1 @@
+"""What follows from a diagnosis: the next experiment, hard stops, and fix eligibility."""

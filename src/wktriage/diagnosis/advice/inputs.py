@@ -1,0 +1,154 @@
+"""What was run, as far as a bundle says: the next experiment starts from that."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+from wktriage.bundle import fingerprint
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.files import EXCERPT_CAP
+from wktriage.core.declarations import convert
+from wktriage.core.errors import UsageError
+from wktriage.core.model import SignalSet
+from wktriage.diagnosis import predicates, signals
+from wktriage.diagnosis.signals import start
+from wktriage.diagnosis.text import clean
+from wktriage.request import scenarios
+from wktriage.request.request import NODE_ENV
+
+ATTACHED = "attached"
+"""The mode of a run with the attach driver, on a cluster with its own load."""
+
+SCENARIO_CAP = 20_000
+"""Largest scenario in a bundle, in characters; the project's own have up to 900."""
+
+SHORTEST_WINDOW_S = 20
+"""Shortest window to propose, in seconds: two updates of the simulator's counters."""
+
+_REFUSED_SETTING = re.compile(r"unknown config env:? \"?(WK_[A-Z0-9_]{1,80})")
+
+
+@dataclass(frozen=True)
+class RunInputs:
+    """What was run. ``duration`` is the length of the window in seconds.
+
+    ``connect_rate`` is in users per second, None for the simulator's default.
+    """
+
+    scenario: str
+    workload: Mapping[str, Any]
+    mode: str
+    duration: int
+    purpose: str = "target"
+    node_env: Mapping[str, str] = field(default_factory=dict)
+    connect_rate: int | None = None
+    refused: tuple[str, ...] = ()
+    """Settings because of which a node refused to start."""
+    profiled: str = "after"
+    """When profiles were taken (after, during, onset, none), which costs CPU time."""
+    bundle: str = ""
+    """The run's bundle, which an experiment can use as its control."""
+    replayed: bool = False
+    from_checkout: bool = True
+    """Whether the stack runs from a checkout, not from two binaries."""
+    carried: scenarios.Scenario | None = None
+    """The scenario in the bundle; None uses the installation's scenario with that name."""
+
+    @property
+    def repeatable(self) -> bool:
+        """Whether ``investigate`` can run its build again."""
+        return bool(self.bundle) and self.mode != ATTACHED and not self.replayed
+
+    @property
+    def definition(self) -> scenarios.Scenario | None:
+        """The scenario that was run; None if it is unknown."""
+        if self.carried is None and self.scenario in scenarios.names():
+            return scenarios.load(self.scenario)
+        return self.carried
+
+    @property
+    def mixed(self) -> bool:
+        """Whether the load had both person and group channels."""
+        return self.count("person_channels") > 0 < self.count("group_channels")
+
+    def count(self, key: str) -> int:
+        """Return a whole number of the workload; 0 if it has none."""
+        value = self.workload.get(key, 0)
+        return value if type(value) is int else 0
+
+
+def of(bundle: Bundle, signal_set: SignalSet, *, attached: bool = False) -> RunInputs:
+    """Return what was run. ``attached``: it is known that this tool did not start it."""
+    scenario = scenario_of(bundle)
+    manifest = bundle.manifest or {}
+    accumulated = signal_set.value("mode_accumulated")
+    seconds = signal_set.value("window_seconds")
+    duration = round(seconds) if isinstance(seconds, (int, float)) else scenario.duration
+    inputs = (bundle.shown_json("fingerprint.json") or {}).get("inputs")
+    inputs = inputs if isinstance(inputs, dict) else {}
+    env, rate = inputs.get("node_env"), inputs.get("connect_rate")
+    env = env if isinstance(env, dict) else {}
+    attached |= inputs.get("mode") == ATTACHED
+    mode = "accumulated" if accumulated is True else "clean"
+    return RunInputs(
+        scenario=clean(bundle.scenario, 80),
+        workload={
+            clean(k, 40): v if isinstance(v, (int, float, bool)) or v is None else clean(v, 80)
+            for k, v in sorted(bundle.workload.items())
+        },
+        mode=ATTACHED if attached else mode,
+        duration=max(duration, SHORTEST_WINDOW_S),
+        purpose=clean(manifest.get("purpose", "target"), 40),
+        node_env={k: str(v) for k, v in env.items() if NODE_ENV.match(k)},
+        refused=_refused_settings(signal_set),
+        bundle="" if attached else bundle.bundle_id,
+        connect_rate=rate if type(rate) is int and rate > 0 else None,
+        profiled=fingerprint.profiled(inputs.get("profiled")) or "after",
+        # Binaries have no revision.
+        replayed=bundle.replay_of is not None,
+        from_checkout=inputs.get("git_revision") != "not_applicable",
+        carried=scenario if scenario.name == bundle.scenario else None,
+    )
+
+
+def scenario_of(bundle: Bundle) -> scenarios.Scenario:
+    """Return the scenario in the bundle; if it has none, use this installation's and note that."""
+    return bundle.once("scenario", lambda: _scenario(bundle))
+
+
+def _scenario(bundle: Bundle) -> scenarios.Scenario:
+    where = "fingerprint.json: at /scenario"
+    carried = (bundle.read_json("fingerprint.json") or {}).get("scenario")
+    if carried is not None:
+        try:
+            if len(str(carried)) > SCENARIO_CAP:
+                raise UsageError(f"{where}: is too long for a scenario")
+            scenario = convert(carried, scenarios.Scenario, where)
+            predicates.parse(scenario.success, f"{where}/success", signals.catalogue())
+            if scenario.name == bundle.scenario:
+                return scenario
+            bundle.problems.append(f"{where}: is not the scenario that was run")
+        except UsageError as exc:
+            bundle.problems.append(str(exc)[:EXCERPT_CAP])
+    # For an unknown scenario, use the general criteria of the custom one.
+    name = bundle.scenario if bundle.scenario in scenarios.names() else scenarios.CUSTOM
+    bundle.inferred.append(f"success criteria: those of scenario {name} of this installation")
+    return scenarios.load(name)
+
+
+def _refused_settings(signal_set: SignalSet) -> tuple[str, ...]:
+    """Return the settings that nodes name in the log when they refuse to start."""
+    lines = [
+        citation.excerpt
+        for signal in signal_set.per_node("node_start_failed").values()
+        if signal.value is True
+        for citation in signal.citations
+    ]
+    named = [m.group(1) for line in lines if (m := _REFUSED_SETTING.search(line)) is not None]
+    for about in signal_set.per_node("node_last_words_about").values():
+        setting, _, where = str(about.value).partition(" in ")
+        named += [setting] if where == start.NODE_ENV else []
+    return tuple(dict.fromkeys(named))

@@ -1,0 +1,316 @@
+"""The descent from the symptom to its cause: stage, resource, line of code.
+
+This has the measurements that lead there, and the ways in which a path ends. ``rules.py`` chooses.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property
+
+from wktriage.core.categories import ABSTAIN, HEALTHY
+from wktriage.core.model import Citation, SignalSet, Tri
+from wktriage.core.times import parse_time
+from wktriage.diagnosis.decision.breakdown import COMPONENTS, STAGES, Breakdown, sources_of
+from wktriage.diagnosis.decision.causes import State
+from wktriage.diagnosis.decision.symptom import (
+    CAPACITY,
+    DELIVERIES,
+    FAILED_RECEIVES,
+    FAILED_SENDS,
+    NO_IMPACT,
+    SLOW,
+    Symptom,
+    SymptomKind,
+)
+from wktriage.diagnosis.document import Level
+from wktriage.diagnosis.findings.finding import LEAKS, WAITS, Finding, Proof
+from wktriage.diagnosis.signals.hosts import BUSY
+
+UNEXPLAINED = {
+    FAILED_SENDS: "send_path",
+    FAILED_RECEIVES: "delivery_path",
+    CAPACITY: "server_hot_path",
+    DELIVERIES: "delivery_path",
+}
+"""The category for each symptom if no rule names another."""
+
+
+COVERED = 0.8
+"""Share of the window that the simulator's counters must cover before a run is called healthy."""
+
+LATE_S = 10.0
+"""An event that starts so many seconds after the symptom did not cause it. Less can be normal: a
+stopped node refuses sends for up to 10 s before it ends (the container engine's timeout)."""
+
+
+OUTSIDE = 2.5
+"""From this ratio of the clients' p99 to the servers', most of it passes outside the servers.
+Theirs is read from buckets whose limits are up to 2.5 times apart."""
+
+DELIVERY = "delivery"
+"""The stage after the sendack: from the commit to the receiver."""
+
+TITLES = {**STAGES, DELIVERY: "between commit and receiver"}
+
+
+@dataclass(frozen=True)
+class Hop:
+    """One step of the descent, with the mean seconds of a message that it accounts for.
+
+    ``name`` is the kind of symptom, the stage, the cause or the function.
+    """
+
+    level: Level
+    name: str
+    seconds: float | None
+    citations: tuple[Citation, ...]
+
+
+@dataclass(frozen=True)
+class Diagnosis:
+    """The result of the descent: its ``path``, which ends at a ``cause``, at ``code``, or open.
+
+    A node that crashed has both: the event, and the line that panicked. ``others`` are other causes
+    that hold, in their order. ``contested``: the evidence fits both code and a resource.
+    ``rule`` is the name of the rule that decided.
+    """
+
+    category: str
+    component: str
+    cause: State | None = None
+    others: tuple[State, ...] = ()
+    code: Finding | None = None
+    path: tuple[Hop, ...] = ()
+    contested: bool = False
+    rule: str = ""
+
+    @property
+    def stage(self) -> str:
+        """The slow stage on the path, or ""."""
+        return next((hop.name for hop in self.path if hop.level == "stage"), "")
+
+    @property
+    def nodes(self) -> tuple[str, ...]:
+        """The nodes at fault, if any."""
+        if self.cause is None and self.code is not None:
+            return self.code.nodes
+        states = (self.cause, *self.other_failures) if self.cause is not None else ()
+        return tuple(node for state in states for node in state.nodes)
+
+    @property
+    def other_failures(self) -> tuple[State, ...]:
+        """Failures of further nodes, each node once: one dead node must not hide another."""
+        if self.cause is None or self.kind not in ("run", "event") or self.cause.everywhere:
+            return ()
+        # The peers of a node that does not start give up waiting for it, and exit.
+        holding = (leaf.signal for leaf in self.cause.evaluation.leaves if leaf.result is Tri.YES)
+        if self.cause.nodes and (self.cause.element == "never_ran" or "node_last_words" in holding):
+            return ()
+        named, failures = set(self.cause.nodes), []
+        for state in self.others:
+            if state.cause.kind != "event" or state.component != "node_process":
+                continue
+            if nodes := tuple(node for node in state.evaluation.nodes if node not in named):
+                failures.append(replace(state, nodes=nodes))
+                named.update(nodes)
+        return tuple(failures)
+
+    @property
+    def kind(self) -> str:
+        """The kind of the cause, "" without one."""
+        return self.cause.cause.kind if self.cause is not None else "code" if self.code else ""
+
+    @property
+    def by_load(self) -> bool:
+        """Whether load or contention is the problem, as far as is known."""
+        if self.cause is None:
+            return self.code is None and self.category not in (HEALTHY, ABSTAIN)
+        return self.cause.cause.entry.by_load
+
+
+@dataclass(frozen=True)
+class Descent:
+    """All that the rules decide on. Causes (``states``) and ``findings`` are in their order.
+
+    Without ``all_checked``, a check that was due could not be made.
+    """
+
+    symptom: Symptom
+    breakdown: Breakdown
+    signals: SignalSet
+    states: Sequence[State]
+    findings: Sequence[Finding] = ()
+    all_checked: bool = True
+
+    @cached_property
+    def holding(self) -> list[State]:
+        """The causes whose condition holds."""
+        return [state for state in self.states if state.tri is Tri.YES]
+
+    @cached_property
+    def suspects(self) -> list[Finding]:
+        """The findings that can account for the symptom."""
+        return [finding for finding in self.findings if self._explained_by(finding)]
+
+    @property
+    def slow(self) -> bool:
+        """Whether sends take too long in the servers."""
+        outside = (self.signals.number("client_p99_vs_servers") or 0.0) >= OUTSIDE
+        return self.symptom.missed[SLOW] is Tri.YES and not outside
+
+    @property
+    def fast(self) -> bool:
+        """Whether messages fail although sends are fast, so that no stage of them is the reason."""
+        timed = self.signals.value("send_server_latency_mean") is not None
+        return self.symptom.kind != CAPACITY and timed and not self.slow
+
+    @property
+    def stages(self) -> list[str]:
+        """The stages that can explain the symptom, slowest first."""
+        if self.symptom.kind == DELIVERIES:
+            return [DELIVERY] * ("delivery_delay" in self.symptom.deliveries)
+        return [] if self.fast or self.symptom.kind == FAILED_RECEIVES else self.breakdown.slowest()
+
+    @property
+    def server_stage(self) -> str:
+        """The slowest of them inside the servers, or ""."""
+        return next((stage for stage in self.stages if stage != "client"), "")
+
+    @property
+    def is_whole(self) -> bool:
+        """Whether there is enough evidence to call a run healthy that meets its criteria."""
+        covered = self.signals.value("publication_coverage")
+        # None means that there was no simulator. Then only each node knows about its own users.
+        if covered is None:
+            seen = all(
+                self.signals.value("sendack_errors", n) is not None for n in self.signals.nodes
+            )
+        else:
+            seen = isinstance(covered, int | float) and covered >= COVERED
+        return seen and not any(map(self.signals.value, ("last_error_seen", "node_panics")))
+
+    def category(self, state: State) -> str | None:
+        """Return the category for a cause with this symptom, or None.
+
+        If the kind of the symptom is unknown, all possible kinds must have the same category.
+        """
+        kinds: set[SymptomKind] = {self.symptom.kind if self.symptom.kind != "none" else NO_IMPACT}
+        if self.symptom.kind == DELIVERIES:
+            # The simulator's limits are no reason for the servers to deliver late.
+            kinds = {NO_IMPACT if state.cause.kind == "client" else CAPACITY}
+        if self.symptom.kind == "unknown":
+            kinds = {k for k, tri in self.symptom.dominant.items() if tri is not Tri.NO} or kinds
+        answers = {state.category(kind) for kind in kinds}
+        return answers.pop() if len(answers) == 1 else None
+
+    def is_late(self, state: State) -> bool:
+        """Return whether all signs of a cause started clearly after the symptom."""
+        onsets = [
+            parse_time(s.since)
+            for n in self.symptom.signs
+            if (s := self.signals.get(n)) is not None
+        ]
+        shown = [leaf for leaf in state.evaluation.leaves if leaf.result is Tri.YES]
+        seen = [parse_time(leaf.since_not_before) for leaf in shown]
+        first = min((moment for moment in onsets if moment is not None), default=None)
+        return (
+            first is not None
+            and bool(seen)
+            and all(m is not None and m > first + LATE_S for m in seen)
+        )
+
+    def _fills_host(self, finding: Finding) -> bool:
+        """Return whether a function takes the CPU of a host that the cluster itself keeps busy."""
+        ours, whole = (self.signals.number(n) for n in ("containers_cpu_of_host", "host_cpu_busy"))
+        return finding.kind == "cpu" and (ours or whole or 0.0) >= BUSY
+
+    def _explained_by(self, finding: Finding) -> bool:
+        """Return whether a line of code can account for the symptom."""
+        kind = self.symptom.kind
+        if not finding.proof or finding.kind == "panic":
+            return bool(finding.proof)
+        if finding.kind in LEAKS:
+            # While messages are held up, they and their goroutines add up without any leak.
+            return kind == "none"
+        if finding.kind == "error":
+            return kind in (FAILED_SENDS, FAILED_RECEIVES)
+        if kind not in UNEXPLAINED:
+            return False
+        if finding.kind == "stuck" or self.slow or self._fills_host(finding):
+            return True
+        if finding.kind == "cpu":
+            return kind in (CAPACITY, DELIVERIES)
+        # Sends are fast enough: only a wait that is not part of their time can be the reason.
+        send = self.signals.number("send_server_latency_mean")
+        return bool(send and finding.per_message and finding.per_message > 2 * send)
+
+    def to_resource(self, state: State, stage: str = "", panic: Finding | None = None) -> Diagnosis:
+        """End at an event, a limit or a resource, which serves ``stage`` if that is not ""."""
+        measure = state.cause.entry.seconds
+        seconds = self.signals.number(measure) if measure else None
+        path = (*self._to_stage(stage), Hop("resource", state.element, seconds, state.citations))
+        category = str(self.category(state))
+        others = tuple(other for other in self.holding if other is not state)
+        return Diagnosis(category, state.component, state, others, panic, path + _code_hop(panic))
+
+    def to_measured(self, state: State, stage: str = "") -> Diagnosis:
+        """End at a resource that was only measured to be slow, so that slow code contests it."""
+        contested = any(finding.kind != "error" for finding in self.suspects)
+        return replace(self.to_resource(state, stage), contested=contested)
+
+    def to_code(self, finding: Finding) -> Diagnosis:
+        """End at a line of the server's code."""
+        timed = finding.kind in (*WAITS, "cpu")
+        path = self._to_stage(self.server_stage if timed else "") + _code_hop(finding)
+        category = UNEXPLAINED.get(
+            self.symptom.kind, "send_path" if finding.kind == "panic" else "server_hot_path"
+        )
+        return Diagnosis(
+            category,
+            finding.component,
+            None,
+            tuple(self.holding),
+            finding,
+            path,
+            finding.proof is Proof.WEAK,
+        )
+
+    def open(self) -> Diagnosis:
+        """End where the time is, without a cause."""
+        kind, stage = self.symptom.kind, self.server_stage
+        if kind == CAPACITY and not self.slow:
+            # The servers are fast enough, so there is no evidence against them.
+            return Diagnosis(ABSTAIN, "none", path=self._to_stage(next(iter(self.stages), "")))
+        category = UNEXPLAINED[kind]
+        if kind == CAPACITY and stage == "followers":
+            category = "distributed_lag"
+        component = (
+            DELIVERY if category == "delivery_path" else COMPONENTS.get(stage, "channel_append")
+        )
+        return Diagnosis(
+            category, component, None, tuple(self.holding), None, self._to_stage(stage)
+        )
+
+    def _to_stage(self, stage: str) -> tuple[Hop, ...]:
+        def cited(*names: str) -> tuple[Citation, ...]:
+            known = filter(None, map(self.signals.get, names))
+            return tuple(citation for signal in known for citation in signal.citations[:2])[:4]
+
+        account, signs = self.breakdown.cluster, (*self.symptom.signs, *self.symptom.deliveries)
+        if stage == DELIVERY:
+            whole = seconds = self.signals.number("delivery_delay")
+            sources: tuple[str, ...] = ("delivery_delay",)
+        else:
+            whole, seconds = account.whole if stage else None, account.stages.get(stage)
+            sources = sources_of(stage)
+        hops = [Hop("symptom", self.symptom.kind, whole, cited(*signs))] if signs else []
+        return (*hops, Hop("stage", stage, seconds, cited(*sources))) if stage else tuple(hops)
+
+
+def _code_hop(finding: Finding | None) -> tuple[Hop, ...]:
+    if finding is None:
+        return ()
+    seconds = finding.per_message if finding.kind in (*WAITS, "cpu") else None
+    return (Hop("code", finding.frame.function or finding.frame.file, seconds, finding.citations),)

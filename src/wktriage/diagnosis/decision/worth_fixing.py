@@ -1,0 +1,43 @@
+"""Chooses the findings that are worth fixing, whether or not the run fails."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from wktriage.core.categories import ABSTAIN, HEALTHY
+from wktriage.diagnosis.decision.drilldown import Diagnosis
+from wktriage.diagnosis.findings.finding import EXPLAINS, GARBAGE, LEAKS, WAITS, Finding, Proof
+from wktriage.diagnosis.findings.ranking import merged, stands_out
+
+MOST = 5
+"""Most of them that a verdict lists."""
+
+
+def of(diagnosis: Diagnosis, findings: Sequence[Finding]) -> list[Finding]:
+    """Return those ranked findings that are worth fixing and no mere consequence, the cause first.
+
+    There are none if an event, a limit, a link or a disk is the cause: profiles then show its
+    consequences. Other programs make every wait long, but they make no function sleep or compute.
+    """
+    cause, state = diagnosis.code, diagnosis.cause
+    crowded = state is not None and state.element == "other_processes"
+    if diagnosis.category == ABSTAIN or (state and not diagnosis.by_load and not crowded):
+        return []
+    # An error or a panic counts only in a failed run that it is not known to explain.
+    if cause or diagnosis.category == HEALTHY:
+        findings = [finding for finding in findings if finding.kind not in ("error", "panic")]
+    first = cause if cause and cause.gain and cause in findings else None
+    if cause:
+        # Behind a defect, messages wait at many call sites, and hold their memory meanwhile.
+        findings = [f for f in findings if f.kind not in (*WAITS, *LEAKS) or f.proof is Proof.FIRM]
+    return merged(filter(_despite_crowd, findings) if crowded else findings, first)[:MOST]
+
+
+def _despite_crowd(finding: Finding) -> bool:
+    """Return whether a finding is more than a lack of CPU explains, which slows all waits."""
+    if finding.proof or finding.kind == "sleep":
+        return True
+    if finding.kind in WAITS:
+        of_messages = finding.gain is not None and finding.gain.budget != "worker_time"
+        return of_messages and finding.share >= EXPLAINS
+    return finding.kind in ("cpu", *GARBAGE) and stands_out(finding)

@@ -1,0 +1,26 @@
+"""Detectors: each module here has one function, ``find``, from ``Evidence`` to findings.
+
+A detector knows no other one, ranks nothing, and makes no sentence.
+"""
+
+from __future__ import annotations
+
+import importlib
+import pkgutil
+
+from wktriage.bundle.bundle import Bundle
+from wktriage.core.model import SignalSet
+from wktriage.diagnosis.findings.evidence import Evidence
+from wktriage.diagnosis.findings.finding import Finding
+from wktriage.diagnosis.findings.ranking import ranked
+
+DETECTORS = [
+    importlib.import_module(f"{__name__}.{module.name}")
+    for module in pkgutil.iter_modules(__path__)
+]
+
+
+def find(bundle: Bundle, signals: SignalSet) -> list[Finding]:
+    """Return the findings of all detectors that cite evidence, the largest gain first."""
+    evidence = Evidence(bundle, signals)
+    return ranked(f for detector in DETECTORS for f in detector.find(evidence) if f.citations)

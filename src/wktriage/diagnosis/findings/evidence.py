@@ -1,0 +1,150 @@
+"""What a detector reads: a bundle, its load, and its profiles added up by function or line."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from functools import cached_property
+
+from wktriage.bundle import profiles
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.profiles import Source
+from wktriage.core.model import Citation, SignalSet
+from wktriage.diagnosis.document import Kind
+from wktriage.diagnosis.signals.hosts import BUSY
+from wktriage.diagnosis.signals.plain import SLOW_S
+from wktriage.profiles import consumers, pprof, waiting
+from wktriage.profiles.consumers import Consumer
+from wktriage.profiles.stacks import Frame, Stack, owner, scaled
+from wktriage.profiles.waiting import CallSite
+
+CITED = 4
+"""Most citations of a finding."""
+
+
+@dataclass(frozen=True)
+class Evidence:
+    """A bundle with its signals. A figure that is None is unknown."""
+
+    bundle: Bundle
+    signals: SignalSet
+
+    @property
+    def rate(self) -> float | None:
+        """Messages per second: the servers' own rate in the window, or else the simulator's."""
+        in_window = not self.signals.value("metrics_since_start")
+        answered = self.signals.number("sendack_rate") if in_window else None
+        return answered or self.signals.number("attempted_rate")
+
+    @property
+    def send(self) -> float | None:
+        """The mean seconds of a send in the servers."""
+        return self.signals.number("send_server_latency_mean")
+
+    @property
+    def delivery(self) -> float | None:
+        """The mean seconds of a delivery."""
+        return self.signals.number("delivery_delay")
+
+    @property
+    def is_slow(self) -> bool:
+        """Whether sends or deliveries are known to be slow."""
+        return any(seconds and seconds > SLOW_S for seconds in (self.send, self.delivery))
+
+    @property
+    def host_busy(self) -> bool:
+        """Whether the host is known to have little CPU left."""
+        usage = map(self.signals.number, ("host_cpu_busy", "containers_cpu_of_host"))
+        return any(share is not None and share >= BUSY for share in usage)
+
+    def affected(self, by_node: Mapping[str, float]) -> tuple[str, ...]:
+        """Return the nodes with at least a tenth of the largest value; none if that is all."""
+        least = max(by_node.values(), default=0.0) / 10
+        nodes = tuple(node for node in self.bundle.nodes if by_node.get(node, 0.0) >= least)
+        return nodes if len(nodes) < len(self.bundle.nodes) else ()
+
+
+@dataclass(frozen=True)
+class Usage:
+    """One kind of profile of all nodes."""
+
+    kind: Kind
+    sources: Mapping[str, Source]
+
+    @cached_property
+    def functions(self) -> dict[str, Consumer]:
+        """What each function uses, the largest first."""
+        return consumers.by_function({n: s.profile.stacks for n, s in self.sources.items()})
+
+    @cached_property
+    def with_helpers(self) -> dict[str, Consumer]:
+        """What each function uses together with its helpers."""
+        return consumers.with_helpers({n: s.profile.stacks for n, s in self.sources.items()})
+
+    @cached_property
+    def totals(self) -> dict[str, float]:
+        """What each node uses."""
+        return {node: source.profile.total for node, source in self.sources.items()}
+
+    @property
+    def seconds(self) -> float:
+        """How long the profiles were taken; 0 for the heap, or if they count since the start."""
+        return min((source.profile.duration for source in self.sources.values()), default=0.0)
+
+    def per_message(self, value: float, rate: float | None) -> float | None:
+        """Convert a value to seconds, bytes or objects per message; None if that is unknown."""
+        if not rate or self.seconds <= 0:
+            return None
+        return value / (1e9 if self.kind == "cpu" else 1) / (self.seconds * rate)
+
+    def stacks(self, factor: float = 1.0) -> list[Stack]:
+        """Return the stacks of all nodes, with their values multiplied."""
+        return scaled((s for of in self.sources.values() for s in of.profile.stacks), factor)
+
+
+def usage(bundle: Bundle) -> dict[Kind, Usage]:
+    """Return CPU time, allocated bytes, allocations and live heap."""
+
+    def by_kind() -> dict[Kind, Usage]:
+        kinds: tuple[Kind, ...] = ("cpu", "allocated_bytes", "allocations", "heap")
+        found: dict[Kind, dict[str, Source]] = {kind: {} for kind in kinds}
+        for node, of in profiles.read(bundle).items():
+            allocated = map(of.allocated, (pprof.ALLOCATED, pprof.ALLOCATIONS))
+            sources = of.cpu, *allocated, of.heaps[-1] if of.heaps else None
+            for kind, source in zip(kinds, sources, strict=True):
+                if source is not None and source.profile.total > 0:
+                    found[kind][node] = source
+        return {kind: Usage(kind, sources) for kind, sources in found.items()}
+
+    return bundle.once("profiles by kind", by_kind)
+
+
+def call_sites(bundle: Bundle) -> list[CallSite]:
+    """Return where goroutines with work were on all nodes, the site with most of them first."""
+
+    def find() -> list[CallSite]:
+        nodes = profiles.read(bundle)
+        samples = {node: [s.profile for s in of.samples] for node, of in nodes.items()}
+        return waiting.call_sites(samples, [of.idle.profile for of in nodes.values() if of.idle])
+
+    return bundle.once("call sites", find)
+
+
+def cite_function(bundle: Bundle, files: Iterable[str], frame: Frame) -> tuple[Citation, ...]:
+    """Cite a function in binary profiles, which have no lines."""
+    readable = [file for file in dict.fromkeys(files) if bundle.sha256(file)]
+    return tuple(bundle.cite(file, excerpt=frame.function) for file in readable[:CITED])
+
+
+def cite_goroutines(bundle: Bundle, site: CallSite) -> tuple[Citation, ...]:
+    """Cite a goroutine at this line in a text dump, and the samples with most of them."""
+    nodes, lines, files = profiles.read(bundle), list[Citation](), list[str]()
+    for node in sorted(site.counts, key=lambda node: -site.nodes[node])[: CITED - 1]:
+        counts, of = site.counts[node], nodes[node]
+        sample = of.samples[counts.index(max(counts))]
+        is_text = sample.profile.stacks[0].line is not None
+        files += () if is_text else sample.files
+        if (dump := sample if is_text else of.dump) and bundle.sha256(dump.files[0]):
+            here = (s.line for s in dump.profile.stacks if owner(s.frames) == site.frame)
+            lines += [bundle.cite(dump.files[0], line=line) for line in here][:1]
+    return (*lines[:1], *cite_function(bundle, files, site.frame), *lines[1:])[:CITED]

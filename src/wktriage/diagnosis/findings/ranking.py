@@ -1,0 +1,116 @@
+"""Ranks and merges the findings of all detectors, which only measure what a fix could gain."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
+from typing import NamedTuple
+
+from wktriage.diagnosis.document import Kind
+from wktriage.diagnosis.findings.finding import GARBAGE, LEAKS, WAITS, Finding
+from wktriage.profiles.consumers import HELPERS
+
+
+class Rank(NamedTuple):
+    """How a kind of finding ranks: by its ``tier``, then by its gain times ``worth``.
+
+    ``least`` is the gain, as a share of its budget, from which it is worth fixing.
+    """
+
+    tier: int
+    least: float
+    worth: float = 1.0
+
+
+LEAST_GAIN = 0.15
+"""In runs of unchanged code, no function has more than 10 % of the CPU time, and the waits for
+the disk and for a batch to fill have about as much of a send."""
+
+MINOR = 3
+"""The tier of all findings that are not worth fixing."""
+
+TABLE: Mapping[Kind, Rank] = {
+    "panic": Rank(0, 0.0),
+    # A leak grows without end, however small it is so far.
+    **dict.fromkeys(LEAKS, Rank(1, 0.0)),
+    **dict.fromkeys(("error", "cpu", *WAITS), Rank(2, LEAST_GAIN)),
+    # Garbage only costs time indirectly. The largest source in unchanged code has 22 % of the
+    # bytes, which ranks below the smallest finding that is measured in time.
+    **dict.fromkeys(GARBAGE, Rank(2, LEAST_GAIN, 2 / 3)),
+    # One cache may well be the whole heap.
+    "heap": Rank(MINOR, 1.0),
+}
+
+LISTED, WORTH_A_LOOK = 3, 0.01
+"""Most findings of each kind that a verdict lists, and the smallest share of one."""
+
+
+def ranked(findings: Iterable[Finding], lead: Finding | None = None) -> list[Finding]:
+    """Return the findings by tier, then the largest gain first. ``lead`` is first in its tier."""
+
+    def order(finding: Finding) -> tuple[int, bool, float, bool]:
+        rank = TABLE[finding.kind]
+        # A wait or an error without a gain is only a consequence.
+        share = finding.gain.sure if finding.gain else finding.share * (finding.kind in GARBAGE)
+        tier = rank.tier if is_worth_fixing(finding) else MINOR
+        # Without a gain, what happened to messages says more than who holds memory.
+        return tier, finding is not lead, -share * rank.worth, finding.kind not in ("error", *WAITS)
+
+    return sorted(findings, key=order)
+
+
+def merged(findings: Iterable[Finding], cause: Finding | None) -> list[Finding]:
+    """Return the cause, then those ranked findings that are worth fixing, each piece of work once.
+
+    If a function was measured both in time and in allocations, the time is kept.
+    """
+    first = [cause] if cause else []
+    kept: list[Finding] = []
+    for finding in sorted(findings, key=lambda finding: finding.kind in GARBAGE):
+        if is_worth_fixing(finding) and not any(_same_work(finding, f) for f in first + kept):
+            kept.append(finding)
+    return first + ranked(kept)
+
+
+def listed(findings: Sequence[Finding], cause: Finding | None) -> list[Finding]:
+    """Return the cause, then the first few ranked findings of each kind."""
+    kept, kinds = [cause] if cause else [], Counter([cause.kind] if cause else [])
+    for finding in findings:
+        matters = finding.proof or finding.share >= WORTH_A_LOOK
+        if finding is not cause and matters and kinds[finding.kind] < LISTED:
+            kinds[finding.kind] += 1
+            kept.append(finding)
+    return kept
+
+
+def first_of(findings: Sequence[Finding], *groups: Sequence[Kind]) -> list[Finding]:
+    """Return the first finding of each group of kinds that has any."""
+    firsts = (next((f for f in findings if f.kind in kinds), None) for kinds in groups)
+    return [finding for finding in firsts if finding]
+
+
+def is_worth_fixing(finding: Finding) -> bool:
+    """Return whether a finding's gain is above the least for its kind."""
+    return finding.gain is not None and finding.gain.sure > TABLE[finding.kind].least
+
+
+def stands_out(finding: Finding) -> bool:
+    """Return whether a finding is a leak or a panic, or clearly more than unchanged code has."""
+    rank = TABLE[finding.kind]
+    return finding.gain is not None and finding.gain.sure * rank.worth > 1.5 * rank.least
+
+
+def _same_work(one: Finding, other: Finding) -> bool:
+    """Return whether two findings measure one function, or a function and its helper."""
+
+    def callers(finding: Finding) -> list[str]:
+        return [frame.declaration for frame in finding.frames if frame.own][: HELPERS + 1]
+
+    if (one.kind in LEAKS) != (other.kind in LEAKS):
+        return False
+    if "error" in (one.kind, other.kind):
+        return one is other
+    names = one.frame.declaration, other.frame.declaration
+    consumers = not {one.kind, other.kind} & {*WAITS, *LEAKS}
+    calls = names[0] in callers(other) or names[1] in callers(one)
+    return names[0] == names[1] or (consumers and calls)

@@ -1,0 +1,132 @@
+---
+# The sentence for each fact of a finding, by the name of its class (Jinja). A template has the fields of its fact, and
+# the finding as `finding`. The filters are in templates.py. A finding's sentences are joined in the order of its facts.
+
+# detectors/costs.py
+Consumes: >-
+  {% set unit = {'cpu': 's', 'allocations': 'count'}.get(finding.kind, 'bytes') %}
+  {{ finding.frame | named }}
+  {%- if siblings %}, with {{ siblings | counted('other method') }} of its type,
+  {%- elif with_callees %}, with the functions that it calls,{% endif %}
+  {{ {
+  'cpu': 'uses %s of the CPU time',
+  'allocated_bytes': 'allocates %s of the bytes',
+  'allocations': 'makes %s of the allocations',
+  'heap': 'holds %s of the live heap',
+  }[finding.kind] | format(finding.share | show('share')) }}
+  {%- if finding.nodes %} of {{ finding.nodes | listing }}{% endif %}
+  {%- if finding.per_message is not none %}: {{ finding.per_message | show(unit) }} per message
+  {%- elif live_bytes %}: {{ live_bytes | show('bytes') }}
+  {%- elif since_start %} since the start{% endif %}.
+CallsConsumer: It may call {{ callee.name }} too often.
+
+# detectors/crashes.py
+Crashed: >-
+  {{ nodes | listing or 'The process' }}
+  {% if exited %}gave up
+  {%- elif (finding.error or '').startswith(('fatal error: ', 'SIG')) %}crashed
+  {%- else %}panicked{% endif %}
+  {%- if finding.frames %} in {{ finding.frame | named }}{% endif %}
+  {%- if finding.error %}: "{{ finding.error }}"{% endif %}.
+  {% if not finding.frames %}Its stack {{ 'has only code of Go' if has_stack else 'is missing' }}.
+  {% elif not finding.frame.own %}That is in a dependency: the program's own code is not on the stack.
+  {% elif raised_in %}It was raised in the dependency {{ raised_in | named }}.{% endif %}
+Raced: >-
+  {{ nodes | listing or 'The process' }} had a data race
+  {%- if lines %} {{ 'between' if lines[1:] else 'in' }} {{ lines | map('named') | listing }}{% endif %}.
+Repeated: That happened {{ 'at least' if capped }} {{ times | counted('time') }}.
+
+# detectors/errors.py
+Logged: >-
+  The error "{{ finding.error }}" was logged {{ count | counted('time') }}
+  {%- if finding.frame.file %} at {{ finding.frame.file }}:{{ finding.frame.line }}{% endif %}
+  {%- if failures %}, while {{ failures | counted('message') }} failed{% endif %}.
+Occurs: >-
+  {% set grouped = count > 1 and has_error and finding.error != words %}
+  The {{ {'WARN': 'warning', 'FATAL': 'fatal error', 'PANIC': 'fatal error'}.get(level, 'error') }}
+  "{{ finding.error if grouped else words }}" occurs {{ count | counted('time') if count > 1 else 'once' }}
+  {%- if finding.frame.file %} at {{ finding.frame.position }}{% endif %}
+  {%- if first != last %}, from {{ first }} to {{ last.removeprefix(first.rpartition(' ')[0] ~ ' ') }}
+  {%- elif first %}, on {{ first }}{% endif %}.
+  {% if count > 1 and shared %}All are about {{ shared[:3] | listing }}.{% endif %}
+  {% if grouped %}It began with "{{ words }}".{% endif %}
+
+# detectors/leaks.py
+GoroutinesGrow: >-
+  Goroutines pile up in {{ finding.frame | named }}: {{ added | show }} more at the end of the window, and their number
+  still grows.
+ManyGoroutines: >-
+  {{ count | show }} of {{ total | show }} goroutines are in {{ finding.frame | named }}.
+  {% if at_first is none %}Another dump would show whether they pile up.
+  {% else %}The first dump had {{ at_first | show }}.{% endif %}
+HeapGrows: >-
+  Memory {{ 'leaks' if large else 'may leak' }} in {{ finding.frame | named }}: the live heap grows by
+  {{ (60 * bytes_per_second) | show('bytes') }} a minute
+  {%- if finding.per_message %}, {{ finding.per_message | show('bytes') }} per message{% endif %}, and does not level
+  off.
+
+# detectors/waits.py
+Waited: >-
+  {% set who = 'Deliveries' if of_deliveries else 'Sends' %}
+  {% set where = activities[activity].waiter ~ ' in ' ~ finding.frame | named %}
+  {% if finding.per_message and latency and finding.per_message <= latency %}
+  {{ who }} wait {{ finding.per_message | show('s') }} of their {{ latency | show('s') }} {{ where }}.
+  {% else %}
+  {{ goroutines | goroutines }} waited {{ where }}.
+  {% if finding.per_message and latency %}{{ who }} take {{ latency | show('s') }}.{% endif %}
+  {% endif %}
+WaitedInDumps: >-
+  {{ counts[-1] | goroutines }} waited {{ activities[activity].waiter }} in {{ finding.frame | named }}
+  {%- if for_minutes %}, some of them for minutes{% endif %}
+  {%- if counts[1:] %}, in the last of {{ counts | length }} dumps. Their number
+  {% if counts[-1] == counts[0] %}was {{ counts[0] | show }} in the first, too
+  {%- else %}{{ 'grew' if counts[-1] > counts[0] else 'fell' }} from {{ counts[0] | show }} to {{ counts[-1] | show }}
+  {%- endif %}{% endif %}.
+WorkersWait: >-
+  Work queues up while workers spend {{ finding.share | show('share') }} of their time waiting
+  {{ activities[activity].waiter }} in {{ finding.frame | named }}.
+Stuck: "{{ goroutines | goroutines }} got stuck on a lock in {{ finding.frame | named }}. No holder is in sight."
+StuckOnChannel: A worker never gets past a full channel in {{ finding.frame | named }}.
+MayBeStuck: Another dump would show whether it is stuck.
+Unserved: No goroutine works for them meanwhile.
+BlocksOthers: That includes waiting in {{ frame | named }} for a lock that is held there.
+Holder: >-
+  Its holder {{ activities[activity].holder }}
+  {{ 'at ' ~ frame.position if same_function else 'in ' ~ frame | named }}.
+
+# findings/comparison.py
+ComparedWithHealthy: That is {{ times | show('ratio') }} times the healthy run.
+ComparedWithLighter: That is {{ times | show('ratio') }} times the lower rate's.
+
+# findings/finding.py: what fixing it could gain.
+Gain: >-
+  {% set whole, unit = budgets[budget] %}
+  {% if budget in ('memory', 'goroutines') %}
+  Removing it saves {{ share | show('share') }} of {{ whole }} so far, and more with every message.
+  {% else %}
+  Removing it saves at most {{ share | show('share') }} of {{ whole }}
+  {%- if amount %}: {{ amount | show(unit) }} per message{% endif %}.
+  {% endif %}
+
+# Words that every template can use.
+words:
+  activities:
+    lock: {waiter: for a lock, holder: waits for another lock}
+    sleep: {waiter: in a sleep, holder: sleeps}
+    full_channel: {waiter: on a full channel, holder: waits on a full channel}
+    system_call: {waiter: for a system call, holder: is in a system call}
+    runtime: {waiter: for Go's garbage collector or scheduler, holder: waits for Go's runtime}
+    http: {waiter: for an HTTP request, holder: waits for an HTTP request}
+    result: {waiter: for another goroutine or a timer, holder: waits}
+    network: {waiter: for the network, holder: waits for the network}
+    running: {holder: is running}
+  budgets:
+    send_time: [a send's time, s]
+    delivery_time: [a delivery's time, s]
+    worker_time: [these workers' time, s]
+    cpu_time: [the CPU time, s]
+    allocated_bytes: [the allocated bytes, bytes]
+    allocations: [the allocations, count]
+    memory: [the live heap, bytes]
+    goroutines: [the goroutines, count]
+    failures: [the failures, count]

@@ -1,0 +1,132 @@
+"""What is said about loose logs, dumps and profiles: how they were read, and what to do next."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import cache
+from itertools import islice
+from pathlib import Path
+
+from wktriage.bundle import layout, profiles, traces
+from wktriage.bundle.bundle import Bundle
+from wktriage.core.model import Citation
+from wktriage.core.yaml_files import read_mapping
+from wktriage.diagnosis.decision.result import Decision
+from wktriage.diagnosis.detectors import crashes
+from wktriage.diagnosis.document import Experiment, Reason
+from wktriage.diagnosis.findings.finding import WAITS, Finding, named
+from wktriage.diagnosis.findings.ranking import LISTED, stands_out
+from wktriage.diagnosis.pasted import LOG, TABLE, UNKNOWN, lines_read, profile_count, program_of
+from wktriage.diagnosis.text import clean, counted, show
+from wktriage.diagnosis.wording import explanation, findings
+from wktriage.diagnosis.wording.evidence_summary import evidence_lines
+from wktriage.diagnosis.wording.templates import say
+from wktriage.profiles import stacks
+
+UNDERSTOOD = 0.8
+"""Least share of the lines that must be understood to say that they show nothing. The rest of a
+real log is its banner."""
+
+EXCERPT = 10
+"""A dump with no more different stacks than this is a part that somebody has picked."""
+
+
+@cache
+def _steps() -> dict[str, str]:
+    return dict(read_mapping(Path(__file__).with_suffix(".yml")))
+
+
+def answer(decision: Decision, proposed: Experiment) -> explanation.Answer:
+    """Return what is said about pasted files."""
+    bundle, listed = decision.bundle, decision.listed
+    return explanation.Answer(
+        _headline(bundle, listed),
+        _reasons(bundle, listed),
+        _next_step(bundle, listed, proposed),
+        evidence_lines(bundle, decision.signals, listed) | {"read": _how_read(bundle)},
+    )
+
+
+def _how_read(bundle: Bundle) -> str:
+    """Say how many lines were read as what, and what was left out."""
+    lines, binary = lines_read(bundle), profile_count(bundle)
+    parts = [counted(binary, "profile")] if binary else []
+    if lines:
+        files = f" in {len(bundle.texts)} files" if bundle.texts[1:] else ""
+        kinds = ", ".join(f"{show(number)} {kind}" for kind, number in lines.items())
+        parts.append(f"{counted(lines.total(), 'line')}{files}: {kinds}")
+    if any(any(islice(bundle.lines(file), traces.IN_FULL, None)) for file in bundle.texts):
+        parts.append(f"after line {traces.IN_FULL}, only stacks and errors were searched for")
+    unread = bundle.topology.unread
+    more = [f"{counted(len(unread) - LISTED, 'more file')} left out"] * (len(unread) > LISTED)
+    notes = [clean(note, 200) for note in unread[:LISTED]]
+    return "; ".join([*parts, *notes, *more, *bundle.budget.statements()]) or "nothing"
+
+
+def _headline(bundle: Bundle, listed: Sequence[Finding]) -> str:
+    """Return what stands out most. It only says that nothing does if nearly all was understood."""
+    lines, node = lines_read(bundle), profiles.read(bundle)[bundle.nodes[0]]
+    seen = [stack for sample in node.samples[-1:] for stack in sample.profile.stacks]
+    goroutines = sum(stack.value for stack in seen)
+    if listed:
+        first = listed[0]
+        minor = first.kind in WAITS and not stands_out(first) and len(seen) > EXCERPT
+        return say("pasted_finding", minor=minor, goroutines=goroutines, text=findings.text(first))
+    logged = [
+        frames for file in bundle.texts for frames in traces.read(bundle, file).logged.values()
+    ]
+    picked = sorted(seen, key=lambda stack: -stack.value) if len(seen) <= EXCERPT else []
+    for frames in [stack.frames for stack in picked] if seen else logged:
+        for frame in stacks.blamed(frames, "")[:1]:
+            return say("pasted_stack", frame=frame)
+    if bundle.budget.left_out or bundle.topology.unread:
+        return say("pasted_unread")
+    if lines[UNKNOWN] > (1 - UNDERSTOOD) * lines.total():
+        return say("pasted_unknown", unknown=lines[UNKNOWN], lines=lines.total())
+    if seen and not any(stacks.owner(stack.frames) for stack in seen):
+        return say("pasted_foreign")
+    profile = lines[TABLE] or node.cpu or node.heaps
+    return say("pasted_nothing", log=lines[LOG], dump=seen, goroutines=goroutines, profile=profile)
+
+
+def _reasons(bundle: Bundle, listed: Sequence[Finding]) -> list[Reason]:
+    """Return what was found, with its citations."""
+    cited: dict[str, tuple[Citation, ...]] = {}
+    for finding in listed:
+        cited.setdefault(findings.text(finding), finding.citations)
+    texts = list(cited)
+    if not texts:
+        files = [file for file in bundle.files if layout.is_evidence(file) or file in bundle.texts]
+        texts = [_headline(bundle, listed)]
+        cited[texts[0]] = tuple(bundle.cite(file) for file in files[:LISTED] if bundle.sha256(file))
+    return [
+        Reason(
+            rule="profiles" if position else "code",
+            text=say("worth_a_look", text=text) if position else text,
+            citations=[citation.as_dict() for citation in cited[text]],
+        )
+        for position, text in enumerate(texts[: LISTED + 1])
+    ]
+
+
+def _next_step(bundle: Bundle, listed: Sequence[Finding], proposed: Experiment) -> Experiment:
+    """Return a step that this program allows: only WuKongIM's main branch can be attached to."""
+    program, first = program_of(bundle, listed), next(iter(listed), None)
+    if first and first.remedy:
+        name = first.remedy
+    elif first and first.kind == "panic":
+        name = "race" if first.error == crashes.RACE else "panic" if first.frames else "no_stack"
+    else:
+        name = f"profiles_{program}"
+    words = explanation.step_words(bundle, (), named(first.frame) if first else "", "")
+    # For the main branch, the hypothesis has the step and its command.
+    action = _steps().get(name, proposed["action"] or "").replace("{place}", words["place"])
+    if first is None and lines_read(bundle)[LOG]:
+        action = f"{_steps()['stderr']} {action}"
+    elif first and first.kind == "error" and not first.remedy:
+        action = f"{_steps()['error']} {action}"
+    elif name == "panic" and program == "v2":
+        action += f" {_steps()['report_v2']}"
+    if name == "profiles_main":
+        return {**proposed, "action": action}
+    return {**proposed, "action": action, "command": None, "check": None, "experiment": None}

@@ -1,0 +1,61 @@
+---
+# Headlines and reasons (Jinja; the filters are in templates.py). Sentences that cite signals are in explanation.yml.
+
+# The headline of a run without a cause.
+unchecked: "No problem was seen, but this could not be checked: {{ gaps | map(attribute='what') | join('; ') }}."
+healthy: >-
+  {% set found = ', with ' ~ count | counted('finding') if count else '' %}
+  {% if not delivered %}Sends meet all criteria. The servers delivered nothing.
+  {% elif no_leak_check %}All criteria are met{{ found }}. Leaks were not checked: {{ no_leak_check.why }}.
+  {% elif count %}All criteria are met{{ found }}. {{ first }}
+  {% else %}The run is healthy: all criteria are met.{% endif %}
+undecided: >-
+  There is not enough evidence to decide.
+  {% if missing is defined %}Unknown: {{ missing | join('; ') or 'the cause' }}.{% endif %}
+open: >-
+  {{ problem }}
+  {% if stage %}The slowest stage takes {{ seconds | show('s') }} ({{ stage }}).{% endif %}
+  The cause is open.
+best_lead: "{{ lead }} That is the best lead, but no cause is proven."
+
+# Reasons.
+cause: This is {{ title }}.
+missed: "{{ title | capitalize }}: {{ value }} (limit: {{ limit }})."
+unproven: No cause is proven.
+slowest_stage: "Messages spend most of their time here: {{ stage }}."
+top_message: 'The most frequent log message: "{{ message | show }}".'
+worth_a_look: "Worth a look: {{ text }}"
+growth: >-
+  {{ node }}'s {{ forecast | clean }}.
+  {% if holder %}Most of the new memory is held by {{ holder | clean }}.{% endif %}
+start_failed: >-
+  {{ 'No node started' if everybody else nodes | listing ~ ' did not start' }}. {{ node }} logged: "{{ words }}".
+baseline: The baseline was the run {{ bundle | clean(80) }}.
+
+# The steps from the symptom to the cause.
+symptom: >-
+  {{ problem }}
+  {% if seconds %}A {{ 'delivery' if of_deliveries else 'message' }} takes {{ seconds | show('s') }}.{% endif %}
+stage: >-
+  {{ seconds | show('s') }} of it: {{ stage }}
+  {%- if by_node | length > 1 %}, longest on {{ slowest }} ({{ by_node[slowest] | show('s') }}){% endif %}.
+
+# Why it is not another category.
+also_seen: "Also seen: {{ title }}. That is a consequence of the cause, or minor compared with it."
+not_healthy: A success criterion was missed or not measured.
+
+# The headline of pasted files.
+pasted_finding: >-
+  {% if minor %}No large pile of work is among {{ goroutines | counted('goroutine') }}.{% endif %} {{ text }}
+pasted_stack: There is a stack in {{ frame | named }}, but no message, and no lock is waited for.
+pasted_unread: Not all of it could be read, so a problem may have been missed.
+pasted_unknown: >-
+  {{ unknown | show }} of {{ lines | counted('line') }} were not understood, so a problem may have been missed.
+pasted_foreign: No goroutine is in the program's own code, so where it waits is unknown.
+pasted_nothing: >-
+  {% set absent = [
+  'no error or panic in the log' if log else '',
+  'no waiting work among ' ~ goroutines | counted('goroutine') if dump else '',
+  'no large function of the program in the profile' if profile else '',
+  ] | listing %}
+  {% if absent %}There is {{ absent }}.{% else %}Its stacks are cut off too early to say anything.{% endif %}

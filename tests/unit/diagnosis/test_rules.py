@@ -1,0 +1,64 @@
+"""Each rule has a case that it decides, and that gets another answer without it."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+from tests.support.signalfakes import descent, element, run
+
+from wktriage.diagnosis.decision import rules
+from wktriage.diagnosis.decision.drilldown import Descent
+from wktriage.diagnosis.findings.finding import Finding, Proof
+from wktriage.profiles.stacks import Frame
+
+SLOW = {"send_server_latency_mean": 1.0, "send_server_latency_p99": 2.4}
+IN_POOL = {
+    "append_mean": 0.9,
+    "append_pool_wait_mean": 0.8,
+    "append_pool_wait_share": 0.9,
+    "worker_saturation": 1.0,
+}
+BAD_LINK = {"wk-node2": {"peer_connects": 90}}
+WEAK = Finding("lock", Frame("p.f", "p/f.go", 1, True), 0.9, (), (), Proof.WEAK)
+FIRM = replace(WEAK, proof=Proof.FIRM)
+
+CASES = {
+    "recorded_cause": descent(run({"wk-node2": {"node_paused": True}}, **SLOW), locations=[FIRM]),
+    "code_behind_link": descent(
+        run(BAD_LINK, **SLOW), locations=[replace(FIRM, nodes=("wk-node2",))]
+    ),
+    "link_or_start": descent(run(BAD_LINK, **SLOW), locations=[FIRM]),
+    "firm_code": descent(run(**SLOW, host_cpu_busy=0.99), locations=[FIRM]),
+    "healthy": descent(run()),
+    "no_symptom": descent(run(send_errors=None)),
+    "bottleneck_of_stage": descent(run(**SLOW, **IN_POOL)),
+    "other_bottleneck": descent(run(**SLOW, host_cpu_busy=0.99), locations=[WEAK]),
+    "weak_code": descent(run(**SLOW), locations=[WEAK]),
+    "unexplained": descent(run(**SLOW)),
+}
+
+
+def answer(case: Descent) -> object:
+    try:
+        diagnosis = rules.decide(case)
+    except (LookupError, StopIteration):
+        return None
+    return diagnosis.category, element(diagnosis), diagnosis.code
+
+
+@pytest.mark.parametrize("rule", rules.RULES, ids=lambda rule: rule.__name__)
+def test_a_rule_decides_its_case(rule: rules.Rule, monkeypatch: pytest.MonkeyPatch) -> None:
+    case = CASES[rule.__name__]
+    assert rules.decide(case).rule == rule.__name__
+    with_it = answer(case)
+    monkeypatch.setattr(rules, "RULES", [other for other in rules.RULES if other is not rule])
+    assert answer(case) != with_it
+
+
+def test_a_busy_pool_gives_way_to_the_code_that_keeps_it_busy() -> None:
+    assert rules.decide(descent(run(**SLOW, **IN_POOL), locations=[WEAK])).code is WEAK
+
+
+def test_every_rule_has_a_reason() -> None:
+    assert all(rules.reasons().values())
