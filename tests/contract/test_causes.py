@@ -17,6 +17,7 @@ from wktriage.diagnosis.advice import next_experiment
 from wktriage.diagnosis.advice.inputs import RunInputs
 from wktriage.diagnosis.decision import causes
 from wktriage.diagnosis.signals.hosts import BUSY, FULL
+from wktriage.diagnosis.signals.traffic import MET
 
 HALF = {"achieved_rate_ratio": 0.5, "worst_achieved_rate_ratio": 0.5}
 SLOW = {"send_server_latency_mean": 0.6, "send_server_latency_p99": 2.0, "sends_slow_share": 0.7}
@@ -101,3 +102,13 @@ def test_a_host_is_busy_or_full_from_the_same_usage_everywhere() -> None:
     usage = re.compile(r"host_cpu_busy [<>]=? ([\d.]*\d)")
     limits = {float(limit) for file in files for limit in usage.findall(file.read_text())}
     assert limits == {BUSY, FULL}
+
+
+def test_the_offer_is_met_from_the_same_share_everywhere() -> None:
+    """Scenarios and causes are data, and the load program runs on hosts: none can import it."""
+    files = [*PROJECT.glob("scenarios/*.yml"), *PROJECT.glob("causes/*.yml")]
+    files += [file for top in ("src", "plugins") for file in (PROJECT / top).rglob("*.py")]
+    share = re.compile(r'(?:^MET = |signal: achieved_rate_ratio, op: ">=", value: )([\d.]+)', re.M)
+    missed = re.compile(r"or achieved_rate_ratio < ([\d.]*\d)")
+    texts = [file.read_text() for file in files]
+    assert {float(n) for text in texts for n in share.findall(text) + missed.findall(text)} == {MET}

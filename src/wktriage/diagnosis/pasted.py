@@ -67,6 +67,11 @@ def lines_read(bundle: Bundle) -> Counter[str]:
     return bundle.once("lines read", count)
 
 
+def only_searched(bundle: Bundle) -> bool:
+    """Return whether a text has more lines than are read one by one."""
+    return any(any(islice(bundle.lines(file), traces.IN_FULL, None)) for file in bundle.texts)
+
+
 def profile_count(bundle: Bundle) -> int:
     """Return the number of binary profiles."""
     return sum(file.startswith("pprof/") for file in bundle.files)

@@ -16,7 +16,6 @@ from wktriage.case.document import DELIVERY, LATENCY, MOVED, Answer, Run, Signal
 from wktriage.case.results import known
 from wktriage.case.store import Case
 from wktriage.diagnosis import signals
-from wktriage.diagnosis.document import Kind
 from wktriage.diagnosis.findings import evidence
 from wktriage.diagnosis.findings.finding import named
 from wktriage.diagnosis.text import show
@@ -25,7 +24,7 @@ from wktriage.report import comment
 from wktriage.run.verdicts import cached_verdict
 from wktriage.trials.decisions.costs import Pairs
 
-PROFILES: Mapping[str, Kind] = {
+PROFILES: Mapping[str, evidence.CostKind] = {
     "cost_cpu": "cpu",
     "cost_allocations": "allocations",
     "cost_allocated": "allocated_bytes",

@@ -8,13 +8,7 @@ from dataclasses import replace
 
 from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
-from wktriage.diagnosis.document import Kind
-from wktriage.diagnosis.findings.evidence import (
-    Evidence,
-    Usage,
-    cite_function,
-    usage,
-)
+from wktriage.diagnosis.findings.evidence import CostKind, Evidence, Usage, cite_function, usage
 from wktriage.diagnosis.findings.finding import EXPLAINS, Fact, Finding, Gain, Proof
 from wktriage.diagnosis.findings.ranking import LEAST_GAIN, LISTED, ranked, stands_out
 from wktriage.profiles import consumers, pprof
@@ -30,7 +24,7 @@ ONE_CORE = 0.6
 SIBLINGS = 3
 """So many methods of one type are added up if none of them has half of their sum."""
 
-_SAMPLE_TYPES: dict[str, Kind] = {
+_SAMPLE_TYPES: dict[str, CostKind] = {
     pprof.CPU: "cpu",
     pprof.LIVE: "heap",
     pprof.ALLOCATED: "allocated_bytes",
@@ -207,7 +201,7 @@ def _finding(
 
 
 def _gain(
-    costs: Mapping[Kind, Usage],
+    costs: Mapping[CostKind, Usage],
     cost: Usage,
     consumer: Consumer,
     value: float,

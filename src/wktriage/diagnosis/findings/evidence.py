@@ -5,18 +5,20 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from functools import cached_property
+from typing import Literal, get_args
 
 from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.profiles import Source
 from wktriage.core.model import Citation, SignalSet
-from wktriage.diagnosis.document import Kind
 from wktriage.diagnosis.signals.hosts import BUSY
 from wktriage.diagnosis.signals.plain import SLOW_S
 from wktriage.profiles import consumers, pprof, waiting
 from wktriage.profiles.consumers import Consumer
 from wktriage.profiles.stacks import Frame, Stack, owner, scaled
 from wktriage.profiles.waiting import CallSite
+
+CostKind = Literal["cpu", "allocated_bytes", "allocations", "heap"]
 
 CITED = 4
 """Most citations of a finding."""
@@ -68,7 +70,7 @@ class Evidence:
 class Usage:
     """One kind of profile of all nodes."""
 
-    kind: Kind
+    kind: CostKind
     sources: Mapping[str, Source]
 
     @cached_property
@@ -102,12 +104,12 @@ class Usage:
         return scaled((s for of in self.sources.values() for s in of.profile.stacks), factor)
 
 
-def usage(bundle: Bundle) -> dict[Kind, Usage]:
+def usage(bundle: Bundle) -> dict[CostKind, Usage]:
     """Return CPU time, allocated bytes, allocations and live heap."""
 
-    def by_kind() -> dict[Kind, Usage]:
-        kinds: tuple[Kind, ...] = ("cpu", "allocated_bytes", "allocations", "heap")
-        found: dict[Kind, dict[str, Source]] = {kind: {} for kind in kinds}
+    def by_kind() -> dict[CostKind, Usage]:
+        kinds: tuple[CostKind, ...] = get_args(CostKind)
+        found: dict[CostKind, dict[str, Source]] = {kind: {} for kind in kinds}
         for node, of in profiles.read(bundle).items():
             allocated = map(of.allocated, (pprof.ALLOCATED, pprof.ALLOCATIONS))
             sources = of.cpu, *allocated, of.heaps[-1] if of.heaps else None

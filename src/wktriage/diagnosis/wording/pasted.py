@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from functools import cache
-from itertools import islice
 from pathlib import Path
 
 from wktriage.bundle import layout, profiles, traces
@@ -16,7 +15,15 @@ from wktriage.diagnosis.detectors import crashes
 from wktriage.diagnosis.document import Experiment, Reason
 from wktriage.diagnosis.findings.finding import WAITS, Finding, named
 from wktriage.diagnosis.findings.ranking import LISTED, stands_out
-from wktriage.diagnosis.pasted import LOG, TABLE, UNKNOWN, lines_read, profile_count, program_of
+from wktriage.diagnosis.pasted import (
+    LOG,
+    TABLE,
+    UNKNOWN,
+    lines_read,
+    only_searched,
+    profile_count,
+    program_of,
+)
 from wktriage.diagnosis.text import clean, counted, show
 from wktriage.diagnosis.wording import explanation, findings
 from wktriage.diagnosis.wording.evidence_summary import evidence_lines
@@ -55,7 +62,7 @@ def _how_read(bundle: Bundle) -> str:
         files = f" in {len(bundle.texts)} files" if bundle.texts[1:] else ""
         kinds = ", ".join(f"{show(number)} {kind}" for kind, number in lines.items())
         parts.append(f"{counted(lines.total(), 'line')}{files}: {kinds}")
-    if any(any(islice(bundle.lines(file), traces.IN_FULL, None)) for file in bundle.texts):
+    if only_searched(bundle):
         parts.append(f"after line {traces.IN_FULL}, only stacks and errors were searched for")
     unread = bundle.topology.unread
     more = [f"{counted(len(unread) - LISTED, 'more file')} left out"] * (len(unread) > LISTED)
@@ -85,8 +92,14 @@ def _headline(bundle: Bundle, listed: Sequence[Finding]) -> str:
         return say("pasted_unknown", unknown=lines[UNKNOWN], lines=lines.total())
     if seen and not any(stacks.owner(stack.frames) for stack in seen):
         return say("pasted_foreign")
-    profile = lines[TABLE] or node.cpu or node.heaps
-    return say("pasted_nothing", log=lines[LOG], dump=seen, goroutines=goroutines, profile=profile)
+    return say(
+        "pasted_nothing",
+        log=lines[LOG],
+        # An error without a level is only recognised in the lines that are read one by one.
+        read_until=traces.IN_FULL if only_searched(bundle) else None,
+        goroutines=goroutines if seen else None,
+        profile=lines[TABLE] or node.cpu or node.heaps,
+    )
 
 
 def _reasons(bundle: Bundle, listed: Sequence[Finding]) -> list[Reason]:

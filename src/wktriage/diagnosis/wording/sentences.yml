@@ -53,9 +53,11 @@ pasted_unknown: >-
   {{ unknown | show }} of {{ lines | counted('line') }} were not understood, so a problem may have been missed.
 pasted_foreign: No goroutine is in the program's own code, so where it waits is unknown.
 pasted_nothing: >-
+  {% set where = 'the first %d lines of the log, nor a later entry of such a level' | format(read_until)
+  if read_until else 'the log' %}
   {% set absent = [
-  'no error or panic in the log' if log else '',
-  'no waiting work among ' ~ goroutines | counted('goroutine') if dump else '',
+  'no error or panic in ' ~ where if log else '',
+  'no waiting work among ' ~ goroutines | counted('goroutine') if goroutines is not none else '',
   'no large function of the program in the profile' if profile else '',
   ] | listing %}
   {% if absent %}There is {{ absent }}.{% else %}Its stacks are cut off too early to say anything.{% endif %}
