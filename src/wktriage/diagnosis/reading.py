@@ -94,7 +94,7 @@ class Reading(Decision):
 
 
 class PastedReading(Reading):
-    """The same for pasted files, which come from no run that could be checked or repeated."""
+    """The decision about pasted files, which come from no run that could be repeated."""
 
     @property
     def hypothesis(self) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from wktriage.report.verdict_text import counted
+from wktriage.diagnosis.text import counted
 
 _HEADINGS = {
     "preflight": "Checking the request and the hosts",

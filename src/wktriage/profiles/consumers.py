@@ -51,12 +51,12 @@ class Consumer:
 
     @property
     def in_library(self) -> bool:
-        """Whether a third-party library uses most of it."""
+        """Whether the heaviest stack ends in a third-party library."""
         return any(frame.third_party for frame in self.heaviest.frames[:1])
 
     @property
     def frame(self) -> Frame:
-        """Its line that uses most."""
+        """The line of the function with the most CPU time or memory."""
         return max(self.lines, key=lambda line: (self.lines[line], line))
 
 

@@ -14,9 +14,8 @@ from wktriage.diagnosis import signals
 from wktriage.diagnosis.document import CheckedCause, Comparison, Verdict
 from wktriage.diagnosis.signals.context import Context
 from wktriage.diagnosis.signals.logs import templates as log_templates
-from wktriage.diagnosis.text import clean, show
+from wktriage.diagnosis.text import clean, counted, show
 from wktriage.report.rendering import clock
-from wktriage.report.verdict_text import counted
 
 TEMPLATES_SHOWN, VALUES_SHOWN, FILES_SHOWN = 40, 6, 5000
 

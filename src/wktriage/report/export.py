@@ -19,10 +19,9 @@ from wktriage.core import private_files
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.text import clean
+from wktriage.diagnosis.text import clean, counted
 from wktriage.diagnosis.verdict import judge
 from wktriage.report import source, write_all
-from wktriage.report.verdict_text import counted
 
 _LEVEL = 6
 """gzip's own default; Python's 9 is much slower for a few percent."""

@@ -31,7 +31,7 @@ WIDTH, HEIGHT, LEFT, RIGHT, TOP, BOTTOM = 460, 260, 52, 24, 12, 36
 
 def keep_source(case: Case, bundle: Bundle, fit: Fit, checkout: Path) -> None:
     """Keep the lines around the findings, at the revision that ran in ``bundle``."""
-    places = [source.Place(c.function, c.file, c.line) for c in fit.findings[:DRAWN]]
+    places = [source.WantedLine(c.function, c.file, c.line) for c in fit.findings[:DRAWN]]
     case.keep(SOURCE, msgspec.json.encode(source.look_up(bundle, places, checkout)))
 
 

@@ -12,8 +12,7 @@ from jinja2 import Environment, PackageLoader, StrictUndefined
 from markupsafe import Markup
 
 from wktriage.core.times import iso
-from wktriage.diagnosis.text import clean
-from wktriage.report import verdict_text
+from wktriage.diagnosis.text import clean, counted
 
 CAP = 700
 _SPECIAL = re.compile(r"[\\`*\[\]<>|~#]|(?<!\w)_|_(?!\w)")
@@ -64,7 +63,7 @@ def templates(kind: str) -> Environment:
     environment.policies["json.dumps_kwargs"] = {"sort_keys": True, "separators": (",", ":")}
     if kind == "html":
         environment.finalize = _unbroken
-    environment.filters.update(clean=clean, counted=verdict_text.counted, clock=clock)
+    environment.filters.update(clean=clean, counted=counted, clock=clock)
     environment.filters.update(md=markdown, code=code)
     return environment
 

@@ -1,4 +1,4 @@
-"""Looks up a verdict's places in a WuKongIM checkout: their lines, and who last changed them.
+"""Looks up a verdict's lines of code in a WuKongIM checkout, and who last changed them.
 
 File names and the revision come from evidence. So a name only selects one of the Go files that git
 lists for a commit, and the revision must be a full hash.
@@ -28,7 +28,7 @@ from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import clean
 
 PLACES, ORIGINS, CONTEXT = 3, 3, 4
-"""Places that are looked up, lines listed that create one error, and lines shown on each side."""
+"""Findings that are looked up, lines listed that create one error, and lines on each side."""
 
 _FILE_CAP, _LINE_CAP, _SAVED_CAP = 4_000_000, 160, 100_000
 _CREATES = r"(errors\.New|Errorf)\("
@@ -37,7 +37,7 @@ _VERB = re.compile(r"%[-+#\d.]*[a-zA-Z]")
 _DECLARATION = re.compile(r"func (?:\([^)]*\) )?(\w+)|var ")
 
 
-class Place(NamedTuple):
+class WantedLine(NamedTuple):
     """A line of a function, as evidence names it, and the ``error`` that it logged."""
 
     function: str
@@ -108,14 +108,16 @@ def read(
     Never raises: a report is worth having without its source, and the note says what went wrong.
     """
     places = [
-        Place(p["function"], p["file"], p["line"], p["error"] if p["kind"] == "error" else None)
+        WantedLine(
+            p["function"], p["file"], p["line"], p["error"] if p["kind"] == "error" else None
+        )
         for p in verdict["code_locations"][:PLACES]
     ]
     return look_up(bundle, places, checkout, revision) if checkout else NO_SOURCE
 
 
 def look_up(
-    bundle: Bundle, places: Sequence[Place], checkout: Path, revision: str | None = None
+    bundle: Bundle, places: Sequence[WantedLine], checkout: Path, revision: str | None = None
 ) -> Source:
     """Like :func:`read`, for any places."""
     if not places:
@@ -145,7 +147,9 @@ def _identity(bundle: Bundle, verdict: Verdict) -> str:
     return hashlib.sha256(ascii((bundle.bundle_id, places)).encode()).hexdigest()
 
 
-def _read(bundle: Bundle, places: Sequence[Place], checkout: Path, revision: str | None) -> Source:
+def _read(
+    bundle: Bundle, places: Sequence[WantedLine], checkout: Path, revision: str | None
+) -> Source:
     state = bundle.read_text("git.txt") or ""
     recorded = re.search(r"^[0-9a-f]{40}$", state, re.MULTILINE)
     try:
@@ -186,7 +190,7 @@ class _Tree:
     commit: str
     uncommitted: Mapping[str, object]
 
-    def look_up(self, place: Place) -> Lookup:
+    def look_up(self, place: WantedLine) -> Lookup:
         origins, name, line = self.origins(place), place.file, place.line
         if not name:
             return Lookup(None, "The evidence names no file.", origins)
@@ -208,7 +212,7 @@ class _Tree:
             return Lookup(_excerpt(file, line, lines, changed), "", origins)
         return Lookup(None, why, origins)
 
-    def origins(self, place: Place) -> list[Excerpt]:
+    def origins(self, place: WantedLine) -> list[Excerpt]:
         """Return the lines whose literal text makes up most of a logged error."""
         if not place.error:
             return []

@@ -14,7 +14,7 @@ from pathlib import Path
 from wktriage.core import commands
 from wktriage.core.model import Value
 from wktriage.diagnosis.document import CodeLocation, Verdict, WorthFixing
-from wktriage.diagnosis.text import clean, confidence_word, show
+from wktriage.diagnosis.text import clean, confidence_word, counted, show
 
 FAMILIES_SHOWN = 4
 NODES_SHOWN, REASONS_SHOWN, MISMATCHES_SHOWN, DIGEST_SHOWN = 6, 3, 5, 16
@@ -130,7 +130,7 @@ def headline(verdict: Verdict) -> str:
 
 
 def cause(verdict: Verdict) -> CodeLocation | None:
-    """Return the place in the code that is the cause, if one is."""
+    """Return the line of code that is the cause, if one is."""
     return next((p for p in verdict["code_locations"] if p["is_cause"]), None)
 
 
@@ -321,11 +321,6 @@ def identity(verdict: Verdict) -> str:
 def tampered(verdict: Verdict) -> list[str]:
     """Return the first few files that don't match the manifest."""
     return _first(verdict["mismatches"], MISMATCHES_SHOWN, "more file")
-
-
-def counted(number: int, noun: str) -> str:
-    """Return a number with its noun, such as ``1 file`` or ``2 files``."""
-    return f"{number} {noun}" + ("" if number == 1 else "s")
 
 
 def left_on_hosts(entries: object) -> str:

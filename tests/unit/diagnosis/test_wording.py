@@ -2,15 +2,23 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+from typing import get_args
+
 import pytest
 from jinja2 import meta
 
+from wktriage.bundle.readers import log_entries
+from wktriage.core.yaml_files import read_mapping
 from wktriage.diagnosis import detectors
 from wktriage.diagnosis.detectors.errors import Logged
+from wktriage.diagnosis.document import Budget
 from wktriage.diagnosis.findings import comparison
 from wktriage.diagnosis.findings.finding import Fact, Finding
+from wktriage.diagnosis.scaling.fit import Kind
 from wktriage.diagnosis.wording import findings, templates
 from wktriage.profiles.stacks import Frame
+from wktriage.profiles.waiting import Activity
 
 FACTS = [
     fact
@@ -32,6 +40,23 @@ def test_a_fact_has_a_template_that_uses_all_of_its_fields(fact: type[Fact]) -> 
 
 def test_no_two_facts_share_a_template() -> None:
     assert len({fact.__name__ for fact in FACTS}) == len(FACTS)
+
+
+def test_no_two_files_have_the_same_template() -> None:
+    folder = Path(templates.__file__).parent
+    names = [name for file in templates.FILES for name in read_mapping(folder / file)]
+    assert {name for name in names if names.count(name) > 1} == {"words"}
+
+
+@pytest.mark.parametrize(
+    ("table", "words"), [("activities", Activity), ("budgets", Budget), ("meters", Kind)]
+)
+def test_a_table_of_words_is_complete(table: str, words: object) -> None:
+    assert set(templates.environment().globals[table]) == set(get_args(words)) - {"statements"}
+
+
+def test_every_remedy_has_a_next_step() -> None:
+    assert all(map(templates.say, log_entries.OS_ERRORS.values()))
 
 
 def test_evidence_in_a_finding_is_never_rendered() -> None:

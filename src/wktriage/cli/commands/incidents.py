@@ -12,8 +12,8 @@ from wktriage.cli.output import say
 from wktriage.core.commands import runnable
 from wktriage.core.paths import INSTALLED, PROJECT, cache_dir
 from wktriage.core.tables import aligned
+from wktriage.diagnosis.text import counted
 from wktriage.incidents import library
-from wktriage.report import verdict_text
 
 INCIDENTS = PROJECT / "incidents"
 
@@ -46,7 +46,7 @@ def incidents_group(context: click.Context, *, as_json: bool) -> None:
         rows.append([name, incident.label, incident.scenario, f"{size} KiB", incident.title])
     say("\n".join(aligned(rows, right=(3,))))
     say(
-        f"{verdict_text.counted(len(known), 'incident')}; * is the default. "
+        f"{counted(len(known), 'incident')}; * is the default. "
         + runnable(f"Replay one: wktriage triage -i replay --incident {library.DEFAULT}")
     )
     if INSTALLED:

@@ -23,11 +23,11 @@ from wktriage.core.errors import UsageError
 from wktriage.core.suggestions import did_you_mean
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import CheckedCause, Verdict
-from wktriage.diagnosis.text import clean, show
+from wktriage.diagnosis.text import clean, counted, show
 from wktriage.diagnosis.verdict import judge, verdict_of
 from wktriage.incidents.run_names import LATEST, run_path
 from wktriage.plugin_support import console, exit_codes
-from wktriage.report import breakdown, source, verdict_text
+from wktriage.report import breakdown, source
 
 MARKS = {"cause": "+", "holds": "+", "no": "-", "unknown": "?"}
 COMPARISONS = 30
@@ -220,7 +220,7 @@ def explain(bundle: Path, everything: bool, element: str | None, as_json: bool) 
         say("\n".join(breakdown.lines(verdict)) + "\n")
     say("\n".join(compared(causes)))
     if left := len(verdict["causes"]) - len(causes):
-        say(f"\n{verdict_text.counted(left, 'more cause')}: add --all to see them")
+        say(f"\n{counted(left, 'more cause')}: add --all to see them")
     return 0
 
 

@@ -18,9 +18,9 @@ from wktriage.core.categories import CATEGORIES
 from wktriage.core.errors import InfraError
 from wktriage.core.paths import runs_dirs, work_dir
 from wktriage.core.tables import aligned
-from wktriage.diagnosis.text import confidence_word, show
+from wktriage.diagnosis.text import confidence_word, counted, show
 from wktriage.incidents.run_names import LATEST, run_path
-from wktriage.report.verdict_text import counted, left_on_hosts
+from wktriage.report.verdict_text import left_on_hosts
 
 PURPOSES = ("target", "baseline", "experiment", "lab")
 CLASSES = (*CATEGORIES, "not classified")

@@ -58,7 +58,7 @@ def of(
 
 
 def before_code(stops: Iterable[HardStop]) -> bool:
-    """Return whether a stop must be dealt with before a place in the code can be tested."""
+    """Return whether a stop must be dealt with before a line of code can be tested."""
     return any(stop["id"] in ("client_is_the_limit", "isolate_before_mixed") for stop in stops)
 
 

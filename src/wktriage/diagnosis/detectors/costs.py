@@ -22,7 +22,7 @@ ONE_CORE = 0.6
 """From so many cores on, the work of a single goroutine queues up (M/M/1)."""
 
 SIBLINGS = 3
-"""So many methods of one type are added up if none of them has half of their sum."""
+"""Fewest methods of one type that are added up, if none of them has half of their sum."""
 
 _SAMPLE_TYPES: dict[str, CostKind] = {
     pprof.CPU: "cpu",

@@ -46,7 +46,7 @@ class Raced(Fact, frozen=True):
 
 
 class Repeated(Fact, frozen=True):
-    """It happened so many ``times``; ``capped`` if more were not read."""
+    """The number of crashes at this line; ``capped`` if more were not read."""
 
     times: int
     capped: bool

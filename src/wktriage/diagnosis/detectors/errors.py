@@ -28,10 +28,10 @@ RETRIES = 2
 """How often one call site may log the error of a single message."""
 
 WEIGHTS = {"WARN": 0.3, log_entries.GUESSED: 0.3}
-"""What an entry of a pasted log counts beside one of level ERROR."""
+"""The weight of an entry of a pasted log; one of level ERROR has 1."""
 
 CONSEQUENCE = 0.03
-"""What a pasted error counts that only reports a delay or an overload: less than any wait."""
+"""The weight of a pasted error that only reports a delay or an overload: less than any wait."""
 
 EXAMINED = 30
 """Most errors of a pasted log that are looked at."""

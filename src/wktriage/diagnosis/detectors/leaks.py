@@ -9,7 +9,6 @@ from __future__ import annotations
 import math
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
-from itertools import pairwise
 
 from wktriage.bundle import profiles
 from wktriage.bundle.bundle import PastedFiles
@@ -46,7 +45,7 @@ CROWD = 1000
 
 
 class GoroutinesGrow(Fact, frozen=True):
-    """So many goroutines were ``added`` at this line in the window, and more keep coming."""
+    """The line gained goroutines in the window (``added``), and keeps gaining."""
 
     added: float
 
@@ -172,7 +171,7 @@ def _heap(evidence: Evidence, nodes: list[str], seconds: float) -> Iterator[Find
     for node in nodes:
         heaps = of[node].heaps
         if len(heaps) == 3:
-            growing = _by_profiles(heaps)
+            growing = _by_profiles({node: heaps})
         else:
             growing = _by_metrics(heaps, Metrics.of(evidence.bundle).levels(node, HEAP), seconds)
         for consumer, speed in growing:
@@ -209,37 +208,34 @@ def _heap(evidence: Evidence, nodes: list[str], seconds: float) -> Iterator[Find
 
 def _on_all_nodes(heaps: Mapping[str, Sequence[Source]], evidence: Evidence) -> dict[str, Consumer]:
     """Return what each function gained in the window, if that shows when nodes are added up."""
-    whole = {node: [heap.profile for heap in of] for node, of in heaps.items() if len(of) == 3}
-    during = {node: difference(first, second) for node, (first, second, _) in whole.items()}
-    after = {node: difference(second, third) for node, (_, second, third) in whole.items()}
-    seconds, more = (min((p.duration for p in d.values()), default=0) for d in (during, after))
-    if seconds < SHORTEST_LEAK_S or more <= 0:
-        return {}
-    start, grown, later = (
-        consumers.by_function({node: profile.stacks for node, profile in part.items()})
-        for part in ({node: of[0] for node, of in whole.items()}, during, after)
-    )
-    found, sample = {}, max(of[0].period for of in whole.values()) or pprof.DEFAULT_PERIOD
-    for name, consumer in grown.items():
-        before = start.get(name, Consumer()).value / sample
-        goes_on = later.get(name, Consumer()).value / more >= GOES_ON * consumer.value / seconds
+    whole = {node: of for node, of in heaps.items() if len(of) == 3}
+    start = consumers.by_function({node: of[0].profile.stacks for node, of in whole.items()})
+    sample = max((of[0].profile.period for of in whole.values()), default=0) or pprof.DEFAULT_PERIOD
+    found = {}
+    for consumer, speed in _by_profiles(whole):
+        before = start.get(consumer.frame.declaration, Consumer()).value / sample
         grew = _beyond_chance(before, before + consumer.value / sample, evidence)
-        kept = consumer.value >= KEPT * seconds * (evidence.rate or 0.0)
-        if grew and kept and goes_on and not consumer.in_library:
-            found[name] = consumer
+        if grew and speed >= KEPT * (evidence.rate or 0.0):
+            found[consumer.frame.declaration] = consumer
     return found
 
 
-def _by_profiles(heaps: Sequence[Source]) -> Iterator[tuple[Consumer, float]]:
-    """Yield what grew in the window and went on growing after it, with its bytes per second."""
-    during, after = (difference(a.profile, b.profile) for a, b in pairwise(heaps))
-    if during.duration < SHORTEST_LEAK_S or after.duration <= 0:
+def _by_profiles(heaps: Mapping[str, Sequence[Source]]) -> Iterator[tuple[Consumer, float]]:
+    """Yield what grew in the window and went on growing after it, with its bytes per second.
+
+    Each node has three profiles: from the window's start, from its end, and a later one.
+    """
+    during, after = (
+        {node: difference(of[n].profile, of[n + 1].profile) for node, of in heaps.items()}
+        for n in (0, 1)
+    )
+    seconds, more = (min((p.duration for p in d.values()), default=0) for d in (during, after))
+    if seconds < SHORTEST_LEAK_S or more <= 0:
         return
-    later = consumers.by_function({"": after.stacks})
-    for name, consumer in consumers.by_function({"": during.stacks}).items():
-        speed = consumer.value / during.duration
-        goes_on = later.get(name, Consumer()).value / after.duration >= GOES_ON * speed
-        if goes_on and not consumer.in_library:
+    later = consumers.by_function({node: profile.stacks for node, profile in after.items()})
+    for name, consumer in consumers.by_function({n: p.stacks for n, p in during.items()}).items():
+        speed = consumer.value / seconds
+        if later.get(name, Consumer()).value / more >= GOES_ON * speed and not consumer.in_library:
             yield consumer, speed
 
 

@@ -45,7 +45,7 @@ LINGERS = 0.1
 In a healthy server they spend 1 to 8 % there."""
 
 _ALL = Gain("worker_time", 1.0)
-"""What a wait costs that never ends."""
+"""The gain of removing a wait that never ends."""
 
 JAM = 2 * LEAST_GAIN
 """Least gain of a jam in a pasted dump, which may be an excerpt: it stands out."""
@@ -68,7 +68,7 @@ _KINDS: dict[Activity, Kind] = {
 
 
 class Waited(Fact, frozen=True):
-    """So many ``goroutines`` wait here on average. A whole send or delivery takes ``latency``."""
+    """The mean number of blocked goroutines. A whole send or delivery takes ``latency`` seconds."""
 
     activity: Activity
     goroutines: float
@@ -91,7 +91,7 @@ class WorkersWait(Fact, frozen=True):
 
 
 class Stuck(Fact, frozen=True):
-    """So many ``goroutines`` never get a lock, and no holder is in sight."""
+    """The number of goroutines that never get a lock whose holder is not in sight."""
 
     goroutines: float
 

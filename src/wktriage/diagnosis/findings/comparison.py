@@ -14,13 +14,13 @@ to half between runs of one build."""
 
 
 class ComparedWithHealthy(Fact, frozen=True):
-    """It costs a message so many ``times`` as much as in a healthy run."""
+    """The cost per message, as a multiple of that in a healthy run."""
 
     times: float
 
 
 class ComparedWithLighter(Fact, frozen=True):
-    """It costs a message so many ``times`` as much as at a lower rate."""
+    """The cost per message, as a multiple of that at a lower rate."""
 
     times: float
 

@@ -75,17 +75,17 @@ class Usage:
 
     @cached_property
     def functions(self) -> dict[str, Consumer]:
-        """What each function uses, the largest first."""
+        """The CPU time or memory of each function, the largest first."""
         return consumers.by_function({n: s.profile.stacks for n, s in self.sources.items()})
 
     @cached_property
     def with_helpers(self) -> dict[str, Consumer]:
-        """What each function uses together with its helpers."""
+        """The CPU time or memory of each function together with its helpers."""
         return consumers.with_helpers({n: s.profile.stacks for n, s in self.sources.items()})
 
     @cached_property
     def totals(self) -> dict[str, float]:
-        """What each node uses."""
+        """The CPU time or memory of each node."""
         return {node: source.profile.total for node, source in self.sources.items()}
 
     @property

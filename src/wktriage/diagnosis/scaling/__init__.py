@@ -13,7 +13,7 @@ from wktriage.diagnosis.scaling import window
 from wktriage.diagnosis.scaling.fit import Cost, Runs, loaded_seconds, offered
 from wktriage.diagnosis.scaling.statements import Statements, runs_of
 from wktriage.diagnosis.signals.metrics import SENDACKS, Metrics
-from wktriage.diagnosis.text import show
+from wktriage.diagnosis.wording.templates import say
 from wktriage.request.dimensions import Dimension
 
 AS_EXPECTED = 3
@@ -55,7 +55,7 @@ def shortfall(bundle: Bundle) -> str | None:
 def value_of(
     cost: Cost, bundle: Bundle, dimension: Dimension, *, same_build: bool = True
 ) -> float | None:
-    """Return what the place of a cost costs in another run, in its unit; None if unknown."""
+    """Return what the line of a cost costs in another run, in its unit; None if unknown."""
     if cost.kind == "statements":
         nodes = counts.read(bundle)
         if isinstance(nodes, str):
@@ -77,27 +77,19 @@ def fit(runs: Runs) -> Fit:
     statements = Statements(runs, nodes) if len(nodes) == len(read) else None
     found = list(statements.findings()) if statements else []
     unknown = [
-        f"Statements were not counted ({why}). Profiles only show what takes "
-        f"{show(window.LEAST_SHARE, 'share')} or more, and nothing of connecting, creating or "
-        "closing."
+        say("not_counted", why=why, least=window.LEAST_SHARE)
         for why in [each for each in read if isinstance(each, str)][:1]
     ]
     functions = [sum(len(node.rows) for node in run) for run in nodes]
     if statements and min(functions) < COMPLETE * max(functions):
-        unknown.append(
-            f"Counts may be incomplete: one run has {min(functions)} functions on its nodes, and "
-            f"another {max(functions)}."
-        )
+        unknown.append(say("counts_incomplete", functions=functions))
     if statements and statements.may_miss_idle_work:
-        unknown.append(
-            "The warm-up did not create all channels, so work for idle channels may be missed. "
-            "Run it again on a quiet host."
-        )
+        unknown.append(say("idle_work_missed"))
     for meter in window.METERS:
         costs = window.findings(meter, runs, statements)
         found += costs or ()
         if costs is None:
-            unknown.append(f"Could not check {meter.of}: a run lacks the evidence.")
+            unknown.append(say("not_measured", kind=meter.kind))
     expected = statements.as_expected(AS_EXPECTED) if statements else ()
     return Fit(tuple(runs.sizes), _ranked(found), tuple(expected), bool(statements), tuple(unknown))
 

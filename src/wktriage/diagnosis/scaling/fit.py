@@ -101,7 +101,7 @@ def loaded_seconds(bundle: Bundle, dimension: Dimension) -> float:
     return max(1.0, end - running) + warmup + connecting / 2
 
 
-class Evidence(Cited):
+class RunCitation(Cited):
     """A citation in one of several bundles."""
 
     bundle: str
@@ -116,7 +116,7 @@ class Line(msgspec.Struct, frozen=True):
 
 
 class Cost(msgspec.Struct, frozen=True):
-    """What a place in the code costs at each size.
+    """What a line of code costs at each size.
 
     ``values`` are in the ``unit`` that it names; counts of work that goes on are scaled to a run of
     so many ``seconds``. ``share`` is its part of all such cost at the
@@ -138,7 +138,7 @@ class Cost(msgspec.Struct, frozen=True):
     seconds: float | None = None
     helpers: tuple[str, ...] = ()
     lines: tuple[Line, ...] = ()
-    citations: tuple[Evidence, ...] = ()
+    citations: tuple[RunCitation, ...] = ()
 
     @property
     def name(self) -> str:
@@ -163,22 +163,3 @@ def amount(value: float, unit: str) -> str:
     words = ((1e12, " trillion"), (1e9, " billion"), (1e6, " million"))
     size, word = next((each for each in words if value >= each[0]), (1, ""))
     return f"{show(float(f'{value / size:.3g}'))}{word} {unit}"
-
-
-def times(values: Sequence[float], runs: Runs, least: float = 0.0) -> str:
-    """Return "61 times as much for 8 times the users", from the first value above ``least``."""
-    first, *_, last = runs.fitted(values, least)
-    much, larger = last[1] / first[1], last[0] / first[0]
-    return f"{_ratio(much)} times as much for {_ratio(larger)} times the {runs.dimension.items}"
-
-
-def _ratio(value: float) -> str:
-    return f"{value:.2g}" if value < 10 else f"{value:.0f}"
-
-
-def proportion(exponent: float, items: str) -> str:
-    """Say how something with this exponent grows: "in proportion to the square of the users"."""
-    power = {1: "", 2: "the square of ", 3: "the cube of "}.get(round(exponent))
-    if power is not None and abs(exponent - round(exponent)) < EXCESS / 2:
-        return f"in proportion to {power}the {items}"
-    return f"more than in proportion to the {items}" if exponent > 1 else f"with the {items}"

@@ -19,17 +19,15 @@ from wktriage.bundle.counts import Counts
 from wktriage.diagnosis.scaling.fit import (
     EXCESS,
     Cost,
-    Evidence,
     Line,
+    RunCitation,
     Runs,
     loaded_seconds,
     offered,
-    proportion,
     running_since,
-    times,
 )
 from wktriage.diagnosis.signals.metrics import SENDACKS, Metrics
-from wktriage.diagnosis.text import counted, show
+from wktriage.diagnosis.wording.templates import say
 from wktriage.profiles import pprof
 from wktriage.profiles.stacks import Frame, Frames
 
@@ -357,10 +355,17 @@ class Statements:
         function, runs = growth.function, self._runs
         frame = function.frame._replace(line=growth.block[0])
         share = sum(each.statements for each in (function, *helpers)) / self._total
-        text = f"{self._subject(growth)} {proportion(growth.exponent, runs.dimension.items)}: "
-        text += f"{frame.name} ({frame.position}) runs {times(growth.values, runs, FEW)}. "
-        text += f"With {counted(len(helpers), 'helper')}, it" if helpers else "It"
-        text += f" has {show(share, 'share')} of all statements."
+        text = say(
+            "statements_grow",
+            steady=growth.steady,
+            dimension=runs.dimension,
+            of_messages=runs.short is None,
+            exponent=growth.exponent,
+            points=runs.fitted(growth.values, FEW),
+            frame=frame,
+            helpers=len(helpers),
+            share=share,
+        )
         cited = (
             (node.bundle, node.cite(function.frame, frame.line))
             for run in self._nodes[: self._largest + 1]
@@ -381,19 +386,8 @@ class Statements:
             seconds=self._seconds[self._largest] if growth.steady else None,
             helpers=tuple(helper.frame.function for helper in helpers),
             lines=tuple(Line(*block, tuple(n[: self._largest + 1])) for block, n in blocks),
-            citations=tuple(Evidence(bundle=b.bundle_id, **c.as_dict()) for b, c in cited if c),
+            citations=tuple(RunCitation(bundle=b.bundle_id, **c.as_dict()) for b, c in cited if c),
         )
-
-    def _subject(self, growth: Growth) -> str:
-        """Begin a sentence with the kind of work that grows."""
-        dimension = self._runs.dimension
-        if growth.steady:
-            return "Work that goes on all the time grows"
-        if dimension.is_time:
-            return "The work of all messages together grows"
-        if self._runs.short is None:
-            return "The work of a message grows"
-        return f"{dimension.coming_and_going} takes time"
 
 
 def _warmed_up(bundle: Bundle) -> float:

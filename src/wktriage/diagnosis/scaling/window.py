@@ -14,10 +14,10 @@ from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.profiles import NodeProfiles, Source
 from wktriage.core.model import Citation
-from wktriage.diagnosis.scaling.fit import EXCESS, Cost, Evidence, Kind, Runs, proportion, times
+from wktriage.diagnosis.scaling.fit import EXCESS, Cost, Kind, RunCitation, Runs
 from wktriage.diagnosis.scaling.statements import Statements
 from wktriage.diagnosis.signals.metrics import RPC, Metrics, P
-from wktriage.diagnosis.text import show
+from wktriage.diagnosis.wording.templates import say
 from wktriage.profiles import consumers, pprof, waiting
 from wktriage.profiles.stacks import Frame, Frames, scaled
 from wktriage.request.dimensions import HEARTBEAT
@@ -28,7 +28,7 @@ LEAST_SHARE = 0.05
 """Below this part of its kind at the largest size, a sampled cost is too uncertain to fit."""
 
 SAMPLES = 30
-"""Fewest samples at the largest size; their count then scatters by less than a fifth (Poisson)."""
+"""Fewest samples at the largest size; the noise of their count is then below a fifth (Poisson)."""
 
 FOLLOWED_SAMPLES = SAMPLES // 3
 """The same for a cost that was a finding before. Chance doesn't take it from SAMPLES to so few."""
@@ -127,12 +127,9 @@ def _counted(bundle: Bundle, family: str, label: str, stage: str | None = None) 
 
 @dataclass(frozen=True)
 class Meter:
-    """One kind of cost. ``does`` is what a function does more of, ``of`` what its share is of."""
+    """One kind of cost, and how it is read. Its words are in ``wording/growth.yml``."""
 
     kind: Kind
-    subject: str
-    does: str
-    of: str
     unit: str
     read: Callable[[Bundle, Blame], Measured | None]
 
@@ -140,9 +137,6 @@ class Meter:
 METERS = (
     Meter(
         "allocated_bytes",
-        "Allocations grow",
-        "allocates",
-        "the allocated bytes",
         "bytes per second",
         lambda bundle, _: _profiled(
             bundle, lambda node: node.allocated(pprof.ALLOCATED), rate=True
@@ -150,36 +144,20 @@ METERS = (
     ),
     Meter(
         "cpu",
-        "CPU time grows",
-        "computes",
-        "the CPU time",
         "samples of 10 ms per second",
         lambda bundle, _: _profiled(bundle, _cpu_samples, rate=True),
     ),
     Meter(
         "heap",
-        "Live memory grows",
-        "holds",
-        "the live heap outside libraries",
         "bytes",
         lambda bundle, _: _profiled(
             bundle, lambda node: next(reversed(node.heaps), None), rate=False
         ),
     ),
-    Meter("waiting", "Waiting grows", "waits", "all waiting", "waiting goroutines", _waiting),
-    Meter(
-        "calls",
-        "Calls between nodes grow",
-        "calls",
-        "all calls",
-        "calls per second",
-        lambda bundle, _: _counted(bundle, RPC, "service"),
-    ),
+    Meter("waiting", "waiting goroutines", _waiting),
+    Meter("calls", "calls per second", lambda bundle, _: _counted(bundle, RPC, "service")),
     Meter(
         "commits",
-        "Commits grow",
-        "commits",
-        "all commits",
         "commits per second",
         lambda bundle, _: _counted(bundle, COMMITS, "store", "commit"),
     ),
@@ -226,10 +204,16 @@ def _growing(
         frame = next(iter(frames), None)
         label = "" if known else name
         exponent = runs.exponent(values) or 0.0
-        who = f"{frame.name} ({frame.position})" if frame else "the server"
-        text = f"{meter.subject} {proportion(exponent, runs.dimension.items)}: {who} {meter.does} "
-        text += f"{label} " if label else ""
-        text += f"{times(values, runs)}. That is {show(value / total, 'share')} of {meter.of}."
+        text = say(
+            "cost_grows",
+            kind=meter.kind,
+            dimension=runs.dimension,
+            exponent=exponent,
+            points=runs.fitted(values),
+            frame=frame,
+            label=label,
+            share=value / total,
+        )
         yield Cost(
             meter.kind,
             frame.declaration if frame else "",
@@ -254,8 +238,8 @@ def _making(label: str, by_size: list[Measured], statements: Statements | None) 
     return statements.making(totals, words) if statements else []
 
 
-def _cited(name: str, runs: Iterable[tuple[Bundle, Measured]]) -> Iterator[Evidence]:
+def _cited(name: str, runs: Iterable[tuple[Bundle, Measured]]) -> Iterator[RunCitation]:
     for bundle, measured in runs:
         in_profiles = [bundle.cite(file, excerpt=name) for file in measured.files[:1]]
         for citation in [measured.series[name]] if name in measured.series else in_profiles:
-            yield Evidence(bundle=bundle.bundle_id, **citation.as_dict())
+            yield RunCitation(bundle=bundle.bundle_id, **citation.as_dict())

@@ -3,13 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from functools import cache
-from pathlib import Path
 
 from wktriage.bundle import layout, profiles, traces
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import Citation
-from wktriage.core.yaml_files import read_mapping
 from wktriage.diagnosis.decision.result import Decision
 from wktriage.diagnosis.detectors import crashes
 from wktriage.diagnosis.document import Experiment, Reason
@@ -36,11 +33,6 @@ real log is its banner."""
 
 EXCERPT = 10
 """A dump with no more different stacks than this is a part that somebody has picked."""
-
-
-@cache
-def _steps() -> dict[str, str]:
-    return dict(read_mapping(Path(__file__).with_suffix(".yml")))
 
 
 def answer(decision: Decision, proposed: Experiment) -> explanation.Answer:
@@ -133,13 +125,14 @@ def _next_step(bundle: Bundle, listed: Sequence[Finding], proposed: Experiment) 
         name = f"profiles_{program}"
     words = explanation.step_words(bundle, (), named(first.frame) if first else "", "")
     # For the main branch, the hypothesis has the step and its command.
-    action = _steps().get(name, proposed["action"] or "").replace("{place}", words["place"])
+    attach = name == "profiles_main"
+    action = (proposed["action"] or "") if attach else say(name, line=words["place"])
     if first is None and lines_read(bundle)[LOG]:
-        action = f"{_steps()['stderr']} {action}"
+        action = f"{say('stderr')} {action}"
     elif first and first.kind == "error" and not first.remedy:
-        action = f"{_steps()['error']} {action}"
+        action = f"{say('error')} {action}"
     elif name == "panic" and program == "v2":
-        action += f" {_steps()['report_v2']}"
-    if name == "profiles_main":
+        action += f" {say('report_v2')}"
+    if attach:
         return {**proposed, "action": action}
     return {**proposed, "action": action, "command": None, "check": None, "experiment": None}

@@ -1,5 +1,23 @@
 ---
-# What to do next about loose logs, dumps and profiles (pasted.py). {place} is the line of code.
+# What is said about loose logs, dumps and profiles, and what to do next (pasted.py). Jinja; `line` is the line of code.
+
+# The headline.
+pasted_finding: >-
+  {% if minor %}No large pile of work is among {{ goroutines | counted('goroutine') }}.{% endif %} {{ text }}
+pasted_stack: There is a stack in {{ frame | named }}, but no message, and no lock is waited for.
+pasted_unread: Not all of it could be read, so a problem may have been missed.
+pasted_unknown: >-
+  {{ unknown | show }} of {{ lines | counted('line') }} were not understood, so a problem may have been missed.
+pasted_foreign: No goroutine is in the program's own code, so where it waits is unknown.
+pasted_nothing: >-
+  {% set where = 'the first %d lines of the log, nor a later entry of such a level' | format(read_until)
+  if read_until else 'the log' %}
+  {% set absent = [
+  'no error or panic in ' ~ where if log else '',
+  'no waiting work among ' ~ goroutines | counted('goroutine') if goroutines is not none else '',
+  'no large function of the program in the profile' if profile else '',
+  ] | listing %}
+  {% if absent %}There is {{ absent }}.{% else %}Its stacks are cut off too early to say anything.{% endif %}
 
 # For the errors of the operating system in bundle/readers/log_entries.py.
 descriptors: >-
@@ -31,10 +49,11 @@ killed: >-
 
 gave_up: The process ended itself with this error. Correct the setting, file or peer that it names, and start it again.
 panic: >-
-  Read {place} in the version that ran. Write a test that repeats the crash, then fix it, or send this log and the
-  version to those who maintain the code.
+  Read {{ line }} in the version that ran. Write a test that repeats the crash, then fix it, or send this log and
+  the version to those who maintain the code.
 race: >-
-  Read {place} and the other line in the version that ran. Guard both with the same lock, and repeat the run with -race.
+  Read {{ line }} and the other line in the version that ran. Guard both with the same lock, and repeat the run with
+  -race.
 no_stack: Get the lines that follow this message on stderr, such as with "docker logs NAME 2>&1", and classify them.
 error: If it exits or does not start, correct what this error names. If it runs, find out what it is doing.
 report_v2: A later release may have the fix already.

@@ -43,21 +43,3 @@ stage: >-
 # Why it is not another category.
 also_seen: "Also seen: {{ title }}. That is a consequence of the cause, or minor compared with it."
 not_healthy: A success criterion was missed or not measured.
-
-# The headline of pasted files.
-pasted_finding: >-
-  {% if minor %}No large pile of work is among {{ goroutines | counted('goroutine') }}.{% endif %} {{ text }}
-pasted_stack: There is a stack in {{ frame | named }}, but no message, and no lock is waited for.
-pasted_unread: Not all of it could be read, so a problem may have been missed.
-pasted_unknown: >-
-  {{ unknown | show }} of {{ lines | counted('line') }} were not understood, so a problem may have been missed.
-pasted_foreign: No goroutine is in the program's own code, so where it waits is unknown.
-pasted_nothing: >-
-  {% set where = 'the first %d lines of the log, nor a later entry of such a level' | format(read_until)
-  if read_until else 'the log' %}
-  {% set absent = [
-  'no error or panic in ' ~ where if log else '',
-  'no waiting work among ' ~ goroutines | counted('goroutine') if goroutines is not none else '',
-  'no large function of the program in the profile' if profile else '',
-  ] | listing %}
-  {% if absent %}There is {{ absent }}.{% else %}Its stacks are cut off too early to say anything.{% endif %}

@@ -1,10 +1,10 @@
-"""Renders the Jinja templates in findings.yml and sentences.yml, each by its name."""
+"""Renders the Jinja templates of this folder, each by its name."""
 
 from __future__ import annotations
 
 from functools import cache
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from wktriage.core.yaml_files import read_mapping
 from wktriage.diagnosis.findings.finding import named
@@ -12,6 +12,9 @@ from wktriage.diagnosis.text import clean, counted, join, show
 
 if TYPE_CHECKING:
     from jinja2 import Environment
+
+FILES = ("findings.yml", "sentences.yml", "pasted.yml", "growth.yml")
+"""What a file has under ``words``, all templates can use."""
 
 
 def say(name: str, /, **values: object) -> str:
@@ -25,15 +28,20 @@ def environment() -> Environment:
     # Imported late: most commands that import this judge nothing.
     from jinja2 import DictLoader, Environment, StrictUndefined
 
-    folder = Path(__file__).parent
-    texts = {**read_mapping(folder / "findings.yml"), **read_mapping(folder / "sentences.yml")}
+    texts: dict[str, Any] = {}
     # Plain text: whoever shows it escapes it.
     jinja = Environment(loader=DictLoader(texts), undefined=StrictUndefined)  # noqa: S701
-    jinja.globals.update(texts.pop("words"))
+    for name in FILES:
+        texts |= read_mapping(Path(__file__).with_name(name))
+        jinja.globals.update(texts.pop("words", ()))
     jinja.filters.update(show=show, counted=counted, listing=join, named=named, clean=clean)
-    jinja.filters.update(goroutines=_goroutines)
+    jinja.filters.update(goroutines=_goroutines, factor=_factor)
     return jinja
 
 
 def _goroutines(mean: float) -> str:
     return counted(round(mean) if mean >= 10 else round(mean, 1), "goroutine")
+
+
+def _factor(value: float) -> str:
+    return f"{value:.2g}" if value < 10 else f"{value:.0f}"
