@@ -94,11 +94,6 @@ def span(samples: Sequence[Source]) -> float:
     return samples[-1].profile.time - samples[0].profile.time if samples else 0.0
 
 
-def _rises(values: Sequence[float]) -> bool:
-    """Return whether evenly spaced values rise all the time, without levelling off."""
-    return TREND.growth(list(enumerate(values))) is not None
-
-
 def _goroutines(evidence: Evidence, nodes: list[str], seconds: float) -> Iterator[Finding]:
     of = profiles.read(evidence.bundle)
     grown: dict[Frame, dict[str, float]] = defaultdict(dict)
@@ -114,7 +109,7 @@ def _goroutines(evidence: Evidence, nodes: list[str], seconds: float) -> Iterato
                     ways[frame] = stack.frames
         for frame, series in counts.items():
             large = series[-1] - series[0] >= _least(GOROUTINES, evidence)
-            if (large or _beyond_chance(series[0], series[-1], evidence)) and _rises(series):
+            if (large or _beyond_chance(series[0], series[-1], evidence)) and TREND.rises(series):
                 grown[frame][node] = series[-1] - series[0]
     for frame, by_node in grown.items():
         added = sum(by_node.values())
@@ -246,7 +241,7 @@ def _by_metrics(
 
     Less than that may be garbage: Go lets the heap double between two collections.
     """
-    if heaps and _rises(in_use) and in_use[-1] >= 2 * in_use[0]:
+    if heaps and TREND.rises(in_use) and in_use[-1] >= 2 * in_use[0]:
         last = heaps[-1].profile
         for consumer in list(consumers.by_function({"": last.stacks}).values())[:1]:
             if consumer.value >= last.total / 2 and not consumer.in_library:

@@ -29,9 +29,20 @@ class Trend(NamedTuple):
         for time, value in points if span > 0 else ():
             part = min(int((time - start) / span * self.parts), self.parts - 1)
             floors[part] = min(floors[part], value)
-        steps = [later - earlier for earlier, later in pairwise(floors)]
-        if math.inf in floors or min(steps) <= 0:
+        if math.inf in floors or not self._is_steady(floors):
             return None
-        mean = (floors[-1] - floors[0]) / len(steps)
-        steady = min(steps) >= self.every_step * mean and steps[-1] >= self.last_step * mean
-        return mean * self.parts / span if steady else None
+        return (floors[-1] - floors[0]) / (self.parts - 1) * self.parts / span
+
+    def rises(self, values: Sequence[float]) -> bool:
+        """Return whether a few evenly spaced values grow steadily.
+
+        Every part gets equally many of them, as a smaller one would have a higher minimum.
+        """
+        size = len(values) // self.parts
+        starts = (round(n * (len(values) - size) / (self.parts - 1)) for n in range(self.parts))
+        return size > 0 and self._is_steady([min(values[n : n + size]) for n in starts])
+
+    def _is_steady(self, floors: Sequence[float]) -> bool:
+        steps = [later - earlier for earlier, later in pairwise(floors)]
+        least, mean = min(steps), (floors[-1] - floors[0]) / len(steps)
+        return least > 0 and least >= self.every_step * mean and steps[-1] >= self.last_step * mean
