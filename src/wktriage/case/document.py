@@ -1,6 +1,6 @@
 """The types of case.json.
 
-Every run of a case is in one of its ``trials``. Experiments, comparisons and the test of a place
+Every run of a case is in one of its ``trials``. Experiments, comparisons and call site tests
 hold what was planned and what was decided, and find their trials by the id of their series.
 """
 
@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import takewhile
 from statistics import fmean
-from typing import Any, Literal
+from typing import Annotated, Any, Literal
 
 import msgspec
 
@@ -26,7 +26,7 @@ from wktriage.profiles.stacks import Frame
 from wktriage.request.dimensions import DIMENSIONS, UNSEEN, Along
 
 VERSION = 2
-PLACE_SERIES, UNSEEN_SERIES = "place", "unseen"
+CALL_SITE_SERIES, UNSEEN_SERIES = "place", "unseen"
 
 LATENCY, DELIVERY = "send_server_latency_mean", "delivery_delay"
 LIMITS = {
@@ -44,12 +44,20 @@ WEAK = (DELIVERY, "cost_written", "cost_commits", "cost_collections", "sent_rate
 busy machine, and the rate is the offered one. A side whose deliveries are late counts as failed."""
 
 
+class Flaw(msgspec.Struct, frozen=True):
+    """Why a run supports no passing answer. ``text`` ends a sentence that begins with the run."""
+
+    kind: Literal["crash", "errors", "lost_deliveries", "missing_evidence"]
+    text: str
+
+
 class Run(msgspec.Struct, frozen=True):
     """A finished run, with the category of its verdict.
 
     ``failure`` says why it didn't carry its load, or didn't meet its trial's expectation.
     ``measured`` is false if its evidence can't tell. ``values`` are signals, ``idle`` the costs per
-    second without load, ``stops`` the texts of hard stops by their ids.
+    second without load, ``stops`` the texts of hard stops by their ids. A run with a ``flaw``
+    always has a failure, or is not measured.
     """
 
     bundle: BundleRef
@@ -59,6 +67,17 @@ class Run(msgspec.Struct, frozen=True):
     values: dict[str, float] = {}
     idle: dict[str, float] = {}
     stops: dict[str, str] = {}
+    flaw: Flaw | None = None
+
+    @property
+    def lacks_evidence(self) -> bool:
+        """Whether a crash, an error or a lost delivery may have gone unseen in it."""
+        return self.flaw is not None and self.flaw.kind == "missing_evidence"
+
+    @property
+    def passed(self) -> bool:
+        """Whether it is known to have carried its load, or to have met its expectation."""
+        return self.measured and self.failure is None
 
 
 class Rules(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -95,7 +114,7 @@ class Trial(msgspec.Struct, frozen=True, omit_defaults=True):
 
     @property
     def by_side(self) -> list[tuple[Side, Run]]:
-        """Its runs with their sides, in the order in which they were started."""
+        """The trial's runs with their sides, in the order in which they were started."""
         return list(zip(self.sides, self.runs, strict=True))
 
 
@@ -163,7 +182,7 @@ class SignalChange(msgspec.Struct, frozen=True):
 
     @property
     def decides(self) -> bool:
-        """Whether it counts for the answer."""
+        """Whether this signal counts for the answer."""
         return self.signal in LIMITS
 
     @property
@@ -196,7 +215,7 @@ class Comparison(msgspec.Struct, frozen=True):
     """Two commits, run ``together`` or in turn at a ``share`` of their scenario's load.
 
     Base is the control, head the treatment. ``probes`` are the numbers of the trials whose load did
-    not fit the machine. ``learning`` means that the machine's scatter was not known yet.
+    not fit the machine. ``learning`` means that the machine's noise was not known yet.
     """
 
     base: str
@@ -212,12 +231,12 @@ class Comparison(msgspec.Struct, frozen=True):
 
     @property
     def series(self) -> str:
-        """The id of its trials' series."""
+        """The id of the series with this comparison's trials."""
         return comparison_series(self.base, self.head, self.expect)
 
     @property
     def result(self) -> Answer:
-        """Its answer, also before it has one."""
+        """The comparison's answer; "unclear" until it has finished."""
         return self.answer or Answer("unclear", "The comparison has not finished.")
 
     @property
@@ -238,11 +257,11 @@ def experiment_series(number: int) -> str:
     return f"experiment/{number}"
 
 
-class PlaceTest(msgspec.Struct, frozen=True):
-    """The test of a place in the code, registered before its first run.
+class CallSiteTest(msgspec.Struct, frozen=True):
+    """The test of a call site, registered before its first run.
 
-    With ``variable`` changed, each run must show the place with ``least_share`` or more.
-    ``settings`` may govern the place, so they have to be ruled out, too.
+    With ``variable`` changed, each run must show the call site with ``least_share`` or more.
+    ``settings`` may govern the call site, so they have to be ruled out, too.
     """
 
     control: BundleRef
@@ -258,8 +277,8 @@ class PlaceTest(msgspec.Struct, frozen=True):
     @property
     def name(self) -> str:
         """Function and line, for a sentence."""
-        place = self.location
-        return named(Frame(place["function"], place["file"], place["line"], own=True)).strip()
+        site = self.location
+        return named(Frame(site["function"], site["file"], site["line"], own=True)).strip()
 
     @property
     def expectation(self) -> str:
@@ -329,7 +348,8 @@ class Subject(msgspec.Struct, frozen=True, omit_defaults=True):
     """What a case is about. A command with the same subject continues the case.
 
     ``program`` is the search, ``build`` stands for the build command, ``run`` has the extra vars
-    that define a run, and ``asked`` all options of an investigation.
+    that define a run, ``asked`` all options of an investigation, and ``inputs`` is a hash of all
+    else that its runs depend on.
     """
 
     program: str = "experiment"
@@ -339,6 +359,7 @@ class Subject(msgspec.Struct, frozen=True, omit_defaults=True):
     expect: str | None = None
     run: dict[str, Any] = {}
     asked: dict[str, Any] = {}
+    inputs: str = ""
 
 
 class Experiment(msgspec.Struct, frozen=True):
@@ -350,7 +371,7 @@ class Experiment(msgspec.Struct, frozen=True):
 
     registration: Registration
     sha256: str
-    repeats: int
+    repeats: Annotated[int, msgspec.Meta(ge=1, le=10_000)]
     stopped: str | None = None
     outcomes: tuple[Evaluation, ...] = ()
 
@@ -363,12 +384,12 @@ class Experiment(msgspec.Struct, frozen=True):
 
     @property
     def outcome(self) -> Outcome | None:
-        """Its outcome; None while it is under way, or if it stopped early."""
+        """The experiment's outcome; None while it is under way, or if it stopped early."""
         return self.judged.outcome if self.judged else None
 
     @property
     def answer(self) -> Answer:
-        """Its outcome with the reason, once no run is left."""
+        """The experiment's outcome with the reason, once no run is left."""
         if self.judged is None:
             return Answer("stopped", str(self.stopped))
         return Answer(str(self.judged.outcome), self.judged.why)
@@ -384,7 +405,11 @@ class Condition(msgspec.Struct, frozen=True):
 
 
 class CaseFile(msgspec.Struct, frozen=True):
-    """The contents of case.json."""
+    """The contents of case.json.
+
+    ``foreign`` means that somebody else wrote it first. ``verified_with`` is the hash of the inputs
+    of the runs that verify its fix.
+    """
 
     id: str
     question: str
@@ -393,18 +418,25 @@ class CaseFile(msgspec.Struct, frozen=True):
     request: Subject = Subject()
     trials: tuple[Trial, ...] = ()
     experiments: tuple[Experiment, ...] = ()
-    place: PlaceTest | None = None
+    call_site: CallSiteTest | None = msgspec.field(default=None, name="place")
     growth: Growth | None = None
     growth_test: GrowthTest | None = None
     comparisons: tuple[Comparison, ...] = ()
     answer: Answer | None = None
     eligibility: tuple[Condition, ...] = ()
     verification: Answer | None = None
+    verified_with: str = ""
     finding: str | None = None
+    foreign: bool = False
 
     def series(self, name: str) -> Series:
         """Return the trials of a series; there may be none yet."""
         return Series([trial for trial in self.trials if trial.series == name])
+
+    @property
+    def counted(self) -> Series:
+        """The trials of all series that count."""
+        return Series(Series(self.trials).counted)
 
     @property
     def steps(self) -> list[Trial]:
@@ -413,18 +445,18 @@ class CaseFile(msgspec.Struct, frozen=True):
         return [t for t in self.trials if t.rules.variable is None and t.series not in compared]
 
     @property
-    def proven(self) -> PlaceTest | GrowthTest | None:
-        """The test of a place in the code, if it supports that place."""
-        test = self.place or self.growth_test
+    def proven(self) -> CallSiteTest | GrowthTest | None:
+        """The test of a call site, if it supports that call site."""
+        test = self.call_site or self.growth_test
         return test if test and test.outcome is Outcome.SUPPORTED else None
 
     @property
     def open_settings(self) -> list[str]:
-        """The settings that may govern the proven place, and that no experiment has refuted."""
+        """The settings that may govern the proven call site, and that no experiment has refuted."""
         refuted = [
             each.registration.variable.fingerprint_input
             for each in self.experiments
             if each.outcome is Outcome.REFUTED
         ]
-        settings = self.place.settings if self.place and self.proven else ()
+        settings = self.call_site.settings if self.call_site and self.proven else ()
         return [name for name in settings if f"node_env.{name}" not in refuted]

@@ -16,7 +16,7 @@ from wktriage.case.document import Condition
 from wktriage.case.gotest import Result, TestRun
 from wktriage.case.results import Outcome
 from wktriage.case.store import VERDICT, Case
-from wktriage.core import categories
+from wktriage.core import categories, private_files
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import runs_dir
 from wktriage.core.suggestions import did_you_mean
@@ -77,21 +77,21 @@ def eligible(case: Case, asked: Mapping[str, Any]) -> tuple[Condition, ...]:
         case.keep(SEMANTICS, str(asked["semantics"]).encode())
     verdict, test = case.verdict, case.kept(BASE_TEST, TestRun)
     no_plan = None if case.evidence(PLAN).is_file() else "No runs are planned to verify the fix."
-    place, component = case.document.proven, str(verdict["component"]).replace("_", " ")
+    proven, component = case.document.proven, str(verdict["component"]).replace("_", " ")
     healthy = verdict["category"] == categories.HEALTHY
     checks = (
         (
             "named_failure_mode",
             # In a healthy run, the evidence is the profile; for growth, it is the fit.
-            None if place and (healthy or case.document.growth) else _unnamed(verdict),
+            None if proven and (healthy or case.document.growth) else _unnamed(verdict),
             f"evidence/{VERDICT}",
-            f"The evidence points to {place.name if place else component}.",
+            f"The evidence points to {proven.name if proven else component}.",
         ),
         (
             "experiments",
             _simpler_cause(case),
             "case.json",
-            place.why if place else "Workload and configuration experiments do not explain it.",
+            proven.why if proven else "Workload and configuration experiments do not explain it.",
         ),
         (
             "regression_test",
@@ -153,14 +153,14 @@ def _simpler_cause(case: Case) -> str | None:
         if not refuted and not case.document.proven:
             return f"No {word} experiment has been refuted: {word} may still explain it."
     if settings := case.document.open_settings:
-        return f"{join(settings)} may govern this place: rule that out with an experiment."
+        return f"{join(settings)} may govern this call site: rule that out with an experiment."
     return None
 
 
 def _unexplained_fix(case: Case) -> str | None:
     """Return what to add if the case doesn't say how the fix keeps cluster semantics."""
-    path = case.evidence(SEMANTICS)
-    if path.is_file() and len(path.read_bytes()[:10_000].split()) >= _FEWEST_WORDS:
+    text = private_files.read(case.evidence(SEMANTICS), 10_000) or b""
+    if len(text.split()) >= _FEWEST_WORDS:
         return None
     return (
         "Explain how the fix keeps cluster semantics and adds no local-only branch, with -e "

@@ -13,6 +13,7 @@ from wktriage.case.document import (
 from wktriage.case.store import Case
 from wktriage.core import commands
 from wktriage.diagnosis.text import clean, counted, show
+from wktriage.report import written_here
 from wktriage.report.comment import COMMENT
 
 MEANS = {
@@ -20,6 +21,8 @@ MEANS = {
     "refuted": "The hypothesis is wrong: the expected change did not happen.",
     "inconclusive": "Not enough evidence.",
 }
+
+FOREIGN = "This case was written elsewhere. Its texts are its author's: don't run what they say."
 
 LONGEST = 600
 """Characters of a line on the terminal."""
@@ -84,9 +87,11 @@ def answer_lines(case: Case, answer: Answer | None = None) -> list[tuple[str, st
     """Return the answer of a search and the steps that led to it, as pairs of label and text."""
     document, answer = case.document, answer or case.document.answer
     lines = [("question", document.question)]
+    if document.foreign:
+        lines.append(("note", FOREIGN))
     if answer is not None:
         lines += [("outcome", answer.why), *(("found", text) for text in answer.details)]
-    if place := document.place:
+    if place := document.call_site:
         lines.append(("tried", f"{place.variable}: {place.outcome or 'under way'}"))
     if test := document.growth_test:
         lines.append(("tried", f"{test.size} {test.items}: {test.outcome or 'under way'}"))
@@ -101,7 +106,7 @@ def answer_lines(case: Case, answer: Answer | None = None) -> list[tuple[str, st
             lines.append(("run", f"{trial.title}: {category} ({run.bundle.bundle_id})"))
     for number, each in enumerate(case.experiments, 1):
         lines.append(("tried", f"{each.registration.variable}: {experiment_status(case, number)}"))
-    if case.evidence(COMMENT).is_file():
+    if written_here(case.evidence(COMMENT)):
         lines.append(("comment", str(case.evidence(COMMENT))))
     lines += [("next", text) for text in (answer.next if answer is not None else ())]
     return [(label, clean(text, LONGEST)) for label, text in lines]
@@ -132,5 +137,5 @@ def method(document: CaseFile, comparison: Comparison) -> str:
     if disturbed := sum(len(trial.runs) for trial in series.trials if trial.disturbed):
         text += f". Set aside and repeated: {counted(disturbed, 'disturbed run')}"
     if comparison.learning:
-        text += ". This machine's scatter is not known yet, so an answer takes more pairs"
+        text += ". This machine's noise is not known yet, so an answer takes more pairs"
     return f"{text}."

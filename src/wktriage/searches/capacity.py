@@ -1,8 +1,9 @@
-"""Answers how many messages a second a cluster carries, and what gives first."""
+"""Answers how many messages a second a cluster carries, and the bottleneck."""
 
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Iterable
 from functools import cached_property
 from typing import Annotated, Any
 
@@ -11,7 +12,7 @@ from msgspec import Meta
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.case.capacity import NAME, Capacity, Point
-from wktriage.case.document import Answer, Subject
+from wktriage.case.document import Answer, Run, Subject
 from wktriage.case.registration import FOREIGN_LOAD
 from wktriage.case.store import VERDICT, Case, find, find_or_create
 from wktriage.diagnosis.decision.breakdown import STAGES
@@ -25,11 +26,11 @@ from wktriage.report import comment, page
 from wktriage.report.case_text import LONGEST
 from wktriage.request.load import P99
 from wktriage.request.options import LOAD, described
-from wktriage.trials import search
+from wktriage.trials import flaws, search
 from wktriage.trials.designs import rates
 from wktriage.trials.engine import Plan
 
-QUESTION = "How much can it take, and what gives first?"
+QUESTION = "How much can it take, and what is the bottleneck?"
 
 
 class Options(search.Options, frozen=True):
@@ -47,11 +48,11 @@ class Options(search.Options, frozen=True):
 
 
 class FindCapacity(search.Search[Options]):
-    """Find how many messages a second the cluster carries, and what gives first.
+    """Find how many messages a second the cluster carries, and the bottleneck.
 
     Varies the rate of a scenario of wkbench run (default: client-latency), and nothing else. A rate
     passes if its messages are sent without errors, and within --p99.
-    Exit codes: 0 found, 2 refused, 3 no rate passed, 4 no answer, or the load generator gave first.
+    Exit codes: 0 found, 2 refused, 3 no rate passed, 4 no answer, or a slow load generator.
     """
 
     OPTIONS = Options
@@ -60,9 +61,9 @@ class FindCapacity(search.Search[Options]):
     EXIT_CODES = {"limit_found": 0, "maximum_carried": 0, "nothing_carried": 3}
 
     @cached_property
-    def _search(self) -> rates.Search:
+    def _search(self) -> rates.RateSearch:
         options = self.options
-        return rates.Search(
+        return rates.RateSearch(
             self.bench, options.run, options.p99, options.max_rate, options.foreign_load
         )
 
@@ -70,7 +71,7 @@ class FindCapacity(search.Search[Options]):
         options = self.options
         self._search.check()
         run = {name: value for name, value in options.public_run.items() if name in LOAD}
-        subject = Subject("capacity", run=run, asked=self._search.asked)
+        subject = Subject("capacity", run=run, asked=self._search.asked, inputs=self._search.inputs)
         earlier = find(options.cases, None, subject)
         if not dry and options.case is None and earlier and earlier.document.answer:
             return Case.create(options.cases, QUESTION, subject)  # it may be another build now
@@ -78,7 +79,10 @@ class FindCapacity(search.Search[Options]):
 
     def step(self, case: Case) -> Plan | Answer:
         found = self._search.step(case)
-        return _answer(case, found) if isinstance(found, rates.Result) else found
+        return _answer(case, found) if isinstance(found, rates.Measurements) else found
+
+    def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
+        return rates.supporting(case.document.counted.runs)
 
     def lines(self, case: Case, answer: Answer) -> list[tuple[str, str]]:
         lines = [("outcome", answer.why), *(("found", text) for text in answer.details)]
@@ -88,7 +92,7 @@ class FindCapacity(search.Search[Options]):
     def figures(self, case: Case) -> dict[str, Any]:
         found = case.kept(NAME, Capacity) or Capacity(**self._search.asked)
         verdict = case.verdict if case.evidence(VERDICT).is_file() else None
-        # The cluster's own limit is unknown if the load generator gave first.
+        # The cluster's own limit is unknown if the load generator was the bottleneck.
         upper = found.upper if verdict and verdict["category"] != rates.CLIENT else None
         return {
             **msgspec.to_builtins(found),
@@ -98,7 +102,7 @@ class FindCapacity(search.Search[Options]):
         }
 
 
-def _answer(case: Case, result: rates.Result) -> Answer:
+def _answer(case: Case, result: rates.Measurements) -> Answer:
     found = rates.with_stages(result)
     case.keep(NAME, msgspec.json.format(msgspec.json.encode(found), indent=2))
     lower, upper, failing = found.lower, found.upper, result.failing
@@ -119,19 +123,19 @@ def _answer(case: Case, result: rates.Result) -> Answer:
     case.keep(comment.PAGE, text.encode("utf-8", "backslashreplace"))
     headline = verdict["headline"]
     action = tuple(filter(None, [verdict["next_experiment"]["action"]]))
-    details = (*_what_gives(failing, verdict, lower, upper), *notes)
+    details = (*_bottleneck(failing, verdict, lower, upper), *notes)
     if verdict["category"] == rates.CLIENT:
         carried = f"Carries at least {lower.rate:g} messages/s {within}. " if lower else ""
-        why = f"{carried}At {upper.rate:g} messages/s the load generator gives first. {headline}"
+        why = f"{carried}At {upper.rate:g} messages/s the load generator is the limit. {headline}"
         return Answer("load_generator_limit", why, action, notes)
     if lower is None:
         why = f"Does not carry even {upper.rate:g} messages/s {within}. {headline}"
         return Answer("nothing_carried", why, action, details)
     why = f"Carries {lower.rate:g} to {upper.rate:g} messages/s {within}."
-    return Answer("limit_found", f"{why} What gives first: {headline}", action, details)
+    return Answer("limit_found", f"{why} Bottleneck: {headline}", action, details)
 
 
-def _what_gives(bundle: Bundle, verdict: Verdict, lower: Point | None, upper: Point) -> list[str]:
+def _bottleneck(bundle: Bundle, verdict: Verdict, lower: Point | None, upper: Point) -> list[str]:
     """Say how the failing side failed, where its time went, and who used the CPU."""
     sent, p99 = show(upper.sent_rate, "1/s"), show(upper.p99, "s")
     errors = f" and {upper.errors:g} errors" if upper.errors else ""
@@ -144,7 +148,7 @@ def _what_gives(bundle: Bundle, verdict: Verdict, lower: Point | None, upper: Po
             texts.append(f'The stage that grew most is "{STAGES[stage]}": {before}, then {after}.')
     timed = (each for each in verdict["findings"] if each["kind"] not in GARBAGE)
     texts += [each["text"] for each in timed if each["text"] not in verdict["headline"]]
-    if (cost := rates.value(verdict, "cost_cpu")) is not None:
+    if (cost := flaws.value(verdict, "cost_cpu")) is not None:
         cpu, packages = usage(bundle)["cpu"], Counter[str]()
         for consumer in cpu.functions.values():
             packages[consumer.frame.file.rpartition("/")[0]] += round(consumer.value)
@@ -157,9 +161,9 @@ def _what_gives(bundle: Bundle, verdict: Verdict, lower: Point | None, upper: Po
         texts.append(f"A message costs {show(cost, 's')} of CPU in the nodes{where}.")
     if verdict["category"] == "local_capacity":
         users = {
-            "the nodes": rates.value(verdict, "node_cpu_cores"),
-            "the load generator": rates.value(verdict, "sim_cpu_cores"),
-            "other programs": rates.value(verdict, "foreign_cpu_cores"),
+            "the nodes": flaws.value(verdict, "node_cpu_cores"),
+            "the load generator": flaws.value(verdict, "sim_cpu_cores"),
+            "other programs": flaws.value(verdict, "foreign_cpu_cores"),
         }
         known = [f"{who} {cores:.2g}" for who, cores in users.items() if cores is not None]
         texts += [f"Cores in use: {join(known)}."] if known else []

@@ -1,12 +1,12 @@
 """Finds the cause of a failure with a run, a repeat, and then one experiment after another.
 
-If the verdict names a place in the code, that is tested first. The next step depends only on the
+If the verdict names a call site, that is tested first. The next step depends only on the
 trials in the case.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from typing import Annotated, Any
 
 import msgspec
@@ -16,7 +16,15 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.comparability import fingerprint_of
 from wktriage.bundle.redaction import HIDDEN
 from wktriage.case import store
-from wktriage.case.document import Answer, GrowthTest, PlaceTest, Run, Subject
+from wktriage.case.document import (
+    UNSEEN_SERIES,
+    Answer,
+    CallSiteTest,
+    GrowthTest,
+    Run,
+    Subject,
+    experiment_series,
+)
 from wktriage.case.registration import REPEATS
 from wktriage.case.store import Case
 from wktriage.core import commands
@@ -33,7 +41,7 @@ from wktriage.request import knobs
 from wktriage.request.options import RECORDED, described
 from wktriage.run.bench import Bench, window_of
 from wktriage.trials import engine, search
-from wktriage.trials.designs import experiment, hypothesis, place, sizes
+from wktriage.trials.designs import call_site, experiment, hypothesis, sizes
 from wktriage.trials.engine import Plan
 from wktriage.trials.search import Search
 
@@ -136,20 +144,24 @@ class Investigate(Search[Options]):
                 "nothing to investigate: add -e scenario=<name>, -e bundle=<failed run>, or "
                 "-e case=<id> to continue"
             )
-        subject = Subject("investigate", asked=options.stored())
+        inputs = (
+            self.bench.digest(options.run, built=codes.CODE not in options.run)
+            if options.bundle is None
+            else ""
+        )
+        subject = Subject("investigate", asked=options.stored(), inputs=inputs)
         found = store.find(options.cases, None, subject)
         answer = found.document.answer if found else None
         if found is not None and (answer is None or answer.outcome in (GOES_ON, engine.DISTURBED)):
             return found
         question = options.function and f"Is {options.function} worth a fix?"
         if options.bundle is None:
-            self.bench.check(options.run, built=codes.CODE not in options.run)
             question = question or f"Why does {_name(options)} fail?"
             return None if dry else Case.create(options.cases, question, subject)
         options.refuse(RECORDED - {"duration"})
         bundle = experiment.open_bundle(options.bundle, self.bench.runs_dir)
         verdict = judge(bundle)
-        place.suspect(verdict, options.function)
+        call_site.suspect(verdict, options.function)
         if dry:
             return None
         title = "the first run" if verdict["category"] == HEALTHY else "the run that failed"
@@ -197,6 +209,17 @@ class Investigate(Search[Options]):
             return Answer("unclassified", "Neither the run nor its repeat could be classified.")
         return self._in_time(case, control, self._experiment(case, control))
 
+    def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
+        """The run that is investigated may fail, unless the answer is that it is healthy."""
+        document = case.document
+        if answer.outcome == "healthy":
+            return document.series(REPEAT).runs or document.series(FIRST).runs
+        if document.growth:
+            return document.series(UNSEEN_SERIES).runs
+        if case.experiments and case.experiments[-1].outcome == "supported":
+            return experiment.supporting(document.series(experiment_series(len(case.experiments))))
+        return call_site.supporting(case)
+
     def _window(self, control: Bundle) -> int:
         return self.options.duration or window_of(control)
 
@@ -210,14 +233,14 @@ class Investigate(Search[Options]):
         return found
 
     def _in_code(self, case: Case, control: Bundle, first: Run) -> Plan | Answer | None:
-        """Test the place in the code that the verdict names; None if other causes must be tried."""
-        if case.document.place is None:
+        """Test the call site that the verdict names; None if other causes must be tried."""
+        if case.document.call_site is None:
             verdict = judge(control)
-            if location := place.suspect(verdict, self.options.function):
-                place.register(case, control, verdict, location, self.bench)
-        if case.document.place is None:
+            if location := call_site.suspect(verdict, self.options.function):
+                call_site.register(case, control, verdict, location, self.bench)
+        if case.document.call_site is None:
             return None
-        test = place.step(case, case.document.place, self.bench)
+        test = call_site.step(case, case.document.call_site, self.bench)
         if isinstance(test, Plan):
             return test
         if test.outcome != "supported":
@@ -290,7 +313,7 @@ class Investigate(Search[Options]):
         return Answer("nothing_left", why, (*undecided, *left_out))
 
 
-def _isolated(case: Case, test: PlaceTest | GrowthTest) -> Answer:
+def _isolated(case: Case, test: CallSiteTest | GrowthTest) -> Answer:
     eligible = commands.line("wktriage", "case", "eligible", case.id)
     then = (
         f"Write a Go test or benchmark that fails because of {test.name}.",
@@ -300,7 +323,9 @@ def _isolated(case: Case, test: PlaceTest | GrowthTest) -> Answer:
 
 
 def _name(options: Options) -> str:
-    return str(options.run.get("scenario") or options.run["incident"])
+    if not (name := options.run.get("scenario") or options.run.get("incident")):
+        raise UsageError("this case has no run yet: add -e scenario=<name>")
+    return str(name)
 
 
 def _run(case: Case, series: str) -> Run | None:

@@ -25,6 +25,9 @@ cost_grows: >-
   {{ meters[kind].does }} {{ label }} {% include 'times_as_much' %}
   That is {{ share | show('share') }} of {{ meters[kind].of }}.
 
+jump: >-
+  The cost of {{ names[0] }} {% if names[1:] %}and {{ names | length - 1 }} more{% endif %} jumps at {{ size }}
+  {{ dimension.items }}. The host may have been full there: run it again with more CPU.
 not_counted: >-
   Statements were not counted ({{ why }}). Profiles only show what takes {{ least | show('share') }} or more, and
   nothing of connecting, creating or closing.
