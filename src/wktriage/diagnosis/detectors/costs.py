@@ -8,7 +8,13 @@ from dataclasses import replace
 
 from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
-from wktriage.diagnosis.findings.evidence import CostKind, Evidence, Usage, cite_function, usage
+from wktriage.diagnosis.findings.evidence import (
+    ClusterProfile,
+    CostKind,
+    Evidence,
+    cite_function,
+    usage,
+)
 from wktriage.diagnosis.findings.finding import EXPLAINS, Fact, Finding, Gain, Proof
 from wktriage.diagnosis.findings.ranking import LEAST_GAIN, LISTED, ranked, stands_out
 from wktriage.profiles import consumers, pprof
@@ -95,7 +101,7 @@ def _of_table(bundle: Bundle, file: str) -> Iterator[Finding]:
             )
 
 
-def _consumers(cost: Usage, allocated: Usage) -> list[Consumer]:
+def _consumers(cost: ClusterProfile, allocated: ClusterProfile) -> list[Consumer]:
     """Return each function with its helpers, or alone if one of them has most of their sum.
 
     The garbage collector's CPU time is charged to the function that forces collections, or else to
@@ -119,7 +125,7 @@ def _consumers(cost: Usage, allocated: Usage) -> list[Consumer]:
     return list(functions.values())
 
 
-def _caller(evidence: Evidence, cost: Usage, callee: Finding) -> Iterator[Finding]:
+def _caller(evidence: Evidence, cost: ClusterProfile, callee: Finding) -> Iterator[Finding]:
     """Yield the caller that a consumer does most of its work for, to be listed right after it.
 
     A profile does not show whether a function is slow, or is called too often.
@@ -157,7 +163,7 @@ def _grouped(functions: list[Consumer]) -> list[tuple[Consumer, list[Consumer]]]
 
 
 def _finding(
-    evidence: Evidence, cost: Usage, consumer: Consumer, siblings: list[Consumer]
+    evidence: Evidence, cost: ClusterProfile, consumer: Consumer, siblings: list[Consumer]
 ) -> Finding:
     frame, value = consumer.frame, sum(each.value for each in (consumer, *siblings))
     nodes = evidence.affected(consumer.nodes)
@@ -201,8 +207,8 @@ def _finding(
 
 
 def _gain(
-    costs: Mapping[CostKind, Usage],
-    cost: Usage,
+    costs: Mapping[CostKind, ClusterProfile],
+    cost: ClusterProfile,
     consumer: Consumer,
     value: float,
     share: float,

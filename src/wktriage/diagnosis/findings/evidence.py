@@ -67,7 +67,7 @@ class Evidence:
 
 
 @dataclass(frozen=True)
-class Usage:
+class ClusterProfile:
     """One kind of profile of all nodes."""
 
     kind: CostKind
@@ -104,10 +104,10 @@ class Usage:
         return scaled((s for of in self.sources.values() for s in of.profile.stacks), factor)
 
 
-def usage(bundle: Bundle) -> dict[CostKind, Usage]:
+def usage(bundle: Bundle) -> dict[CostKind, ClusterProfile]:
     """Return CPU time, allocated bytes, allocations and live heap."""
 
-    def by_kind() -> dict[CostKind, Usage]:
+    def by_kind() -> dict[CostKind, ClusterProfile]:
         kinds: tuple[CostKind, ...] = get_args(CostKind)
         found: dict[CostKind, dict[str, Source]] = {kind: {} for kind in kinds}
         for node, of in profiles.read(bundle).items():
@@ -116,7 +116,7 @@ def usage(bundle: Bundle) -> dict[CostKind, Usage]:
             for kind, source in zip(kinds, sources, strict=True):
                 if source is not None and source.profile.total > 0:
                     found[kind][node] = source
-        return {kind: Usage(kind, sources) for kind, sources in found.items()}
+        return {kind: ClusterProfile(kind, sources) for kind, sources in found.items()}
 
     return bundle.once("profiles by kind", by_kind)
 

@@ -88,7 +88,7 @@ _SHORTEST_ERROR = 10
 """A truncated error message with fewer characters is left out."""
 
 
-class Answer(NamedTuple):
+class Wording(NamedTuple):
     """The parts of a verdict that are worded differently for a run and for pasted files."""
 
     headline: str
@@ -97,10 +97,10 @@ class Answer(NamedTuple):
     evidence: dict[str, str]
 
 
-def answer(decision: Decision, proposed: Experiment, criteria: Sequence[Criterion]) -> Answer:
+def answer(decision: Decision, proposed: Experiment, criteria: Sequence[Criterion]) -> Wording:
     """Return what is said about a run with these success criteria."""
     missed = [row for row in criteria if row["met"] is False]
-    return Answer(
+    return Wording(
         _headline(decision),
         [*_reasons(decision, missed), *_worth_a_look(decision), *_growing(decision.signals)],
         {**proposed, "action": _step_of_baseline(decision) or proposed["action"]},

@@ -35,10 +35,10 @@ EXCERPT = 10
 """A dump with no more different stacks than this is a part that somebody has picked."""
 
 
-def answer(decision: Decision, proposed: Experiment) -> explanation.Answer:
+def answer(decision: Decision, proposed: Experiment) -> explanation.Wording:
     """Return what is said about pasted files."""
     bundle, listed = decision.bundle, decision.listed
-    return explanation.Answer(
+    return explanation.Wording(
         _headline(bundle, listed),
         _reasons(bundle, listed),
         _next_step(bundle, listed, proposed),
