@@ -25,6 +25,7 @@ def test_every_incident_has_one_label_an_archive_and_a_baseline_that_there_is() 
     assert {i.baseline for i in ALL} - {None} <= set(names)
 
 
+@pytest.mark.full  # it unpacks them all
 @pytest.mark.parametrize("incident", OWN, ids=lambda i: i.bundle)
 def test_archive_names_no_directory_of_its_machine(incident: library.Incident) -> None:
     bundle = library.unpacked(incident, cache_dir() / "incidents")

@@ -61,12 +61,11 @@ class ActionModule(ActionBase):
             depth += 1
         with open(task_vars["depths"], "a") as file:
             print(depth, file=file)
-        run = {"scenario": "custom"} if number < 52 else {}
+        run = {"scenario": "custom"} if number < 5 else {}
         return {"number": number, "run": run, "beside": {}, "purpose": "target"}
 """
 
 
-@pytest.mark.slow
 def test_the_loop_over_runs_does_not_nest_deeper_with_each_run(tmp_path: Path) -> None:
     collection = tmp_path / "ansible_collections" / "wukongim" / "triage"
     stand_ins = {"plugins/action/wk_search.py": SEARCH, "roles/triage/tasks/main.yml": "[]"}
@@ -77,9 +76,10 @@ def test_the_loop_over_runs_does_not_nest_deeper_with_each_run(tmp_path: Path) -
         "ansible-playbook",
         "playbooks/history.yml",
         f"--extra-vars=depths={tmp_path}/depths",
+        "--extra-vars=search_turns=3",
         ANSIBLE_COLLECTIONS_PATH=str(tmp_path),
         ANSIBLE_STDOUT_CALLBACK="default",
     )
     assert done.returncode == 0, done.stdout + done.stderr
     depths = (tmp_path / "depths").read_text().split()
-    assert (len(depths), len(set(depths))) == (52, 2)
+    assert (len(depths), len(set(depths))) == (5, 2)

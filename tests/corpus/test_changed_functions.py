@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
+from tests.support import incidents
 from tests.support.incidents import copied, recorded
 
 from wktriage.bundle import manifest
@@ -15,16 +16,16 @@ from wktriage.case.document import LATENCY, Answer, Run, Subject
 from wktriage.case.registration import Side
 from wktriage.case.store import Case
 from wktriage.diagnosis.signals.metrics import Metrics
-from wktriage.diagnosis.verdict import judge
 from wktriage.report import comment
 from wktriage.trials import changes, engine
 from wktriage.trials.decisions import costs
 from wktriage.trials.designs import call_site
 
 
-def pair_of(case: Case, base: Bundle, head: Bundle) -> list[tuple[Run, Run]]:
-    for side, run in zip(Side, (base, head), strict=True):
-        engine.adopt(case, side, "", run, judge(run))
+def pair_of(case: Case, base: str, head: str) -> list[tuple[Run, Run]]:
+    for side, name in zip(Side, (base, head), strict=True):
+        run = Bundle.open(recorded(name))
+        engine.adopt(case, side, "", run, incidents.verdict(name))
     base_run, head_run = (trial.runs[0] for trial in case.document.trials)
     return [(base_run, head_run)]
 
@@ -37,9 +38,9 @@ def test_the_function_behind_a_real_change_is_named(
     tmp_path: Path, incident: str, signal: str, line: str
 ) -> None:
     healthy, broken = (Bundle.open(recorded(name)) for name in ("healthy", incident))
-    verdict = judge(broken)
+    verdict = incidents.verdict(incident)
     case = Case.create(tmp_path, "Worse?", Subject())
-    ((base, head),) = pairs = pair_of(case, healthy, broken)
+    ((base, head),) = pairs = pair_of(case, "healthy", incident)
     assert (base.failure, head.failure) == (None, verdict["headline"])
     rows = [replace(row, change="worse") for row in costs.rows(pairs, {}) if row.signal == signal]
     (row,) = changes.publish(case, Answer("worse", ""), "", pairs, rows, tmp_path)
@@ -57,7 +58,7 @@ def test_no_more_functions_are_named_than_it_takes_to_explain_a_change(
 ) -> None:
     monkeypatch.setattr(changes, "MINOR", 0.0)  # the planted function dwarfs all others
     case = Case.create(tmp_path, "Worse?", Subject())
-    pairs = pair_of(case, *(Bundle.open(recorded(name)) for name in ("healthy", "regexp")))
+    pairs = pair_of(case, "healthy", "regexp")
     (row,) = (row for row in costs.rows(pairs, {}) if row.signal == "cost_cpu")
     row = replace(row, change="worse", effect=replace(row.effect, shift=change))
     (row,) = changes.publish(case, Answer("worse", ""), "", pairs, [row], tmp_path)
@@ -65,7 +66,7 @@ def test_no_more_functions_are_named_than_it_takes_to_explain_a_change(
 
 
 def test_a_run_without_cpu_profiles_does_not_clear_a_function(tmp_path: Path) -> None:
-    location = judge(Bundle.open(recorded("regexp")))["code_locations"][0]
+    location = incidents.verdict("regexp")["code_locations"][0]
     root = copied("regexp", tmp_path / "run")
     for profile in root.glob("pprof/*-cpu.pb.gz"):
         profile.unlink()

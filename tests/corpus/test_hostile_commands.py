@@ -18,7 +18,7 @@ import pytest
 from ansible.parsing.splitter import parse_kv
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
-from tests.support.incidents import copied, recorded, wktriage
+from tests.support.incidents import copied, in_full, recorded, wktriage
 
 from wktriage.bundle import manifest
 from wktriage.core import commands
@@ -87,7 +87,7 @@ def assert_harmless(bundle: Path, out: Path) -> str:
     return text
 
 
-@pytest.mark.parametrize("incident", ["paused-node", "commitwin"])
+@pytest.mark.parametrize("incident", [in_full("paused-node"), "commitwin"])
 @settings(max_examples=4)
 @given(
     attack=st.lists(st.sampled_from(ATTACKS), min_size=1, max_size=2).map("".join),

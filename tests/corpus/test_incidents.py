@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import functools
 from pathlib import Path
 
 import pytest
 from tests.corpus.test_findings import EXPLAINED
-from tests.support.incidents import copied, recorded
+from tests.support import incidents
+from tests.support.incidents import copied, in_full, mostly_in_full, recorded
 from tools import code_score, robustness, score
 
 from wktriage.bundle import clocks, collected, fingerprint, manifest, redaction
@@ -36,6 +36,12 @@ KINDS = {(case.label, case.components): case.name for case in OF_DEV_SIM if case
 PLAIN = [*KINDS.values(), "freeze1"]
 #: WuKongIM's script records neither other programs on the host nor a quota that is set later.
 BEYOND_PLAIN = ("s20261124-11", "quotaall")
+#: make test judges an incident of each cause, each category, and each kind of defect in the code.
+OF_A_CAUSE = {EXPLAINED[name]: name for name in reversed(CASES) if name in EXPLAINED}
+OF_A_CATEGORY = {case.label: case.name for case in OWN} | {
+    CASES[name].label: name for name in OF_A_CAUSE.values()
+}
+USUAL = {*OF_A_CAUSE.values(), *OF_A_CATEGORY.values(), "mutex", "regexp", "heapleak", "deadlock"}
 DOCUMENTS = {
     "manifest.json": manifest.Manifest,
     "fingerprint.json": fingerprint.Fingerprint,
@@ -43,15 +49,6 @@ DOCUMENTS = {
     "clocks.json": clocks.Clocks,
     "redaction.json": redaction.Redactions,
 }
-
-
-@functools.cache
-def judged(name: str) -> Verdict:
-    """Return the verdict of an incident as it was recorded, its citations checked."""
-    path = recorded(name)
-    verdict, bundle = verdict_of(path), Bundle.open(path)
-    assert [w for c in citations(verdict) if (w := verify_citation(bundle, c))] == []
-    return verdict
 
 
 def check(name: str, verdict: Verdict, layout: str = "") -> None:
@@ -64,9 +61,11 @@ def check(name: str, verdict: Verdict, layout: str = "") -> None:
         assert [c["element"] for c in verdict["causes"] if c["result"] == "cause"] == [cause]
 
 
-@pytest.mark.parametrize("name", CASES)
+@pytest.mark.parametrize("name", mostly_in_full(CASES, USUAL))
 def test_verdict_is_right_cited_and_proposes_a_command(name: str) -> None:
-    verdict = judged(name)
+    verdict = incidents.verdict(name)
+    bundle = Bundle.open(recorded(name))
+    assert [w for c in citations(verdict) if (w := verify_citation(bundle, c))] == []
     check(name, verdict)
     decode(verdict, name)
     label, places = LABELS[name], verdict["code_locations"]
@@ -84,7 +83,7 @@ def test_verdict_is_right_cited_and_proposes_a_command(name: str) -> None:
         assert verdict["findings"] == []
 
 
-@pytest.mark.parametrize("name", CASES)
+@pytest.mark.parametrize("name", mostly_in_full(CASES, USUAL))
 def test_recorded_files_are_of_their_types(name: str) -> None:
     root = recorded(name)
     for file, kind in DOCUMENTS.items():
@@ -95,7 +94,7 @@ def test_recorded_files_are_of_their_types(name: str) -> None:
             assert collected.check_rows(root / file) is None, file
 
 
-@pytest.mark.parametrize("name", PLAIN)
+@pytest.mark.parametrize("name", mostly_in_full(PLAIN, ("freeze1", *BEYOND_PLAIN)))
 def test_what_the_plain_layout_leaves_is_enough(name: str, tmp_path: Path) -> None:
     bundle = copied(name, tmp_path / "b")
     robustness.plain(bundle)
@@ -107,19 +106,19 @@ def test_what_the_plain_layout_leaves_is_enough(name: str, tmp_path: Path) -> No
         check(name, verdict, "/plain")
 
 
-@pytest.mark.parametrize("name", ["p01", "slowvol2", "delivery-off"])
+@pytest.mark.parametrize("name", ["p01", in_full("slowvol2"), in_full("delivery-off")])
 def test_neither_moving_nor_redaction_changes_a_verdict(name: str, tmp_path: Path) -> None:
     bundle = copied(name, tmp_path / "renamed and moved")
-    assert dump(verdict_of(bundle)) == dump(judged(name))
+    assert dump(verdict_of(bundle)) == dump(incidents.verdict(name))
     redact_tree(bundle)
     manifest.reseal(bundle)
     verdict = verdict_of(bundle)
     for key in ("category", "component", "nodes", "confidence", "hypothesis", "since"):
-        assert verdict[key] == judged(name)[key], key
+        assert verdict[key] == incidents.verdict(name)[key], key
 
 
 def test_refused_setting_is_quoted_first_and_taken_away() -> None:
-    verdict = judged("refused")
+    verdict = incidents.verdict("refused")
     first, experiment = verdict["reasons"][0], verdict["next_experiment"]
     assert "unknown config env: WK_CLUSTER_COMMIT_WINDOW" in first["text"]
     assert first["citations"][0]["file"].startswith("logs/")
@@ -128,17 +127,17 @@ def test_refused_setting_is_quoted_first_and_taken_away() -> None:
 
 
 def test_client_limit_gates_the_servers() -> None:
-    verdict = judged("c02")
+    verdict = incidents.verdict("c02")
     assert "client_is_the_limit" in [s["id"] for s in verdict["hard_stops"]]
     assert verdict["fix_eligibility"]["code_change_needed"] == "no"
 
 
 def test_paused_node_is_dated_by_evidence_and_not_before() -> None:
     # The pause was injected 46.2 s after the first status sample, at 06:06:24.5.
-    assert judged("p01")["since_not_before"] <= "2026-11-24T06:06:24.600Z"
-    assert judged("p01")["since"] >= "2026-11-24T06:06:24.500Z"
+    assert incidents.verdict("p01")["since_not_before"] <= "2026-11-24T06:06:24.600Z"
+    assert incidents.verdict("p01")["since"] >= "2026-11-24T06:06:24.500Z"
 
 
 def test_a_full_host_is_only_a_possible_cause_of_failed_sends() -> None:
     # It may hide another: most full hosts only make messages late.
-    assert judged("busy3")["confidence"] < LIKELY
+    assert incidents.verdict("busy3")["confidence"] < LIKELY

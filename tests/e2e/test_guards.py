@@ -33,6 +33,15 @@ def test_no_docker(tmp_path: Path) -> None:
     assert "inventory/replay" in said
 
 
+@pytest.mark.docker
+@pytest.mark.full
+def test_teardown_needs_no_checkout(tmp_path: Path) -> None:
+    # Tests of an engine run beside the others: they have a stack of their own.
+    given = extra(stack_project=f"{PROJECT}-down", runs_dir=tmp_path)
+    done = run("ansible-playbook", "playbooks/teardown.yml", *given)
+    assert done.returncode == 0, done.stdout
+
+
 def test_a_busy_stack_says_who_holds_it(tmp_path: Path) -> None:
     # A stack of its own: tests that need an engine run beside this one, and take the lock too.
     project = f"{PROJECT}-busy"
@@ -46,14 +55,6 @@ def test_a_busy_stack_says_who_holds_it(tmp_path: Path) -> None:
     finally:
         held.unlink()
     assert "in use by anna@laptop, run hers, since 12:03" in " ".join(said.split())
-
-
-@pytest.mark.docker
-def test_teardown_needs_no_checkout(tmp_path: Path) -> None:
-    # Tests of an engine run beside the others: they have a stack of their own.
-    given = extra(stack_project=f"{PROJECT}-down", runs_dir=tmp_path)
-    done = run("ansible-playbook", "playbooks/teardown.yml", *given)
-    assert done.returncode == 0, done.stdout
 
 
 @pytest.mark.docker

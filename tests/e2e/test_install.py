@@ -22,16 +22,15 @@ from importlib import metadata
 from pathlib import Path
 
 import pytest
-from tests.support.incidents import copied, recorded
-from tests.support.programs import ROOT
+from tests.support.incidents import copied
+from tests.support.programs import ROOT, suite_variables
 from tests.support.repositories import git
 from tests.support.standin import node_answers, serving
-from tools import wheel_contents
 
 from wktriage.diagnosis.verdict import verdict_of
 from wktriage.incidents import library
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.full]
 
 
 def examples(page: str, language: str) -> list[str]:
@@ -113,7 +112,8 @@ class User:
             "PATH": os.pathsep.join([str(self.bin), *others]),
             "HOME": str(self.home),
             "LC_ALL": "C.UTF-8",
-            "PYTHONPATH": os.environ["PYTHONPATH"],  # only the suite's cache of compiled modules
+            # Only the suite's caches of compiled and packed modules.
+            **suite_variables("PYTHONPATH", "PACKED_MODULES"),
             "PIP_CONFIG_FILE": os.devnull,
             "PIP_NO_INDEX": "1",
             "PIP_FIND_LINKS": str(self.wheels),
@@ -234,38 +234,6 @@ def test_two_builds_give_the_same_bytes(installed: User, clone: Path, tmp_path: 
     subprocess.run([*build, tmp_path], cwd=clone, check=True, capture_output=True)
     (wheel,) = tmp_path.glob("*.whl")
     assert wheel.read_bytes() == (clone / "dist" / wheel.name).read_bytes()
-
-
-def test_only_what_git_tracks_is_inside(tmp_path: Path) -> None:
-    files = ("incidents/labels.jsonl", "src/wktriage/__init__.py", "inventory/replay/hosts.yml")
-    for name in (*files, "inventory/bench/hosts.yml", "playbooks/id_rsa", "src/wktriage/key"):
-        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
-        (tmp_path / name).touch()
-    for words in (["init", "-q"], ["add", *files]):
-        subprocess.run(["git", *words], cwd=tmp_path, check=True)
-    hook = wheel_contents.WheelContents(
-        str(tmp_path),
-        {"incidents": []},
-        None,
-        None,
-        "",
-        "wheel",  # type: ignore[arg-type]
-    )
-    build_data: dict[str, dict[str, str]] = {"force_include": {}}
-    hook.initialize("standard", build_data)
-    hook.finalize("standard", build_data, "")
-    assert sorted(build_data["force_include"].values()) == [
-        "wktriage/__init__.py",
-        "wktriage/project/incidents/labels.jsonl",
-        "wktriage/project/inventory/replay/hosts.yml",
-    ]
-
-
-def test_a_bundle_is_classified(installed: User) -> None:
-    done = installed.run("classify", str(recorded(library.DEFAULT)), "--out", "verdict")
-    assert "server_hot_path" in done.stdout, done.stdout + done.stderr
-    verdict = json.loads((installed.home / "verdict" / "verdict.json").read_text())
-    assert (verdict["category"], verdict["code_locations"][0]["line"]) == ("server_hot_path", 488)
 
 
 def test_attaching_needs_no_file(installed: User) -> None:

@@ -9,7 +9,8 @@ import pytest
 from tests.support import programs
 from tests.support.programs import extra
 
-pytestmark = pytest.mark.slow
+# The way of test_replay_capacity.py, with other recordings.
+pytestmark = [pytest.mark.slow, pytest.mark.full]
 
 
 def test_closing_connections_grows_with_their_square(tmp_path: Path) -> None:

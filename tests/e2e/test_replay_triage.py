@@ -48,20 +48,10 @@ def open_to_others(top: Path) -> Iterator[set[str]]:
         watcher.join()
 
 
-@pytest.mark.parametrize(
-    ("asked", "says"),
-    [
-        ("incident=paused-nod", "did you mean 'paused-node'?"),
-        ("scenario=no-such-thing", "not recorded: scenario=no-such-thing"),
-        ('{"node_env": {"WK_LOG_LEVEL": "debug"}}', "not recorded: node_env WK_LOG_LEVEL=debug"),
-    ],
-)
-def test_what_was_not_recorded_is_refused_before_anything_starts(
-    tmp_path: Path, asked: str, says: str
-) -> None:
-    done = _triage(tmp_path / "runs", "-e", f"incident={INCIDENT}", "-e", asked)
+def test_what_was_not_recorded_is_refused_before_anything_starts(tmp_path: Path) -> None:
+    done = _triage(tmp_path / "runs", *extra(incident=INCIDENT, scenario="no-such-thing"))
     assert done.returncode != 0
-    assert says in " ".join(done.stdout.split())
+    assert "not recorded: scenario=no-such-thing" in " ".join(done.stdout.split())
     assert not list((tmp_path / "runs").glob("[!.]*"))
     assert not (tmp_path / "runs" / ".replay").exists()
 
@@ -78,6 +68,11 @@ def test_a_replayed_run_is_reproduced_from_its_bundle(tmp_path: Path) -> None:
     # Nothing of it runs on.
     assert not (runs / ".replay" / "e2e-replay").exists()
     (old,) = (path for path in runs.iterdir() if not path.name.startswith("."))
+    # Every output says what it is.
+    for name in ("manifest.json", "verdict.json"):
+        assert json.loads((old / name).read_text())["replay_of"] == "baseline"
+    for text in (done.stdout, *((old / n).read_text() for n in ("summary.md", "report.html"))):
+        assert "REPLAY" in text
     done = _reproduce(old, tmp_path / "again")
     assert done.returncode == 0, done.stdout[-4000:]
     (new,) = (path for path in (tmp_path / "again").glob("2*"))

@@ -25,7 +25,7 @@ from wktriage.core.errors import UsageError
 from wktriage.core.json_files import read_object
 from wktriage.core.model import SignalSet, Tri
 from wktriage.core.times import parse_time
-from wktriage.diagnosis import signals
+from wktriage.diagnosis import signals, verdict_files
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.signals.catalogue import sources
 from wktriage.diagnosis.signals.metrics import Metrics
@@ -33,7 +33,7 @@ from wktriage.diagnosis.text import show
 from wktriage.request import node_settings
 from wktriage.run import planning
 from wktriage.run.bench import Bench
-from wktriage.run.verdicts import cached_verdict, keep_verdict
+from wktriage.run.verdicts import cached_verdict
 from wktriage.stack import drivers
 from wktriage.trials import duet, flaws
 
@@ -130,7 +130,12 @@ def record(case: Case, trial: Trial, bundles: Sequence[Bundle], bench: Bench) ->
     as declared.
     """
     rules = trial.rules
-    runs = [_finished(bundle, keep_verdict(bundle), rules.expect) for bundle in bundles]
+    runs = []
+    for bundle in bundles:
+        verdict = cached_verdict(bundle.root)
+        # So that later steps don't judge it again, and `wktriage runs` has its category.
+        verdict_files.write(bundle.root, verdict)
+        runs.append(_finished(bundle, verdict, rules.expect))
     # A cluster that never came up is a result. It has no window, and only some of its inputs.
     started = {
         side: bundle
