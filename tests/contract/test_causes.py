@@ -13,8 +13,11 @@ from wktriage.bundle.redaction import redact_text
 from wktriage.core.categories import SERVERS
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import PROJECT
-from wktriage.diagnosis import causes, next_experiment
+from wktriage.diagnosis.advice import next_experiment
+from wktriage.diagnosis.advice.inputs import RunInputs
+from wktriage.diagnosis.decision import causes
 from wktriage.diagnosis.signals.hosts import BUSY, FULL
+from wktriage.diagnosis.signals.traffic import MET
 
 HALF = {"achieved_rate_ratio": 0.5, "worst_achieved_rate_ratio": 0.5}
 SLOW = {"send_server_latency_mean": 0.6, "send_server_latency_p99": 2.0, "sends_slow_share": 0.7}
@@ -89,13 +92,23 @@ def test_every_category_can_be_the_answer() -> None:
 
 
 def test_redaction_leaves_the_advice_for_mixed_traffic_alone() -> None:
-    run = next_experiment.Run("mixed-highrate", {}, "clean", 60)
+    run = RunInputs("mixed-highrate", {}, "clean", 60)
     texts = next_experiment._isolate(run).values()
     assert [text for text in texts if redact_text(text) != text] == []
 
 
 def test_a_host_is_busy_or_full_from_the_same_usage_everywhere() -> None:
-    files = [*PROJECT.glob("causes/*.yml"), *PROJECT.glob("src/wktriage/diagnosis/*.yml")]
+    files = [*PROJECT.glob("causes/*.yml"), *PROJECT.glob("src/wktriage/diagnosis/wording/*.yml")]
     usage = re.compile(r"host_cpu_busy [<>]=? ([\d.]*\d)")
     limits = {float(limit) for file in files for limit in usage.findall(file.read_text())}
     assert limits == {BUSY, FULL}
+
+
+def test_the_offer_is_met_from_the_same_share_everywhere() -> None:
+    """Scenarios and causes are data, and the load program runs on hosts: none can import it."""
+    files = [*PROJECT.glob("scenarios/*.yml"), *PROJECT.glob("causes/*.yml")]
+    files += [file for top in ("src", "plugins") for file in (PROJECT / top).rglob("*.py")]
+    share = re.compile(r'(?:^MET = |signal: achieved_rate_ratio, op: ">=", value: )([\d.]+)', re.M)
+    missed = re.compile(r"or achieved_rate_ratio < ([\d.]*\d)")
+    texts = [file.read_text() for file in files]
+    assert {float(n) for text in texts for n in share.findall(text) + missed.findall(text)} == {MET}

@@ -14,7 +14,8 @@ import pytest
 
 import wktriage
 from wktriage.case.results import Outcome
-from wktriage.diagnosis import breakdown, drilldown, predicates, symptom, text
+from wktriage.diagnosis import predicates, text
+from wktriage.diagnosis.decision import breakdown, drilldown, symptom
 from wktriage.report import breakdown as breakdown_text
 from wktriage.report import case_text, verdict_text
 from wktriage.request import dimensions

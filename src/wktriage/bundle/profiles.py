@@ -72,7 +72,7 @@ class NodeProfiles:
         parts = before, inside, after
         files = [file for part in parts for file in part[:: -(-len(part) // SAMPLES_MAX) or 1]]
         samples = [s for file in files if (s := self._goroutines(file))]
-        samples += self._logged if self._bundle.pasted else []
+        samples += self._logged if self._bundle.texts else []
         return samples or ([self.dump] if self.dump else [])
 
     @property

@@ -13,8 +13,8 @@ from msgspec.structs import replace
 from wktriage.bundle.readers.jsonl import number
 from wktriage.case.document import Answer, Flaw, Run, Trial
 from wktriage.core.categories import ABSTAIN
+from wktriage.diagnosis.decision.symptom import CAPACITY
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.symptom import CAPACITY
 from wktriage.diagnosis.text import counted
 
 NEVER_RAN = "baseline_health"

@@ -16,7 +16,7 @@ from wktriage.cli import main, playbooks
 from wktriage.cli.ansible import Outcome
 from wktriage.core.errors import InfraError, TriageError
 from wktriage.diagnosis import verdict_files
-from wktriage.diagnosis.code import waits
+from wktriage.diagnosis.findings.evidence import call_sites
 from wktriage.diagnosis.verdict import judge
 from wktriage.profiles.waiting import Activity
 from wktriage.report import breakdown, cited_lines, evidence, flames, page, plots, verdict_text
@@ -43,7 +43,7 @@ def test_a_dump_with_every_wait_reason_gets_its_page(
     (tmp_path / "dump.txt").write_text("".join(goroutine(n, *c) for n, c in enumerate(CALLS, 1)))
     with gathered([tmp_path]) as folder:
         bundle = Bundle.open(folder)
-        assert {place.activity for place in waits.places(bundle)} == set(get_args(Activity))
+        assert {place.activity for place in call_sites(bundle)} == set(get_args(Activity))
         assert page.render(bundle, judge(bundle)).count('<details class="group">') == len(CALLS)
 
 

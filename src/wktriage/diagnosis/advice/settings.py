@@ -1,0 +1,97 @@
+"""Finds settings that differ from the defaults and may cause the symptom."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+import msgspec
+
+from wktriage.diagnosis.document import ChangedSetting
+from wktriage.diagnosis.text import clean
+from wktriage.request import knobs, scenarios
+from wktriage.request.workload import KEYS
+
+LARGEST = 60
+"""Characters that are shown of a value."""
+
+
+@dataclass(frozen=True)
+class Setting:
+    """A setting that differs from the shipped configuration, or from the scenario's workload.
+
+    ``shipped`` is the value there, None if unknown. ``kind`` is config (of the nodes) or workload.
+    ``components`` are those that it affects, empty if unknown.
+    """
+
+    name: str
+    kind: str
+    value: str
+    shipped: str | None
+    components: tuple[str, ...] = ()
+    affects: str = ""
+
+    def as_dict(self) -> ChangedSetting:
+        """Return the setting's entry in verdict.json."""
+        return {
+            "name": self.name,
+            "kind": self.kind,
+            "value": self.value,
+            "shipped": self.shipped,
+            "affects": self.affects,
+        }
+
+
+def differing(
+    scenario: scenarios.Scenario | None, workload: Mapping[str, Any], node_env: Mapping[str, str]
+) -> list[Setting]:
+    """Return the settings that differ from the defaults: first the nodes', then the workload's.
+
+    A custom scenario has no default workload.
+    """
+    by_env = {knob.env: knob for knob in knobs.load().values() if knob.kind == "config"}
+    settings = []
+    for name, value in sorted(node_env.items()):
+        knob = by_env.get(name)
+        shipped = None if knob is None else _text(knob.default)
+        if shipped != value:
+            settings.append(_setting(name, "config", value, shipped, knob))
+    if scenario is not None and scenario.name != scenarios.CUSTOM and not scenario.wkbench:
+        own = msgspec.structs.asdict(scenario.workload)
+        for key in KEYS:
+            if (ran := workload.get(key)) is not None and str(ran) != str(own[key]):
+                knob = knobs.load().get(key)
+                settings.append(_setting(key, "workload", ran, _text(own[key]), knob))
+    return settings
+
+
+def _setting(
+    name: str, kind: str, value: object, shipped: str | None, knob: knobs.Knob | None
+) -> Setting:
+    components, affects = (knob.components, knob.affects) if knob else ((), "")
+    return Setting(clean(name, LARGEST), kind, clean(value, LARGEST), shipped, components, affects)
+
+
+def suspects(
+    settings: Sequence[Setting], component: str, reach: Collection[str], *, by_load: bool = True
+) -> list[Setting]:
+    """Return the settings that may cause the symptom, most likely first.
+
+    ``reach`` are the components that can cause it. Workload settings only count if load or
+    contention is the cause (``by_load``). Settings that affect the verdict's ``component`` come
+    first, and workload comes before configuration. Unknown settings may affect any component.
+    """
+    reaching = [
+        setting
+        for setting in settings
+        if reach
+        and (by_load or setting.kind == "config")
+        and (not setting.components or not set(setting.components).isdisjoint(reach))
+    ]
+    reaching.sort(key=lambda s: (component not in s.components, s.kind == "config"))
+    return reaching
+
+
+def _text(value: object) -> str:
+    return str(value).lower() if isinstance(value, bool) else str(value)

@@ -1,0 +1,203 @@
+"""Loads the known causes from ``causes/``, and checks which of them hold.
+
+There is one file for each kind of cause. They are checked in the order of :data:`KINDS`, and the
+causes in a file from top to bottom.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from functools import cache
+from pathlib import Path
+from typing import Annotated, Literal
+
+import msgspec
+from msgspec import Meta
+
+from wktriage.core.categories import CategoryName, ComponentName
+from wktriage.core.declarations import Declared, Purpose, shown
+from wktriage.core.errors import UsageError
+from wktriage.core.model import Citation, SignalSet, Tri
+from wktriage.core.paths import PROJECT
+from wktriage.core.suggestions import did_you_mean
+from wktriage.core.yaml_files import load_typed
+from wktriage.diagnosis import predicates, signals, typed_predicates
+from wktriage.diagnosis.decision.breakdown import StageName
+from wktriage.diagnosis.decision.symptom import ANY, SymptomKind
+from wktriage.diagnosis.predicates import Evaluation, Predicate
+from wktriage.request import knobs
+
+DIRECTORY = PROJECT / "causes"
+
+KINDS = ("run", "client", "event", "limit", "link", "start", "wait")
+"""Reasons why the run can't be judged come first, then limits of the simulator, as servers are not
+blamed when the simulator is the bottleneck. Recorded events come before conclusions from
+measurements, and causes of slow stages come last."""
+
+
+class Clause(Declared, frozen=True):
+    """A sentence with a condition."""
+
+    if_: str = msgspec.field(name="if")
+    say: Purpose = ""
+
+
+class Everywhere(Declared, frozen=True):
+    """Category and component if the cause holds on all nodes, so that no single one is at fault."""
+
+    category: CategoryName
+    component: ComponentName
+
+
+class Entry(Declared, frozen=True):
+    """One cause, as written in its file.
+
+    ``when`` is a condition on the run, or on a single node if ``node`` is set. For a condition on
+    the run, ``nodes`` finds the nodes at fault: it has conditions on a node, and the first that
+    holds anywhere counts. ``category`` is by kind of symptom. Sentences in ``message`` are left out
+    if a value in them is unknown or zero. ``incidents`` are recorded runs with this cause, or
+    published findings (tests/fixtures/findings.yml); ``/plain`` means that the run is converted to
+    the layout of WuKongIM's own script. ``serves`` are the stages that the cause slows down,
+    ``seconds`` is the signal with the mean time that a message spends on it.
+    ``by_load`` means that load or contention is the problem. ``inferred`` marks an event that was
+    not recorded, but concluded from how nodes respond. ``consequence`` marks what a slow line of
+    code causes, too, such as a busy pool: if the profiles show such a line, that is the cause.
+    """
+
+    element: Annotated[str, Meta(pattern="^[a-z_]+$")]
+    title: Annotated[str, Meta(min_length=5)]
+    component: ComponentName
+    when: str
+    category: dict[SymptomKind, CategoryName]
+    message: Annotated[tuple[str | Clause, ...], Meta(min_length=1)]
+    incidents: tuple[str, ...]
+    hypothesis: str
+    node: bool = False
+    nodes: tuple[str, ...] = ()
+    everywhere: Everywhere | None = None
+    serves: tuple[StageName | Literal["delivery"], ...] = ()
+    seconds: str = ""
+    by_load: bool = False
+    inferred: bool = False
+    consequence: bool = False
+
+
+class CauseFile(Declared, frozen=True):
+    """causes/<kind>.yml."""
+
+    schema_version: Literal[1]
+    causes: Annotated[tuple[Entry, ...], Meta(min_length=1)]
+
+
+@dataclass(frozen=True)
+class Cause:
+    """A cause with parsed conditions."""
+
+    entry: Entry
+    kind: str
+    when: Predicate
+    nodes: tuple[Predicate, ...]
+
+    def state(self, signal_set: SignalSet) -> State:
+        """Return whether the cause holds, and on which nodes."""
+        entry = self.entry
+        if entry.node:
+            evaluation = predicates.any_node(self.when, signal_set)
+            named = evaluation.nodes
+        else:
+            evaluation, named = self.when.evaluate(signal_set), ()
+            if evaluation.tri is Tri.YES:
+                found = (predicates.any_node(p, signal_set).nodes for p in self.nodes)
+                named = next((nodes for nodes in found if nodes), ())
+        # If it holds on every node, no single one is at fault.
+        everywhere = len(signal_set.nodes) > 1 and len(named) == len(signal_set.nodes)
+        applies = evaluation.tri is Tri.YES
+        return State(self, evaluation, named if applies and not everywhere else (), everywhere)
+
+
+@dataclass(frozen=True)
+class State:
+    """Whether a cause holds. ``nodes`` is empty if it concerns the whole run, or every node."""
+
+    cause: Cause
+    evaluation: Evaluation
+    nodes: tuple[str, ...] = ()
+    everywhere: bool = False
+
+    @property
+    def tri(self) -> Tri:
+        """Whether the condition holds."""
+        return self.evaluation.tri
+
+    @property
+    def element(self) -> str:
+        """The name of the cause."""
+        return self.cause.entry.element
+
+    @property
+    def component(self) -> str:
+        """The part of the system that is at fault."""
+        entry = self.cause.entry
+        elsewhere = self.everywhere and entry.everywhere is not None
+        return entry.everywhere.component if elsewhere and entry.everywhere else entry.component
+
+    @property
+    def citations(self) -> tuple[Citation, ...]:
+        """The evidence of the comparisons that hold, on the nodes at fault."""
+        holding = [leaf for leaf in self.evaluation.leaves if leaf.result is Tri.YES]
+        mine = [x for x in holding if x.node is None or x.node in self.nodes or not self.nodes]
+        return tuple(dict.fromkeys(c for leaf in mine for c in leaf.citations[:2]))
+
+    @property
+    def moments(self) -> list[tuple[str, str]]:
+        """The latest and earliest possible start of each of its signs (ISO times in UTC)."""
+        holding = (leaf for leaf in self.evaluation.leaves if leaf.result is Tri.YES)
+        mine = (leaf for leaf in holding if leaf.node is None or leaf.node in self.nodes)
+        return [(leaf.since, leaf.since_not_before or leaf.since) for leaf in mine if leaf.since]
+
+    def category(self, kind: SymptomKind) -> str | None:
+        """Return the category for a kind of symptom, None if the cause can't explain it."""
+        entry = self.cause.entry
+        if self.everywhere and entry.everywhere is not None and kind == "capacity":
+            return entry.everywhere.category
+        return entry.category.get(kind, entry.category.get(ANY))
+
+
+@cache
+def load(directory: Path = DIRECTORY) -> Mapping[str, Cause]:
+    """Return all causes by name, in the order in which they are checked.
+
+    Raises UsageError with file and place for an unknown signal, hypothesis or key.
+    """
+    found: dict[str, Cause] = {}
+    for kind in KINDS:
+        path = directory / f"{kind}.yml"
+        for position, entry in enumerate(load_typed(path, CauseFile).causes):
+            where = f"{shown(path)}: at /causes/{position}"
+            if entry.element in found:
+                raise UsageError(f"{where}/element: duplicate cause {entry.element}")
+            _check(entry.hypothesis, knobs.hypotheses(), f"{where}/hypothesis")
+            found[entry.element] = Cause(
+                entry,
+                kind,
+                condition(entry.when, f"{where}/when", of_node=entry.node),
+                tuple(condition(text, f"{where}/nodes", of_node=True) for text in entry.nodes),
+            )
+    return found
+
+
+def states(signal_set: SignalSet) -> list[State]:
+    """Check all causes, in their order."""
+    return [cause.state(signal_set) for cause in load().values()]
+
+
+def condition(text: str, where: str, *, of_node: bool = False) -> Predicate:
+    """Parse a condition on the run, or on a node if ``of_node``. Raises UsageError."""
+    parse = predicates.parse_node if of_node else predicates.parse
+    return parse(typed_predicates.tree(text, where), where, signals.catalogue())
+
+
+def _check(name: str, known: Iterable[str], where: str) -> None:
+    if name not in known:
+        raise UsageError(f"{where}: unknown hypothesis {name!r}{did_you_mean(name, known)}")

@@ -1,0 +1,308 @@
+"""Finds the checks that could not be made, and the evidence for causes that is missing.
+
+A run is only healthy if every check that was due was made on every node. What the user switched
+off, or a way in can't provide, is stated, but is not due. And a cause is only likely if nothing is
+missing that could have shown another one.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from functools import partial
+from typing import Any
+
+from wktriage.bundle import fingerprint, layout, profiles
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.profiles import Source
+from wktriage.bundle.readers import status
+from wktriage.core.json_files import parse_object
+from wktriage.core.model import SignalSet
+from wktriage.core.times import parse_time
+from wktriage.diagnosis.detectors import leaks
+from wktriage.diagnosis.document import Check, Unknown
+from wktriage.diagnosis.signals import families, metrics
+from wktriage.diagnosis.signals.metrics import Metrics
+from wktriage.diagnosis.text import clean, join
+
+TITLES: Mapping[Check, str] = {
+    "run": "how the run was set up and how it ended",
+    "sends": "errors and latency of sends",
+    "deliveries": "deliveries",
+    "connections": "lost connections and restarts",
+    "goroutine_leaks": "goroutine leaks",
+    "heap_leaks": "memory leaks",
+    "metrics": "causes that metrics would show",
+    "profiles": "causes that profiles would show",
+    "samples": "causes that samples of hosts and containers would show",
+    "logs": "causes that logs would show",
+}
+
+SENDS = (metrics.SENDACKS, metrics.SEND, metrics.DISPATCH_WAIT)
+DELIVERIES = (metrics.DELIVERY, metrics.DELIVERY_QUEUE, metrics.DELIVERED, metrics.UNACKNOWLEDGED)
+CONNECTIONS = (metrics.ACTIVE, metrics.STARTED)
+"""The metric families that these checks need of every node."""
+
+SAMPLED_WINDOW = leaks.SHORTEST_LEAK_S + 10
+"""From so many seconds on, a window must have samples enough for a trend. The first and the last
+one of the goroutines may each be 5 s away from its ends."""
+
+STATUS_END = 5.0
+"""The simulator's status must be known until so many seconds before the end of the window. That is
+half the time between two updates of its counters."""
+
+NAMED = 3
+"""Most nodes, files or families in a sentence."""
+
+_RECORD = (layout.MANIFEST, "window.json", "topology.json", "config/workload.json")
+_ONLY_OURS = (*_RECORD, "fingerprint.json", "clocks.json", "redaction.json")
+"""Files that no other tool writes. With any of them, a bundle is one of ours."""
+_NOT_SERVED = re.compile(r"HTTP 40[134]\b")
+_AWAY = ("node_unreachable", "node_never_up", "node_host_silent", "node_restarted")
+
+
+@dataclass(frozen=True)
+class Gap:
+    """A check that was not made, on these ``nodes`` or (without any) for the whole run.
+
+    ``due``: the run can't be healthy without it. ``may_hide``: it could have shown another cause.
+    """
+
+    check: Check
+    why: str
+    nodes: tuple[str, ...] = ()
+    due: bool = False
+    may_hide: bool = False
+
+    @property
+    def what(self) -> str:
+        """What is unknown, for use in a sentence."""
+        return TITLES[self.check] + (f" on {_some(self.nodes)}" if self.nodes else "")
+
+    def as_dict(self) -> Unknown:
+        """Return its entry under ``unknown`` in verdict.json."""
+        why = f"{clean(self.why).rstrip('.')}."
+        return Unknown(signal=None, check=self.check, due=self.due, what=self.what, why=why)
+
+
+def gaps(bundle: Bundle, signal_set: SignalSet) -> list[Gap]:
+    """Return the checks that were not made, those that were due first."""
+    if bundle.only_clients:
+        why = "the report has no evidence of the servers"
+        return [Gap(check, why, due=True, may_hide=True) for check in ("deliveries", "connections")]
+
+    def on_nodes(check: Check, lacks: Callable[[str], str], *, due: bool) -> Iterator[Gap]:
+        whys = {node: why for node in bundle.nodes if (why := lacks(node))}
+        # That a failed node left no evidence is the finding, not a doubt about it.
+        present = [node for node in whys if not any(signal_set.value(s, node) for s in _AWAY)]
+        if whys:
+            yield Gap(check, whys[(present or list(whys))[0]], tuple(whys), due, bool(present))
+
+    evidence = _Evidence(bundle, Metrics.of(bundle))
+    of_run: Mapping[Check, str] = {"run": evidence.record(), "sends": evidence.clients()}
+    found = [Gap(check, why, due=True, may_hide=True) for check, why in of_run.items() if why]
+    if (bundle.read_json("load.json") or {}).get("failed") is True:
+        found.append(Gap("run", "wkbench reports that its run failed", due=True))
+    found += on_nodes("sends", partial(evidence.unread, SENDS), due=True)
+    found += on_nodes("deliveries", partial(evidence.unread, DELIVERIES), due=True)
+    found += on_nodes("connections", evidence.connections, due=True)
+    trends: Sequence[tuple[Check, str, Callable[[str], str]]] = (
+        ("goroutine_leaks", evidence.why_no_goroutine_trend(), evidence.goroutine_trend),
+        ("heap_leaks", evidence.why_no_heap_trend(), evidence.heap_trend),
+    )
+    for check, excuse, lacks in trends:
+        found += [Gap(check, excuse)] if excuse else on_nodes(check, lacks, due=True)
+    found += on_nodes("metrics", evidence.other_metrics, due=False)
+    if not evidence.why_no_profiles():
+        found += on_nodes("profiles", evidence.cpu_and_dump, due=False)
+    if why := evidence.rows(bundle.expected_rows):
+        found.append(Gap("samples", why, may_hide=True))
+    if why := evidence.logs():
+        found.append(Gap("logs", why, may_hide=True))
+    return sorted(found, key=lambda gap: not gap.due)
+
+
+def missing_metrics(bundle: Bundle) -> dict[str, list[str]]:
+    """Return the metric families that we read and the servers don't have, each with its nodes."""
+    nodes: dict[str, list[str]] = {}
+    for node in bundle.nodes:
+        for family in Metrics.of(bundle).missing(node).values():
+            nodes.setdefault(family, []).append(node)
+    return dict(sorted(nodes.items()))
+
+
+@dataclass(frozen=True)
+class _Evidence:
+    """Each method says what is lacking, or why it is not expected; "" if there is nothing."""
+
+    bundle: Bundle
+    scrapes: Metrics
+
+    def record(self) -> str:
+        bundle = self.bundle
+        if not any(map(bundle.exists, _ONLY_OURS)):
+            return ""
+        references = [file for file in bundle.files if file.startswith("references/")]
+        if len(references) < bundle.collected.get("references", 0):
+            return "a file in references/ is missing"
+        files = (*_RECORD, "fingerprint.json", *(f for f in references if f.endswith(".json")))
+        return _damaged([file for file in files if bundle.read_json(file) is None])
+
+    def clients(self) -> str:
+        """The simulator's status shows what clients saw; without one, only the probes do."""
+        bundle, file = self.bundle, "status.jsonl"
+        if not bundle.exists(file):
+            return self.rows([name for name in bundle.expected_rows if name == "health.jsonl"])
+        # By time, not by line: rows may be out of order.
+        last = max((sample.row.time or 0.0 for sample in status.samples(bundle)), default=0.0)
+        early = bundle.window and last < bundle.window[1] - STATUS_END
+        damaged = not last or early or self._last_row(file) is None
+        return f"{file} is damaged, or ends before the window does" if damaged else ""
+
+    def unread(self, needed: Sequence[str], node: str) -> str:
+        scrapes = self.scrapes
+        if missing := [name for family in needed if (name := scrapes.missing(node).get(family))]:
+            return f"the server does not export {_some(missing)}"
+        ends = (scrapes.ends(node, family) for family in needed)
+        if why := next((why for why in ends if isinstance(why, str)), ""):
+            return why
+        # Scrapes from inside the window stand in for those at its ends, but cover only a part.
+        if scrapes.after(node) is None:
+            return self._lost(scrapes.file(node))
+        if scrapes.before(node) is None and not self.bundle.scraped_once:
+            return self._lost(scrapes.file(node, before=True))
+        return ""
+
+    def connections(self, node: str) -> str:
+        return self.unread(CONNECTIONS, node) or self._scrape_series(node)
+
+    def other_metrics(self, node: str) -> str:
+        if self.scrapes.after(node) is None:
+            return ""  # The checks that were due say so.
+        elsewhere = (*SENDS, *DELIVERIES, *CONNECTIONS, *families.load().descriptive)
+        return self.unread(sorted(set(metrics.FAMILIES).difference(elsewhere)), node)
+
+    def why_no_profiles(self) -> str:
+        bundle = self.bundle
+        if fingerprint.profiled(self._profiled) == "none":
+            return "no profiles were requested"
+        if bundle.replay_of is not None:
+            return "a replay has only the profiles that were recorded"
+        errors = (bundle.error(f"pprof/{bundle.metrics_key(n)}-heap.pb.gz") for n in bundle.nodes)
+        if all(_NOT_SERVED.match(error or "") for error in errors):
+            return "the nodes do not serve /debug/pprof to us"
+        return ""
+
+    def why_no_heap_trend(self) -> str:
+        if why := self.why_no_profiles():
+            return why
+        # WuKongIM's script has no such input, and our versions without heap profiles had a boolean.
+        if not isinstance(self._profiled, str):
+            return "the tool that recorded this run does not follow them through the window"
+        if self._seconds < SAMPLED_WINDOW:
+            return f"the window is shorter than {SAMPLED_WINDOW:g} s"
+        return ""
+
+    def why_no_goroutine_trend(self) -> str:
+        unsampled = "the tool that recorded this run does not sample goroutines"
+        return self.why_no_heap_trend() or ("" if self._sampled else unsampled)
+
+    def goroutine_trend(self, node: str) -> str:
+        samples = profiles.read(self.bundle)[node].through_window
+        span = leaks.span(samples)
+        if len(samples) >= leaks.TREND.parts and span >= max(
+            leaks.SHORTEST_LEAK_S, self._seconds / 2
+        ):
+            return _other_program(samples[-1])
+        return f"the samples of the goroutines cover only {span:.0f} s of {self._seconds:.0f} s"
+
+    def heap_trend(self, node: str) -> str:
+        heaps, expected = profiles.read(self.bundle)[node].heaps, 3 if self._sampled else 1
+        if len(heaps) < expected:
+            return f"{len(heaps)} of {expected} heap profiles can be used"
+        if (why := _other_program(heaps[-1])) or self._sampled:
+            return why
+        return self.unread([metrics.HEAP], node) or self._scrape_series(node)
+
+    def cpu_and_dump(self, node: str) -> str:
+        of, key = profiles.read(self.bundle)[node], self.bundle.metrics_key(node)
+        if of.cpu is None:
+            return self._lost(f"pprof/{key}-cpu.pb.gz")
+        if not of.samples or (of.samples == [of.dump] and self._cut(of.samples[0].files[0])):
+            return self._lost(f"pprof/{key}-goroutine.txt")
+        return ""
+
+    def rows(self, files: Sequence[str]) -> str:
+        bundle, damaged = self.bundle, []
+        for file in files:
+            if bundle.error(file) or (file == "events.jsonl" and bundle.tail(file) == b""):
+                continue
+            last = self._last_row(file)
+            # Events have no sample time: there may be none for a long while.
+            if last is None or self._early(parse_time(last.get("sample_time"))):
+                damaged.append(file)
+        return _damaged(damaged)
+
+    def logs(self) -> str:
+        bundle = self.bundle
+        files = [file for file in bundle.files if file.startswith("logs/")]
+        collected = sum(n for name, n in bundle.collected.items() if name.startswith("logs-"))
+        if len(files) < collected:
+            return f"{len(files)} of {collected:g} log files are there"
+        return _damaged([file for file in files if file.endswith(".log") and self._cut(file)])
+
+    @property
+    def _profiled(self) -> object:
+        inputs = (self.bundle.read_json("fingerprint.json") or {}).get("inputs")
+        return inputs.get("profiled") if isinstance(inputs, dict) else None
+
+    @property
+    def _sampled(self) -> bool:
+        """Whether the collector followed goroutines and heap through the window, or tried to."""
+        return "goroutine-series" in self.bundle.collected
+
+    @property
+    def _seconds(self) -> float:
+        start, end = self.bundle.window or (0.0, 0.0)
+        return end - start
+
+    def _early(self, last: float | None) -> bool:
+        """Return whether samples that end at this time miss the second half of the window."""
+        window = self.bundle.window
+        if last is None or window is None or self._seconds < SAMPLED_WINDOW:
+            return False
+        return last < sum(window) / 2
+
+    def _scrape_series(self, node: str) -> str:
+        last = max((time for time, _ in self.scrapes.series(node)), default=0.0)
+        if "metrics-series" in self.bundle.collected and self._early(last):
+            return "there is no scrape from the second half of the window"
+        return ""
+
+    def _last_row(self, file: str) -> Mapping[str, Any] | None:
+        return parse_object((self.bundle.tail(file) or b"").rstrip().rpartition(b"\n")[2])
+
+    def _cut(self, file: str) -> bool:
+        return (self.bundle.tail(file) or b"\n")[-1:] != b"\n"
+
+    def _lost(self, file: str) -> str:
+        error = self.bundle.error(file)
+        return f"{file} could not be fetched: {error}" if error else _damaged([file])
+
+
+def _other_program(source: Source) -> str:
+    """Only the program's own code is searched for leaks, so a profile without any shows none."""
+    frames = (frame for stack in source.profile.stacks for frame in stack.frames)
+    if any(frame.own and frame.package != "main" for frame in frames):
+        return ""
+    return f"{source.files[0]} has only functions of Go and of dependencies"
+
+
+def _damaged(files: Sequence[str]) -> str:
+    return f"missing or damaged: {_some(files)}" if files else ""
+
+
+def _some(names: Sequence[str]) -> str:
+    more = len(names) - NAMED
+    return join([*names[:NAMED], *([f"{more} more"] if more > 0 else [])])

@@ -1,0 +1,330 @@
+"""The symptom: which success criteria were missed, and how many messages are affected.
+
+Only what clients notice counts. A busy host, or a slow node without impact on users, is no symptom.
+
+To compare the kinds of symptoms, each is a share (0 to 1) of the offered messages. So one failed
+send in twelve thousand does not hide that half of the messages were never sent:
+
+- ``failed_sends``: sends that failed.
+- ``failed_receives``: messages that were sent, but did not arrive.
+- ``displaced``: messages that were not sent because of earlier failures. The simulator limits the
+  messages in flight, and a failed one counts as in flight for :data:`SENDACK_TIMEOUT_S`
+  (Little's law). Only an upper bound of the limit is known. So if most attempts in an interval
+  failed, at least the same share of the messages that were not attempted counts as displaced, too.
+- ``not_sent``: all other messages that were not sent.
+- ``slow``: messages that took longer than the criteria allow.
+
+The first three are failures. They dominate if they are at least half of the total.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from typing import Any, Final, Literal
+
+from wktriage.bundle.readers.jsonl import exact_sum
+from wktriage.core.model import SignalSet, Tri
+from wktriage.diagnosis import predicates, signals
+from wktriage.diagnosis.document import Impact
+from wktriage.diagnosis.predicates import kleene_and, kleene_or
+
+SENDACK_TIMEOUT_S = 5.0
+"""How long a failed message counts as in flight, in seconds: the simulator's timeout for a sendack
+and for a receive (WuKongIM, internal/bench/workload/person.go, defaultWorkloadTimeout)."""
+
+FAILED_SENDS: Final = "failed_sends"
+FAILED_RECEIVES: Final = "failed_receives"
+DISPLACED, NOT_SENT, SLOW = "displaced", "not_sent", "slow"
+FAILURES = (FAILED_SENDS, FAILED_RECEIVES, DISPLACED)
+
+SymptomKind = Literal[
+    "failed_sends",
+    "failed_receives",
+    "capacity",
+    "deliveries",
+    "none",
+    "unknown",
+    "no_impact",
+    "any",
+]
+CAPACITY: Final = "capacity"
+"""``not_sent`` and ``slow`` together: too few or too slow messages, but not because of failures."""
+DELIVERIES: Final = "deliveries"
+"""Sends meet their criteria, but the servers deliver them late or not at all."""
+NO_IMPACT: Final = "no_impact"
+"""The criteria are met, so a cause that holds had no effect on them (yet)."""
+ANY: Final = "any"
+"""For causes that make the run invalid, whatever the symptom is."""
+
+_KINDS = {
+    "send_errors": FAILED_SENDS,
+    "send_error_ratio": FAILED_SENDS,
+    "sendack_errors": FAILED_SENDS,
+    "connect_error_ratio": FAILED_SENDS,
+    "recv_errors": FAILED_RECEIVES,
+    "recv_error_ratio": FAILED_RECEIVES,
+    "achieved_rate_ratio": NOT_SENT,
+    "worst_achieved_rate_ratio": NOT_SENT,
+    "client_unsent_ratio": NOT_SENT,
+    "client_latency_p99": SLOW,
+    "client_receive_p99": SLOW,
+    "send_server_latency_p99": SLOW,
+    "send_server_latency_mean": SLOW,
+    "worst_send_server_latency_p99": SLOW,
+}
+"""The kind of symptom for each signal whose criterion is missed."""
+
+_HALF = 0.5
+
+_DELIVERY_CRITERIA = (
+    # As generous as the limit for the p99 of sends. Healthy: 5 ms, and up to 0.2 s on a full host.
+    {"signal": "delivery_delay", "op": "<=", "value": 1.0},
+    # Healthy: under 0.01, which are on their way.
+    {"signal": "deliveries_unacknowledged_ratio", "op": "<=", "value": 0.1},
+)
+_ALL_ONLINE = {"signal": "deliveries_per_message", "op": ">=", "value": 0.5}
+"""The simulator's users are all online, so each of its messages has at least one receiver."""
+
+
+@dataclass(frozen=True)
+class Symptom:
+    """The symptom of a run.
+
+    ``missed`` says for each kind whether one of its criteria was missed, ``shares`` the affected
+    share of the offered messages (None if unknown). ``dominant`` says whether failed_sends,
+    failed_receives or capacity accounts for most of the symptom. ``signs`` are the signals with a
+    missed criterion. ``at_gateways`` means that there is no simulator: only the gateways' view of
+    the clients is known. ``deliveries`` are the signals that miss :func:`delivery_criteria`.
+    """
+
+    criteria: Tri
+    missed: Mapping[str, Tri]
+    shares: Mapping[str, float | None]
+    dominant: Mapping[SymptomKind, Tri]
+    signs: tuple[str, ...] = ()
+    nodes: Mapping[str, Mapping[str, float | None]] = field(default_factory=dict)
+    since: str | None = None
+    since_not_before: str | None = None
+    at_gateways: bool = False
+    deliveries: tuple[str, ...] = ()
+
+    @property
+    def kind(self) -> SymptomKind:
+        """The dominant kind, ``none`` if every criterion is met, else ``unknown``."""
+        if self.criteria is Tri.YES:
+            return DELIVERIES if self.deliveries else "none"
+        return next((name for name, tri in self.dominant.items() if tri is Tri.YES), "unknown")
+
+    def as_dict(self) -> Impact:
+        """Return the ``symptom`` part of verdict.json."""
+        return {
+            "kind": self.kind,
+            "missed": [kind for kind, tri in self.missed.items() if tri is Tri.YES],
+            "signs": [*self.signs, *self.deliveries],
+            "shares": dict(self.shares),
+            "nodes": {node: dict(values) for node, values in self.nodes.items()},
+            "since": self.since,
+            "since_not_before": self.since_not_before,
+        }
+
+
+def of(signal_set: SignalSet, success: Mapping[str, Any]) -> Symptom:
+    """Return the symptom of a run, according to a scenario's success criteria."""
+    catalogue = signals.catalogue()
+    criteria = predicates.parse(success, "success", catalogue).evaluate(signal_set).tri
+    missed = {
+        kind: _missed(kind, success, signal_set)
+        for kind in (FAILED_SENDS, FAILED_RECEIVES, NOT_SENT, SLOW)
+    }
+    at_gateways = any(leaf["signal"] == "sendack_errors" for leaf in _leaves(success))
+    shares = (_shares_at_gateways if at_gateways else _shares)(missed, signal_set)
+    failures, capacity = _families(missed, shares)
+    receives = _receives(missed, signal_set)
+    onset = signal_set.get("onset_seen")
+    dated = onset if onset is not None and onset.value is True else None
+    return Symptom(
+        criteria,
+        missed,
+        shares,
+        {
+            FAILED_SENDS: kleene_and([failures, ~receives]),
+            FAILED_RECEIVES: kleene_and([failures, receives]),
+            CAPACITY: capacity,
+        },
+        _signs(success, signal_set),
+        _by_node(signal_set),
+        dated.since if dated else None,
+        dated.since_not_before if dated else None,
+        at_gateways,
+        _signs(delivery_criteria(signal_set), signal_set),
+    )
+
+
+def delivery_criteria(signal_set: SignalSet) -> dict[str, Any]:
+    """Return the criteria for the way from commit to receiver, which hold for every scenario."""
+    simulated = signal_set.value("verify_recv_on") is not None and signal_set.value("workload_ran")
+    return {"all": [*_DELIVERY_CRITERIA, *([_ALL_ONLINE] if simulated else [])]}
+
+
+def _leaves(tree: Mapping[str, Any]) -> Iterator[Mapping[str, Any]]:
+    if "signal" in tree:
+        yield tree
+    for form in ("all", "any"):
+        for child in tree.get(form, ()):
+            yield from _leaves(child)
+
+
+def _signs(success: Mapping[str, Any], signal_set: SignalSet) -> tuple[str, ...]:
+    """Return the signals with a missed criterion."""
+    catalogue = signals.catalogue()
+    return tuple(
+        str(leaf["signal"])
+        for leaf in _leaves(success)
+        if predicates.parse(leaf, "success", catalogue).evaluate(signal_set).tri is Tri.NO
+    )
+
+
+def _missed(kind: str, success: Mapping[str, Any], signal_set: SignalSet) -> Tri:
+    """Return whether a criterion of that kind is missed; NO if the scenario has none."""
+    catalogue = signals.catalogue()
+    met = [
+        predicates.parse(leaf, "success", catalogue).evaluate(signal_set).tri
+        for leaf in _leaves(success)
+        if _KINDS.get(str(leaf["signal"])) == kind
+    ]
+    return ~kleene_and(met) if met else Tri.NO
+
+
+def _shares(missed: Mapping[str, Tri], signal_set: SignalSet) -> dict[str, float | None]:
+    sent = signal_set.number("achieved_rate_ratio")
+    failed = _of_offer("send_errors", "send_error_ratio", sent, signal_set)
+    lost = _of_offer("recv_errors", "recv_error_ratio", sent, signal_set)
+    gap = None if sent is None or failed is None else max(0.0, 1 - sent - failed)
+    displaced = _displaced(failed, lost, gap, signal_set)
+    not_sent: float | None = 0.0
+    if missed[NOT_SENT] is not Tri.NO:
+        not_sent = None if gap is None or displaced is None else gap - displaced
+        # The offer is met on average: count only what is missing in the worst interval.
+        worst = signal_set.number("worst_achieved_rate_ratio")
+        intervals = signal_set.number("counter_intervals")
+        if not_sent is not None and not_sent < 0.05 and worst is not None and intervals:
+            not_sent = max(not_sent, (1 - worst) / intervals - (failed or 0.0) - (displaced or 0.0))
+    return {
+        FAILED_SENDS: failed,
+        FAILED_RECEIVES: lost,
+        DISPLACED: displaced,
+        NOT_SENT: not_sent,
+        SLOW: _slow(missed[SLOW], failed, sent, signal_set),
+    }
+
+
+def _shares_at_gateways(
+    missed: Mapping[str, Tri], signal_set: SignalSet
+) -> dict[str, float | None]:
+    """Return the shares of the sends that reached a gateway, as the offered load is unknown."""
+    failed = signal_set.number("sendack_error_ratio")
+    shares: dict[str, float | None] = dict.fromkeys((FAILED_RECEIVES, DISPLACED, NOT_SENT), 0.0)
+    return {**shares, FAILED_SENDS: failed, SLOW: _slow(missed[SLOW], failed, 1.0, signal_set)}
+
+
+def _of_offer(count: str, ratio: str, sent: float | None, signal_set: SignalSet) -> float | None:
+    """Return failed messages as a share of the offered ones, from counts or else their ratio."""
+    failures = signal_set.number(count)
+    if failures == 0:
+        return 0.0
+    messages = signal_set.number("messages_sent")
+    if failures is not None and messages and sent is not None:
+        return failures / messages * sent
+    share = signal_set.number(ratio)
+    if share is None or sent is None or share >= 1:
+        return share
+    return sent * share / (1 - share)
+
+
+def _displaced(
+    failed: float | None, lost: float | None, gap: float | None, signal_set: SignalSet
+) -> float | None:
+    """Return the share of the offered messages that were not sent because of earlier failures."""
+    verified = signal_set.value("verify_recv_on") is True
+    if failed is None or gap is None or (verified and lost is None):
+        return None
+    holding = failed + (lost or 0.0 if verified else 0.0)
+    if holding == 0 or gap == 0:
+        return 0.0
+    offered, limit, beside = (
+        signal_set.number(name)
+        for name in ("offered_rate", "in_flight_limit", "unsent_beside_failures_ratio")
+    )
+    if offered is None or not limit:
+        return None
+    return min(gap, max(holding * SENDACK_TIMEOUT_S * offered / limit, beside or 0.0))
+
+
+def _slow(
+    missed: Tri, failed: float | None, sent: float | None, signal_set: SignalSet
+) -> float | None:
+    """Return the share of the offered messages that were sent, but slowly."""
+    if missed is Tri.NO:
+        return 0.0
+    share = signal_set.number("sends_slow_share")
+    if share is None or sent is None:
+        return None
+    # Sends that time out are slow, too, but count as failed.
+    return max(0.0, share * sent - (failed or 0.0))
+
+
+def _families(missed: Mapping[str, Tri], shares: Mapping[str, float | None]) -> tuple[Tri, Tri]:
+    """Return whether failures account for most of the symptom, and whether capacity does."""
+    errors = kleene_or([missed[FAILED_SENDS], missed[FAILED_RECEIVES]])
+    other = kleene_or([missed[NOT_SENT], missed[SLOW]])
+    if errors is Tri.YES and other is Tri.YES:
+        most = _most(shares)
+        return most, ~most
+    # Only one of them is known to exist, so it dominates.
+    if errors is Tri.YES:
+        return Tri.YES, Tri.NO if other is Tri.NO else Tri.UNKNOWN
+    return errors, kleene_and([~errors, other])
+
+
+def _receives(missed: Mapping[str, Tri], signal_set: SignalSet) -> Tri:
+    """Return whether more receives than sends failed."""
+    if Tri.NO in (missed[FAILED_SENDS], missed[FAILED_RECEIVES]):
+        return missed[FAILED_RECEIVES]
+    received, failed = signal_set.number("recv_errors"), signal_set.number("send_errors")
+    return Tri.of(None if received is None or failed is None else received > failed)
+
+
+def _most(shares: Mapping[str, float | None]) -> Tri:
+    """Return whether failures are at least half of the impact on users.
+
+    Unknown shares are tried with 0 and with all that is left of the offered messages. If both give
+    the same answer, it is known.
+    """
+    left = max(0.0, 1 - exact_sum(share for share in shares.values() if share is not None))
+
+    def answer(unknown_failures: float, unknown_rest: float) -> bool:
+        failures = exact_sum(_or(shares[kind], unknown_failures) for kind in FAILURES)
+        rest = exact_sum(_or(shares[kind], unknown_rest) for kind in (NOT_SENT, SLOW))
+        return failures > 0 and failures >= _HALF * (failures + rest)
+
+    least, most = answer(0.0, left), answer(left, 0.0)
+    return Tri.of(least if least == most else None)
+
+
+def _or(share: float | None, unknown: float) -> float:
+    return unknown if share is None else share
+
+
+def _by_node(signal_set: SignalSet) -> dict[str, dict[str, float | None]]:
+    """Return what each node measured about its own users; None if unknown."""
+    names = (
+        "sendack_errors",
+        "sendack_error_ratio",
+        "send_server_latency_mean",
+        "connections_lost",
+        "node_unreachable_seconds",
+    )
+    return {
+        node: {name: signal_set.number(name, node) for name in names} for node in signal_set.nodes
+    }

@@ -1,0 +1,228 @@
+"""Finds the functions that use most CPU time and memory, for each message."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+
+from wktriage.bundle import profiles
+from wktriage.bundle.bundle import Bundle
+from wktriage.diagnosis.findings.evidence import (
+    ClusterProfile,
+    CostKind,
+    Evidence,
+    cite_function,
+    usage,
+)
+from wktriage.diagnosis.findings.finding import EXPLAINS, Fact, Finding, Gain, Proof
+from wktriage.diagnosis.findings.ranking import LEAST_GAIN, LISTED, ranked, stands_out
+from wktriage.profiles import consumers, pprof
+from wktriage.profiles.consumers import MOST, Consumer
+from wktriage.profiles.stacks import Frame
+
+EXAMINED = 30
+"""The largest functions of each kind that are examined."""
+
+ONE_CORE = 0.6
+"""From so many cores on, the work of a single goroutine queues up (M/M/1)."""
+
+SIBLINGS = 3
+"""Fewest methods of one type that are added up, if none of them has half of their sum."""
+
+_SAMPLE_TYPES: dict[str, CostKind] = {
+    pprof.CPU: "cpu",
+    pprof.LIVE: "heap",
+    pprof.ALLOCATED: "allocated_bytes",
+    pprof.ALLOCATIONS: "allocations",
+}
+
+
+class Consumes(Fact, frozen=True):
+    """A function has the finding's share, perhaps with its callees or with ``siblings``.
+
+    Those are other methods of its type. ``since_start``: the profile is not of the window alone.
+    """
+
+    with_callees: bool
+    siblings: int = 0
+    live_bytes: float | None = None
+    since_start: bool = False
+
+
+class CallsConsumer(Fact, frozen=True):
+    """Most of the function's cost is that of ``callee``, which works mostly for it."""
+
+    callee: Frame
+
+
+def find(evidence: Evidence) -> Iterator[Finding]:
+    """Yield the largest consumers of each kind."""
+    costs = usage(evidence.bundle)
+    for cost in costs.values():
+        largest = [
+            _finding(evidence, cost, consumer, siblings)
+            for consumer, siblings in _grouped(_consumers(cost, costs["allocated_bytes"]))[
+                :EXAMINED
+            ]
+        ]
+        yield from largest
+        if largest and stands_out(first := ranked(largest)[0]):
+            yield from _caller(evidence, cost, first)
+    for file in evidence.bundle.texts:
+        yield from _of_table(evidence.bundle, file)
+
+
+def _of_table(bundle: Bundle, file: str) -> Iterator[Finding]:
+    """Yield the largest functions in the text of ``pprof -top``, the program's own first."""
+    table = profiles.table(bundle, file)
+    kind = _SAMPLE_TYPES.get(table.kind)
+    if kind is None or not bundle.sha256(file):
+        return
+    largest = sorted(table.rows, key=lambda row: -row.flat)[:LISTED]
+    own = table.responsible
+    # What Go does in the background, such as collecting garbage, has no caller in the program.
+    first = [own] if own and own.cum >= MOST * largest[0].flat else []
+    for row in dict.fromkeys([*first, *largest]):
+        calls = row in first and row.flat < MOST * row.cum
+        share = row.cum if calls else row.flat
+        # The program's own function answers for the largest one.
+        most = max(share, largest[0].flat) if row in first else share
+        if share:
+            yield Finding(
+                kind,
+                row.frame,
+                share,
+                (Consumes(calls),),
+                (bundle.cite(file, line=row.line),),
+                gain=None
+                if kind == "heap"
+                else Gain("cpu_time" if kind == "cpu" else "allocated_bytes", most),
+            )
+
+
+def _consumers(cost: ClusterProfile, allocated: ClusterProfile) -> list[Consumer]:
+    """Return each function with its helpers, or alone if one of them has most of their sum.
+
+    The garbage collector's CPU time is charged to the function that forces collections, or else to
+    those that allocate.
+    """
+    spread = {
+        name: consumer
+        for name, consumer in cost.with_helpers.items()
+        if 0 < max(consumer.callees.values(), default=0) < MOST * consumer.value
+    }
+    functions = cost.functions | spread
+    for node, source in cost.sources.items() if cost.kind == "cpu" else ():
+        collecting = consumers.collecting(source.profile.stacks)
+        forcing = consumers.forcing_collections(source.profile.stacks)
+        for name, consumer in functions.items():
+            garbage = (allocated.with_helpers if name in spread else allocated.functions).get(name)
+            share = garbage.nodes.get(node, 0) / allocated.totals.get(node, 1) if garbage else 0.0
+            if node in consumer.nodes and (part := float(name == forcing) if forcing else share):
+                nodes = consumer.nodes | {node: consumer.nodes[node] + part * collecting}
+                functions[name] = replace(consumer, value=sum(nodes.values()), nodes=nodes)
+    return list(functions.values())
+
+
+def _caller(evidence: Evidence, cost: ClusterProfile, callee: Finding) -> Iterator[Finding]:
+    """Yield the caller that a consumer does most of its work for, to be listed right after it.
+
+    A profile does not show whether a function is slow, or is called too often.
+    """
+    name = callee.frame.declaration
+    for caller in cost.with_helpers.values():
+        if (
+            caller.callees.get(name, 0)
+            >= MOST * max(caller.value, cost.with_helpers[name].value)
+            > 0
+        ):
+            found = _finding(evidence, cost, caller, [])
+            # No more than what the callee costs can be saved by calling it less often.
+            yield replace(
+                found.noting(CallsConsumer(callee.frame)), proof=Proof.NONE, gain=callee.gain
+            )
+
+
+def _grouped(functions: list[Consumer]) -> list[tuple[Consumer, list[Consumer]]]:
+    """Return each consumer with the smaller methods of its type that are counted with it."""
+    by_type = defaultdict(list)
+    groups: list[tuple[Consumer, list[Consumer]]] = []
+    for consumer in sorted(functions, key=lambda c: -c.value):
+        if consumer.value > 0:
+            by_type[consumer.frame.receiver, consumer.frame.file].append(consumer)
+    for methods in by_type.values():
+        # A helper is part of its caller's cost already.
+        helpers = {name for method in methods for name in method.callees}
+        apart = [method for method in methods if method.frame.declaration not in helpers]
+        if len(apart) >= SIBLINGS and apart[0].value < sum(other.value for other in apart[1:]):
+            groups.append((apart[0], apart[1:]))
+        else:
+            groups += [(method, []) for method in methods]
+    return sorted(groups, key=lambda group: -sum(c.value for c in (group[0], *group[1])))
+
+
+def _finding(
+    evidence: Evidence, cost: ClusterProfile, consumer: Consumer, siblings: list[Consumer]
+) -> Finding:
+    frame, value = consumer.frame, sum(each.value for each in (consumer, *siblings))
+    nodes = evidence.affected(consumer.nodes)
+    # A small function is missing on some nodes by chance.
+    if (
+        siblings
+        or cost.kind == "heap"
+        or value < LEAST_GAIN * sum(cost.totals.get(node, 0) for node in nodes)
+    ):
+        nodes = ()
+    share = min(1.0, value / sum(cost.totals[node] for node in nodes or cost.totals))
+    per_message = cost.per_message(value, evidence.rate)
+    fact = Consumes(
+        sum(consumer.callees.values()) >= (1 - MOST) * value,
+        len(siblings),
+        value if cost.kind == "heap" else None,
+        cost.seconds <= 0,
+    )
+    proof, gain = (
+        Proof.NONE,
+        _gain(usage(evidence.bundle), cost, consumer, value, share, per_message),
+    )
+    if cost.kind == "cpu" and gain and gain.sure >= EXPLAINS and not siblings:
+        on_one_core = 0 < ONE_CORE * cost.seconds * 1e9 <= max(consumer.nodes.values())
+        delays = bool(per_message and evidence.send and per_message >= EXPLAINS * evidence.send)
+        proof = Proof.FIRM if evidence.host_busy or on_one_core or delays else Proof.NONE
+    most = sorted(consumer.nodes, key=lambda node: -consumer.nodes[node])
+    files = [file for node in most for file in cost.sources[node].files]
+    return Finding(
+        cost.kind,
+        frame,
+        share,
+        (fact,),
+        cite_function(evidence.bundle, files, frame),
+        proof,
+        per_message,
+        nodes,
+        consumer.heaviest.frames,
+        gain=gain,
+    )
+
+
+def _gain(
+    costs: Mapping[CostKind, ClusterProfile],
+    cost: ClusterProfile,
+    consumer: Consumer,
+    value: float,
+    share: float,
+    per_message: float | None,
+) -> Gain | None:
+    """Return what a consumer costs, with the number of samples that show it."""
+    if cost.kind == "cpu":
+        return Gain("cpu_time", share, per_message, value / pprof.CPU_PERIOD)
+    # What was allocated since the start has the start in it.
+    if cost.kind == "heap" or cost.seconds <= 0:
+        return None
+    # Samples are taken by bytes, so one of a small object stands for thousands of allocations.
+    period = max(s.profile.period for s in cost.sources.values()) or pprof.DEFAULT_PERIOD
+    if cost.kind == "allocated_bytes":
+        return Gain("allocated_bytes", share, per_message, value / period)
+    sizes = costs["allocated_bytes"].with_helpers.get(consumer.frame.declaration, Consumer())
+    return Gain("allocations", share, per_message, sizes.value / period)

@@ -1,0 +1,114 @@
+"""Finds the lines that are to blame for panics, fatal errors and data races."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Iterator
+from itertools import takewhile
+
+from wktriage.bundle import traces
+from wktriage.bundle.bundle import PastedFiles
+from wktriage.bundle.readers import log_entries
+from wktriage.bundle.traces import Crash
+from wktriage.diagnosis.findings.evidence import CITED, Evidence
+from wktriage.diagnosis.findings.finding import Fact, Finding, Gain, Proof
+from wktriage.diagnosis.text import clean
+from wktriage.profiles import stacks
+from wktriage.profiles.dumps import CRASHES_CAP
+from wktriage.profiles.stacks import Frame, Frames
+
+EXAMINED = 20
+"""Most different lines whose crashes are weighed."""
+
+RACE = "data race"
+"""The ``error`` of the two findings of a race."""
+
+_NOWHERE = Frame("", "", 0, False)
+
+
+class Crashed(Fact, frozen=True):
+    """A panic or fatal error on these ``nodes``; pasted files have none.
+
+    ``exited``: the program ended itself. ``raised_in`` is a dependency that the line had called.
+    """
+
+    nodes: tuple[str, ...]
+    exited: bool
+    has_stack: bool
+    raised_in: Frame | None
+
+
+class Raced(Fact, frozen=True):
+    """A data race on these ``nodes``, between up to two ``lines``."""
+
+    nodes: tuple[str, ...]
+    lines: Frames
+
+
+class Repeated(Fact, frozen=True):
+    """The number of crashes at this line; ``capped`` if more were not read."""
+
+    times: int
+    capped: bool
+
+
+def find(evidence: Evidence) -> Iterator[Finding]:
+    """Yield a finding for each line: first what ended the process, then what happened first."""
+    bundle = evidence.bundle
+    in_run = not isinstance(bundle, PastedFiles)
+    by_line: dict[str, dict[str, list[Crash]]] = defaultdict(lambda: defaultdict(list))
+    for node in bundle.nodes:
+        for crash in traces.crashes(bundle, node):
+            if bundle.sha256(crash.file):
+                # gin names a function differently than a logger does, but not its file.
+                line = "".join(f"{frame.file}:{frame.line}" for frame in crash.frames[:1])
+                by_line[line][node].append(crash)
+
+    def rank(line: str) -> tuple[bool, bool]:
+        origins = {crash.origin for crashes in by_line[line].values() for crash in crashes}
+        return not line, "runtime" not in origins
+
+    for line in sorted(by_line, key=rank)[:EXAMINED]:
+        by_node = by_line[line]
+        firsts = [crashes[0] for crashes in by_node.values()][:CITED]
+        message = RACE if firsts[0].origin == "race" else clean(firsts[0].message, 300)
+        exited = firsts[0].origin == "exit"
+        facts = _what(firsts[0], message, tuple(by_node) if in_run else ()), *_how_often(by_node)
+        for frames in (firsts[0].frames, *filter(None, [firsts[0].other])):
+            frame = frames[0] if frames else _NOWHERE
+            yield Finding(
+                "panic",
+                frame,
+                1.0,
+                facts,
+                tuple(bundle.cite(crash.file, line=crash.line) for crash in firsts),
+                # In a run, what made a node give up is the cause, not the line that says so.
+                Proof.FIRM if frame.own and not (in_run and exited) else Proof.NONE,
+                nodes=evidence.affected(dict.fromkeys(by_node, 1.0)),
+                frames=frames,
+                error=message or None,
+                gain=Gain("failures", 1.0),
+                remedy=log_entries.os_error(message.encode(errors="replace")) or "gave_up" * exited,
+            )
+
+
+def _what(crash: Crash, message: str, nodes: tuple[str, ...]) -> Fact:
+    if crash.origin == "race":
+        return Raced(nodes, crash.frames[:1] + crash.other[:1])
+    called = takewhile(lambda frame: frame not in crash.frames[:1], crash.stack)
+    inside = stacks.blamed(tuple(called), message)[:1]
+    raised = inside and not inside[0].own and not stacks.panics(inside) and not _logs(inside[0])
+    return Crashed(nodes, crash.origin == "exit", bool(crash.stack), inside[0] if raised else None)
+
+
+def _logs(frame: Frame) -> bool:
+    return any(name in frame.package for name in ("/zap", "logrus", "zerolog", "klog", "glog"))
+
+
+def _how_often(by_node: dict[str, list[Crash]]) -> list[Fact]:
+    # One crash may be in several files, and be printed by the logger and again by Go.
+    counts = [
+        Counter((c.file, c.origin, c.frames[:1]) for c in crashes) for crashes in by_node.values()
+    ]
+    times = sum(max(of_node.values()) for of_node in counts)
+    return [Repeated(times, times >= CRASHES_CAP / 2)] if times > len(by_node) else []

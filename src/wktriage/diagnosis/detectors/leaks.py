@@ -1,0 +1,248 @@
+"""Finds goroutines and live memory that grow with each message, and do not level off.
+
+Memory in third-party libraries is left out: the storage engine's tables and caches have a limit,
+but take minutes to fill up.
+"""
+
+from __future__ import annotations
+
+import math
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+
+from wktriage.bundle import profiles
+from wktriage.bundle.bundle import PastedFiles
+from wktriage.bundle.profiles import Source
+from wktriage.diagnosis.findings.evidence import (
+    Evidence,
+    cite_function,
+)
+from wktriage.diagnosis.findings.finding import Fact, Finding, Gain, Proof
+from wktriage.diagnosis.signals.metrics import ACTIVE, HEAP, Metrics
+from wktriage.diagnosis.signals.trend import Trend
+from wktriage.profiles import consumers, pprof
+from wktriage.profiles.consumers import Consumer
+from wktriage.profiles.stacks import Frame, Frames, difference, owner
+
+GOES_ON = 0.4
+"""Growth has levelled off if it ends at less than this share of its mean speed."""
+
+TREND = Trend(parts=4, last_step=GOES_ON)
+"""A window has only about a dozen samples."""
+
+SHORTEST_LEAK_S = 15.0
+"""Least seconds of growth for a leak: timeouts keep work alive for up to 10 s."""
+
+GOROUTINES, BYTES = 100, 16e6
+"""Least growth on a node. That is a worker pool, or 32 samples at the default rate of Go."""
+
+SIGMAS, KEPT = 4, 1000
+"""Less growth than that fails no run, but is a finding if it is so many standard deviations above
+chance, and so many bytes a message. The caches of unchanged code keep up to 300 while they fill."""
+
+CROWD = 1000
+"""Least goroutines in one function of a single dump. A healthy node has about 600 in all."""
+
+
+class GoroutinesGrow(Fact, frozen=True):
+    """The line gained goroutines in the window (``added``), and keeps gaining."""
+
+    added: float
+
+
+class ManyGoroutines(Fact, frozen=True):
+    """``count`` of a dump's ``total`` goroutines are here; ``at_first`` in an earlier dump."""
+
+    count: float
+    total: float
+    at_first: float | None
+
+
+class HeapGrows(Fact, frozen=True):
+    """The function's live memory keeps growing; ``large`` if that is enough to fail a run."""
+
+    bytes_per_second: float
+    large: bool
+
+
+def find(evidence: Evidence) -> Iterator[Finding]:
+    """Yield the leaks. Nodes that gained connections are left out: these need memory, too."""
+    bundle, nodes = evidence.bundle, []
+    for node in bundle.nodes:
+        connections = Metrics.of(bundle).levels(node, ACTIVE)
+        if not connections or connections[-1] <= 1.1 * connections[0]:
+            nodes.append(node)
+    seconds = bundle.window[1] - bundle.window[0] if bundle.window else 0.0
+    yield from _crowds(evidence)
+    if seconds >= SHORTEST_LEAK_S:
+        yield from _goroutines(evidence, nodes, seconds)
+        yield from _heap(evidence, nodes, seconds)
+
+
+def _least(growth: float, evidence: Evidence) -> float:
+    """Return the least growth for a leak: more while held-up messages add to it."""
+    return 10 * growth if evidence.is_slow else growth
+
+
+def _beyond_chance(before: float, after: float, evidence: Evidence) -> bool:
+    """Return whether a count grew by more than its noise (Poisson), with no messages held up."""
+    return not evidence.is_slow and after - before > SIGMAS * math.sqrt(max(0.0, before + after))
+
+
+def span(samples: Sequence[Source]) -> float:
+    """Return the seconds from the first sample to the last."""
+    return samples[-1].profile.time - samples[0].profile.time if samples else 0.0
+
+
+def _goroutines(evidence: Evidence, nodes: list[str], seconds: float) -> Iterator[Finding]:
+    of = profiles.read(evidence.bundle)
+    grown: dict[Frame, dict[str, float]] = defaultdict(dict)
+    ways: dict[Frame, Frames] = {}
+    for node in nodes:
+        samples, counts = of[node].through_window, dict[Frame, list[float]]()
+        if span(samples) < SHORTEST_LEAK_S:
+            continue
+        for position, sample in enumerate(samples):
+            for stack in sample.profile.stacks:
+                if frame := owner(stack.frames):
+                    counts.setdefault(frame, [0.0] * len(samples))[position] += stack.value
+                    ways[frame] = stack.frames
+        for frame, series in counts.items():
+            large = series[-1] - series[0] >= _least(GOROUTINES, evidence)
+            if (large or _beyond_chance(series[0], series[-1], evidence)) and TREND.rises(series):
+                grown[frame][node] = series[-1] - series[0]
+    for frame, by_node in grown.items():
+        added = sum(by_node.values())
+        alive = sum(of[node].through_window[-1].profile.total for node in by_node)
+        files = [of[node].through_window[end].files[0] for node in by_node for end in (0, -1)]
+        share, large = added / max(added, alive), max(by_node.values()) >= GOROUTINES
+        per_message = added / seconds / evidence.rate if evidence.rate else None
+        yield Finding(
+            "goroutine_leak",
+            frame,
+            share,
+            (GoroutinesGrow(added),),
+            cite_function(evidence.bundle, files, frame),
+            Proof.FIRM if large else Proof.NONE,
+            per_message,
+            evidence.affected(by_node),
+            ways[frame],
+            gain=Gain("goroutines", share, per_message),
+        )
+
+
+def _crowds(evidence: Evidence) -> Iterator[Finding]:
+    """Yield the line with most goroutines of a node that has only one dump, if they are many.
+
+    They may be idle workers or serve one connection each, so that is no proof. Of several pasted
+    dumps, the last is compared with the first.
+    """
+    for node, of in profiles.read(evidence.bundle).items():
+        if not of.samples or (of.samples[1:] and not isinstance(evidence.bundle, PastedFiles)):
+            continue
+        dump, files = of.samples[-1]
+        before, now = (consumers.by_function({node: of.samples[n].profile.stacks}) for n in (0, -1))
+        grown = {name: c.value - before.get(name, Consumer()).value for name, c in now.items()}
+        name = max(now, key=lambda name: (grown[name] >= GOROUTINES, now[name].value), default="")
+        crowd, more = now.get(name, Consumer()), grown.get(name, 0)
+        at_first = crowd.value - more if of.samples[1:] else None
+        if more >= GOROUTINES or crowd.value >= max(_least(CROWD, evidence), dump.total / 2):
+            yield Finding(
+                "goroutine_leak",
+                crowd.frame,
+                crowd.value / dump.total,
+                (ManyGoroutines(crowd.value, dump.total, at_first),),
+                cite_function(evidence.bundle, files, crowd.frame),
+                nodes=evidence.affected(crowd.nodes),
+                frames=crowd.heaviest.frames,
+                gain=Gain("goroutines", crowd.value / dump.total),
+            )
+
+
+def _heap(evidence: Evidence, nodes: list[str], seconds: float) -> Iterator[Finding]:
+    of = profiles.read(evidence.bundle)
+    speeds: dict[str, dict[str, float]] = defaultdict(dict)
+    holders: dict[str, Consumer] = {}
+    for node in nodes:
+        heaps = of[node].heaps
+        if len(heaps) == 3:
+            growing = _by_profiles({node: heaps})
+        else:
+            growing = _by_metrics(heaps, Metrics.of(evidence.bundle).levels(node, HEAP), seconds)
+        for consumer, speed in growing:
+            if speed * seconds < _least(BYTES, evidence):
+                continue
+            speeds[consumer.frame.declaration][node] = speed
+            holders[consumer.frame.declaration] = consumer
+    large = set(speeds)
+    for name, consumer in _on_all_nodes({node: of[node].heaps for node in nodes}, evidence).items():
+        if name not in large:
+            speeds[name] = {
+                node: size / seconds for node, size in consumer.nodes.items() if size > 0
+            }
+            holders[name] = consumer
+    for name, by_node in speeds.items():
+        frame, speed = holders[name].frame, sum(by_node.values())
+        live = sum(of[node].heaps[-1].profile.total for node in by_node)
+        per_message = speed / evidence.rate if evidence.rate else None
+        files = [heap.files[0] for node in by_node for heap in of[node].heaps]
+        share = speed * seconds / max(speed * seconds, live)
+        yield Finding(
+            "heap_leak",
+            frame,
+            share,
+            (HeapGrows(speed, name in large),),
+            cite_function(evidence.bundle, files, frame),
+            Proof.FIRM if name in large else Proof.NONE,
+            per_message,
+            evidence.affected(by_node),
+            holders[name].heaviest.frames,
+            gain=Gain("memory", share, per_message),
+        )
+
+
+def _on_all_nodes(heaps: Mapping[str, Sequence[Source]], evidence: Evidence) -> dict[str, Consumer]:
+    """Return what each function gained in the window, if that shows when nodes are added up."""
+    whole = {node: of for node, of in heaps.items() if len(of) == 3}
+    start = consumers.by_function({node: of[0].profile.stacks for node, of in whole.items()})
+    sample = max((of[0].profile.period for of in whole.values()), default=0) or pprof.DEFAULT_PERIOD
+    found = {}
+    for consumer, speed in _by_profiles(whole):
+        before = start.get(consumer.frame.declaration, Consumer()).value / sample
+        grew = _beyond_chance(before, before + consumer.value / sample, evidence)
+        if grew and speed >= KEPT * (evidence.rate or 0.0):
+            found[consumer.frame.declaration] = consumer
+    return found
+
+
+def _by_profiles(heaps: Mapping[str, Sequence[Source]]) -> Iterator[tuple[Consumer, float]]:
+    """Yield what grew in the window and went on growing after it, with its bytes per second.
+
+    Each node has three profiles: from the window's start, from its end, and a later one.
+    """
+    during, after = (
+        {node: difference(of[n].profile, of[n + 1].profile) for node, of in heaps.items()}
+        for n in (0, 1)
+    )
+    seconds, more = (min((p.duration for p in d.values()), default=0) for d in (during, after))
+    if seconds < SHORTEST_LEAK_S or more <= 0:
+        return
+    later = consumers.by_function({node: profile.stacks for node, profile in after.items()})
+    for name, consumer in consumers.by_function({n: p.stacks for n, p in during.items()}).items():
+        speed = consumer.value / seconds
+        if later.get(name, Consumer()).value / more >= GOES_ON * speed and not consumer.in_library:
+            yield consumer, speed
+
+
+def _by_metrics(
+    heaps: Sequence[Source], in_use: Sequence[float], seconds: float
+) -> Iterator[tuple[Consumer, float]]:
+    """Yield the function that holds most of a heap which at least doubled in the window.
+
+    Less than that may be garbage: Go lets the heap double between two collections.
+    """
+    if heaps and TREND.rises(in_use) and in_use[-1] >= 2 * in_use[0]:
+        last = heaps[-1].profile
+        for consumer in list(consumers.by_function({"": last.stacks}).values())[:1]:
+            if consumer.value >= last.total / 2 and not consumer.in_library:
+                yield consumer, consumer.value * (1 - in_use[0] / in_use[-1]) / seconds

@@ -1,0 +1,113 @@
+---
+# Sentences that explain a verdict, beside those of the causes (causes/). {a_signal} becomes its value,
+# {a_count:send} becomes "290 sends". A sentence is left out if a value in it is unknown or zero.
+
+# What users noticed, by kind of symptom.
+symptoms:
+  failed_sends:
+    - "{send_errors:send} failed, {send_error_ratio} of those attempted."
+    - "{recv_errors:message} did not arrive."
+  failed_receives:
+    - "{recv_errors:message} did not arrive, although the servers had accepted them."
+    - "{send_errors:send} failed as well."
+
+# What a healthy run achieved.
+healthy:
+  - "The simulator sent {sent_rate} of the {offered_rate} offered, and nothing failed."
+  - "A send took {send_server_latency_mean} (p99 {send_server_latency_p99})."
+  - "Clients waited {client_latency_mean} for it (p99 {client_latency_p99})."
+
+# What is known if the cause is not.
+unexplained:
+  - "{send_errors:send} failed."
+
+# Why other categories are ruled out, with the condition for each sentence.
+ruled_out:
+  - category: client_bottleneck
+    if: sim_cpu_of_limit < 0.7
+    say: "The simulator had capacity left: it used {sim_cpu_of_limit} of its CPU."
+  - category: local_capacity
+    if: host_cpu_busy < 0.8
+    say: "The host had CPU left: {host_cpu_busy} was in use."
+  - category: server_hot_path
+    if: send_server_latency_mean < 0.1
+    say: "The servers were fast: a send took {send_server_latency_mean}."
+  - category: distributed_lag
+    if: quorum_wait_mean < 0.05
+    say: "Appends waited only {quorum_wait_mean} for their followers."
+  - category: online_churn
+    if: connections_lost == 0
+    say: No node lost a client connection.
+  - category: send_path
+    if: send_errors == 0
+    say: No send failed.
+  - category: delivery_path
+    if: recv_errors == 0
+    say: No receive failed.
+
+# The first step of the descent, by kind of symptom.
+problems:
+  failed_sends: Sends fail.
+  failed_receives: Messages do not arrive.
+  capacity: Sends are slow, or fewer than offered.
+  too_few: Messages are late or fewer than offered, although the servers answer in time.
+  deliveries: Sends succeed, but their deliveries are late, missing or unacknowledged.
+  unknown: A success criterion is missed.
+
+# What serves each slow stage.
+servers:
+  append_pool:
+    - >-
+      {nodes} has {store_workers:worker} for appends, busy {store_workers_busy} of the time: they handle
+      {appends_rate}, at {store_task_mean} each.
+    - "{nodes} leads {appends_vs_peers} times as many appends as the other nodes."
+    - &commit "A commit to the disk takes {storage_commit_mean}, of which the disk itself takes {storage_device_share}."
+  own_store:
+    - *commit
+  followers:
+    - "That is {quorum_wait_share} of an append."
+    - "An exchange with a follower takes {peer_exchange_mean}."
+    - *commit
+  delivery:
+    - "A batch of deliveries takes {delivery_batch_mean}."
+    - "{delivery_backlog:batch|batches} waited for a worker on one node."
+
+# What is unknown because of a host, a clock or this tool.
+disturbances:
+  - signal: hosts_lost
+    what: "what happened on {hosts_lost}"
+    why: Nothing could be fetched from there, or the collector there died.
+  - signal: metrics_since_start
+    what: what the nodes measured in the window alone
+    why: Each was scraped only once, so its metrics cover all the time since it started, with the warm-up.
+  - signal: node_recent_start
+    what: what happened before the last start of a node
+    why: "That was only {node_recent_start} before the window."
+  - signal: clock_step
+    what: "the order of events on {clock_step_host} and on other hosts"
+    why: "Its clock was set by {clock_step} during the run."
+  - signal: profiled_in_window_seconds
+    what: how the window would have continued without profiles
+    why: "CPU profiles were taken in it for {profiled_in_window_seconds}."
+
+# What is unknown about a cluster that runs without WuKongIM's simulator.
+clients_unseen:
+  signal: sim_ever_running
+  what: what the clients noticed
+  why: There is no simulator. Sends that reach no gateway and messages that never arrive are not counted.
+
+deliveries_unseen:
+  signal: delivery_delay
+  what: whether messages reached their receivers in time
+  why: The servers' metrics show no deliveries.
+
+# The headline if there is only a load generator's report.
+only_clients:
+  met: The clients' limits are met.
+  missed: The clients' limits are missed.
+  unknown: Not all of the clients' limits could be checked.
+  figures:
+    - "{sent_rate} of the {offered_rate} offered were sent, with a p99 of {client_latency_p99}."
+    - "{send_errors:send} failed."
+    - "{recv_errors:message} did not arrive."
+  limit: The report has no evidence of the servers.

@@ -1,0 +1,47 @@
+"""Renders the Jinja templates of this folder, each by its name."""
+
+from __future__ import annotations
+
+from functools import cache
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from wktriage.core.yaml_files import read_mapping
+from wktriage.diagnosis.findings.finding import named
+from wktriage.diagnosis.text import clean, counted, join, show
+
+if TYPE_CHECKING:
+    from jinja2 import Environment
+
+FILES = ("findings.yml", "sentences.yml", "pasted.yml", "growth.yml")
+"""What a file has under ``words``, all templates can use."""
+
+
+def say(name: str, /, **values: object) -> str:
+    """Return a template's text on one line. Values are only inserted, never rendered themselves."""
+    return " ".join(environment().get_template(name).render(values).split())
+
+
+@cache
+def environment() -> Environment:
+    """Return the templates with their filters."""
+    # Imported late: most commands that import this judge nothing.
+    from jinja2 import DictLoader, Environment, StrictUndefined
+
+    texts: dict[str, Any] = {}
+    # Plain text: whoever shows it escapes it.
+    jinja = Environment(loader=DictLoader(texts), undefined=StrictUndefined)  # noqa: S701
+    for name in FILES:
+        texts |= read_mapping(Path(__file__).with_name(name))
+        jinja.globals.update(texts.pop("words", ()))
+    jinja.filters.update(show=show, counted=counted, listing=join, named=named, clean=clean)
+    jinja.filters.update(goroutines=_goroutines, factor=_factor)
+    return jinja
+
+
+def _goroutines(mean: float) -> str:
+    return counted(round(mean) if mean >= 10 else round(mean, 1), "goroutine")
+
+
+def _factor(value: float) -> str:
+    return f"{value:.2g}" if value < 10 else f"{value:.0f}"
