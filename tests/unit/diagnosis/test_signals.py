@@ -648,3 +648,10 @@ def test_half_of_a_ratio_is_no_ratio(tmp_path: Path) -> None:
 
     found = Scenario(tmp_path, resource=halves).signals()
     check(found, {"node_cpu_wait_share": [None] * 3, "node_throttled_ratio": [None] * 3})
+
+
+def test_the_sample_that_closes_a_window_shows_that_its_counters_moved(tmp_path: Path) -> None:
+    window = {"valid": True, "start": at(29.999), "end": at(39.999)}
+    signals = Scenario(tmp_path, files={"window.json": window}).signals()
+    assert signals.get("counters_moved").value is True
+    assert signals.get("messages_sent").value == 100

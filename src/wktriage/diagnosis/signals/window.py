@@ -157,7 +157,8 @@ def _life(ctx: Context) -> Found:
 def _moved(ctx: Context) -> Found:
     if ctx.window is None:
         return Seen(False, _edges(ctx) if ctx.answered else [])
-    inside = [s for s in ctx.answered if within(ctx.window, s.time)]
+    # The sample that closes the window is taken just after its end, as for the counters' steps.
+    inside = [s for s in ctx.answered if ctx.window[0] <= s.time <= ctx.window[1] + 1]
     cites = ctx.cite_status("messages_sent", *inside[:1], *inside[-1:])
     return Seen(any(b.total > a.total for a, b in pairwise(inside)), cites)
 
