@@ -109,6 +109,10 @@ def test_every_run_of_an_experiment_on_old_data_begins_with_the_same(
         def recall(self, original: Any, inputs: Any) -> dict[str, Any]:
             return {}
 
+        @staticmethod
+        def opens_window_at_once(request: Any) -> bool:
+            return True
+
     monkeypatch.setattr(drivers, "named", lambda name: Driver)
     monkeypatch.setattr(Driver, "snapshot", classmethod(Driver.snapshot))
     monkeypatch.setattr(Driver, "recall", classmethod(Driver.recall))

@@ -10,10 +10,10 @@ from pathlib import Path
 
 import pytest
 
-MOST_PLAYBOOKS = 75
-"""Playbooks in ``make test``. One takes 2 to 40 CPU seconds, and together they are half of the
-suite. For a new one, first try a function call, a run that a test makes already, or mark ``full``.
-"""
+MOST_PLAYBOOKS = 50
+"""Playbooks in ``make test``. One takes 2 to 40 CPU seconds, and together they are a third of
+the suite. For a new one, first try a function call, a run that a test makes already, or
+the mark ``full``."""
 
 SLOW_FOLDERS = ("e2e", "gates")
 """Each of their tests gets a line of progress."""
