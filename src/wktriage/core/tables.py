@@ -2,7 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
+
+TABLE = "|"
+"""The label of a row on the screen that is a line of a table, and so is never wrapped."""
+
+
+def table(
+    header: Sequence[str], rows: Iterable[Sequence[str]], right: Sequence[int] = ()
+) -> list[tuple[str, str]]:
+    """Return a table as (label, text) rows of a screen; none if it has only its header.
+
+    ``right`` is as in :func:`aligned`.
+    """
+    lines = aligned([header, *rows], right)
+    return [(TABLE, line) for line in lines] if lines[1:] else []
 
 
 def aligned(rows: Sequence[Sequence[str]], right: Sequence[int] = ()) -> list[str]:

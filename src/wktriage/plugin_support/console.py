@@ -12,6 +12,7 @@ from typing import Any
 from wktriage.bundle.redaction import redact_text
 from wktriage.core.commands import options, runnable
 from wktriage.core.paths import runs_dir
+from wktriage.core.tables import TABLE
 from wktriage.core.terminal import visible
 from wktriage.diagnosis.document import Verdict
 from wktriage.report import verdict_text
@@ -91,6 +92,9 @@ def labelled(rows: Iterable[Sequence[str | None]], width: int = 100) -> list[str
     """
     lines: list[str] = []
     for label, text in rows:
+        if label == TABLE:
+            lines.append("  " + visible(text or "").replace("\n", " "))
+            continue
         lines += textwrap.wrap(
             visible(runnable(text or "")).replace("\n", " "),
             max(40, width),

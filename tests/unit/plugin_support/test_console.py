@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 from tests.support.verdictfakes import verdict_with
 
+from wktriage.core.tables import table
 from wktriage.plugin_support import console
 
 
@@ -91,3 +92,9 @@ def test_only_a_text_with_a_label_is_indented_when_it_wraps() -> None:
     for label in (None, "because"):
         second = console.labelled([(label, "word " * 30)], 40)[1]
         assert second.startswith(" ") is bool(label)
+
+
+def test_a_table_keeps_its_columns_on_a_narrow_screen() -> None:
+    rows = table(["function", "now"], [["f" * 50, "1 ms"], ["g", "10 ms"]], right=[1])
+    assert [len(line) for line in console.labelled(rows, 40)] == [59] * 3
+    assert table(["function", "now"], []) == []
