@@ -27,10 +27,10 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.diagnosis.document import CodeLocation, Verdict
 from wktriage.diagnosis.findings.evidence import usage
 from wktriage.diagnosis.text import LIKELY, confidence_word
-from wktriage.diagnosis.verdict import judge
 from wktriage.incidents import labels
 from wktriage.profiles.stacks import frame
 from wktriage.report import verdict_text
+from wktriage.report.verdict import judge
 
 
 class Answer(msgspec.Struct, frozen=True):

@@ -23,7 +23,7 @@ from wktriage.core.categories import MEANINGS
 from wktriage.core.declarations import schema
 from wktriage.diagnosis.decision import causes, rules
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.scaling.fit import Cost
+from wktriage.diagnosis.scaling.document import GrowthEntry
 from wktriage.incidents import labels, library
 from wktriage.request import knobs, scenarios, workload
 from wktriage.run import collector
@@ -258,7 +258,7 @@ def schema_files() -> dict[Path, str]:
         "redaction": (redaction.Redactions, "redaction.json"),
         "window": (collected.Window, "window.json"),
         "counts_row": (counts.Row, "A row of counts/nodeN.jsonl, after the first"),
-        "growth_finding": (Cost, "One of the findings of scale --json"),
+        "growth_finding": (GrowthEntry, "One of the findings of scale --json"),
         "collectors": (collected.Report, "collectors.json of a collector"),
         "collector_spec": (collector.Spec, "spec.json of a collector"),
     }

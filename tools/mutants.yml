@@ -5,6 +5,7 @@
 # No mutant of these may survive.
 hard_stops:
   diagnosis.advice.hard_stops: ["*"]
+  diagnosis.advice.eligibility: ["*"]
   run.baseline: [gate, needed, find_baseline, earlier_runs, missed_closely, _identity, _is_recent]
   trials.designs.validation: [refusals, without_baseline, other_inputs, _isolated_first, _has_run]
   bundle.comparability: [other_class, measured_mode, differing]
@@ -12,7 +13,6 @@ hard_stops:
   case.eligibility: [semantics_problem, _unnamed]
 
 others:
-  diagnosis.advice.eligibility: ["*"]
   trials.decisions.evaluation: ["*"]
   trials.decisions.ranks: ["*"]
   trials.decisions.sequential: ["*"]
@@ -37,8 +37,3 @@ survivors:
       - 'more = " and others" if (len(files) > FILES_SHOWN) and False else ""'
       - 'more = " and others" if (len(files) > FILES_SHOWN) or True else ""'
       - 'more = " and others" if len(files) >= FILES_SHOWN else ""'
-      - 'where = f" on {join(nodes)}" if (nodes) or True else ""'
-      - 'if component not in FAULT_COMPONENTS:'
-      - 'single = " (a single node is a one-node cluster on the same path)" if (not nodes) and False else ""'
-      - 'single = " (a single node is a one-node cluster on the same path)" if (not nodes) or True else ""'
-      - 'single = " (a single node is a one-node cluster on the same path)" if nodes else ""'

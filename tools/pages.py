@@ -17,8 +17,8 @@ from pathlib import Path
 from wktriage.bundle.archive import gathered
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.paths import PROJECT
-from wktriage.diagnosis.verdict import judge
 from wktriage.report import page, summary
+from wktriage.report.verdict import judge
 
 
 def recordings(folder: Path) -> list[Path]:

@@ -20,7 +20,7 @@ import msgspec
 
 from wktriage.bundle.archive import gathered
 from wktriage.core.errors import UsageError
-from wktriage.diagnosis.verdict import verdict_of
+from wktriage.report.verdict import verdict_of
 
 
 class Label(msgspec.Struct, frozen=True):

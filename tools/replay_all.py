@@ -16,8 +16,8 @@ from pathlib import Path
 
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.verdict import verdict_of
 from wktriage.incidents import library
+from wktriage.report.verdict import verdict_of
 
 ROOT = Path(__file__).resolve().parents[1]
 

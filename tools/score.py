@@ -22,8 +22,8 @@ from wktriage.core import categories
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import PROJECT
 from wktriage.core.tables import aligned
-from wktriage.diagnosis.verdict import judge
 from wktriage.incidents import labels
+from wktriage.report.verdict import judge
 
 ABSTAIN = categories.ABSTAIN
 BLAMES_SERVER = frozenset(

@@ -7,7 +7,7 @@ import shutil
 from pathlib import Path
 
 import pytest
-from tests.support.signalfakes import diagnose, element, run
+from tests.support.signalfakes import diagnose, element, run, signal_set
 
 from wktriage.bundle.redaction import redact_text
 from wktriage.core.categories import SERVERS
@@ -18,6 +18,8 @@ from wktriage.diagnosis.advice.inputs import RunInputs
 from wktriage.diagnosis.decision import causes
 from wktriage.diagnosis.signals.hosts import BUSY, FULL
 from wktriage.diagnosis.signals.traffic import MET
+from wktriage.report.wording import advice
+from wktriage.report.wording.sentences import SentenceFormatter
 
 HALF = {"achieved_rate_ratio": 0.5, "worst_achieved_rate_ratio": 0.5}
 SLOW = {"send_server_latency_mean": 0.6, "send_server_latency_p99": 2.0, "sends_slow_share": 0.7}
@@ -93,12 +95,13 @@ def test_every_category_can_be_the_answer() -> None:
 
 def test_redaction_leaves_the_advice_for_mixed_traffic_alone() -> None:
     run = RunInputs("mixed-highrate", {}, "clean", 60)
-    texts = next_experiment._isolate(run).values()
+    step = next_experiment.propose("more_cpu", run, isolate=True)
+    texts = filter(None, advice.next_step(step, SentenceFormatter(signal_set({})))[1].values())
     assert [text for text in texts if redact_text(text) != text] == []
 
 
 def test_a_host_is_busy_or_full_from_the_same_usage_everywhere() -> None:
-    files = [*PROJECT.glob("causes/*.yml"), *PROJECT.glob("src/wktriage/diagnosis/wording/*.yml")]
+    files = [*PROJECT.glob("causes/*.yml"), *PROJECT.glob("src/wktriage/report/wording/*.yml")]
     usage = re.compile(r"host_cpu_busy [<>]=? ([\d.]*\d)")
     limits = {float(limit) for file in files for limit in usage.findall(file.read_text())}
     assert limits == {BUSY, FULL}

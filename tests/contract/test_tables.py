@@ -14,10 +14,11 @@ import pytest
 
 import wktriage
 from wktriage.case.results import Outcome
-from wktriage.diagnosis import predicates, text
+from wktriage.diagnosis import predicates
 from wktriage.diagnosis.decision import breakdown, drilldown, symptom
 from wktriage.report import breakdown as breakdown_text
 from wktriage.report import case_text, verdict_text
+from wktriage.report.wording import sentences
 from wktriage.request import dimensions
 
 SOURCE = Path(wktriage.__file__).parent
@@ -58,7 +59,7 @@ TABLES: list[Table] = [
         drilldown.UNEXPLAINED,
         {*get_args(symptom.SymptomKind)} - {"none", "unknown", symptom.NO_IMPACT, symptom.ANY},
     ),
-    ("_LIMITS", text._LIMITS, predicates.OPERATORS),
+    ("_LIMITS", sentences._LIMITS, predicates.OPERATORS),
     ("SHARES", breakdown_text.SHARES, SHARES),
     ("IMPACTS", sum(verdict_text.IMPACTS.values(), ()), SHARES),
     ("MEANS", case_text.MEANS, list(Outcome)),

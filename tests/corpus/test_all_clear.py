@@ -26,9 +26,10 @@ from wktriage.diagnosis.signals import families
 from wktriage.diagnosis.signals.catalogue import sources
 from wktriage.diagnosis.signals.metrics import DELIVERED, FAMILIES
 from wktriage.diagnosis.text import LIKELY
-from wktriage.diagnosis.verdict import verdict_of
 from wktriage.plugin_support.exit_codes import exit_code
 from wktriage.profiles import pprof
+from wktriage.report.verdict import verdict_of
+from wktriage.report.wording import templates
 
 FOLDERS = (PROJECT / "incidents", PROJECT / "incidents" / "shared")
 CASES = {case.name: case for folder in FOLDERS for case in score.cases(folder)}
@@ -144,7 +145,7 @@ def test_a_renamed_counter_fails_no_healthy_run_and_is_named_everywhere(tmp_path
     summary = (out / "summary.md").read_text().replace("\\", "")
     for text in (screen, summary, (out / "report.html").read_text()):
         assert DELIVERED in text
-        assert checks.TITLES["deliveries"] in text
+        assert templates.say("Gap", gap=checks.Gap("deliveries", checks.Lack(""))) in text
 
 
 def test_a_cause_that_renamed_metrics_hide_leaves_no_other_likely(tmp_path: Path) -> None:

@@ -11,8 +11,8 @@ import pytest
 from tests.support.incidents import recorded
 
 from wktriage.bundle import manifest
-from wktriage.diagnosis.verdict import verdict_of
 from wktriage.diagnosis.verdict_files import dump
+from wktriage.report.verdict import verdict_of
 from wktriage.request import scenarios
 
 STRICT = {"all": [{"signal": "send_server_latency_mean", "op": "<=", "value": 0.000001}]}

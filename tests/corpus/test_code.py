@@ -29,11 +29,11 @@ from wktriage.diagnosis.findings.ranking import ranked, stands_out
 from wktriage.diagnosis.reading import read
 from wktriage.diagnosis.signals import compute
 from wktriage.diagnosis.text import LIKELY
-from wktriage.diagnosis.verdict import judge, verdict_of
 from wktriage.plugin_support.exit_codes import exit_code
 from wktriage.profiles import pprof
 from wktriage.profiles.stacks import MODULE, Frame
 from wktriage.report import summary, verdict_text
+from wktriage.report.verdict import judge, verdict_of
 from wktriage.request import knobs
 from wktriage.run import baseline
 from wktriage.trials.designs.call_site import suspect

@@ -22,7 +22,7 @@ from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import prom, usage
 from wktriage.cli import main
-from wktriage.diagnosis.verdict import judge, verdict_of
+from wktriage.report.verdict import judge, verdict_of
 from wktriage.request import scenarios
 
 FAMILIES = ("a_total", "b_seconds", "c_total", "d")

@@ -17,9 +17,9 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.pseudonyms import Pseudonyms
 from wktriage.core import paths
 from wktriage.core.errors import UsageError
-from wktriage.diagnosis.verdict import judge
 from wktriage.profiles import pprof
 from wktriage.report import export, source
+from wktriage.report.verdict import judge
 
 CHANNEL = base64.urlsafe_b64encode(b"alice@bruno").decode().rstrip("=")
 PRIVATE = re.compile(rf"alice(?!blue)|bruno|张三|13800138000|203\.0\.113|2a00:|{CHANNEL}")

@@ -18,8 +18,8 @@ from wktriage.bundle.citations import verify_citation
 from wktriage.cli import main
 from wktriage.cli.commands.verify import citations
 from wktriage.core.errors import UsageError
-from wktriage.diagnosis.verdict import judge
 from wktriage.diagnosis.verdict_files import dump, is_ours, target, write
+from wktriage.report.verdict import judge
 
 SECRET, PASSWORD = "q7Zk2Wm9Xc4V", "hunter2-of-redis"
 RAW = "\x9b\x7f\u202e\x84"

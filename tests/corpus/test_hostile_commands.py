@@ -23,8 +23,8 @@ from tests.support.incidents import copied, in_full, recorded, wktriage
 from wktriage.bundle import manifest
 from wktriage.core import commands
 from wktriage.core.errors import UsageError
-from wktriage.diagnosis.verdict import verdict_of
 from wktriage.plugin_support import extra_vars
+from wktriage.report.verdict import verdict_of
 from wktriage.request import knobs, node_settings
 
 MARK = "evil"

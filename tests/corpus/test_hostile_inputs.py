@@ -17,9 +17,9 @@ from wktriage.bundle.readers import prom, status
 from wktriage.bundle.readers.jsonl import rows
 from wktriage.core.budget import Budget
 from wktriage.core.yaml_files import parse_evidence
-from wktriage.diagnosis.verdict import judge
 from wktriage.profiles import pprof
 from wktriage.report import plots, write_all
+from wktriage.report.verdict import judge
 
 SECONDS = 5.0
 """CPU seconds within which each of these is to be judged here: alone they take one or two."""

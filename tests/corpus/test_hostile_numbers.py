@@ -17,8 +17,8 @@ from wktriage.bundle.citations import verify_citation
 from wktriage.bundle.readers import container_stats, prom, status
 from wktriage.cli.commands.verify import citations
 from wktriage.core import json_files
-from wktriage.diagnosis.verdict import judge
 from wktriage.diagnosis.verdict_files import decode, dump
+from wktriage.report.verdict import judge
 
 NO_NUMBERS = ("1e999", "NaN", "1" * 400, '"5"')
 COUNTERS = (*status.COUNTERS, "active_users")

@@ -19,9 +19,9 @@ from wktriage.core.declarations import problem
 from wktriage.core.json_files import read_object
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import LIKELY
-from wktriage.diagnosis.verdict import verdict_of
 from wktriage.diagnosis.verdict_files import decode, dump
 from wktriage.incidents import library
+from wktriage.report.verdict import verdict_of
 from wktriage.request import scenarios
 
 ROOT = Path(__file__).resolve().parents[2] / "incidents"

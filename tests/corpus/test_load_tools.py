@@ -14,7 +14,7 @@ from wktriage.bundle import foreign
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.verdict import verdict_of
+from wktriage.report.verdict import verdict_of
 from wktriage.run import load_tools
 
 FIXTURES = Path(__file__).resolve().parents[1] / "fixtures"

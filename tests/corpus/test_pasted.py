@@ -29,7 +29,7 @@ from wktriage.core.budget import Budget
 from wktriage.core.errors import UsageError
 from wktriage.core.model import Citation
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.verdict import judge, verdict_of
+from wktriage.report.verdict import judge, verdict_of
 
 PANIC = real("go/panic.log")
 

@@ -17,9 +17,9 @@ from tests.support.recorded import Scenario, at
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import Citation
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.verdict import judge
 from wktriage.report import evidence, node_timeline, page, plots, rendering
 from wktriage.report.cited_lines import CitedLines
+from wktriage.report.verdict import judge
 from wktriage.run.baseline import reference
 
 

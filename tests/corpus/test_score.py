@@ -10,7 +10,7 @@ from tests.support.incidents import copied, recorded, wktriage
 from tools import score
 
 from wktriage.core.errors import UsageError
-from wktriage.diagnosis.verdict import verdict_of
+from wktriage.report.verdict import verdict_of
 
 INCIDENTS = Path(__file__).resolve().parents[2] / "incidents" / "shared"
 

@@ -12,9 +12,9 @@ from tests.support.incidents import copied, wktriage
 from wktriage.bundle.bundle import Bundle
 from wktriage.cli import main
 from wktriage.core.errors import UsageError
-from wktriage.diagnosis.verdict import judge
 from wktriage.diagnosis.verdict_files import write
 from wktriage.report import write_all
+from wktriage.report.verdict import judge
 
 
 @pytest.fixture

@@ -27,8 +27,8 @@ from tests.support.programs import ROOT, suite_variables
 from tests.support.repositories import git
 from tests.support.standin import node_answers, serving
 
-from wktriage.diagnosis.verdict import verdict_of
 from wktriage.incidents import library
+from wktriage.report.verdict import verdict_of
 
 pytestmark = [pytest.mark.slow, pytest.mark.full]
 

@@ -21,8 +21,8 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.cli import main
 from wktriage.core.errors import UsageError
 from wktriage.core.times import iso
-from wktriage.diagnosis.verdict import judge
 from wktriage.incidents import library
+from wktriage.report.verdict import judge
 
 ROOT = Path(__file__).resolve().parents[2]
 GOOD, BAD = "baseline", "slowvol2"

@@ -14,9 +14,9 @@ from wktriage import report
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.git import git_state
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.verdict import judge
 from wktriage.plugin_support import console
 from wktriage.report import source, verdict_text
+from wktriage.report.verdict import judge
 
 FILE = "pkg/app/send.go"
 CODE = """package app

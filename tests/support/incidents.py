@@ -18,8 +18,8 @@ from wktriage.cli import main
 from wktriage.core.paths import PROJECT, cache_dir
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.verdict import verdict_of
 from wktriage.incidents import library
+from wktriage.report.verdict import verdict_of
 
 
 @functools.cache

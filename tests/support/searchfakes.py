@@ -10,8 +10,8 @@ from tests.support.experimentlab import WORKLOAD, Lab
 from tests.support.repositories import commit
 
 from wktriage.case.document import LIMITS
-from wktriage.diagnosis.proposals import Proposal
 from wktriage.searches import investigate
+from wktriage.trials.proposals import Proposal
 
 EXPECT = "achieved_rate_ratio >= 0.95"
 

@@ -6,8 +6,8 @@ import copy
 from typing import Any
 
 from wktriage.diagnosis import verdict_files
-from wktriage.diagnosis.advice import eligibility
 from wktriage.diagnosis.document import Verdict
+from wktriage.report.wording import advice
 
 _BLANK: dict[str, Any] = {
     "schema_version": 2,
@@ -36,7 +36,7 @@ _BLANK: dict[str, Any] = {
         **dict.fromkeys(("knob", "from", "to", "expect", "falsified_if", "check")),
         **dict.fromkeys(("command", "experiment", "action")),
     },
-    "fix_eligibility": eligibility.assess("send_path", "none", 0.8, []),
+    "fix_eligibility": advice.eligibility("send_path", "none", 0.8, []),
     "symptom": {
         "kind": "unknown",
         "missed": [],

@@ -19,8 +19,8 @@ from wktriage.core.errors import UsageError
 from wktriage.core.model import SignalSet, Tri
 from wktriage.diagnosis import predicates, signals
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.verdict import judge
 from wktriage.incidents import library
+from wktriage.report.verdict import judge
 
 SLOWNESS = ("distributed_lag", "local_capacity", "server_hot_path")
 """Categories that mean slowness without errors."""

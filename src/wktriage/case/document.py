@@ -19,8 +19,8 @@ from wktriage.case.results import Effect, Evaluation, Outcome, known
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.document import CodeLocation
 from wktriage.diagnosis.findings.finding import named
-from wktriage.diagnosis.scaling import Fit
-from wktriage.diagnosis.scaling.fit import EXCESS, Cost, amount
+from wktriage.diagnosis.scaling.document import Fit, GrowthEntry, amount
+from wktriage.diagnosis.scaling.fit import EXCESS
 from wktriage.diagnosis.text import show
 from wktriage.profiles.stacks import Frame
 from wktriage.request.dimensions import DIMENSIONS, UNSEEN, Along
@@ -299,11 +299,11 @@ class Growth(msgspec.Struct, frozen=True):
     fit: Fit
     at: int
 
-    def far(self, cost: Cost) -> float:
+    def far(self, cost: GrowthEntry) -> float:
         """Return the extrapolated value of a cost."""
         return cost.at(self.at / self.fit.sizes[-1])
 
-    def extrapolation(self, cost: Cost) -> str:
+    def extrapolation(self, cost: GrowthEntry) -> str:
         """Say what a cost would be at a size that was not measured."""
         items, largest = DIMENSIONS[self.along].items, self.fit.sizes[-1]
         return (
@@ -318,7 +318,7 @@ class GrowthTest(msgspec.Struct, frozen=True):
     ``fixed`` has the finding's values at the sizes of the fit, in the last fix that was tried.
     """
 
-    finding: Cost
+    finding: GrowthEntry
     size: int
     items: str
     predicted: float

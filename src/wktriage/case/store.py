@@ -23,11 +23,9 @@ from wktriage.case.document import VERSION, Answer, CaseFile, Comparison, Experi
 from wktriage.case.registration import BundleRef, Registration, TamperedError
 from wktriage.core import private_files, receipts
 from wktriage.core.errors import TriageError, UsageError
-from wktriage.core.paths import runs_dir
 from wktriage.core.times import utc_now
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.verdict import judge
 
 T = TypeVar("T")
 NAME = "case.json"
@@ -195,14 +193,12 @@ class Case:
 
     @property
     def verdict(self) -> Verdict:
-        """The verdict on the run that the case is about, judged again if an older version wrote it.
-
-        Raises UsageError without one.
-        """
+        """The verdict on the run that the case is about. Raises UsageError without a valid one."""
         if not self.evidence(VERDICT).is_file():
             raise UsageError(f"case {self.id} has no verdict: it has no experiment yet")
-        kept = verdict_files.stored(self.evidence(VERDICT).parent)
-        return kept or judge(self.control.unchanged(runs_dir()))
+        if kept := verdict_files.stored(self.evidence(VERDICT).parent):
+            return kept
+        raise UsageError(f"case {self.id} has a damaged or outdated {VERDICT}: start a new case")
 
     @property
     def control(self) -> BundleRef:

@@ -20,6 +20,7 @@ Budget = Literal[
     "memory",
     "goroutines",
     "failures",
+    "work",
 ]
 Level = Literal["symptom", "stage", "resource", "code"]
 Kind = Literal[
@@ -37,6 +38,7 @@ Kind = Literal[
     "goroutine_leak",
     "error",
     "panic",
+    "growth",
 ]
 StopName = Literal[
     "baseline_failed",

@@ -22,7 +22,6 @@ from wktriage.diagnosis.decision import (
     symptom,
 )
 from wktriage.diagnosis.decision.result import BASELINE, Decision
-from wktriage.diagnosis.document import HardStop
 from wktriage.diagnosis.findings import comparison
 from wktriage.diagnosis.findings.finding import WAITS, Finding
 
@@ -81,7 +80,25 @@ class Reading(Decision):
         return self.diagnosis.by_load and next_experiment.must_isolate(self.run)
 
     @property
-    def hard_stops(self) -> list[HardStop]:
+    def function(self) -> str:
+        """The function that the next step is about; "" if there is none."""
+        return self.lead.frame.name if self.lead else ""
+
+    @property
+    def next_step(self) -> next_experiment.NextStep:
+        """The experiment to run next."""
+        suspect = next(iter(self.suspect_settings), None)
+        return next_experiment.propose(
+            self.hypothesis,
+            self.run,
+            suspect,
+            self.signals,
+            function=self.function,
+            isolate=self.isolate,
+        )
+
+    @property
+    def hard_stops(self) -> list[hard_stops.Stop]:
         """What must not be done after this run."""
         return hard_stops.of(
             self.signals,

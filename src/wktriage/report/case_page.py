@@ -26,9 +26,9 @@ from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.decision.breakdown import STAGES
 from wktriage.diagnosis.signals import catalogue, title
 from wktriage.diagnosis.text import show
-from wktriage.diagnosis.verdict import judge
 from wktriage.report import CaseLink, comment, growth, rendering, write_all, written_here
 from wktriage.report.case_text import FOREIGN, MEANS, experiment_status, method, status
+from wktriage.report.verdict import judge
 
 MARGIN = 6.0
 """Free space at each end of a scale in percent, so that no point touches the edge."""

@@ -20,8 +20,8 @@ from wktriage.core.errors import UsageError
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import clean, counted
-from wktriage.diagnosis.verdict import judge
 from wktriage.report import source, write_all
+from wktriage.report.verdict import judge
 
 _LEVEL = 6
 """gzip's own default; Python's 9 is much slower for a few percent."""

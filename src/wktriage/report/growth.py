@@ -13,8 +13,7 @@ import msgspec
 from wktriage.bundle.bundle import Bundle
 from wktriage.case.document import Growth
 from wktriage.case.store import Case
-from wktriage.diagnosis.scaling import Fit
-from wktriage.diagnosis.scaling.fit import Cost, amount
+from wktriage.diagnosis.scaling.document import Fit, GrowthEntry, amount
 from wktriage.report import source
 from wktriage.report.source import Source
 from wktriage.request.dimensions import DIMENSIONS, UNSEEN
@@ -86,11 +85,11 @@ def _plot(curves: Sequence[tuple[str, str, Points]]) -> dict[str, Any]:
     return {"across": across, "up": up, "curves": drawn, "width": WIDTH, "height": HEIGHT}
 
 
-def _measured(cost: Cost, sizes: Sequence[int]) -> Points:
+def _measured(cost: GrowthEntry, sizes: Sequence[int]) -> Points:
     return list(zip(sizes, cost.values, strict=True))
 
 
-def _finding_plot(case: Case, growth: Growth, cost: Cost) -> dict[str, Any]:
+def _finding_plot(case: Case, growth: Growth, cost: GrowthEntry) -> dict[str, Any]:
     sizes, test = growth.fit.sizes, case.document.growth_test
     first, start = next(point for point in _measured(cost, sizes) if point[1] > 0)
     last = max(growth.at, UNSEEN * sizes[-1])
@@ -108,7 +107,9 @@ def _finding_plot(case: Case, growth: Growth, cost: Cost) -> dict[str, Any]:
     return _plot(curves)
 
 
-def _lines(cost: Cost, excerpt: source.Excerpt | None) -> list[tuple[int, str, tuple[int, ...]]]:
+def _lines(
+    cost: GrowthEntry, excerpt: source.Excerpt | None
+) -> list[tuple[int, str, tuple[int, ...]]]:
     """Return number, text and counts of the lines to show. A line has its innermost block's."""
     if excerpt is None:
         busiest = sorted(cost.lines, key=lambda line: -line.counts[-1])[:BUSIEST]

@@ -238,7 +238,7 @@ def _condition(text: str) -> str:
     # Imported late: most commands don't need these modules.
     from wktriage.core.errors import UsageError
     from wktriage.diagnosis import signals, typed_predicates
-    from wktriage.diagnosis.text import condition
+    from wktriage.report.wording.sentences import condition
 
     try:
         return condition(typed_predicates.tree(text, "check"), signals.catalogue())

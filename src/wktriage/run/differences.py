@@ -20,7 +20,7 @@ from wktriage.core.tables import aligned
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import show
-from wktriage.diagnosis.verdict import judge
+from wktriage.report.verdict import judge
 
 FIRST = (
     "achieved_rate_ratio",

@@ -38,7 +38,7 @@ from wktriage.core.errors import TriageError
 from wktriage.core.json_files import read_object, write_object
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.verdict import verdict_of
+from wktriage.report.verdict import verdict_of
 from wktriage.run import record
 from wktriage.run.baseline import find_twin, in_short, reference
 from wktriage.run.collector import directory_in

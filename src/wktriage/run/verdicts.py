@@ -17,8 +17,9 @@ from wktriage.core import private_files, receipts
 from wktriage.core.errors import TriageError
 from wktriage.core.json_files import parse_object
 from wktriage.core.paths import PROJECT
-from wktriage.diagnosis import verdict, verdict_files
+from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
+from wktriage.report import verdict
 
 RULES = (Path(__file__).parents[1], *(PROJECT / name for name in ("causes", "knobs", "scenarios")))
 """The folders that a verdict depends on, besides its bundle."""

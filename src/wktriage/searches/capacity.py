@@ -21,9 +21,9 @@ from wktriage.diagnosis.findings.evidence import usage
 from wktriage.diagnosis.findings.finding import GARBAGE
 from wktriage.diagnosis.reading import is_lighter
 from wktriage.diagnosis.text import clean, join, show
-from wktriage.diagnosis.verdict import judge
 from wktriage.report import comment, page
 from wktriage.report.case_text import LONGEST
+from wktriage.report.verdict import judge
 from wktriage.request.load import P99
 from wktriage.request.options import LOAD, described
 from wktriage.trials import flaws, search

@@ -32,10 +32,9 @@ from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.core.durations import parse_duration
 from wktriage.core.errors import UsageError
 from wktriage.core.suggestions import did_you_mean
-from wktriage.diagnosis.proposals import Part, Proposal, parts, proposals
 from wktriage.diagnosis.text import counted
-from wktriage.diagnosis.verdict import judge
 from wktriage.report import verdict_text
+from wktriage.report.verdict import judge
 from wktriage.request import code as codes
 from wktriage.request import knobs
 from wktriage.request.options import RECORDED, described
@@ -43,6 +42,7 @@ from wktriage.run.bench import Bench, window_of
 from wktriage.trials import engine, search
 from wktriage.trials.designs import call_site, experiment, hypothesis, sizes
 from wktriage.trials.engine import Plan
+from wktriage.trials.proposals import Part, Proposal, parts, proposals
 from wktriage.trials.search import Search
 
 FIRST, REPEAT = "first", "repeat"

@@ -15,9 +15,9 @@ from wktriage.case.registration import BundleRef
 from wktriage.case.store import Case
 from wktriage.core import commands, git
 from wktriage.core.errors import UsageError
-from wktriage.diagnosis import scaling
 from wktriage.diagnosis.text import counted
 from wktriage.report import growth as growth_page
+from wktriage.report.wording import growth as growth_words
 from wktriage.request import code as codes
 from wktriage.request.dimensions import DIMENSIONS, Along, run_of
 from wktriage.request.options import RECORDED, described
@@ -151,7 +151,7 @@ class Scale(Search[Options]):
         if isinstance(found, Plan | Answer):
             return found
         runs, failed = found
-        largest, fit = runs.bundles[-1], scaling.fit(runs)
+        largest, fit = runs.bundles[-1], growth_words.fit(runs)
         at = self.options.at or FAR * fit.sizes[-1]
         growth = Growth(
             case.document.request.run["along"],

@@ -23,6 +23,7 @@ from wktriage.diagnosis import scaling
 from wktriage.diagnosis.findings.finding import LEAKS
 from wktriage.diagnosis.text import clean, join
 from wktriage.report import written_here
+from wktriage.report.wording import growth as growth_words
 from wktriage.request import code as codes
 from wktriage.request.options import RECORDED, described
 from wktriage.run.bench import window_of
@@ -205,7 +206,7 @@ class VerifyFix(Search[Options]):
             return _no(f"Not enough evidence: {cost.name} was not measured in all runs of the fix.")
         case.save(growth_test=replace(test, fixed=tuple(fixed)))
         followed = dataclasses.replace(runs, followed=(cost.label, cost.function))
-        if problem := sizes.still_grows(growth, cost, scaling.fit(followed), fixed[-1]):
+        if problem := sizes.still_grows(growth, cost, growth_words.fit(followed), fixed[-1]):
             return _no(f"The fix is no improvement. {problem}")
         exponent = runs.exponent(fixed)
         now = "it no longer runs" if exponent is None else f"now it is {exponent:.2f}"

@@ -79,8 +79,7 @@ def test_hostile_text_opens_no_section_and_no_tag(case: Case) -> None:
     assert len(section) < 3000
 
 
-def test_a_verdict_of_an_older_version_is_made_anew(lab: Lab, case: Case) -> None:
-    usual = finding.section_of(case)
+def test_a_verdict_of_an_older_version_is_refused(case: Case) -> None:
     case.keep(store.VERDICT, b'{"schema_version": 1, "category": "healthy"}')
-    lab.monkeypatch.setattr(store, "judge", lab.judge)
-    assert finding.section_of(case) == usual
+    with pytest.raises(UsageError, match=store.VERDICT):
+        finding.section_of(case)

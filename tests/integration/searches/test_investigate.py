@@ -16,9 +16,9 @@ from tests.support.searchfakes import proposals as proposals
 from tests.support.searchfakes import repository as repository
 
 from wktriage.core.errors import UsageError
-from wktriage.diagnosis.proposals import Part, Proposal
 from wktriage.run import index
 from wktriage.searches import investigate
+from wktriage.trials.proposals import Part, Proposal
 
 FLUSH = "WK_CLUSTER_COMMIT_COORDINATOR_FLUSH_WINDOW"
 

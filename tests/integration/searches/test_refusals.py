@@ -16,8 +16,8 @@ from wktriage.case.eligibility import eligible
 from wktriage.case.store import Case
 from wktriage.core.git import GitState
 from wktriage.core.paths import PROJECT
-from wktriage.diagnosis.advice import eligibility
 from wktriage.diagnosis.text import POSSIBLE, confidence_word
+from wktriage.report.wording import advice
 from wktriage.request.code import CLEAN_DIFF
 from wktriage.trials.designs import validation
 
@@ -134,7 +134,7 @@ def test_files_that_were_edited_since_the_control_are_named(lab: Lab, clean: boo
 def test_one_bundle_never_allows_a_code_change(
     lab: Lab, category: str, component: str, confidence: float, named: bool
 ) -> None:
-    result = eligibility.assess(category, component, confidence, ["wk-node2"])
+    result = advice.eligibility(category, component, confidence, ["wk-node2"])
     first, *others = result["conditions"]
     assert (result["eligible"], result["code_change_needed"]) == (False, "no")
     assert (first["met"], "wk-node2" in first["text"]) == ("yes" if named else "no", named)
@@ -154,7 +154,7 @@ def test_one_bundle_never_allows_a_code_change(
 def test_the_regression_test_is_one_of_the_code_that_the_verdict_names() -> None:
     def required(kind: str, function: str) -> str:
         code: Any = {"kind": kind, "function": function, "file": "pkg/a.go", "line": 7}
-        return eligibility.assess("send_path", "gateway", 0.9, [], code)["required_regression_test"]
+        return advice.eligibility("send_path", "gateway", 0.9, [], code)["required_regression_test"]
 
     assert "queue.Push" in required("cpu", "example.org/pkg/queue.Push").split()
     assert "pkg/a.go:7" in required("error", "")
@@ -163,6 +163,7 @@ def test_the_regression_test_is_one_of_the_code_that_the_verdict_names() -> None
 
 def test_each_part_that_fails_by_a_fault_has_its_own_regression_test() -> None:
     results = [
-        eligibility.assess("send_path", part, 0.9, []) for part in eligibility.FAULT_COMPONENTS
+        advice.eligibility("send_path", part, 0.9, [])
+        for part in ("node_process", "transport", "host")
     ]
     assert len({result["required_regression_test"] for result in results}) == len(results)

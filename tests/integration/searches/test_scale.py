@@ -23,7 +23,9 @@ from wktriage.core.errors import UsageError
 from wktriage.core.model import Citation
 from wktriage.diagnosis import scaling
 from wktriage.diagnosis.scaling import window
+from wktriage.diagnosis.scaling.document import Fit
 from wktriage.report import finding
+from wktriage.report.wording import growth
 from wktriage.request import workload
 from wktriage.request.dimensions import DIMENSIONS
 from wktriage.trials.designs import sizes
@@ -391,9 +393,9 @@ def test_a_fix_is_not_verified_because_its_finding_is_no_longer_listed(
 ) -> None:
     lab.play("investigate", **fitted)
     assert eligible(lab, repository)
-    fit = scaling.fit
+    fit = growth.fit
 
-    def unlisted(runs: Any) -> scaling.Fit:
+    def unlisted(runs: Any) -> Fit:
         found = fit(runs)
         first = found.findings[0]
         caller = msgspec.structs.replace(
@@ -402,7 +404,7 @@ def test_a_fix_is_not_verified_because_its_finding_is_no_longer_listed(
         findings = (caller,) if trouble == "now a helper" else ()
         return msgspec.structs.replace(found, findings=findings)
 
-    monkeypatch.setattr(scaling, "fit", unlisted)
+    monkeypatch.setattr(growth, "fit", unlisted)
     if trouble == "not measured":
         monkeypatch.setattr(scaling, "value_of", lambda *_, **__: None)
     assert answer_of(lab, "verify-fix", **fitted, fix_ref="commit1")["outcome"] == "not_verified"

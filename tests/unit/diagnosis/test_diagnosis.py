@@ -11,7 +11,8 @@ from wktriage.core.errors import UnknownSignalError
 from wktriage.core.model import Signal, SignalSet, Tri
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.decision import breakdown, symptom
-from wktriage.diagnosis.text import SentenceFormatter, show
+from wktriage.diagnosis.text import show
+from wktriage.report.wording.sentences import SentenceFormatter
 
 HALF = {"messages_sent": 6000, "achieved_rate_ratio": 0.5, "worst_achieved_rate_ratio": 0.4}
 FAILING = {"send_errors": 900, "send_error_ratio": 0.07}

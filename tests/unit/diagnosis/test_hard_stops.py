@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import Any
+from typing import Any, get_args
 
 import pytest
 from tests.support import baselinefakes, signalfakes
@@ -19,7 +19,9 @@ from wktriage.case import eligibility as case_eligibility
 from wktriage.case.registration import TamperedError
 from wktriage.core.model import Citation, Signal
 from wktriage.diagnosis.advice import eligibility, hard_stops
+from wktriage.diagnosis.document import StopName
 from wktriage.diagnosis.signals.window import NO_TWIN
+from wktriage.report.wording import advice
 from wktriage.run import differences
 
 RUN = {"category": "send_path", "scenario": "custom", "client_limited": False, "isolate": False}
@@ -30,7 +32,7 @@ Stopped = Callable[..., bool]
 def verdict_states(name: str) -> Stopped:
     def stopped(_lab: Lab, **case: Any) -> bool:
         run = {key: case.pop(key, usual) for key, usual in RUN.items()}
-        stops = [stop["id"] for stop in hard_stops.of(signalfakes.run(**case), **run)]
+        stops = [stop.name for stop in hard_stops.of(signalfakes.run(**case), **run)]
         assert stops in ([], [name])
         return bool(stops)
 
@@ -96,7 +98,7 @@ def client_blamed(_lab: Lab, **values: Any) -> bool:
 
 
 def no_server_part_named(_lab: Lab, category: str) -> bool:
-    return eligibility.assess(category, "gateway", 0.9, [])["first_unmet"] == "named_failure_mode"
+    return advice.eligibility(category, "gateway", 0.9, [])["first_unmet"] == "named_failure_mode"
 
 
 def code_change_refused(lab: Lab, **verdict: Any) -> bool:
@@ -336,7 +338,7 @@ def test_a_stop_cites_the_counter_that_rose() -> None:
         citations = tuple(Citation("status.jsonl", "", line) for line in lines)
         signals.add(Signal(name, "count", value, citations=citations))
     (stop,) = hard_stops.of(signals, **RUN)
-    assert [citation["line"] for citation in stop["citations"]] == [3, 4]
+    assert [citation["line"] for citation in advice.hard_stop(stop)["citations"]] == [3, 4]
 
 
 @pytest.mark.parametrize(
@@ -347,9 +349,32 @@ def test_a_failure_on_old_data_asks_for_a_clean_run(
 ) -> None:
     signals = signalfakes.run(mode_accumulated=True, clean_twin_passed=twin)
     (stop,) = hard_stops.of(signals, **{**RUN, "category": category})
-    assert stop["text"].startswith(hard_stops.TEXTS["evidence_class"])
-    assert (NO_TWIN in stop["text"]) is asked
+    assert (stop.name, stop.needs_clean_run) == ("evidence_class", asked)
+    assert (NO_TWIN in advice.hard_stop(stop)["text"]) is asked
 
 
 def test_text_before_the_first_file_of_a_diff_is_no_code() -> None:
     assert case_eligibility.semantics_problem("+1 for standalone\n") is None
+
+
+@pytest.mark.parametrize(
+    ("category", "component", "confidence", "in_code", "named"),
+    [
+        (FAILED, "gateway", 0.5, False, True),
+        (FAILED, "gateway", 0.49, False, False),
+        (FAILED, "none", 0.9, False, False),
+        ("local_capacity", "host", 0.9, False, False),
+        ("local_capacity", "none", 0.9, True, True),
+        (FAILED, "gateway", 0.49, True, False),
+    ],
+)
+def test_only_a_possible_part_of_the_server_is_named(
+    category: str, component: str, confidence: float, in_code: bool, named: bool
+) -> None:
+    assert eligibility.names_failing_part(category, component, confidence, in_code=in_code) is named
+
+
+def test_only_the_simulator_and_mixed_traffic_come_before_a_test_of_code() -> None:
+    stops = [advice.hard_stop(hard_stops.Stop(name, [])) for name in get_args(StopName)]
+    first = [stop["id"] for stop in stops if hard_stops.before_code([stop])]
+    assert first == ["client_is_the_limit", "isolate_before_mixed"]

@@ -11,7 +11,7 @@ from tests.support import signalfakes
 from tests.support.recorded import NODES, T0, Scenario, at, gateway
 from tests.support.verdictfakes import verdict_with
 
-from wktriage.diagnosis.verdict import judge
+from wktriage.report.verdict import judge
 from wktriage.report.verdict_text import IMPACTS, impact
 
 START, END = 40, 100

@@ -16,7 +16,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.citations import verify_citation
 from wktriage.core.model import Citation
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.verdict import judge
+from wktriage.report.verdict import judge
 
 NODE, SIM = "wk-node2", "wk-sim"
 TOML = """\

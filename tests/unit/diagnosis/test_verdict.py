@@ -14,12 +14,13 @@ from tests.support.signalfakes import run as signals_of_run
 from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
 from wktriage.diagnosis import signals, typed_predicates
-from wktriage.diagnosis.advice import eligibility, next_experiment, settings
+from wktriage.diagnosis.advice import next_experiment, settings
 from wktriage.diagnosis.advice.inputs import RunInputs
 from wktriage.diagnosis.advice.settings import Setting
-from wktriage.diagnosis.text import SentenceFormatter
-from wktriage.diagnosis.verdict import judge, verdict_of
 from wktriage.diagnosis.verdict_files import decode, dump, write
+from wktriage.report.verdict import judge, verdict_of
+from wktriage.report.wording import advice
+from wktriage.report.wording.sentences import SentenceFormatter
 from wktriage.request import knobs, scenarios
 
 RUN = signals_of_run()
@@ -59,9 +60,15 @@ WORKLOAD = {
 FORMATTER = SentenceFormatter(RUN, ("wk-node2",), {"start": "docker start wk-node2", "unpause": ""})
 
 
+def propose(
+    name: str, run: RunInputs, formatter: SentenceFormatter, *given: Any, isolate: bool = False
+) -> tuple[Any, Any]:
+    return advice.next_step(next_experiment.propose(name, run, *given, isolate=isolate), formatter)
+
+
 def proposed(name: str, *, isolate: bool = False, **changes: Any) -> dict[str, Any]:
     run = RunInputs(changes.pop("scenario", "mixed-highrate"), WORKLOAD | changes, "clean", 60)
-    return next_experiment.propose(name, run, FORMATTER, isolate=isolate)[1]
+    return propose(name, run, FORMATTER, isolate=isolate)[1]
 
 
 def test_mixed_load_proposes_the_isolated_scenarios_and_nothing_else() -> None:
@@ -95,17 +102,17 @@ def test_command_keeps_what_the_run_was_and_nothing_that_ansible_would_template(
     run = RunInputs(
         "person-hotpath", WORKLOAD | {"group_channels": 0}, "clean", 60, "target", env, 100
     )
-    _, experiment = next_experiment.propose("data_device", run, FORMATTER)
+    _, experiment = propose("data_device", run, FORMATTER)
     assert "-e connect_rate=100 " in experiment["command"]
     assert '{"node_env": {"WK_CLUSTER_MAX_CHANNELS": "40"}}' in experiment["command"]
     assert "profile_seconds" not in experiment["command"]
     assert "-e wukongim_checkout=PATH" in experiment["command"]
     # Seen on a real cluster: the command of a run without profiles took some, a second change.
     bare = replace(run, profiled="none", mode="accumulated")
-    _, experiment = next_experiment.propose("data_device", bare, FORMATTER)
+    _, experiment = propose("data_device", bare, FORMATTER)
     assert "-e profile_seconds=0 " in experiment["command"]
     # The old data is evidence.
-    _, experiment = next_experiment.propose("accumulated_data", bare, FORMATTER)
+    _, experiment = propose("accumulated_data", bare, FORMATTER)
     assert "mode=clean" in experiment["command"]
     assert "data_root=.data-clean" in experiment["command"]
     hostile = {"rate": "{{ lookup('pipe', 'id') }}/s", "group_channels": 0}
@@ -121,7 +128,7 @@ def test_every_hypothesis_can_be_said_of_any_nodes(name: str, nodes: tuple[str, 
         next_experiment.SHIPPED: Setting("WK_X", "config", "400ms", "1ms"),
         next_experiment.OWN: Setting("concurrency", "workload", "1", "256"),
     }
-    hypothesis, experiment = next_experiment.propose(
+    hypothesis, experiment = propose(
         name,
         run,
         replace(FORMATTER, nodes=nodes, words={**FORMATTER.words, "place": "f", "error": "e"}),
@@ -168,9 +175,7 @@ def test_a_workload_that_is_not_the_scenarios_own_is_suspected_as_settings_are()
     assert [s.name for s in settings.suspects(told, "node_process", way, by_load=False)] == [FLUSH]
     run = RunInputs("smoke-default", {"concurrency": 1}, "clean", 60, bundle="b-1")
     failed = signals_of_run(achieved_rate_ratio=0.4)
-    said = next_experiment.propose(
-        "raise_concurrency", run, SentenceFormatter(failed), named[0], failed
-    )
+    said = propose("raise_concurrency", run, SentenceFormatter(failed), named[0], failed)
     assert [said[1][key] for key in ("variable", "from", "to")] == ["concurrency", 1, 128]
 
 
@@ -180,9 +185,7 @@ def test_the_setting_is_taken_away_before_anything_else_is_tried() -> None:
     )
     failed = signals_of_run(send_error_ratio=0.4, send_errors=40)
     suspect = Setting(FLUSH, "config", "400ms", "1ms")
-    hypothesis, step = next_experiment.propose(
-        "append_pool", run, SentenceFormatter(failed), suspect, failed
-    )
+    hypothesis, step = propose("append_pool", run, SentenceFormatter(failed), suspect, failed)
     assert hypothesis["id"] == next_experiment.SHIPPED
     assert (hypothesis["variable"], step["from"], step["to"]) == (FLUSH, "400ms", "not set")
     assert (step["expect"], step["by"]) == ("send_error_ratio <= 0.001", "harness")
@@ -197,7 +200,7 @@ def test_what_a_person_must_do_says_how_it_is_checked() -> None:
     # A check that the failed run satisfies shows nothing.
     failed = signals_of_run(host_cpu_busy=0.8, achieved_rate_ratio=0.6)
     run = RunInputs("smoke-default", {}, "clean", 60)
-    _, step = next_experiment.propose("more_cpu", run, SentenceFormatter(failed), None, failed)
+    _, step = propose("more_cpu", run, SentenceFormatter(failed), None, failed)
     assert step["check"] == "achieved_rate_ratio >= 0.95"
 
 
@@ -206,7 +209,7 @@ def test_what_a_person_must_do_says_how_it_is_checked() -> None:
 
 def test_one_bundle_never_makes_code_eligible() -> None:
     for confidence, unmet in ((0.9, "experiments"), (0.4, "named_failure_mode")):
-        said = eligibility.assess("send_path", "slot_raft", confidence, ["wk-node1"])
+        said = advice.eligibility("send_path", "slot_raft", confidence, ["wk-node1"])
         assert (said["eligible"], said["first_unmet"]) == (False, unmet)
 
 
@@ -271,7 +274,7 @@ def test_what_differs_from_the_shipped_configuration_is_listed() -> None:
 
 def test_proposed_clean_run_leaves_the_old_data_alone() -> None:
     run = RunInputs("accumulated-data", {}, "accumulated", 60)
-    _, experiment = next_experiment.propose("accumulated_data", run, SentenceFormatter(RUN))
+    _, experiment = propose("accumulated_data", run, SentenceFormatter(RUN))
     assert "mode=clean" in experiment["command"]
     assert "data_root=.data-clean" in experiment["command"]
 

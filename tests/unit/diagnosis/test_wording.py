@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 from typing import get_args
 
@@ -12,13 +13,12 @@ from wktriage.bundle.readers import log_entries
 from wktriage.core.yaml_files import read_mapping
 from wktriage.diagnosis import detectors
 from wktriage.diagnosis.detectors.errors import Logged
-from wktriage.diagnosis.document import Budget
+from wktriage.diagnosis.document import Budget, Check
 from wktriage.diagnosis.findings import comparison
-from wktriage.diagnosis.findings.finding import Fact, Finding
-from wktriage.diagnosis.scaling.fit import Kind
-from wktriage.diagnosis.wording import findings, templates
+from wktriage.diagnosis.findings.finding import CostKind, Fact, Finding
 from wktriage.profiles.stacks import Frame
 from wktriage.profiles.waiting import Activity
+from wktriage.report.wording import findings, templates
 
 FACTS = [
     fact
@@ -49,10 +49,18 @@ def test_no_two_files_have_the_same_template() -> None:
 
 
 @pytest.mark.parametrize(
-    ("table", "words"), [("activities", Activity), ("budgets", Budget), ("meters", Kind)]
+    ("table", "words"),
+    [("activities", Activity), ("budgets", Budget), ("meters", CostKind), ("checks", Check)],
 )
 def test_a_table_of_words_is_complete(table: str, words: object) -> None:
     assert set(templates.environment().globals[table]) == set(get_args(words)) - {"statements"}
+
+
+def test_every_reason_for_a_gap_has_a_template_and_every_template_a_reason() -> None:
+    sources = (file.read_text() for file in Path(detectors.__file__).parents[1].rglob("*.py"))
+    codes = {code for source in sources for code in re.findall(r'Lack\("(\w+)"', source)}
+    worded = read_mapping(Path(templates.__file__).with_name("gaps.yml"))
+    assert codes == set(worded) - {"Gap", "words"}
 
 
 def test_every_remedy_has_a_next_step() -> None:

@@ -17,9 +17,9 @@ from wktriage.cli.ansible import Outcome
 from wktriage.core.errors import InfraError, TriageError
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.findings.evidence import call_sites
-from wktriage.diagnosis.verdict import judge
 from wktriage.profiles.waiting import Activity
 from wktriage.report import breakdown, cited_lines, evidence, flames, page, plots, verdict_text
+from wktriage.report.verdict import judge
 
 REASONS = (Path(__file__).parents[2] / "fixtures/go-wait-reasons.txt").read_text().splitlines()
 CALLS = [(reason, "runtime.gopark") for reason in REASONS if not reason.startswith("#")]

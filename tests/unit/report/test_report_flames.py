@@ -10,9 +10,9 @@ import pytest
 from tests.support import fakebuild
 from tests.support.recorded import Scenario
 
-from wktriage.diagnosis.verdict import judge
 from wktriage.profiles.stacks import Frame, Stack
 from wktriage.report import flames, page, plots
+from wktriage.report.verdict import judge
 
 
 def measured(calls: dict[str, float], factor: float | None = 1, nodes: int = 3) -> flames.Measured:

@@ -14,8 +14,8 @@ from wktriage.bundle import logs
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.citations import verify_citation
 from wktriage.diagnosis.decision.breakdown import STAGES
-from wktriage.diagnosis.verdict import judge
 from wktriage.report import breakdown, evidence, page, plots, rendering
+from wktriage.report.verdict import judge
 
 
 def rendered(bundle: Path) -> str:

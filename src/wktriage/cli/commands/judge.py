@@ -24,10 +24,10 @@ from wktriage.core.suggestions import did_you_mean
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import CheckedCause, Verdict
 from wktriage.diagnosis.text import clean, counted, show
-from wktriage.diagnosis.verdict import judge, verdict_of
 from wktriage.incidents.run_names import LATEST, run_path
 from wktriage.plugin_support import console, exit_codes
 from wktriage.report import breakdown, source
+from wktriage.report.verdict import judge, verdict_of
 
 MARKS = {"cause": "+", "holds": "+", "no": "-", "unknown": "?"}
 COMPARISONS = 30

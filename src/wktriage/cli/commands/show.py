@@ -43,8 +43,8 @@ def _write_reports(run: Path) -> Path:
     # Imported late: the other commands don't judge.
     from wktriage import report
     from wktriage.diagnosis import verdict_files
-    from wktriage.diagnosis.verdict import judge
     from wktriage.report import source
+    from wktriage.report.verdict import judge
 
     out = run.resolve()
     if run.is_file() or not any(verdict_files.is_ours(out, place) for place in runs_dirs()):

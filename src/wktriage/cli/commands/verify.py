@@ -21,9 +21,9 @@ from wktriage.core.model import Citation
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import clean
-from wktriage.diagnosis.verdict import judge
 from wktriage.diagnosis.verdict_files import NAME
 from wktriage.report import verdict_text
+from wktriage.report.verdict import judge
 
 WRONG = 3
 SHOWN = 200

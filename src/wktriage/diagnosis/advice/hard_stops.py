@@ -6,33 +6,29 @@ Those that refuse a run or an experiment are in ``run/baseline.py`` and
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
+from typing import NamedTuple
 
 from wktriage.core.categories import HEALTHY
-from wktriage.core.model import SignalSet
+from wktriage.core.model import Citation, SignalSet
 from wktriage.diagnosis.document import HardStop, StopName
-from wktriage.diagnosis.signals.window import NO_TWIN
 
 CITATIONS_PER_SIGNAL = 2
 """A counter is cited by its first and its last sample."""
 
-TEXTS: Mapping[StopName, str] = {
-    "baseline_failed": "Start no high-rate run before smoke-default is healthy on this stack.",
-    "classify_before_optimisation": "Messages failed. Fix that before you optimise anything.",
-    "evidence_class": "This run used existing data. Compare only pass or fail with a clean run.",
-    "client_is_the_limit": (
-        "The simulator was the bottleneck, so this run says nothing about the servers."
-    ),
-    "isolate_before_mixed": (
-        "Person and group traffic ran together. Run the isolated scenarios first."
-    ),
-}
+
+class Stop(NamedTuple):
+    """A hard stop. ``needs_clean_run``: it asks for a comparison with a run that was not made."""
+
+    name: StopName
+    citations: list[Citation]
+    needs_clean_run: bool = False
 
 
 def of(
     signals: SignalSet, *, category: str, scenario: str, client_limited: bool, isolate: bool
-) -> list[HardStop]:
-    """Return the hard stops that apply to a run, in the format of verdict.json.
+) -> list[Stop]:
+    """Return the hard stops that apply to a run.
 
     ``client_limited``: the simulator was at a limit, even if the verdict names another cause.
     ``isolate``: the isolated scenarios are the next thing to run.
@@ -45,10 +41,9 @@ def of(
     if errors := [n for n in ("send_errors", "recv_errors", "last_error_seen") if signals.value(n)]:
         stops.append(_stop("classify_before_optimisation", signals, *errors))
     if signals.value("mode_accumulated"):
+        lacking = failed and signals.value("clean_twin_passed") is None
         stop = _stop("evidence_class", signals, "mode_accumulated")
-        if failed and signals.value("clean_twin_passed") is None:
-            stop["text"] += f" There is none yet: {NO_TWIN}."
-        stops.append(stop)
+        stops.append(stop._replace(needs_clean_run=lacking))
     if category == "client_bottleneck" or (failed and client_limited):
         cited = ("achieved_rate_ratio", "in_flight_limit_binds", "sim_cpu_of_limit")
         stops.append(_stop("client_is_the_limit", signals, *cited))
@@ -62,7 +57,6 @@ def before_code(stops: Iterable[HardStop]) -> bool:
     return any(stop["id"] in ("client_is_the_limit", "isolate_before_mixed") for stop in stops)
 
 
-def _stop(name: StopName, signals: SignalSet, *cited: str) -> HardStop:
+def _stop(name: StopName, signals: SignalSet, *cited: str) -> Stop:
     known = [signal for signal in map(signals.get, cited) if signal is not None]
-    citations = [c.as_dict() for signal in known for c in signal.citations[:CITATIONS_PER_SIGNAL]]
-    return {"id": name, "text": TEXTS[name], "citations": citations}
+    return Stop(name, [c for signal in known for c in signal.citations[:CITATIONS_PER_SIGNAL]])

@@ -70,6 +70,11 @@ class RunInputs:
         return self.carried
 
     @property
+    def isolates(self) -> tuple[str, ...]:
+        """The scenarios that each have one part of its traffic, if it names any."""
+        return tuple(self.definition.isolates) if self.definition else ()
+
+    @property
     def mixed(self) -> bool:
         """Whether the load had both person and group channels."""
         return self.count("person_channels") > 0 < self.count("group_channels")

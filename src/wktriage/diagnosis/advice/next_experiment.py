@@ -7,10 +7,8 @@ experiment changes exactly one variable.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import replace
-from typing import Any
-
-import msgspec
+from dataclasses import dataclass, replace
+from typing import Any, Literal, NamedTuple
 
 from wktriage.core import commands
 from wktriage.core.durations import parse_rate
@@ -18,8 +16,6 @@ from wktriage.core.model import SignalSet, Tri
 from wktriage.diagnosis import signals, typed_predicates
 from wktriage.diagnosis.advice.inputs import ATTACHED, RunInputs
 from wktriage.diagnosis.advice.settings import Setting
-from wktriage.diagnosis.document import Experiment, Hypothesis
-from wktriage.diagnosis.text import SentenceFormatter
 from wktriage.request import knobs, node_settings, scenario_file, scenarios
 from wktriage.request import workload as workloads
 from wktriage.request.workload import INTEGERS
@@ -49,20 +45,50 @@ CHECKOUT = "PATH"
 """Placeholder for the WuKongIM checkout in commands."""
 
 
+class Change(NamedTuple):
+    """The one variable of an experiment, and the command of the run with its new value."""
+
+    kind: str
+    variable: str
+    before: Any
+    after: Any
+    command: str | None
+
+
+@dataclass(frozen=True)
+class NextStep:
+    """A hypothesis of ``knobs/hypotheses.yml``, by its name, with the experiment that tests it.
+
+    ``by`` says who does it. What a person does shows in the next run by the condition ``check``.
+    Otherwise, ``experiment`` is a command that runs all of it, turns the ``knob``, and tests the
+    condition ``expect``. ``isolated_run`` is the command of a part of mixed traffic to run first.
+    """
+
+    hypothesis: str
+    run: RunInputs
+    setting: Setting
+    change: Change
+    by: Literal["harness", "person", "nobody"] = "harness"
+    check: str | None = None
+    experiment: str | None = None
+    knob: str | None = None
+    expect: str | None = None
+    isolated_run: str | None = None
+
+
 def propose(
     name: str,
     run: RunInputs,
-    formatter: SentenceFormatter,
     suspect: Setting | None = None,
     seen: SignalSet | None = None,
     *,
+    function: str = "",
     isolate: bool = False,
-) -> tuple[Hypothesis, Experiment]:
-    """Return ``hypothesis`` and ``next_experiment`` of a verdict.
+) -> NextStep:
+    """Return the next step after a run, given the hypothesis ``name`` for its cause.
 
-    ``name`` is the hypothesis for the cause. ``suspect`` is a setting that may be the cause: it is
-    reset before anything else is tried. ``seen`` are the run's signals; the run itself must not
-    meet the expectation. ``isolate`` proposes the isolated scenarios first.
+    ``suspect`` is a setting that may be the cause: it is reset before anything else is tried.
+    ``isolate`` proposes the isolated scenarios first. For the rest, see :func:`step_of`.
     """
     if suspect is not None:
         name = of_setting(suspect)
@@ -70,83 +96,47 @@ def propose(
         name = "refused_setting"
     if run.mode == ATTACHED:
         name = knobs.hypotheses()[name].attached or name
-    hypothesis, experiment = hypothetical(name, run, formatter, suspect, seen)
-    if isolate and suspect is None:
-        experiment = msgspec.convert(_isolate(run) | _NO_TERMS, Experiment)
-    return hypothesis, experiment
+    step = step_of(name, run, suspect, seen, function)
+    if not isolate or suspect is not None:
+        return step
+    scenario = next(iter(run.isolates), None)
+    first = _command(run, scenario=scenario, change=None if scenario else {"group_channels": 0})
+    return NextStep(name, run, step.setting, step.change, isolated_run=first)
 
 
-def hypothetical(
-    name: str,
-    run: RunInputs,
-    formatter: SentenceFormatter,
-    suspect: Setting | None = None,
-    seen: SignalSet | None = None,
-) -> tuple[Hypothesis, Experiment]:
-    """Return a hypothesis and its own experiment, in the same format as :func:`propose`."""
+def step_of(
+    name: str, run: RunInputs, suspect: Setting | None, seen: SignalSet | None, function: str
+) -> NextStep:
+    """Return the experiment of exactly this hypothesis, which may be about a ``function``.
+
+    ``seen`` are the run's signals: the run itself must not meet the expectation.
+    """
     entry = knobs.hypotheses()[name]
-    words = {
-        "setting": suspect.name if suspect is not None else run.refused[0] if run.refused else "",
-        "value": suspect.value if suspect is not None else "",
-        "shipped": (suspect.shipped if suspect is not None else None) or "not known",
-    }
-    formatter = replace(formatter, words={**formatter.words, **words})
-    experiment = _experiment(entry, run, formatter)
-    experiment |= _terms(entry, experiment, run, formatter, seen)
-    hypothesis: Hypothesis = {
-        "id": name,
-        "statement": _format(formatter, entry.statement),
-        "falsification_test": _format(formatter, entry.falsification_test),
-        "variable": experiment["variable"],
-    }
-    return hypothesis, msgspec.convert(experiment, Experiment)
-
-
-def _format(formatter: SentenceFormatter, template: str) -> str:
-    sentence = formatter.format(template, whole=True)
-    return sentence.text if sentence is not None else ""
+    plan = entry.experiment
+    setting = suspect or Setting(next(iter(run.refused), ""), "config", "", None)
+    step = NextStep(name, run, setting, _change(entry, run, setting, function))
+    if isinstance(plan, knobs.NoChange):
+        return replace(step, by="nobody")
+    if isinstance(plan, knobs.StateChange):
+        if plan.person is not None:
+            step = replace(step, by="person", check=_check(str(plan.check), seen))
+        return replace(
+            step, experiment=investigation(run) if plan.in_code and run.repeatable else None
+        )
+    if isinstance(plan, knobs.LightLoad):
+        return replace(step, experiment=step.change.command)
+    if isinstance(plan, knobs.Recur) or (expect := unmet(entry.expect, seen)) is None:
+        return step
+    if run.bundle and run.mode != ATTACHED:
+        step = replace(
+            step, experiment=_on_stack(run, "experiment", control=run.bundle, proposal=1)
+        )
+    return replace(step, expect=expect, knob=getattr(plan, "knob", step.change.variable))
 
 
 def must_isolate(run: RunInputs) -> bool:
     """Return whether the isolated scenarios must run before any other experiment."""
     return run.mixed and run.scenario not in BASELINES
-
-
-_NO_TERMS = {
-    "by": "harness",
-    **dict.fromkeys(("knob", "expect", "falsified_if", "action", "check", "experiment")),
-}
-
-
-def _terms(
-    entry: knobs.Hypothesis,
-    experiment: Mapping[str, Any],
-    run: RunInputs,
-    formatter: SentenceFormatter,
-    seen: SignalSet | None,
-) -> dict[str, Any]:
-    """Return who does the experiment, its expectation, and how manual steps are checked.
-
-    An experiment that needs no manual step also has a knob, and a command that runs all of it.
-    """
-    plan = entry.experiment
-    terms: dict[str, Any] = dict(_NO_TERMS)
-    if isinstance(plan, knobs.NoChange):
-        terms["by"] = "nobody"
-    elif isinstance(plan, knobs.StateChange):
-        if plan.person is not None:
-            action, check = _format(formatter, plan.person), _check(str(plan.check), seen)
-            terms |= {"by": "person", "action": action, "check": check}
-        if plan.in_code and run.repeatable:
-            terms["experiment"] = investigation(run)
-    elif isinstance(plan, knobs.LightLoad):
-        terms |= {"action": _format(formatter, plan.action), "experiment": experiment["command"]}
-    elif not isinstance(plan, knobs.Recur) and (expect := unmet(entry.expect, seen)) is not None:
-        terms |= {"expect": expect, "falsified_if": f"not ({expect})"}
-        terms["knob"] = getattr(plan, "knob", experiment["variable"])
-        if run.bundle and run.mode != ATTACHED:
-            terms["experiment"] = _on_stack(run, "experiment", control=run.bundle, proposal=1)
-    return terms
 
 
 def investigation(run: RunInputs, function: str | None = None) -> str:
@@ -190,50 +180,40 @@ def of_setting(suspect: Setting) -> str:
     return SHIPPED if suspect.kind == "config" else OWN
 
 
-def _experiment(
-    entry: knobs.Hypothesis, run: RunInputs, formatter: SentenceFormatter
-) -> dict[str, Any]:
-    """Return kind, variable, old and new value of an experiment, with its command."""
-    plan, setting = entry.experiment, formatter.words["setting"]
-    turned: tuple[str, str, Any, Any, str | None]
+def _change(entry: knobs.Hypothesis, run: RunInputs, setting: Setting, function: str) -> Change:
+    plan, name, workload = entry.experiment, setting.name, workloads.valid(run.workload)
     before: Any
-    workload = workloads.valid(run.workload)
     match plan:
         case knobs.NoChange():
-            turned = "none", plan.variable, plan.from_, plan.to, None
+            return Change("none", plan.variable, plan.from_, plan.to, None)
         case knobs.Recur():
-            turned = "recur", RECUR, "as it was", "as it was", _command(run)
+            return Change("recur", RECUR, "as it was", "as it was", _command(run))
         case knobs.LightLoad():
-            command = investigation(run, formatter.words.get("function"))
-            turned = "workload", "rate", workload.get("rate"), "at most half of it", command
+            command = investigation(run, function)
+            return Change("workload", "rate", workload.get("rate"), "at most half of it", command)
         case knobs.Unset():
-            before = commands.name(run.node_env.get(setting), "set")
-            turned = "config", setting, before, "not set", _command(run, unset=setting)
+            before = commands.name(run.node_env.get(name), "set")
+            return Change("config", name, before, "not set", _command(run, unset=name))
         case knobs.OwnWorkload():
-            shipped = formatter.words["shipped"]
-            own = int(shipped) if setting in INTEGERS else shipped
-            command = _command(run, change={setting: own})
-            turned = "workload", setting, workload.get(setting), own, command
+            own = int(setting.shipped or 0) if name in INTEGERS else setting.shipped
+            command = _command(run, change={name: own})
+            return Change("workload", name, workload.get(name), own, command)
         case knobs.StateChange():
             command = _command(run, scenario=plan.scenario, mode=plan.mode, duration=plan.duration)
-            turned = "state", _format(formatter, plan.variable), plan.from_, plan.to, command
+            return Change("state", plan.variable, plan.from_, plan.to, command)
         case knobs.ConfigChange():
             knob = knobs.load()[plan.knob]
             # 0 means that the node chooses the value.
             before = run.node_env.get(knob.env, knob.default) or "not set"
             before = commands.name(before, "set") if isinstance(before, str) else before
             command = _command(run, node_env={knob.env: str(plan.to)})
-            turned = "config", knob.env, before, plan.to, command
+            return Change("config", knob.env, before, plan.to, command)
         case knobs.WorkloadChange():
             knob = knobs.load()[plan.knob]
             before = workload.get(knob.name, knob.default)
             after = _changed(before, plan, knob)
-            turned = "workload", knob.name, before, after, _command(run, change={knob.name: after})
-    return {
-        **dict(zip(("kind", "variable", "from", "to", "command"), turned, strict=True)),
-        "expected_result": _format(formatter, entry.expected_result),
-        "stop_condition": _format(formatter, entry.stop_condition),
-    }
+            command = _command(run, change={knob.name: after})
+            return Change("workload", knob.name, before, after, command)
 
 
 def _changed(before: Any, plan: knobs.WorkloadChange, knob: knobs.Knob) -> Any:
@@ -245,30 +225,6 @@ def _changed(before: Any, plan: knobs.WorkloadChange, knob: knobs.Knob) -> Any:
     value = max(value, value if plan.least is None else plan.least)
     value = min(max(value, knob.minimum or 0.0), knob.maximum or value)
     return f"{value:g}/s" if knob.type == "rate" else round(value)
-
-
-def _isolate(run: RunInputs) -> dict[str, Any]:
-    """Return an experiment that runs the parts of a mix one after the other."""
-    isolates = run.definition.isolates if run.definition else ()
-    person, group = run.count("person_channels"), run.count("group_channels")
-    if isolates:
-        to = " first, then ".join(isolates)
-        command = _command(run, scenario=isolates[0])
-    else:
-        to = f"{person} person channels only first, then {group} group channels only"
-        command = _command(run, change={"group_channels": 0})
-    return {
-        "kind": "isolate",
-        "variable": "traffic mix",
-        "from": f"{person} person and {group} group channels together",
-        "to": to,
-        "expected_result": (
-            "If one isolated scenario fails like the mix, the cause is in its path. If both are "
-            "healthy, the sum of their load is too much, or they disturb each other."
-        ),
-        "stop_condition": "Stop at the first isolated scenario that fails. Classify that run.",
-        "command": command,
-    }
 
 
 def _command(

@@ -11,7 +11,7 @@ import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
-from typing import Any
+from typing import Any, NamedTuple
 
 from wktriage.bundle import fingerprint, layout, profiles
 from wktriage.bundle.bundle import Bundle
@@ -21,23 +21,9 @@ from wktriage.core.json_files import parse_object
 from wktriage.core.model import SignalSet
 from wktriage.core.times import parse_time
 from wktriage.diagnosis.detectors import leaks
-from wktriage.diagnosis.document import Check, Unknown
+from wktriage.diagnosis.document import Check
 from wktriage.diagnosis.signals import families, metrics
 from wktriage.diagnosis.signals.metrics import Metrics
-from wktriage.diagnosis.text import clean, join
-
-TITLES: Mapping[Check, str] = {
-    "run": "how the run was set up and how it ended",
-    "sends": "errors and latency of sends",
-    "deliveries": "deliveries",
-    "connections": "lost connections and restarts",
-    "goroutine_leaks": "goroutine leaks",
-    "heap_leaks": "memory leaks",
-    "metrics": "causes that metrics would show",
-    "profiles": "causes that profiles would show",
-    "samples": "causes that samples of hosts and containers would show",
-    "logs": "causes that logs would show",
-}
 
 SENDS = (metrics.SENDACKS, metrics.SEND, metrics.DISPATCH_WAIT)
 DELIVERIES = (metrics.DELIVERY, metrics.DELIVERY_QUEUE, metrics.DELIVERED, metrics.UNACKNOWLEDGED)
@@ -52,14 +38,25 @@ STATUS_END = 5.0
 """The simulator's status must be known until so many seconds before the end of the window. That is
 half the time between two updates of its counters."""
 
-NAMED = 3
-"""Most nodes, files or families in a sentence."""
-
 _RECORD = (layout.MANIFEST, "window.json", "topology.json", "config/workload.json")
 _ONLY_OURS = (*_RECORD, "fingerprint.json", "clocks.json", "redaction.json")
 """Files that no other tool writes. With any of them, a bundle is one of ours."""
 _NOT_SERVED = re.compile(r"HTTP 40[134]\b")
+_OfNode = Callable[[str], "Lack | None"]
 _AWAY = ("node_unreachable", "node_never_up", "node_host_silent", "node_restarted")
+
+
+class Lack(NamedTuple):
+    """Why something is unknown; ``report/wording/gaps.yml`` has a template for each ``code``.
+
+    ``names`` are files, metric families or functions. ``have`` falls short of ``want``.
+    """
+
+    code: str
+    names: Sequence[str] = ()
+    have: float = 0
+    want: float = 0
+    detail: str = ""
 
 
 @dataclass(frozen=True)
@@ -70,29 +67,19 @@ class Gap:
     """
 
     check: Check
-    why: str
+    why: Lack
     nodes: tuple[str, ...] = ()
     due: bool = False
     may_hide: bool = False
-
-    @property
-    def what(self) -> str:
-        """What is unknown, for use in a sentence."""
-        return TITLES[self.check] + (f" on {_some(self.nodes)}" if self.nodes else "")
-
-    def as_dict(self) -> Unknown:
-        """Return its entry under ``unknown`` in verdict.json."""
-        why = f"{clean(self.why).rstrip('.')}."
-        return Unknown(signal=None, check=self.check, due=self.due, what=self.what, why=why)
 
 
 def gaps(bundle: Bundle, signal_set: SignalSet) -> list[Gap]:
     """Return the checks that were not made, those that were due first."""
     if bundle.only_clients:
-        why = "the report has no evidence of the servers"
-        return [Gap(check, why, due=True, may_hide=True) for check in ("deliveries", "connections")]
+        unseen: Sequence[Check] = ("deliveries", "connections")
+        return [Gap(check, Lack("only_clients"), due=True, may_hide=True) for check in unseen]
 
-    def on_nodes(check: Check, lacks: Callable[[str], str], *, due: bool) -> Iterator[Gap]:
+    def on_nodes(check: Check, lacks: _OfNode, *, due: bool) -> Iterator[Gap]:
         whys = {node: why for node in bundle.nodes if (why := lacks(node))}
         # That a failed node left no evidence is the finding, not a doubt about it.
         present = [node for node in whys if not any(signal_set.value(s, node) for s in _AWAY)]
@@ -100,14 +87,14 @@ def gaps(bundle: Bundle, signal_set: SignalSet) -> list[Gap]:
             yield Gap(check, whys[(present or list(whys))[0]], tuple(whys), due, bool(present))
 
     evidence = _Evidence(bundle, Metrics.of(bundle))
-    of_run: Mapping[Check, str] = {"run": evidence.record(), "sends": evidence.clients()}
+    of_run: Mapping[Check, Lack | None] = {"run": evidence.record(), "sends": evidence.clients()}
     found = [Gap(check, why, due=True, may_hide=True) for check, why in of_run.items() if why]
     if (bundle.read_json("load.json") or {}).get("failed") is True:
-        found.append(Gap("run", "wkbench reports that its run failed", due=True))
+        found.append(Gap("run", Lack("wkbench_failed"), due=True))
     found += on_nodes("sends", partial(evidence.unread, SENDS), due=True)
     found += on_nodes("deliveries", partial(evidence.unread, DELIVERIES), due=True)
     found += on_nodes("connections", evidence.connections, due=True)
-    trends: Sequence[tuple[Check, str, Callable[[str], str]]] = (
+    trends: Sequence[tuple[Check, Lack | None, _OfNode]] = (
         ("goroutine_leaks", evidence.why_no_goroutine_trend(), evidence.goroutine_trend),
         ("heap_leaks", evidence.why_no_heap_trend(), evidence.heap_trend),
     )
@@ -134,22 +121,22 @@ def missing_metrics(bundle: Bundle) -> dict[str, list[str]]:
 
 @dataclass(frozen=True)
 class _Evidence:
-    """Each method says what is lacking, or why it is not expected; "" if there is nothing."""
+    """Each method says what is lacking, or why it is not expected; None if there is nothing."""
 
     bundle: Bundle
     scrapes: Metrics
 
-    def record(self) -> str:
+    def record(self) -> Lack | None:
         bundle = self.bundle
         if not any(map(bundle.exists, _ONLY_OURS)):
-            return ""
+            return None
         references = [file for file in bundle.files if file.startswith("references/")]
         if len(references) < bundle.collected.get("references", 0):
-            return "a file in references/ is missing"
+            return Lack("reference_missing")
         files = (*_RECORD, "fingerprint.json", *(f for f in references if f.endswith(".json")))
         return _damaged([file for file in files if bundle.read_json(file) is None])
 
-    def clients(self) -> str:
+    def clients(self) -> Lack | None:
         """The simulator's status shows what clients saw; without one, only the probes do."""
         bundle, file = self.bundle, "status.jsonl"
         if not bundle.exists(file):
@@ -158,82 +145,82 @@ class _Evidence:
         last = max((sample.row.time or 0.0 for sample in status.samples(bundle)), default=0.0)
         early = bundle.window and last < bundle.window[1] - STATUS_END
         damaged = not last or early or self._last_row(file) is None
-        return f"{file} is damaged, or ends before the window does" if damaged else ""
+        return Lack("ends_early", [file]) if damaged else None
 
-    def unread(self, needed: Sequence[str], node: str) -> str:
+    def unread(self, needed: Sequence[str], node: str) -> Lack | None:
         scrapes = self.scrapes
         if missing := [name for family in needed if (name := scrapes.missing(node).get(family))]:
-            return f"the server does not export {_some(missing)}"
+            return Lack("not_exported", missing)
         ends = (scrapes.ends(node, family) for family in needed)
         if why := next((why for why in ends if isinstance(why, str)), ""):
-            return why
+            return Lack("unreadable_scrape", detail=why)
         # Scrapes from inside the window stand in for those at its ends, but cover only a part.
         if scrapes.after(node) is None:
             return self._lost(scrapes.file(node))
         if scrapes.before(node) is None and not self.bundle.scraped_once:
             return self._lost(scrapes.file(node, before=True))
-        return ""
+        return None
 
-    def connections(self, node: str) -> str:
+    def connections(self, node: str) -> Lack | None:
         return self.unread(CONNECTIONS, node) or self._scrape_series(node)
 
-    def other_metrics(self, node: str) -> str:
+    def other_metrics(self, node: str) -> Lack | None:
         if self.scrapes.after(node) is None:
-            return ""  # The checks that were due say so.
+            return None  # The checks that were due say so.
         elsewhere = (*SENDS, *DELIVERIES, *CONNECTIONS, *families.load().descriptive)
         return self.unread(sorted(set(metrics.FAMILIES).difference(elsewhere)), node)
 
-    def why_no_profiles(self) -> str:
+    def why_no_profiles(self) -> Lack | None:
         bundle = self.bundle
         if fingerprint.profiled(self._profiled) == "none":
-            return "no profiles were requested"
+            return Lack("not_profiled")
         if bundle.replay_of is not None:
-            return "a replay has only the profiles that were recorded"
+            return Lack("replayed")
         errors = (bundle.error(f"pprof/{bundle.metrics_key(n)}-heap.pb.gz") for n in bundle.nodes)
         if all(_NOT_SERVED.match(error or "") for error in errors):
-            return "the nodes do not serve /debug/pprof to us"
-        return ""
+            return Lack("no_pprof")
+        return None
 
-    def why_no_heap_trend(self) -> str:
+    def why_no_heap_trend(self) -> Lack | None:
         if why := self.why_no_profiles():
             return why
         # WuKongIM's script has no such input, and our versions without heap profiles had a boolean.
         if not isinstance(self._profiled, str):
-            return "the tool that recorded this run does not follow them through the window"
+            return Lack("heap_not_sampled")
         if self._seconds < SAMPLED_WINDOW:
-            return f"the window is shorter than {SAMPLED_WINDOW:g} s"
-        return ""
+            return Lack("short_window", want=SAMPLED_WINDOW)
+        return None
 
-    def why_no_goroutine_trend(self) -> str:
-        unsampled = "the tool that recorded this run does not sample goroutines"
-        return self.why_no_heap_trend() or ("" if self._sampled else unsampled)
+    def why_no_goroutine_trend(self) -> Lack | None:
+        unsampled = None if self._sampled else Lack("goroutines_not_sampled")
+        return self.why_no_heap_trend() or unsampled
 
-    def goroutine_trend(self, node: str) -> str:
+    def goroutine_trend(self, node: str) -> Lack | None:
         samples = profiles.read(self.bundle)[node].through_window
         span = leaks.span(samples)
         if len(samples) >= leaks.TREND.parts and span >= max(
             leaks.SHORTEST_LEAK_S, self._seconds / 2
         ):
             return _other_program(samples[-1])
-        return f"the samples of the goroutines cover only {span:.0f} s of {self._seconds:.0f} s"
+        return Lack("few_goroutine_samples", have=span, want=self._seconds)
 
-    def heap_trend(self, node: str) -> str:
+    def heap_trend(self, node: str) -> Lack | None:
         heaps, expected = profiles.read(self.bundle)[node].heaps, 3 if self._sampled else 1
         if len(heaps) < expected:
-            return f"{len(heaps)} of {expected} heap profiles can be used"
+            return Lack("few_heap_profiles", have=len(heaps), want=expected)
         if (why := _other_program(heaps[-1])) or self._sampled:
             return why
         return self.unread([metrics.HEAP], node) or self._scrape_series(node)
 
-    def cpu_and_dump(self, node: str) -> str:
+    def cpu_and_dump(self, node: str) -> Lack | None:
         of, key = profiles.read(self.bundle)[node], self.bundle.metrics_key(node)
         if of.cpu is None:
             return self._lost(f"pprof/{key}-cpu.pb.gz")
         if not of.samples or (of.samples == [of.dump] and self._cut(of.samples[0].files[0])):
             return self._lost(f"pprof/{key}-goroutine.txt")
-        return ""
+        return None
 
-    def rows(self, files: Sequence[str]) -> str:
+    def rows(self, files: Sequence[str]) -> Lack | None:
         bundle, damaged = self.bundle, []
         for file in files:
             if bundle.error(file) or (file == "events.jsonl" and bundle.tail(file) == b""):
@@ -244,12 +231,12 @@ class _Evidence:
                 damaged.append(file)
         return _damaged(damaged)
 
-    def logs(self) -> str:
+    def logs(self) -> Lack | None:
         bundle = self.bundle
         files = [file for file in bundle.files if file.startswith("logs/")]
         collected = sum(n for name, n in bundle.collected.items() if name.startswith("logs-"))
         if len(files) < collected:
-            return f"{len(files)} of {collected:g} log files are there"
+            return Lack("few_logs", have=len(files), want=collected)
         return _damaged([file for file in files if file.endswith(".log") and self._cut(file)])
 
     @property
@@ -274,11 +261,11 @@ class _Evidence:
             return False
         return last < sum(window) / 2
 
-    def _scrape_series(self, node: str) -> str:
+    def _scrape_series(self, node: str) -> Lack | None:
         last = max((time for time, _ in self.scrapes.series(node)), default=0.0)
         if "metrics-series" in self.bundle.collected and self._early(last):
-            return "there is no scrape from the second half of the window"
-        return ""
+            return Lack("no_late_scrape")
+        return None
 
     def _last_row(self, file: str) -> Mapping[str, Any] | None:
         return parse_object((self.bundle.tail(file) or b"").rstrip().rpartition(b"\n")[2])
@@ -286,23 +273,18 @@ class _Evidence:
     def _cut(self, file: str) -> bool:
         return (self.bundle.tail(file) or b"\n")[-1:] != b"\n"
 
-    def _lost(self, file: str) -> str:
+    def _lost(self, file: str) -> Lack | None:
         error = self.bundle.error(file)
-        return f"{file} could not be fetched: {error}" if error else _damaged([file])
+        return Lack("not_fetched", [file], detail=error) if error else _damaged([file])
 
 
-def _other_program(source: Source) -> str:
+def _other_program(source: Source) -> Lack | None:
     """Only the program's own code is searched for leaks, so a profile without any shows none."""
     frames = (frame for stack in source.profile.stacks for frame in stack.frames)
     if any(frame.own and frame.package != "main" for frame in frames):
-        return ""
-    return f"{source.files[0]} has only functions of Go and of dependencies"
+        return None
+    return Lack("other_program", source.files)
 
 
-def _damaged(files: Sequence[str]) -> str:
-    return f"missing or damaged: {_some(files)}" if files else ""
-
-
-def _some(names: Sequence[str]) -> str:
-    more = len(names) - NAMED
-    return join([*names[:NAMED], *([f"{more} more"] if more > 0 else [])])
+def _damaged(files: Sequence[str]) -> Lack | None:
+    return Lack("damaged", files) if files else None

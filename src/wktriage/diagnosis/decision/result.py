@@ -49,6 +49,11 @@ class Decision(Descent):
         """The findings that are worth fixing, the cause first."""
         return worth_fixing.of(self.diagnosis, self.findings)
 
+    @property
+    def lead(self) -> Finding | None:
+        """The line of code that is the cause, or else the first that is worth fixing."""
+        return self.diagnosis.code or next(iter(self.worth_fixing), None)
+
     @cached_property
     def listed(self) -> list[Finding]:
         """The findings that a verdict shows. Those that are worth fixing are among them."""

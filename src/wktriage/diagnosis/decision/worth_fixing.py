@@ -30,7 +30,8 @@ def of(diagnosis: Diagnosis, findings: Sequence[Finding]) -> list[Finding]:
     if cause:
         # Behind a defect, messages wait at many call sites, and hold their memory meanwhile.
         findings = [f for f in findings if f.kind not in (*WAITS, *LEAKS) or f.proof is Proof.FIRM]
-    return merged(filter(_despite_crowd, findings) if crowded else findings, first)[:MOST]
+    groups = merged(filter(_despite_crowd, findings) if crowded else findings, first)
+    return [group[0] for group in groups[:MOST]]
 
 
 def _despite_crowd(finding: Finding) -> bool:

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from enum import IntEnum
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 import msgspec
 
@@ -16,6 +17,8 @@ from wktriage.profiles.stacks import Frame, Frames
 WAITS: tuple[Kind, ...] = ("lock", "sleep", "full_channel", "system_call", "stuck", "wait")
 LEAKS: tuple[Kind, ...] = ("heap_leak", "goroutine_leak")
 GARBAGE: tuple[Kind, ...] = ("allocated_bytes", "allocations")
+
+CostKind = Literal["statements", "allocated_bytes", "cpu", "waiting", "calls", "commits", "heap"]
 
 EXPLAINS = 0.3
 """From this share of a message's time or of a node's CPU on, one line can be the cause. In a
@@ -71,8 +74,27 @@ class Gain(NamedTuple):
         return self.share * (1 - 1 / math.sqrt(max(1.0, self.samples)))
 
 
+class PowerLaw(NamedTuple):
+    """How one kind of cost grows with the size of a cluster: ``values`` has one for each size.
+
+    ``label`` is the service or store of a counter. Counts of work that goes on are scaled to a run
+    of so many ``seconds``. ``blocks`` has the counts of a function's blocks, by first and last
+    line. ``bundles`` has the run of each of the finding's citations.
+    """
+
+    kind: CostKind
+    exponent: float
+    expected: int
+    values: Sequence[float]
+    unit: str
+    label: str = ""
+    seconds: float | None = None
+    blocks: Sequence[tuple[tuple[int, int], Sequence[int]]] = ()
+    bundles: Sequence[str] = ()
+
+
 class Fact(msgspec.Struct, frozen=True):
-    """Something that a detector saw. ``wording/findings.yml`` has a sentence for each subclass."""
+    """Something that a detector saw. ``report/wording/`` has a template for each subclass."""
 
 
 @dataclass(frozen=True)
@@ -84,7 +106,8 @@ class Finding:
     all are affected. ``frames`` is the most frequent way to the line. For an error, ``frame`` is
     where it was logged, and ``error`` its text. ``gain`` is None if the line only shows the
     consequences of another one, or if removing it saves nothing per message. ``remedy`` names what
-    to do about an error that is no defect in the code (``wording/pasted.yml``).
+    to do about an error that is no defect in the code (``report/wording/pasted.yml``).
+    ``law`` says how a finding of the kind "growth" grows; its ``frames`` end with its helpers.
     """
 
     kind: Kind
@@ -99,6 +122,7 @@ class Finding:
     error: str | None = None
     gain: Gain | None = None
     remedy: str = ""
+    law: PowerLaw | None = None
 
     @property
     def component(self) -> str:

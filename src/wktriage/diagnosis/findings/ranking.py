@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
+from functools import partial
 from typing import NamedTuple
 
 from wktriage.diagnosis.document import Kind
@@ -31,8 +32,8 @@ MINOR = 3
 
 TABLE: Mapping[Kind, Rank] = {
     "panic": Rank(0, 0.0),
-    # A leak grows without end, however small it is so far.
-    **dict.fromkeys(LEAKS, Rank(1, 0.0)),
+    # It grows without end, however small it is so far.
+    **dict.fromkeys((*LEAKS, "growth"), Rank(1, 0.0)),
     **dict.fromkeys(("error", "cpu", *WAITS), Rank(2, LEAST_GAIN)),
     # Garbage only costs time indirectly. The largest source in unchanged code has 22 % of the
     # bytes, which ranks below the smallest finding that is measured in time.
@@ -59,17 +60,26 @@ def ranked(findings: Iterable[Finding], lead: Finding | None = None) -> list[Fin
     return sorted(findings, key=order)
 
 
-def merged(findings: Iterable[Finding], cause: Finding | None) -> list[Finding]:
-    """Return the cause, then those ranked findings that are worth fixing, each piece of work once.
+def merged(findings: Iterable[Finding], cause: Finding | None = None) -> list[list[Finding]]:
+    """Group the ranked findings that are worth fixing by the work that they measure.
 
-    If a function was measured both in time and in allocations, the time is kept.
+    The first of a group stands for it: the cause, a measurement in time before one in allocations,
+    and an exact count before samples of the same function. The cause's group comes first.
     """
-    first = [cause] if cause else []
-    kept: list[Finding] = []
-    for finding in sorted(findings, key=lambda finding: finding.kind in GARBAGE):
-        if is_worth_fixing(finding) and not any(_same_work(finding, f) for f in first + kept):
-            kept.append(finding)
-    return first + ranked(kept)
+    groups = [[cause]] if cause else []
+    for finding in sorted(filter(is_worth_fixing, findings), key=lambda f: f.kind in GARBAGE):
+        if group := next((group for group in groups if _same_work(finding, group[0])), None):
+            group.append(finding)
+        else:
+            groups.append([finding])
+    order = ranked(group[0] for group in groups)
+    groups.sort(key=lambda group: (group[0] is not cause, order.index(group[0])))
+    return [sorted(group, key=partial(_is_sampled, group[0])) for group in groups]
+
+
+def _is_sampled(first: Finding, finding: Finding) -> bool:
+    counted = finding.law is not None and finding.law.kind == "statements"
+    return not (counted and finding.frame.declaration == first.frame.declaration)
 
 
 def listed(findings: Sequence[Finding], cause: Finding | None) -> list[Finding]:
@@ -104,7 +114,8 @@ def _same_work(one: Finding, other: Finding) -> bool:
     """Return whether two findings measure one function, or a function and its helper."""
 
     def callers(finding: Finding) -> list[str]:
-        return [frame.declaration for frame in finding.frames if frame.own][: HELPERS + 1]
+        depth = None if finding.law else HELPERS + 1
+        return [frame.declaration for frame in finding.frames if frame.own][:depth]
 
     if (one.kind in LEAKS) != (other.kind in LEAKS):
         return False
@@ -113,4 +124,6 @@ def _same_work(one: Finding, other: Finding) -> bool:
     names = one.frame.declaration, other.frame.declaration
     consumers = not {one.kind, other.kind} & {*WAITS, *LEAKS}
     calls = names[0] in callers(other) or names[1] in callers(one)
+    if one.law and other.law:
+        return calls and one.law.kind != other.law.kind
     return names[0] == names[1] or (consumers and calls)

@@ -4,17 +4,18 @@ from __future__ import annotations
 
 import dataclasses
 import math
-
-import msgspec
-from msgspec.structs import replace
+from typing import NamedTuple
 
 from wktriage.bundle import counts
 from wktriage.bundle.bundle import Bundle
+from wktriage.diagnosis.decision.checks import Lack
+from wktriage.diagnosis.findings import ranking
+from wktriage.diagnosis.findings.finding import Finding, named
 from wktriage.diagnosis.scaling import window
-from wktriage.diagnosis.scaling.fit import Cost, Runs, loaded_seconds, offered
+from wktriage.diagnosis.scaling.document import GrowthEntry
+from wktriage.diagnosis.scaling.fit import Runs, loaded_seconds, offered
 from wktriage.diagnosis.scaling.statements import Statements, runs_of
 from wktriage.diagnosis.signals.metrics import SENDACKS, Metrics
-from wktriage.diagnosis.wording.templates import say
 from wktriage.request.dimensions import Dimension
 
 AS_EXPECTED = 3
@@ -28,17 +29,16 @@ COMPLETE = 0.8
 their number differed by less than 2 %."""
 
 
-class Fit(msgspec.Struct, frozen=True):
-    """The costs at these ``sizes``: ``findings``, the heaviest first, and some ``as_expected``.
+class Scaling(NamedTuple):
+    """What grows too fast, as ranked groups of findings, and some that grows ``as_expected``.
 
-    ``unknown`` says what could not be looked at. ``counted`` is false without Go's counters.
+    ``unknown`` is what could not be looked at. ``counted`` is false without Go's counters.
     """
 
-    sizes: tuple[int, ...]
-    findings: tuple[Cost, ...]
-    as_expected: tuple[Cost, ...]
+    groups: list[list[Finding]]
+    as_expected: list[Finding]
     counted: bool
-    unknown: tuple[str, ...]
+    unknown: list[Lack]
 
 
 def shortfall(bundle: Bundle) -> str | None:
@@ -54,7 +54,7 @@ def shortfall(bundle: Bundle) -> str | None:
 
 
 def value_of(
-    cost: Cost, bundle: Bundle, dimension: Dimension, *, same_build: bool = True
+    cost: GrowthEntry, bundle: Bundle, dimension: Dimension, *, same_build: bool = True
 ) -> float | None:
     """Return what the line of a cost costs in another run, in its unit; None if unknown."""
     if cost.kind == "statements":
@@ -71,76 +71,43 @@ def value_of(
     return None if measured is None else measured.values.get(cost.label or cost.function, 0.0)
 
 
-def fit(runs: Runs) -> Fit:
+def fit(runs: Runs) -> Scaling:
     """Return what grows in these runs.
 
     On a full host, retries and queues jump, too. So a jump there is unknown, and no finding.
     """
     found = _fit(runs)
-    if runs.jumps:
-        return found
-    known = {
-        name for cost in found.findings for name in (cost.function or cost.label, *cost.helpers)
-    }
-    with_jumps = _fit(dataclasses.replace(runs, jumps=True)).findings
-    if names := [cost.name for cost in with_jumps if (cost.function or cost.label) not in known]:
-        text = say("jump", names=names, size=runs.sizes[-1], dimension=runs.dimension)
-        return replace(found, unknown=(*found.unknown, text))
+    if not runs.jumps:
+        known = {name for group in found.groups for each in group for name in _names(each)}
+        with_jumps = _fit(dataclasses.replace(runs, jumps=True)).groups
+        if new := [group[0] for group in with_jumps if _names(group[0])[0] not in known]:
+            names = [named(each.frame) or _names(each)[0] for each in new]
+            found.unknown.append(Lack("jump", names, runs.sizes[-1], detail=runs.dimension.items))
     return found
 
 
-def _fit(runs: Runs) -> Fit:
+def _names(finding: Finding) -> list[str]:
+    """Return the function of a finding and its helpers, or else the label of its counter."""
+    label = finding.law.label if finding.law else ""
+    return [frame.declaration for frame in finding.frames] or [label]
+
+
+def _fit(runs: Runs) -> Scaling:
     read = [counts.read(bundle) for bundle in (*runs.bundles, runs.short) if bundle]
     nodes = [each for each in read if not isinstance(each, str)]
     statements = Statements(runs, nodes) if len(nodes) == len(read) else None
     found = list(statements.findings()) if statements else []
-    unknown = [
-        say("not_counted", why=why, least=window.LEAST_SHARE)
-        for why in [each for each in read if isinstance(each, str)][:1]
-    ]
+    whys = [each for each in read if isinstance(each, str)]
+    unknown = [Lack("not_counted", want=window.LEAST_SHARE, detail=why) for why in whys[:1]]
     functions = [sum(len(node.rows) for node in run) for run in nodes]
     if statements and min(functions) < COMPLETE * max(functions):
-        unknown.append(say("counts_incomplete", functions=functions))
+        unknown.append(Lack("counts_incomplete", have=min(functions), want=max(functions)))
     if statements and statements.may_miss_idle_work:
-        unknown.append(say("idle_work_missed"))
+        unknown.append(Lack("idle_work_missed"))
     for meter in window.METERS:
         costs = window.findings(meter, runs, statements)
         found += costs or ()
         if costs is None:
-            unknown.append(say("not_measured", kind=meter.kind))
-    expected = statements.as_expected(AS_EXPECTED) if statements else ()
-    return Fit(tuple(runs.sizes), _ranked(found), tuple(expected), bool(statements), tuple(unknown))
-
-
-def _ranked(found: list[Cost]) -> tuple[Cost, ...]:
-    """Return the findings by their weight. The kinds of cost that one cause has become one."""
-    groups: list[list[Cost]] = []
-    for cost in sorted(found, key=lambda cost: -cost.weight):
-        known = (group for group in groups if _same_cause(cost, group))
-        if group := next(known, None):
-            group.append(cost)
-        else:
-            groups.append([cost])
-    return tuple(map(_merged, groups))
-
-
-def _same_cause(cost: Cost, group: list[Cost]) -> bool:
-    return all(cost.kind != other.kind for other in group) and any(
-        one.function and one.function in (other.function, *other.helpers)
-        for member in group
-        for one, other in ((cost, member), (member, cost))
-    )
-
-
-def _merged(group: list[Cost]) -> Cost:
-    """Return the heaviest with the evidence of all. Of one function, exact counts come first."""
-    exact = (c for c in group if c.kind == "statements" and c.function == group[0].function)
-    first = next(exact, group[0])
-    others = [cost for cost in group if cost is not first]
-    helpers = [name for cost in (first, *others) for name in (cost.function, *cost.helpers)]
-    return replace(
-        first,
-        text=" ".join(cost.text for cost in (first, *others)),
-        helpers=tuple(name for name in dict.fromkeys(helpers) if name not in ("", first.function)),
-        citations=tuple(cited for cost in (first, *others) for cited in cost.citations),
-    )
+            unknown.append(Lack("not_measured", detail=meter.kind))
+    expected = statements.as_expected(AS_EXPECTED) if statements else []
+    return Scaling(ranking.merged(ranking.ranked(found)), expected, bool(statements), unknown)

@@ -3,24 +3,20 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 from statistics import linear_regression
-from typing import Literal
-
-import msgspec
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import status
 from wktriage.core.durations import parse_duration
-from wktriage.core.model import Cited
+from wktriage.core.model import Citation
 from wktriage.core.times import parse_time
-from wktriage.diagnosis.text import show
+from wktriage.diagnosis.findings.finding import Fact, Finding, Gain, PowerLaw
+from wktriage.profiles.stacks import Frame, Frames
 from wktriage.request import workload
 from wktriage.request.dimensions import UNSEEN, Dimension
-
-Kind = Literal["statements", "allocated_bytes", "cpu", "waiting", "calls", "commits", "heap"]
 
 EXCESS = 0.5
 """An exponent is too high from so much above the expected one on: halfway to the next power."""
@@ -113,65 +109,22 @@ def loaded_seconds(bundle: Bundle, dimension: Dimension) -> float:
     return max(1.0, end - running) + warmup + connecting / 2
 
 
-class RunCitation(Cited):
-    """A citation in one of several bundles."""
+def finding(
+    frames: Frames, share: float, law: PowerLaw, fact: Fact, cited: Mapping[str, Sequence[Citation]]
+) -> Finding:
+    """Return a cost that grows as a finding; ``frames`` are its line, then its helpers.
 
-    bundle: str
-
-
-class Line(msgspec.Struct, frozen=True):
-    """A block of code, and how often it ran on all nodes at each size."""
-
-    first: int
-    last: int
-    counts: tuple[int, ...]
-
-
-class Cost(msgspec.Struct, frozen=True):
-    """What a line of code costs at each size.
-
-    ``values`` are in the ``unit`` that it names; counts of work that goes on are scaled to a run of
-    so many ``seconds``. ``share`` is its part of all such cost at the
-    largest size, with that of its ``helpers``. ``function`` is empty, and ``line`` 0, for calls or
-    commits that no function is known to make. ``label`` is their service or store.
+    ``cited`` has citations by bundle. The gain is that at the size at which a fit is tested, beside
+    all of today's work.
     """
-
-    kind: Kind
-    function: str
-    file: str
-    line: int
-    exponent: float
-    expected_exponent: int
-    values: tuple[float, ...]
-    unit: str
-    share: float
-    text: str
-    label: str = ""
-    seconds: float | None = None
-    helpers: tuple[str, ...] = ()
-    lines: tuple[Line, ...] = ()
-    citations: tuple[RunCitation, ...] = ()
-
-    @property
-    def name(self) -> str:
-        """Function and line for a sentence, or else what is counted."""
-        position = f"{self.file.rpartition('/')[2]}:{self.line}"
-        return f"{self.function.rpartition('/')[2]} ({position})" if self.function else self.label
-
-    @property
-    def weight(self) -> float:
-        """What findings are ranked by: the share, grown to the size at which a fit is tested."""
-        return float(self.share * UNSEEN**self.exponent)
-
-    def at(self, ratio: float) -> float:
-        """Extrapolate the value to so many times the largest size."""
-        return float(self.values[-1] * ratio**self.exponent)
-
-
-def amount(value: float, unit: str) -> str:
-    """Return a value with its unit: "2.7 million runs", "3 MB per second"."""
-    if unit.startswith("bytes"):
-        return show(value, "bytes") + unit.removeprefix("bytes")
-    words = ((1e12, " trillion"), (1e9, " billion"), (1e6, " million"))
-    size, word = next((each for each in words if value >= each[0]), (1, ""))
-    return f"{show(float(f'{value / size:.3g}'))}{word} {unit}"
+    grown = share * UNSEEN ** round(law.exponent, 2)
+    return Finding(
+        "growth",
+        next(iter(frames), Frame("", "", 0, True)),
+        share,
+        (fact,),
+        tuple(citation for citations in cited.values() for citation in citations),
+        frames=frames,
+        gain=Gain("work", grown / (1 + grown)),
+        law=law._replace(bundles=tuple(run for run in cited for _ in cited[run])),
+    )

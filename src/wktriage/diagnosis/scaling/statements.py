@@ -16,20 +16,21 @@ from functools import cached_property
 from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.counts import Counts
+from wktriage.core.model import Citation
+from wktriage.diagnosis.findings.finding import Fact, Finding, PowerLaw
+from wktriage.diagnosis.scaling.document import GrowthEntry
 from wktriage.diagnosis.scaling.fit import (
     EXCESS,
-    Cost,
-    Line,
-    RunCitation,
     Runs,
+    finding,
     loaded_seconds,
     offered,
     running_since,
 )
 from wktriage.diagnosis.signals.metrics import SENDACKS, Metrics
-from wktriage.diagnosis.wording.templates import say
 from wktriage.profiles import pprof
 from wktriage.profiles.stacks import Frame, Frames
+from wktriage.request.dimensions import Dimension
 
 FEW, MANY = 20, 300
 """A count up to FEW is mostly chance. One below MANY at the largest size costs nothing."""
@@ -47,6 +48,14 @@ LATER = 1.4
 
 SAME = 0.03
 """Counts that differ by less are taken for the same calls. Other callers add a few."""
+
+
+class StatementsGrow(Fact, frozen=True):
+    """A block runs too often; ``points`` are the fitted sizes and counts."""
+
+    dimension: Dimension
+    points: list[tuple[int, float]]
+    of_messages: bool
 
 
 @dataclass(eq=False)
@@ -67,7 +76,7 @@ class Function:
 
 
 @dataclass(frozen=True, eq=False)
-class Growth:
+class GrowingBlock:
     """The block of a function that grows most. If it is ``steady``, it goes on all the time.
 
     ``loops`` means that each call does more at a larger size.
@@ -114,7 +123,7 @@ class Statements:
 
     # -- what grows
 
-    def _growth(self, function: Function) -> Growth | None:
+    def _growth(self, function: Function) -> GrowingBlock | None:
         """Return the block that grows most, one that grows too fast before any other."""
         busy = (block for block, counts in function.counts.items() if counts[self._largest] >= MANY)
         return max(
@@ -123,7 +132,7 @@ class Statements:
             default=None,
         )
 
-    def _of_block(self, function: Function, block: tuple[int, int]) -> Growth | None:
+    def _of_block(self, function: Function, block: tuple[int, int]) -> GrowingBlock | None:
         runs, counts = self._runs, function.counts[block]
         steady = self._goes_on(counts)
         too_fast = runs.exceeds(self._fitted(counts, steady=steady), 1 + SUPERLINEAR, FEW)
@@ -141,7 +150,7 @@ class Statements:
         loops = repeats and exponent - of_calls >= EXCESS
         in_proportion = exponent >= 1 - EXCESS / 2
         suspect = too_fast or (steady and in_proportion and self._for_all(function, counts))
-        return Growth(function, block, values, exponent, steady, loops, suspect)
+        return GrowingBlock(function, block, values, exponent, steady, loops, suspect)
 
     def _is_branch(self, function: Function, block: tuple[int, int]) -> bool:
         """Return whether a block ran no more often than the one before it, which has its condition.
@@ -233,11 +242,11 @@ class Statements:
         stacks = (stack for node in nodes if node.idle for stack in node.idle.profile.stacks)
         return {self._at(frame) for stack in stacks for frame in stack.frames if frame.own}
 
-    def _goes_through_items(self, growth: Growth) -> bool:
+    def _goes_through_items(self, growth: GrowingBlock) -> bool:
         called = growth.function.calls[self._largest] > FEW
         return growth.loops and called and growth.function not in self._resident
 
-    def _is_origin(self, growth: Growth) -> bool:
+    def _is_origin(self, growth: GrowingBlock) -> bool:
         """Return whether a function makes its own work grow.
 
         One that is hardly called, and is no worker, has only made closures that others call.
@@ -255,7 +264,9 @@ class Statements:
         called = [frame for frame, growth in reversed(growing) if not growth.loops]
         return [*loops, *called, frames[0]][0]
 
-    def _caller(self, helper: Growth, suspects: Sequence[Growth]) -> Growth | None:
+    def _caller(
+        self, helper: GrowingBlock, suspects: Sequence[GrowingBlock]
+    ) -> GrowingBlock | None:
         """Return the suspect that a function follows, as far as that is known.
 
         That is one above it in a profile, or else one with a block that ran as often as it was
@@ -290,10 +301,10 @@ class Statements:
 
     # -- results
 
-    def findings(self) -> Iterator[Cost]:
+    def findings(self) -> Iterator[Finding]:
         """Yield what grows faster than it should, with the helpers that only follow it."""
         suspects = [growth for growth in self._growing.values() if growth.suspect]
-        groups: dict[Growth, list[Function]] = defaultdict(list)
+        groups: dict[GrowingBlock, list[Function]] = defaultdict(list)
         order = list(self._growing.values())
         for growth in suspects:
             chain = [growth]
@@ -304,12 +315,12 @@ class Statements:
             groups[first] += [] if first is growth else [growth.function]
         for growth, helpers in groups.items():
             cost = self._cost(growth, helpers, self._runs.dimension.steady if growth.steady else 1)
-            followed = not {cost.function, *cost.helpers}.isdisjoint(self._runs.followed)
+            followed = any(frame.function in self._runs.followed for frame in cost.frames)
             large = cost.share >= LEAST_SHARE or followed
             if large and (growth.loops or self._is_called_too_often(growth)):
                 yield cost
 
-    def _is_called_too_often(self, growth: Growth) -> bool:
+    def _is_called_too_often(self, growth: GrowingBlock) -> bool:
         """Return whether a function that has no loop is a finding.
 
         The loop that calls it may be in a library, or each item may have a timer.
@@ -321,7 +332,7 @@ class Statements:
         in_proportion = (runs.exponent(self._fitted(calls, steady=True)) or 0) >= 1 - EXCESS / 2
         return runs.dimension.idle_calls and self._goes_on(calls) and in_proportion
 
-    def as_expected(self, most: int) -> list[Cost]:
+    def as_expected(self, most: int) -> list[Finding]:
         """Return the largest functions that grow in proportion, as they may."""
         linear = (g for g in self._growing.values() if not g.suspect and abs(g.exponent - 1) < 0.1)
         return [self._cost(growth, [], 1) for growth in list(linear)[:most]]
@@ -351,43 +362,25 @@ class Statements:
                 return [loop.function.frame._replace(line=loop.block[0]), *frames]
         return frames
 
-    def _cost(self, growth: Growth, helpers: Sequence[Function], expected: int) -> Cost:
+    def _cost(self, growth: GrowingBlock, helpers: Sequence[Function], expected: int) -> Finding:
         function, runs = growth.function, self._runs
         frame = function.frame._replace(line=growth.block[0])
         share = sum(each.statements for each in (function, *helpers)) / self._total
-        text = say(
-            "statements_grow",
-            steady=growth.steady,
-            dimension=runs.dimension,
-            of_messages=runs.short is None,
-            exponent=growth.exponent,
-            points=runs.fitted(growth.values, FEW),
-            frame=frame,
-            helpers=len(helpers),
-            share=share,
-        )
-        cited = (
-            (node.bundle, node.cite(function.frame, frame.line))
-            for run in self._nodes[: self._largest + 1]
-            for node in run
-        )
-        blocks = sorted(function.counts.items())
-        return Cost(
+        cited: dict[str, list[Citation]] = defaultdict(list)
+        for node in (node for run in self._nodes[: self._largest + 1] for node in run):
+            cited[node.bundle.bundle_id] += filter(None, [node.cite(function.frame, frame.line)])
+        seconds = self._seconds[self._largest] if growth.steady else None
+        law = PowerLaw(
             "statements",
-            frame.function,
-            frame.file,
-            frame.line,
-            round(growth.exponent, 2),
+            growth.exponent,
             expected,
-            tuple(round(value) for value in growth.values),
-            f"runs in {self._seconds[self._largest]:.0f} s" if growth.steady else "runs",
-            share,
-            text,
-            seconds=self._seconds[self._largest] if growth.steady else None,
-            helpers=tuple(helper.frame.function for helper in helpers),
-            lines=tuple(Line(*block, tuple(n[: self._largest + 1])) for block, n in blocks),
-            citations=tuple(RunCitation(bundle=b.bundle_id, **c.as_dict()) for b, c in cited if c),
+            [round(value) for value in growth.values],
+            f"runs in {seconds:.0f} s" if seconds else "runs",
+            seconds=seconds,
+            blocks=[(b, n[: self._largest + 1]) for b, n in sorted(function.counts.items())],
         )
+        fact = StatementsGrow(runs.dimension, runs.fitted(growth.values, FEW), runs.short is None)
+        return finding((frame, *(helper.frame for helper in helpers)), share, law, fact, cited)
 
 
 def _warmed_up(bundle: Bundle) -> float:
@@ -402,7 +395,7 @@ def _alike(counts: Sequence[float], others: Sequence[float], tolerance: float) -
     return all(abs(a - b) <= tolerance * b + FEW for a, b in zip(counts, others, strict=False))
 
 
-def runs_of(cost: Cost, nodes: Sequence[Counts], *, same_build: bool) -> float:
+def runs_of(cost: GrowthEntry, nodes: Sequence[Counts], *, same_build: bool) -> float:
     """Return the count of a cost's line in another run; in another build, that of the busiest."""
     by_line: Counter[int] = Counter()
     for node in nodes:

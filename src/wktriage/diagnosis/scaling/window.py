@@ -7,20 +7,20 @@ from __future__ import annotations
 
 import re
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
 
 from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.profiles import NodeProfiles, Source
 from wktriage.core.model import Citation
-from wktriage.diagnosis.scaling.fit import EXCESS, Cost, Kind, RunCitation, Runs
+from wktriage.diagnosis.findings.finding import CostKind, Fact, Finding, PowerLaw
+from wktriage.diagnosis.scaling.fit import EXCESS, Runs, finding
 from wktriage.diagnosis.scaling.statements import Statements
 from wktriage.diagnosis.signals.metrics import RPC, Metrics, P
-from wktriage.diagnosis.wording.templates import say
 from wktriage.profiles import consumers, pprof, waiting
 from wktriage.profiles.stacks import Frame, Frames, scaled
-from wktriage.request.dimensions import HEARTBEAT
+from wktriage.request.dimensions import HEARTBEAT, Dimension
 
 COMMITS = P + "storage_commit_batch_duration_seconds"
 
@@ -51,6 +51,18 @@ class Measured:
     files: list[str] = field(default_factory=list)
     series: dict[str, Citation] = field(default_factory=dict)
     totals: dict[str, float] = field(default_factory=lambda: defaultdict(float))
+
+    def cite(self, bundle: Bundle, name: str) -> list[Citation]:
+        """Cite a counter's series, or else the function in a profile."""
+        in_profiles = [bundle.cite(file, excerpt=name) for file in self.files[:1]]
+        return [self.series[name]] if name in self.series else in_profiles
+
+
+class CostGrows(Fact, frozen=True):
+    """A sampled cost or a counter grows too fast; ``points`` are the fitted sizes and values."""
+
+    dimension: Dimension
+    points: list[tuple[int, float]]
 
 
 def _profiled(
@@ -127,9 +139,9 @@ def _counted(bundle: Bundle, family: str, label: str, stage: str | None = None) 
 
 @dataclass(frozen=True)
 class Meter:
-    """One kind of cost, and how it is read. Its words are in ``wording/growth.yml``."""
+    """One kind of cost, and how it is read. Its words are in ``report/wording/growth.yml``."""
 
-    kind: Kind
+    kind: CostKind
     unit: str
     read: Callable[[Bundle, Blame], Measured | None]
 
@@ -164,14 +176,14 @@ METERS = (
 )
 
 
-def expected_of(kind: Kind, runs: Runs) -> int:
+def expected_of(kind: CostKind, runs: Runs) -> int:
     """Return the exponent to expect. A message to more members needs no more calls or waits."""
     if kind == "heap":
         return runs.dimension.heap
     return runs.dimension.steady if kind in ("cpu", "allocated_bytes") else 0
 
 
-def findings(meter: Meter, runs: Runs, statements: Statements | None) -> list[Cost] | None:
+def findings(meter: Meter, runs: Runs, statements: Statements | None) -> list[Finding] | None:
     """Return the costs of one kind that grow faster than they should; None if a run lacks them."""
     blame: Blame = statements.responsible if statements else lambda frames: frames[0]
     read = [meter.read(bundle, blame) for bundle in (*runs.bundles, runs.short) if bundle]
@@ -183,7 +195,7 @@ def findings(meter: Meter, runs: Runs, statements: Statements | None) -> list[Co
 
 def _growing(
     meter: Meter, runs: Runs, measured: list[Measured], statements: Statements | None
-) -> Iterator[Cost]:
+) -> Iterator[Finding]:
     by_size, expected = measured[: len(runs.sizes)], expected_of(meter.kind, runs)
     largest = by_size[-1]
     total = sum(value for value in largest.values.values() if value > 0)
@@ -201,33 +213,13 @@ def _growing(
             continue
         known = largest.frames.get(name)
         frames = known or _making(name, by_size, statements)
-        frame = next(iter(frames), None)
-        label = "" if known else name
-        exponent = runs.exponent(values) or 0.0
-        text = say(
-            "cost_grows",
-            kind=meter.kind,
-            dimension=runs.dimension,
-            exponent=exponent,
-            points=runs.fitted(values),
-            frame=frame,
-            label=label,
-            share=value / total,
-        )
-        yield Cost(
-            meter.kind,
-            frame.declaration if frame else "",
-            frame.file if frame else "",
-            frame.line if frame else 0,
-            round(exponent, 2),
-            expected,
-            tuple(values),
-            meter.unit,
+        exponent, label = runs.exponent(values) or 0.0, "" if known else name
+        yield finding(
+            tuple(frames),
             value / total,
-            text,
-            label=label,
-            helpers=tuple(dict.fromkeys(helper.declaration for helper in frames[1:])),
-            citations=tuple(_cited(name, zip(runs.bundles, by_size, strict=True))),
+            PowerLaw(meter.kind, exponent, expected, values, meter.unit, label),
+            CostGrows(runs.dimension, runs.fitted(values)),
+            {b.bundle_id: m.cite(b, name) for b, m in zip(runs.bundles, by_size, strict=True)},
         )
 
 
@@ -236,10 +228,3 @@ def _making(label: str, by_size: list[Measured], statements: Statements | None) 
     totals = [each.totals.get(label, 0.0) for each in by_size]
     words = re.findall("[a-z]+", label.lower())
     return statements.making(totals, words) if statements else []
-
-
-def _cited(name: str, runs: Iterable[tuple[Bundle, Measured]]) -> Iterator[RunCitation]:
-    for bundle, measured in runs:
-        in_profiles = [bundle.cite(file, excerpt=name) for file in measured.files[:1]]
-        for citation in [measured.series[name]] if name in measured.series else in_profiles:
-            yield RunCitation(bundle=bundle.bundle_id, **citation.as_dict())

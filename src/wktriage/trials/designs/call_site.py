@@ -24,7 +24,6 @@ from wktriage.diagnosis import detectors, signals
 from wktriage.diagnosis.advice import hard_stops
 from wktriage.diagnosis.document import CodeLocation, Kind, Verdict
 from wktriage.diagnosis.findings.finding import WAITS
-from wktriage.diagnosis.proposals import proposals
 from wktriage.diagnosis.signals.hosts import BUSY
 from wktriage.diagnosis.text import join, show
 from wktriage.profiles.stacks import Frame
@@ -35,6 +34,7 @@ from wktriage.run.bench import Bench, window_of
 from wktriage.trials import duet, flaws, variables
 from wktriage.trials.designs.validation import other_inputs, without_baseline
 from wktriage.trials.engine import Plan
+from wktriage.trials.proposals import proposals
 
 RUNS, SECONDS = 2, 30
 REMAINS = 1 / 3

@@ -20,9 +20,9 @@ from wktriage.core.errors import UsageError
 from wktriage.core.json_files import read_object
 from wktriage.core.model import SignalSet, Tri
 from wktriage.diagnosis import signals
-from wktriage.diagnosis.verdict import judge
 from wktriage.incidents.run_names import lasting_directory, run_path
 from wktriage.report import case_text
+from wktriage.report.verdict import judge
 from wktriage.run.bench import Bench, window_of
 from wktriage.trials import changes, engine, flaws, variables
 from wktriage.trials.decisions import costs

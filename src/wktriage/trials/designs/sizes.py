@@ -21,7 +21,8 @@ from wktriage.core.errors import UsageError
 from wktriage.core.times import utc_now
 from wktriage.diagnosis import scaling
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.scaling.fit import EXCESS, Cost, Runs, amount
+from wktriage.diagnosis.scaling.document import Fit, GrowthEntry, amount
+from wktriage.diagnosis.scaling.fit import EXCESS, Runs
 from wktriage.diagnosis.signals.hosts import FULL
 from wktriage.diagnosis.text import join, show
 from wktriage.request import workload
@@ -217,7 +218,7 @@ def like_control(growth: Growth, bench: Bench, changed: Mapping[str, Any] | None
     return lambda size: {**bench.request(control, inputs, size["duration"]), **size}
 
 
-def finding(growth: Growth, function: str | None) -> Cost:
+def finding(growth: Growth, function: str | None) -> GrowthEntry:
     """Return the first finding, or the one that the user named. Raises UsageError without one."""
     findings = growth.fit.findings
     found = next(
@@ -277,7 +278,7 @@ def _evaluated(test: GrowthTest, run: Run, dimension: Dimension, bench: Bench) -
     return replace(test, measured=measured, outcome=outcome, why=why)
 
 
-def still_grows(before: Growth, cost: Cost, after: scaling.Fit, value: float) -> str | None:
+def still_grows(before: Growth, cost: GrowthEntry, after: Fit, value: float) -> str | None:
     """Return why a fix has not removed a finding; None if it has.
 
     ``after`` is the fit of its runs, and ``value`` what the finding costs at their largest size.

@@ -14,7 +14,8 @@ from wktriage.diagnosis.advice.next_experiment import UNEXPLAINED, of_setting
 from wktriage.diagnosis.advice.settings import Setting
 from wktriage.diagnosis.document import Experiment, Hypothesis
 from wktriage.diagnosis.reading import Reading, read
-from wktriage.diagnosis.wording.explanation import step_formatter
+from wktriage.report.wording import advice
+from wktriage.report.wording.explanation import step_formatter
 from wktriage.request import scenarios
 
 
@@ -60,10 +61,8 @@ def proposals(bundle: Bundle) -> list[Proposal]:
 def _proposal(
     name: str, share: float, reading: Reading, cause: str, setting: Setting | None = None
 ) -> Proposal:
-    proposed = next_experiment.hypothetical(
-        name, reading.run, step_formatter(reading), setting, reading.signals
-    )
-    return Proposal(cause, share, *proposed)
+    step = next_experiment.step_of(name, reading.run, setting, reading.signals, reading.function)
+    return Proposal(cause, share, *advice.next_step(step, step_formatter(reading)))
 
 
 @dataclass(frozen=True)
@@ -81,9 +80,8 @@ def parts(bundle: Bundle) -> list[Part]:
     run = reading.run
     if not reading.isolate:
         return []
-    isolates = run.definition.isolates if run.definition else ()
-    if isolates and set(isolates) <= set(scenarios.names()):
-        workloads = {name: scenarios.load(name).workload for name in isolates}
+    if run.isolates and set(run.isolates) <= set(scenarios.names()):
+        workloads = {name: scenarios.load(name).workload for name in run.isolates}
         return [Part(n, n, msgspec.structs.asdict(load)) for n, load in workloads.items()]
     kinds = {"person": "group_channels", "group": "person_channels"}
     return [

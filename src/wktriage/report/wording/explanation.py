@@ -40,10 +40,11 @@ from wktriage.diagnosis.document import (
 )
 from wktriage.diagnosis.findings.finding import WAITS, named
 from wktriage.diagnosis.findings.ranking import first_of, is_worth_fixing, stands_out
-from wktriage.diagnosis.text import Sentence, SentenceFormatter, clean
-from wktriage.diagnosis.wording import findings
-from wktriage.diagnosis.wording.evidence_summary import evidence_lines
-from wktriage.diagnosis.wording.templates import say
+from wktriage.diagnosis.text import clean
+from wktriage.report.wording import findings
+from wktriage.report.wording.evidence_summary import evidence_lines
+from wktriage.report.wording.sentences import Sentence, SentenceFormatter
+from wktriage.report.wording.templates import lacking, say
 from wktriage.request import knobs
 
 CITATIONS = 4
@@ -111,7 +112,7 @@ def answer(decision: Decision, proposed: Experiment, criteria: Sequence[Criterio
 def step_formatter(decision: Decision) -> SentenceFormatter:
     """Return what fills a next step: with the cause, or in a healthy run the first finding."""
     formatter = _formatter(decision.signals, decision.diagnosis.cause)
-    code = decision.diagnosis.code or next(iter(decision.worth_fixing), None)
+    code = decision.lead
     place, error = (named(code.frame), code.error or "") if code else ("", "")
     words = step_words(decision.bundle, formatter.nodes, place, error)
     words["function"] = code.frame.name if code else ""
@@ -197,7 +198,7 @@ def _headline(decision: Decision) -> str:
     if diagnosis.cause is None and decision.bundle.only_clients:
         return _of_clients(decision.symptom, signal_set)
     if decision.unchecked:
-        return say("unchecked", gaps=decision.unchecked)
+        return say("unchecked", gaps=[say("Gap", gap=gap) for gap in decision.unchecked])
     others = [_message(state, signal_set)[0].text for state in diagnosis.other_failures]
     if diagnosis.code is not None:
         return " ".join([findings.text(diagnosis.code), *others])
@@ -208,7 +209,7 @@ def _headline(decision: Decision) -> str:
         return say(
             "healthy",
             delivered=signal_set.value("delivery_delay") is not None,
-            no_leak_check=next((gap for gap in decision.gaps if gap.check == "heap_leaks"), None),
+            no_leak_check=[lacking(gap.why) for gap in decision.gaps if gap.check == "heap_leaks"],
             count=len(decision.worth_fixing),
             first=next(map(findings.text, decision.worth_fixing), ""),
         )
@@ -350,7 +351,7 @@ def _unexplained(diagnosis: Diagnosis, signal_set: SignalSet) -> Reason:
 def _undecided(bundle: Bundle, signal_set: SignalSet, gaps: Sequence[Gap]) -> Reason:
     names = ("send_errors", "achieved_rate_ratio", "send_server_latency_mean", "workload_ran")
     missing = [signals.title(n) for n in names if signal_set.value(n) is None]
-    missing[:0] = [gap.what for gap in gaps if gap.due]
+    missing[:0] = [say("Gap", gap=gap) for gap in gaps if gap.due]
     known = tuple(c for n in names if (s := signal_set.get(n)) for c in s.citations[:1])
     if not known:
         readable = (rel for rel in bundle.files if bundle.sha256(rel))
@@ -490,7 +491,12 @@ def unknowns(decision: Decision) -> list[Unknown]:
             if first is not row:
                 first["what"] += f", {row['what']}"
         rows = [_unknown(**_templates("clients_unseen")), *by_reason.values()]
-    return [*(gap.as_dict() for gap in decision.gaps), *rows[:12]]
+    return [*map(_of_gap, decision.gaps), *rows[:12]]
+
+
+def _of_gap(gap: Gap) -> Unknown:
+    why = f"{clean(lacking(gap.why)).rstrip('.')}."
+    return Unknown(signal=None, check=gap.check, due=gap.due, what=say("Gap", gap=gap), why=why)
 
 
 def _unknown(signal: str, what: str, why: str) -> Unknown:

@@ -8,7 +8,7 @@ import msgspec
 
 from wktriage.diagnosis.document import CodeLocation, MeasuredLine, WorthFixing
 from wktriage.diagnosis.findings.finding import Finding, Gain, named
-from wktriage.diagnosis.wording.templates import say
+from wktriage.report.wording.templates import say
 
 CALLERS = 5
 """Most callers of a finding that a verdict lists."""

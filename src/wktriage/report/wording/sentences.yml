@@ -2,11 +2,11 @@
 # Headlines and reasons (Jinja; the filters are in templates.py). Sentences that cite signals are in explanation.yml.
 
 # The headline of a run without a cause.
-unchecked: "No problem was seen, but this could not be checked: {{ gaps | map(attribute='what') | join('; ') }}."
+unchecked: "No problem was seen, but this could not be checked: {{ gaps | join('; ') }}."
 healthy: >-
   {% set found = ', with ' ~ count | counted('finding') if count else '' %}
   {% if not delivered %}Sends meet all criteria. The servers delivered nothing.
-  {% elif no_leak_check %}All criteria are met{{ found }}. Leaks were not checked: {{ no_leak_check.why }}.
+  {% elif no_leak_check %}All criteria are met{{ found }}. Leaks were not checked: {{ no_leak_check[0] }}.
   {% elif count %}All criteria are met{{ found }}. {{ first }}
   {% else %}The run is healthy: all criteria are met.{% endif %}
 undecided: >-

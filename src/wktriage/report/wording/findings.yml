@@ -130,3 +130,4 @@ words:
     memory: [the live heap, bytes]
     goroutines: [the goroutines, count]
     failures: [the failures, count]
+    work: [all such work, count]

@@ -22,10 +22,10 @@ from wktriage.diagnosis.pasted import (
     program_of,
 )
 from wktriage.diagnosis.text import clean, counted, show
-from wktriage.diagnosis.wording import explanation, findings
-from wktriage.diagnosis.wording.evidence_summary import evidence_lines
-from wktriage.diagnosis.wording.templates import say
 from wktriage.profiles import stacks
+from wktriage.report.wording import explanation, findings
+from wktriage.report.wording.evidence_summary import evidence_lines
+from wktriage.report.wording.templates import say
 
 UNDERSTOOD = 0.8
 """Least share of the lines that must be understood to say that they show nothing. The rest of a

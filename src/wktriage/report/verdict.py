@@ -1,4 +1,4 @@
-"""Judges a bundle: reads it (``reading.py``), and puts the result into words and verdict.json.
+"""Judges a bundle: reads it (``diagnosis/reading.py``), and words that as verdict.json.
 
 The verdict depends only on the bundle, not on time, network or directory names. So the same bundle
 gives the same bytes anywhere.
@@ -15,12 +15,13 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import Citation, SignalSet
 from wktriage.core.times import parse_time
 from wktriage.diagnosis import signals
-from wktriage.diagnosis.advice import eligibility, hard_stops, inputs, next_experiment
+from wktriage.diagnosis.advice import hard_stops, inputs, next_experiment
 from wktriage.diagnosis.decision import checks, symptom
-from wktriage.diagnosis.document import Measurement, Verdict, WorthFixing
+from wktriage.diagnosis.document import HardStop, Measurement, Verdict, WorthFixing
 from wktriage.diagnosis.reading import PastedReading, Reading, read
-from wktriage.diagnosis.text import clean, criteria
-from wktriage.diagnosis.wording import explanation, findings, pasted
+from wktriage.diagnosis.text import clean
+from wktriage.report.wording import advice, explanation, findings, pasted
+from wktriage.report.wording.sentences import criteria
 
 SCHEMA_VERSION: Final = 2
 _CITATION = frozenset(Citation("", "").as_dict())
@@ -32,14 +33,7 @@ def judge(bundle: Bundle, healthy: Bundle | None = None) -> Verdict:
     """Return the verdict of a bundle, sharpened by the profiles of a ``healthy`` run if given."""
     reading = read(bundle, healthy)
     signal_set, diagnosis, run = reading.signals, reading.diagnosis, reading.run
-    hypothesis, proposed = next_experiment.propose(
-        reading.hypothesis,
-        run,
-        explanation.step_formatter(reading),
-        next(iter(reading.suspect_settings), None),
-        signal_set,
-        isolate=reading.isolate,
-    )
+    hypothesis, proposed = advice.next_step(reading.next_step, explanation.step_formatter(reading))
     since, not_before = reading.since
     # A running cluster may have had its problem long before the window's first sample.
     began = bundle.window[0] + 1 if bundle.window else 0.0
@@ -72,10 +66,10 @@ def judge(bundle: Bundle, healthy: Bundle | None = None) -> Verdict:
         "alternatives": explanation.alternatives(reading),
         "unknown": explanation.unknowns(reading),
         "missing_metrics": checks.missing_metrics(bundle),
-        "hard_stops": reading.hard_stops,
+        "hard_stops": [advice.hard_stop(stop) for stop in reading.hard_stops],
         "hypothesis": hypothesis,
         "next_experiment": answer.next_step,
-        "fix_eligibility": eligibility.assess(
+        "fix_eligibility": advice.eligibility(
             diagnosis.category,
             reading.component,
             reading.confidence,
@@ -104,7 +98,7 @@ def judge(bundle: Bundle, healthy: Bundle | None = None) -> Verdict:
     # It has only typed values, and must not be cut off like other long texts.
     plain["next_experiment"]["command"] = answer.next_step["command"]
     plain["next_experiment"]["experiment"] = answer.next_step["experiment"]
-    plain["findings"] = _worth_fixing(reading)
+    plain["findings"] = _worth_fixing(reading, verdict["hard_stops"])
     return plain
 
 
@@ -116,9 +110,9 @@ def verdict_of(path: Path) -> Verdict:
 # -- parts of a verdict ---------------------------------------------------------------------------
 
 
-def _worth_fixing(reading: Reading) -> list[WorthFixing]:
+def _worth_fixing(reading: Reading, stops: Sequence[HardStop]) -> list[WorthFixing]:
     """Return the findings that are worth fixing, each with its whole command."""
-    testable = reading.run.repeatable and not hard_stops.before_code(reading.hard_stops)
+    testable = reading.run.repeatable and not hard_stops.before_code(stops)
     entries: list[WorthFixing] = _plain(
         [findings.worth_fixing(f, f.gain) for f in reading.worth_fixing if f.gain]
     )

@@ -2,24 +2,39 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from wktriage.core.yaml_files import read_mapping
+from wktriage.diagnosis.decision.checks import Lack
 from wktriage.diagnosis.findings.finding import named
-from wktriage.diagnosis.text import clean, counted, join, show
+from wktriage.diagnosis.text import clean, confidence_word, counted, join, show
 
 if TYPE_CHECKING:
     from jinja2 import Environment
 
-FILES = ("findings.yml", "sentences.yml", "pasted.yml", "growth.yml")
+FILES = (
+    "findings.yml",
+    "sentences.yml",
+    "pasted.yml",
+    "growth.yml",
+    "gaps.yml",
+    "advice.yml",
+    "evidence.yml",
+)
 """What a file has under ``words``, all templates can use."""
 
 
 def say(name: str, /, **values: object) -> str:
     """Return a template's text on one line. Values are only inserted, never rendered themselves."""
     return " ".join(environment().get_template(name).render(values).split())
+
+
+def lacking(lack: Lack) -> str:
+    """Return what evidence is missing, with its template in gaps.yml."""
+    return say(lack.code, **lack._asdict())
 
 
 @cache
@@ -35,12 +50,18 @@ def environment() -> Environment:
         texts |= read_mapping(Path(__file__).with_name(name))
         jinja.globals.update(texts.pop("words", ()))
     jinja.filters.update(show=show, counted=counted, listing=join, named=named, clean=clean)
-    jinja.filters.update(goroutines=_goroutines, factor=_factor)
+    jinja.filters.update(
+        goroutines=_goroutines, factor=_factor, some=_some, confidence=confidence_word
+    )
     return jinja
 
 
 def _goroutines(mean: float) -> str:
     return counted(round(mean) if mean >= 10 else round(mean, 1), "goroutine")
+
+
+def _some(names: Sequence[str], most: int = 3) -> str:
+    return join([*names[:most], f"{len(names) - most} more" if names[most:] else ""])
 
 
 def _factor(value: float) -> str:

@@ -1,0 +1,87 @@
+"""What a case stores of a fit, as ``diagnosis/document.py`` has what a verdict stores."""
+
+from __future__ import annotations
+
+import msgspec
+
+from wktriage.core.model import Cited
+from wktriage.diagnosis.findings.finding import CostKind
+from wktriage.diagnosis.text import show
+from wktriage.request.dimensions import UNSEEN
+
+
+class RunCitation(Cited):
+    """A citation in one of several bundles."""
+
+    bundle: str
+
+
+class BlockCount(msgspec.Struct, frozen=True):
+    """A block of code, and how often it ran on all nodes at each size."""
+
+    first: int
+    last: int
+    counts: tuple[int, ...]
+
+
+class GrowthEntry(msgspec.Struct, frozen=True):
+    """What a line of code costs at each size.
+
+    ``values`` are in the ``unit`` that it names; counts of work that goes on are scaled to a run of
+    so many ``seconds``. ``share`` is its part of all such cost at the
+    largest size, with that of its ``helpers``. ``function`` is empty, and ``line`` 0, for calls or
+    commits that no function is known to make. ``label`` is their service or store.
+    """
+
+    kind: CostKind
+    function: str
+    file: str
+    line: int
+    exponent: float
+    expected_exponent: int
+    values: tuple[float, ...]
+    unit: str
+    share: float
+    text: str
+    label: str = ""
+    seconds: float | None = None
+    helpers: tuple[str, ...] = ()
+    lines: tuple[BlockCount, ...] = ()
+    citations: tuple[RunCitation, ...] = ()
+
+    @property
+    def name(self) -> str:
+        """Function and line for a sentence, or else what is counted."""
+        position = f"{self.file.rpartition('/')[2]}:{self.line}"
+        return f"{self.function.rpartition('/')[2]} ({position})" if self.function else self.label
+
+    @property
+    def weight(self) -> float:
+        """The share, grown to the size at which a fit is tested."""
+        return float(self.share * UNSEEN**self.exponent)
+
+    def at(self, ratio: float) -> float:
+        """Extrapolate the value to so many times the largest size."""
+        return float(self.values[-1] * ratio**self.exponent)
+
+
+class Fit(msgspec.Struct, frozen=True):
+    """The costs at these ``sizes``: ``findings``, the heaviest first, and some ``as_expected``.
+
+    ``unknown`` says what could not be looked at. ``counted`` is false without Go's counters.
+    """
+
+    sizes: tuple[int, ...]
+    findings: tuple[GrowthEntry, ...]
+    as_expected: tuple[GrowthEntry, ...]
+    counted: bool
+    unknown: tuple[str, ...]
+
+
+def amount(value: float, unit: str) -> str:
+    """Return a value with its unit: "2.7 million runs", "3 MB per second"."""
+    if unit.startswith("bytes"):
+        return show(value, "bytes") + unit.removeprefix("bytes")
+    words = ((1e12, " trillion"), (1e9, " billion"), (1e6, " million"))
+    size, word = next((each for each in words if value >= each[0]), (1, ""))
+    return f"{show(float(f'{value / size:.3g}'))}{word} {unit}"

@@ -1,0 +1,51 @@
+---
+# What could not be checked (Jinja; diagnosis/decision/checks.py has the facts).
+
+Gap: "{{ checks[gap.check] }}{% if gap.nodes %} on {{ gap.nodes | some }}{% endif %}"
+
+# Why, by the code of a Lack. A template has its fields.
+only_clients: the report has no evidence of the servers
+wkbench_failed: wkbench reports that its run failed
+reference_missing: a file in references/ is missing
+damaged: "missing or damaged: {{ names | some }}"
+not_fetched: "{{ names[0] }} could not be fetched: {{ detail }}"
+ends_early: "{{ names[0] }} is damaged, or ends before the window does"
+not_exported: the server does not export {{ names | some }}
+unreadable_scrape: "{{ detail }}"
+no_late_scrape: there is no scrape from the second half of the window
+not_profiled: no profiles were requested
+replayed: a replay has only the profiles that were recorded
+no_pprof: the nodes do not serve /debug/pprof to us
+heap_not_sampled: the tool that recorded this run does not follow them through the window
+goroutines_not_sampled: the tool that recorded this run does not sample goroutines
+short_window: the window is shorter than {{ want | show }} s
+few_goroutine_samples: >-
+  the samples of the goroutines cover only {{ have | round | show }} s of {{ want | round | show }} s
+few_heap_profiles: "{{ have }} of {{ want }} heap profiles can be used"
+few_logs: "{{ have }} of {{ want | show }} log files are there"
+other_program: "{{ names[0] }} has only functions of Go and of dependencies"
+
+# The same for runs at several sizes (diagnosis/scaling/).
+jump: >-
+  The cost of {{ names[0] }} {% if names[1:] %}and {{ names | length - 1 }} more{% endif %} jumps at {{ have }}
+  {{ detail }}. The host may have been full there: run it again with more CPU.
+not_counted: >-
+  Statements were not counted ({{ detail }}). Profiles only show what takes {{ want | show('share') }} or more, and
+  nothing of connecting, creating or closing.
+counts_incomplete: "Counts may be incomplete: one run has {{ have }} functions on its nodes, and another {{ want }}."
+idle_work_missed: >-
+  The warm-up did not create all channels, so work for idle channels may be missed. Run it again on a quiet host.
+not_measured: "Could not check {{ meters[detail].of }}: a run lacks the evidence."
+
+words:
+  checks:
+    run: how the run was set up and how it ended
+    sends: errors and latency of sends
+    deliveries: deliveries
+    connections: lost connections and restarts
+    goroutine_leaks: goroutine leaks
+    heap_leaks: memory leaks
+    metrics: causes that metrics would show
+    profiles: causes that profiles would show
+    samples: causes that samples of hosts and containers would show
+    logs: causes that logs would show
