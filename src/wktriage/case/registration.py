@@ -140,6 +140,7 @@ class Registration(msgspec.Struct, frozen=True, omit_defaults=True):
     ``cause`` is the hypothesis that is tested, ``duration`` the window of each run in seconds,
     ``snapshot`` the data that every run on accumulated data starts with. ``together``, both sides
     run at the same time. ``stops`` are the control's hard stops; any other ends the experiment.
+    ``inputs`` is a hash of all else that its runs depend on: inventory, scenario and binaries.
     """
 
     question: str
@@ -161,6 +162,7 @@ class Registration(msgspec.Struct, frozen=True, omit_defaults=True):
     snapshot: Snapshot | None = None
     together: bool = False
     stops: tuple[str, ...] = ()
+    inputs: str = ""
 
     @property
     def schedule(self) -> str:

@@ -125,6 +125,14 @@ class Case:
         """The case's experiments, in the order of their registration."""
         return self.document.experiments
 
+    def require_same(self, earlier: object, now: object) -> None:
+        """Raise UsageError unless a command has the inputs with which this case was begun."""
+        if earlier != now:
+            raise UsageError(
+                f"case {self.id} belongs to another request or stack: use its inventory, options "
+                "and code, or begin a new case"
+            )
+
     def save(self, **changes: Any) -> None:
         """Change fields of the document and write it."""
         self.document = replace(self.document, **changes)
@@ -273,6 +281,5 @@ def find_or_create(
     case = find(directory, case_id, request)
     if case is None:
         return None if dry else Case.create(directory, question, request, case_id)
-    if case.document.request != request:
-        raise UsageError(f"case {case_id} belongs to another request or stack: choose another id")
+    case.require_same(case.document.request, request)
     return case

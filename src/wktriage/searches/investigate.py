@@ -136,20 +136,20 @@ class Investigate(Search[Options]):
         options = self.options
         if options.case is not None:
             case = Case.load(options.cases, options.case)
-            if case.document.request.program == "scale" and case.document.growth is None:
+            earlier = case.document.request
+            if earlier.program == "scale" and case.document.growth is None:
                 raise UsageError(f"case {case.id} has no fit yet: finish wktriage scale first")
+            # A colleague's case was begun on another machine in any event.
+            if earlier.program in ("scale", "investigate") and not case.document.foreign:
+                case.require_same(earlier.inputs, self._inputs(earlier))
             return case
         if options.bundle is None and not {"scenario", "incident"} & set(options.run):
             raise UsageError(
                 "nothing to investigate: add -e scenario=<name>, -e bundle=<failed run>, or "
                 "-e case=<id> to continue"
             )
-        inputs = (
-            self.bench.digest(options.run, built=codes.CODE not in options.run)
-            if options.bundle is None
-            else ""
-        )
-        subject = Subject("investigate", asked=options.stored(), inputs=inputs)
+        subject = Subject("investigate", asked=options.stored())
+        subject = replace(subject, inputs=self._inputs(subject))
         found = store.find(options.cases, None, subject)
         answer = found.document.answer if found else None
         if found is not None and (answer is None or answer.outcome in (GOES_ON, engine.DISTURBED)):
@@ -168,6 +168,15 @@ class Investigate(Search[Options]):
         case = Case.create(options.cases, question or f"Why did {bundle.bundle_id} fail?", subject)
         engine.adopt(case, FIRST, title, bundle, verdict)
         return case
+
+    def _inputs(self, subject: Subject) -> str:
+        """Return the hash of what this command's runs depend on, as the subject's search has it."""
+        run = self.options.run
+        if subject.program == "scale":
+            return sizes.digest(self.bench, run, subject.run["along"], subject.run["sizes"])
+        if self.options.bundle is not None:
+            return self.bench.digest(self.bench.stack)
+        return self.bench.digest(run, built=codes.CODE not in run)
 
     def step(self, case: Case) -> Plan | Answer:
         bench = self.bench

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Annotated, Any
 
 from msgspec import Meta
+from msgspec.structs import replace
 
 from wktriage.case import store
 from wktriage.case.document import Answer, Growth, Run, Subject
@@ -19,7 +20,7 @@ from wktriage.diagnosis.text import counted
 from wktriage.report import growth as growth_page
 from wktriage.report.wording import growth as growth_words
 from wktriage.request import code as codes
-from wktriage.request.dimensions import DIMENSIONS, Along, run_of
+from wktriage.request.dimensions import DIMENSIONS, Along
 from wktriage.request.options import RECORDED, described
 from wktriage.run.verdicts import cached_verdict
 from wktriage.stack import drivers
@@ -89,32 +90,26 @@ class Scale(Search[Options]):
     EXIT_CODES = {GROWS: 0, AS_EXPECTED: 0}
 
     def begin(self, *, dry: bool) -> Case | None:
-        options = self.options
-        along, planned, run = options.along or DEFAULT, options.planned, self._run()
+        options, run = self.options, self._run()
+        along, planned = options.along or DEFAULT, options.planned
+        case = store.find(options.cases, options.case, Subject()) if options.case else None
+        if case and case.document.request.program == "scale":
+            along = options.along or case.document.request.run["along"]
+            planned = planned if options.sizes else tuple(case.document.request.run["sizes"])
         if options.at and options.at <= planned[-1]:
             raise UsageError(f"at={options.at}: must be above the largest size, {planned[-1]}")
-        if options.case and (case := store.find(options.cases, options.case, Subject())):
-            earlier_run = case.document.request.run
-            if (
-                case.document.request.program != "scale"
-                or options.along not in (None, earlier_run.get("along"))
-                or (options.sizes and list(planned) != earlier_run.get("sizes"))
-            ):
-                raise UsageError(f"case {case.id} belongs to another request: choose another id")
-            return case
         self._together(along, planned)
-        built = codes.CODE not in run
-        digests = [
-            self.bench.digest({**run, **run_of(along, size, planned[-1])}, built=built)
-            for size in planned
-        ]
         subject = Subject(
             "scale",
             (str(run.get(codes.CODE, "")), ""),
             run={"along": along, "sizes": list(planned)},
             asked={"run": options.public_run},
-            inputs=digests[0],
+            inputs=sizes.digest(self.bench, run, along, planned),
         )
+        if case:
+            # Options such as fail_on may differ: ``inputs`` covers those that change a result.
+            case.require_same(replace(case.document.request, asked=subject.asked), subject)
+            return case
         earlier = store.find(options.cases, None, subject)
         if earlier and not (options.case or earlier.document.answer or earlier.document.growth):
             return earlier

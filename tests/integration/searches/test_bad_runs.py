@@ -1,11 +1,14 @@
-"""No search passes on a bad run. Every registered search goes through every kind."""
+"""No search passes on a bad run or on an old answer. Every search goes through every kind."""
 
 from __future__ import annotations
 
 import json
 from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import replace
 from typing import Any, ClassVar
 
+import msgspec
 import pytest
 from tests.support import capacitylab, growthlab
 from tests.support.experimentlab import Lab
@@ -21,9 +24,11 @@ from wktriage.case.document import Answer, Subject
 from wktriage.case.gotest import Result, TestRun
 from wktriage.case.store import Case
 from wktriage.core.commands import SEARCHES
+from wktriage.core.errors import UsageError
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.scaling import window
 from wktriage.report import case_page
+from wktriage.request import scenarios
 from wktriage.trials import changes, flaws, search
 from wktriage.trials.decisions import noise
 from wktriage.trials.decisions.sequential import Variance
@@ -102,15 +107,20 @@ PASSING: dict[str, Setup] = {
 """How a search that needs options, or a special cluster, gets to exit code 0."""
 
 
-def ending(
-    name: str, lab: Lab, request: pytest.FixtureRequest, bad: Callable[[int], dict[str, Any]]
-) -> tuple[dict[str, Any], list[str]]:
-    """Play a search; return its ending and its bad runs. ``bad`` gets a run's number from 1."""
+def prepared(name: str, lab: Lab, request: pytest.FixtureRequest) -> tuple[Lab, dict[str, Any]]:
+    """Return the lab and the options with which a search passes."""
     known = dict.fromkeys(COSTS, Variance(1e-6, noise.TRUSTED))
     lab.monkeypatch.setattr(noise.Memory, "recall", lambda _: known)
     lab.monkeypatch.setattr(case_page, "write", lambda case: case.directory)
     lab.monkeypatch.setattr(changes, "publish", lambda *given: given[4])
-    lab, asked = PASSING.get(name, lambda *_: (lab, {}))(lab, request)
+    return PASSING.get(name, lambda *_: (lab, {}))(lab, request)
+
+
+def ending(
+    name: str, lab: Lab, request: pytest.FixtureRequest, bad: Callable[[int], dict[str, Any]]
+) -> tuple[dict[str, Any], list[str]]:
+    """Play a search; return its ending and its bad runs. ``bad`` gets a run's number from 1."""
+    lab, asked = prepared(name, lab, request)
     judge = lab.judge
 
     def spoiled(bundle: Bundle) -> Verdict:
@@ -123,12 +133,6 @@ def ending(
     lab.monkeypatch.setattr(lab, "judge", spoiled)
     ended = lab.play(name, **asked)["ending"]
     return ended, [run["bundle_id"] for n, run in enumerate(lab.ran, 1) if bad(n)]
-
-
-@pytest.mark.parametrize("name", SEARCHES)
-def test_good_runs_pass(name: str, lab: Lab, request: pytest.FixtureRequest) -> None:
-    ended, _ = ending(name, lab, request, lambda _: {})
-    assert ended["exit_code"] == 0, f"PASSING must say how {name} gets there: {ended['message']}"
 
 
 @pytest.mark.parametrize("kind", BAD)
@@ -147,6 +151,48 @@ def test_one_crash_among_good_runs_is_named(
 ) -> None:
     ended, (bad,) = ending(name, lab, request, lambda n: BAD["crash"] if n == 2 else {})
     assert bad in json.dumps(ended["answer"])
+
+
+def _other_host(lab: Lab, patch: pytest.MonkeyPatch) -> None:
+    hosts = (replace(lab.bench.hosts[0], address="192.0.2.1"),)
+    patch.setattr(lab, "bench", replace(lab.bench, hosts=hosts))
+
+
+def _other_driver(lab: Lab, patch: pytest.MonkeyPatch) -> None:
+    other = "compose" if lab.bench.driver == "processes" else "processes"
+    patch.setattr(lab, "bench", replace(lab.bench, driver=other))
+
+
+def _other_scenario(_: Lab, patch: pytest.MonkeyPatch) -> None:
+    load = scenarios.load
+    patch.setattr(scenarios, "load", lambda name: msgspec.structs.replace(load(name), duration=77))
+
+
+@pytest.mark.parametrize("name", SEARCHES)
+def test_good_runs_pass_and_their_answer_only_counts_for_the_same_inputs(
+    name: str, lab: Lab, request: pytest.FixtureRequest
+) -> None:
+    lab, asked = prepared(name, lab, request)
+    ended = lab.play(name, **asked)["ending"]
+    assert ended["exit_code"] == 0, f"PASSING must say how {name} gets there: {ended['message']}"
+    named = {**asked, "case": ended["answer"]["case"]}
+    assert "ending" in lab.step(name, {}, **named), "the same inputs need no run"
+    finished = lab.case()
+    for change in (_other_host, _other_driver, _other_scenario):
+        for again in (named, asked):
+            with pytest.MonkeyPatch.context() as patch, suppress(UsageError):
+                change(lab, patch)
+                assert "ending" not in lab.step(name, {}, **again), change.__name__
+            finished.save()  # as it was before that step
+
+
+def test_an_experiment_is_only_extended_with_the_same_inputs(lab: Lab) -> None:
+    lab.control()
+    lab.step("experiment", {}, control="control", proposal="1")
+    assert lab.step("experiment", {}, extend=lab.case().id)["run"]
+    _other_host(lab, lab.monkeypatch)
+    with pytest.raises(UsageError):
+        lab.step("experiment", {}, extend=lab.case().id)
 
 
 class Careless(search.Search[search.Options]):

@@ -23,6 +23,7 @@ from wktriage.diagnosis import signals
 from wktriage.incidents.run_names import lasting_directory, run_path
 from wktriage.report import case_text
 from wktriage.report.verdict import judge
+from wktriage.request import code as codes
 from wktriage.run.bench import Bench, window_of
 from wktriage.trials import changes, engine, flaws, variables
 from wktriage.trials.decisions import costs
@@ -53,13 +54,17 @@ def validated(options: Options, bench: Bench) -> tuple[Case | None, Registration
         )
     bundle = open_bundle(options.control, bench.runs_dir)
     control = Control(bundle, judge(bundle), signals.compute(bundle))
-    registration = registration_of(options, bench, control)
+    registration, impossible = registration_of(options, bench, control), []
+    try:
+        registration = replace(registration, inputs=digest(registration, bench))
+    except UsageError as exc:
+        impossible = [str(exc)]
     case = _case_of(options, registration)
-    number = _registered(case, registration, options) if case is not None else 0
+    number = _registered(case, registration, options) if case and not impossible else 0
     if number:
         return case, registration, number
     inputs = control.fingerprint["inputs"]
-    treatment, impossible = variables.applied(inputs, registration.variable), []
+    treatment = variables.applied(inputs, registration.variable)
     if registration.variable.kind != "code":  # its inputs are known after the build
         try:
             request = bench.request(bundle, treatment, registration.duration)
@@ -71,6 +76,14 @@ def validated(options: Options, bench: Bench) -> tuple[Case | None, Registration
     if reasons:
         raise UsageError("\n".join(reasons))
     return case, registration, 0
+
+
+def digest(registration: Registration, bench: Bench) -> str:
+    """Return the hash of the inputs of an experiment's runs on this stack. Raises UsageError."""
+    control = registration.control.open(bench.runs_dir)
+    values = bench.request(control, fingerprint_of(control)["inputs"], registration.duration)
+    built = registration.variable.kind != "code" and codes.CODE not in values
+    return bench.digest(values, built=built)
 
 
 def register(options: Options, bench: Bench) -> tuple[Case, int]:
@@ -212,6 +225,7 @@ def _registered(case: Case, asked: Registration, options: Options) -> int:
         earlier = experiment.registration
         same = (
             all(getattr(earlier, name) == getattr(asked, name) for name in names)
+            and earlier.inputs == asked.inputs
             and earlier.control.manifest_sha256 == asked.control.manifest_sha256
             and options.repeats in (None, earlier.repeats, experiment.repeats)
             and options.seed in (None, earlier.seed)

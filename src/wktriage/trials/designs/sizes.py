@@ -25,6 +25,7 @@ from wktriage.diagnosis.scaling.document import Fit, GrowthEntry, amount
 from wktriage.diagnosis.scaling.fit import EXCESS, Runs
 from wktriage.diagnosis.signals.hosts import FULL
 from wktriage.diagnosis.text import join, show
+from wktriage.request import code as codes
 from wktriage.request import workload
 from wktriage.request.dimensions import DIMENSIONS, UNSEEN, Dimension, run_of
 from wktriage.run import baseline
@@ -228,6 +229,13 @@ def finding(growth: Growth, function: str | None) -> GrowthEntry:
         names = join([cost.name for cost in findings]) or "none"
         raise UsageError(f"no finding {function or 'to test'} in this case: it has {names}")
     return found
+
+
+def digest(bench: Bench, run: Mapping[str, Any], along: str, planned: Sequence[int]) -> str:
+    """Return the hash of the inputs of runs at these sizes. Raises UsageError if one can't run."""
+    built = not {codes.CODE, codes.COMMAND} & set(run)
+    runs = ({**run, **run_of(along, size, planned[-1])} for size in planned)
+    return codes.digest("".join(bench.digest(values, built=built) for values in runs))
 
 
 def test(case: Case, growth: Growth, function: str | None, bench: Bench) -> Plan | GrowthTest:
