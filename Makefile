@@ -13,7 +13,7 @@ JOBS ?= 6
 unexport PYTHONDONTWRITEBYTECODE
 
 # The code that is shipped to hosts.
-HOST_CODE = plugins/modules plugins/module_utils src/wkcollect src/wkreplay
+HOST_CODE = plugins/modules plugins/module_utils src/wkcollect src/wkload src/wkreplay
 
 # The locks name every package. They are compiled on all cores.
 PIP_INSTALL = $(BIN)/python -m pip install --quiet --disable-pip-version-check --no-deps --no-compile

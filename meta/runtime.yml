@@ -13,5 +13,3 @@ plugin_routing:
       action_plugin: wukongim.triage.wk_on_host
     wk_purge:
       action_plugin: wukongim.triage.wk_on_host
-    wk_wkbench:
-      action_plugin: wukongim.triage.wk_on_host

@@ -40,6 +40,9 @@ class WheelContents(BuildHookInterface):  # type: ignore[type-arg]
             for name in _tracked(root, ("src", *CARRIED))
         }
         inside |= {root / name: f"{COLLECTION}/{name}" for name in _tracked(root, IN_COLLECTION)}
+        # src/wkhost is a link to these.
+        for name in (Path(path).name for path in _tracked(root, ("plugins/module_utils",))):
+            inside[root / "src/wkhost" / name] = f"wkhost/{name}"
         incidents = root / "incidents"
         rows = _with_baselines(incidents / LABELS, self.config["incidents"])
         for row in rows:

@@ -9,13 +9,15 @@ import re
 import shlex
 import signal
 import time
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure, AnsibleError
 
+from wkcollect import errands
 from wkcollect.start import FAILED_START
 from wktriage.bundle.clocks import SUFFIX, Reading
 from wktriage.bundle.host_evidence import PROBLEM, fell_silent
@@ -35,35 +37,6 @@ LAST_POLL_SECONDS = 0.2
 
 OPENED = "window-opened"
 """File that marks the start of the window. If a host is lost later, the run continues."""
-
-MAKE = """\
-umask 077; first={out}
-while [ ! -e "$(dirname "$first")" ]; do first=$(dirname "$first"); done
-mkdir -p {out} && printf '%s\\n' "$first" > {out}/made"""
-REMOVE = """\
-above=$(dirname {out})
-{{ read -r first < {out}/made; }} 2>/dev/null || first=${{above%/*/collector}}
-rm -rf {out} || exit
-while [ "${{#above}}" -ge "${{#first}}" ] && {{ rmdir "$above" || [ ! -e "$above" ]; }}; do
-above=$(dirname "$above"); done 2>/dev/null; true"""
-"""Shell code for hosts: removes the collector's directory, and empty parents created for it."""
-
-PACK = """\
-if [ ! -d {out}/evidence ]; then cat > /dev/null; echo {nothing}; exit; fi
-if [ -f {program} ] && [ $(wc -c < {program}) -eq {size} ]
-then cat > /dev/null; else cat > {program}; fi; {pack}"""
-"""Shell code for hosts that packs the evidence. Standard input replaces a damaged program."""
-
-POLL = """\
-n=0; while [ $n -lt {seconds} ] && ! grep -q '"done":true' {out}/state.json; do
-n=$((n+1)); sleep 1; done; cat {out}/state.json"""
-"""Shell code for hosts. It waits for the end on the host, since each connection is expensive."""
-
-UNPACK = f"""\
-import sys
-for name, size in (("{collector.PROGRAM}", int(sys.argv[1])), ("spec.json", -1)):
-    open(sys.argv[2] + "/" + name, "wb").write(sys.stdin.buffer.read(size))"""
-"""Python code for hosts that reads the program and its spec from standard input."""
 
 SSH_ENDED = re.compile(r"^(?:Shared c|C)onnection to \S+ closed\.\s*$", re.MULTILINE)
 
@@ -115,12 +88,7 @@ class ActionModule(TriageAction):
             return {"changed": False}
         clock = self._read_clock("before")
         spec = json.dumps(collector.spec(self.request, stack, self._host, clock, settings))
-        # One command, since each connection takes a while on a busy controller.
-        program = zipapps.content("wkcollect")
-        make = MAKE.format(out=shlex.quote(self._out))
-        unpack = shlex.join([self._python, "-c", UNPACK, str(len(program)), self._out])
-        start = self._collector("start", f"{self._out}/spec.json")
-        self._shell(f"{make} && {unpack} && {start}", program + spec.encode())
+        self._errand(errands.start, zipapps.content("wkcollect"), spec)
         self._spec.write_text(spec)
         return {"changed": True}
 
@@ -150,7 +118,8 @@ class ActionModule(TriageAction):
             self._watch(watch, lead=spec["lead"], seconds=collector.deadline_seconds(spec))
         except KeyboardInterrupt:
             reason = record.facts(self.paths).interrupted or CONTROLLER_GONE
-            self._low_level_execute_command(self._collector("stop", self._out, "--reason", reason))
+            stop = [f"{self._out}/{errands.PROGRAM}", "stop", self._out, "--reason", reason]
+            self._low_level_execute_command(shlex.join([self._python, *stop]))
             raise
         finally:
             self.show_live("")
@@ -170,14 +139,11 @@ class ActionModule(TriageAction):
         raise KeyboardInterrupt
 
     def _watch(self, watch: progress.Watch, *, lead: bool, seconds: float) -> None:
-        out, due = shlex.quote(self._out), time.monotonic()
+        due = time.monotonic()
         end, opened = due + seconds, self.paths.packed / OPENED
         while True:
             pause = QUIET_SECONDS if opened.exists() else collector.START_POLL_SECONDS
-            poll = POLL.format(out=out, seconds=0 if lead else pause)
-            if self.paths.failed_start.exists():
-                poll = f"touch {out}/{FAILED_START}; {poll}"
-            state = self._poll(poll)
+            state = self._poll(0 if lead else pause)
             now = time.monotonic()
             watch.update(state, now)
             if watch.state.get("failed_start"):
@@ -193,10 +159,19 @@ class ActionModule(TriageAction):
             due = max(due + (LAST_POLL_SECONDS if watch.closing else 1.0), now)
             time.sleep(due - now)
 
-    def _poll(self, command: str) -> dict[str, Any] | None:
-        """Return the collector's state; None if its host does not answer or has none."""
+    def _poll(self, seconds: int) -> dict[str, Any] | None:
+        """Return the collector's state; None if its host does not answer or has none.
+
+        The host waits up to ``seconds`` for the end, since each connection is expensive.
+        """
+        # Not an errand where it is asked every second, beside the cluster that is measured.
+        command, data = shlex.join(["cat", f"{self._out}/state.json"]), None
+        if seconds:
+            command, data = collector.errand(self._python, errands.await_end, self._out, seconds)
+        if self.paths.failed_start.exists():
+            command = f"touch {shlex.quote(self._out)}/{FAILED_START}; {command}"
         try:
-            answer = self._low_level_execute_command(command)
+            answer = self._low_level_execute_command(command, in_data=data)
         except AnsibleConnectionFailure:
             # The collector continues without us, and its evidence is fetched later.
             self._answered = False
@@ -221,29 +196,18 @@ class ActionModule(TriageAction):
         # Long after the run, a clock says nothing about it.
         if arrived and not self.paths.waiting_file.exists():
             self._read_clock("after")
-        self._shell(REMOVE.format(out=shlex.quote(self._out)))
+        self._errand(errands.remove)
         cleared.touch()
         return {"changed": archive.exists()}
 
     def _fetch(self, archive: Path, reason: str) -> bool:
         """Fetch this host's evidence; return False if it has none."""
-        packed, program = f"{self._out}/evidence.tar.gz", zipapps.content("wkcollect")
-        pack = PACK.format(
-            out=shlex.quote(self._out),
-            nothing=collector.NOTHING,
-            program=shlex.quote(f"{self._out}/{collector.PROGRAM}"),
-            size=len(program),
-            pack=self._collector("pack", self._out, packed, "--stop", reason),
-        )
+        offer = self._errand(errands.pack, zipapps.content("wkcollect"), reason)
+        ask = partial(self._errand, errands.send)
+        return collector.fetch(offer, ask, archive, AnsibleError) > 0
 
-        def ask(offset: int, length: int) -> str:
-            argv = [self._python, "-c", collector.SEND, packed, str(offset), str(length)]
-            return self._shell(shlex.join(argv))
-
-        return collector.fetch(self._shell(pack, program), ask, archive, AnsibleError) > 0
-
-    def _collector(self, *words: str) -> str:
-        return shlex.join([self._python, f"{self._out}/{collector.PROGRAM}", *words])
+    def _errand(self, function: Callable[..., None], *arguments: object) -> str:
+        return self._shell(*collector.errand(self._python, function, self._out, *arguments))
 
     def _shell(self, command: str, data: bytes | None = None) -> str:
         done = self._low_level_execute_command(command, in_data=data)

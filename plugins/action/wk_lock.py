@@ -15,7 +15,6 @@ from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleError
-from ansible.utils.display import Display
 
 from wktriage.core.errors import InfraError
 from wktriage.core.json_files import parse_object
@@ -104,7 +103,8 @@ class ActionModule(TriageAction):
         for file in list(Path("/dev/fd").iterdir()):
             with suppress(OSError):
                 os.dup2(null, int(file.name))
-        Display()._final_q = None
+        # Messages of the connection must not wait for the queue to a playbook that has ended.
+        self._display.set_queue(None)
         due = 0.0
         while process_start(controller) == start:
             if time.monotonic() >= due:

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Checks, creates, measures and empties the harness's data root.
 
-Used by modules on hosts, and by ``wktriage.stack.data_root`` on the controller. Standard library
-only, Python 3.8.
+Used by modules on hosts, and on the controller as ``wkhost``. Standard library only,
+Python 3.8.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ import json
 import os
 import shutil
 import stat
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 MARKER = ".wktriage-data-root"
@@ -53,7 +53,7 @@ def has_marker(data_root: str) -> bool:
         return False
 
 
-def prepare(data_root: str, nodes: list[str], project: str) -> None:
+def prepare(data_root: str, nodes: Sequence[str], project: str) -> None:
     """Create the data root with a directory for each node, and with its marker if it was empty."""
     os.makedirs(data_root, exist_ok=True)
     if not has_marker(data_root) and not os.listdir(data_root):
@@ -64,7 +64,7 @@ def prepare(data_root: str, nodes: list[str], project: str) -> None:
         os.makedirs(os.path.join(data_root, node), mode=0o700, exist_ok=True)
 
 
-def data_files(data_root: str, nodes: list[str]) -> Iterator[str]:
+def data_files(data_root: str, nodes: Sequence[str]) -> Iterator[str]:
     """Yield the sorted paths of the nodes' data files, without logs. Raises OSError."""
 
     def give_up(exc: OSError) -> Any:
@@ -78,7 +78,7 @@ def data_files(data_root: str, nodes: list[str]) -> Iterator[str]:
             yield from (os.path.join(folder, name) for name in sorted(files))
 
 
-def data_bytes(data_root: str, nodes: list[str]) -> int | None:
+def data_bytes(data_root: str, nodes: Sequence[str]) -> int | None:
     """Return the size of the nodes' data in bytes; None if it can't be read.
 
     Zero means ``clean``.

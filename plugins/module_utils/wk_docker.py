@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs docker commands and reads their output.
 
-Used by modules on hosts, and by ``wktriage.stack.host_code`` on the controller. Standard
-library only, Python 3.8.
+Used by modules on hosts, and on the controller as ``wkhost``. Standard library only,
+Python 3.8.
 """
 
 from __future__ import annotations

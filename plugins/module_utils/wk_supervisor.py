@@ -224,6 +224,12 @@ def remove_directory(top: str) -> None:
             above = os.path.dirname(above)
 
 
+def install(top: str) -> None:
+    """Write this file into a stack's directory, as its program. Here it may be inside a zip."""
+    loader: Any = sys.modules[__name__].__loader__
+    write(os.path.join(top, PROGRAM), loader.get_source(__name__))
+
+
 def check_ours(top: str) -> None:
     """Raise ProcessError unless the harness created the directory."""
     marker = os.path.join(top, MARKER)

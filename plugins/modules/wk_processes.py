@@ -43,9 +43,7 @@ def create(top: str, processes: list[dict[str, Any]], files: dict[str, str]) -> 
         wk_supervisor.write(process.path("process.json"), json.dumps(entry), 0o600)
     for path, text in files.items():
         wk_supervisor.write(path, text, 0o600)
-    loader: Any = wk_supervisor.__loader__
-    program = loader.get_source(wk_supervisor.__name__)
-    wk_supervisor.write(os.path.join(top, wk_supervisor.PROGRAM), program)
+    wk_supervisor.install(top)
 
 
 def start(top: str, names: list[str], check_mode: bool) -> bool:

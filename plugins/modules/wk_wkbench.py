@@ -5,18 +5,21 @@
 
 from __future__ import annotations
 
+import base64
 import json
 import os
 import sys
 import time
 from typing import Any
+from urllib.parse import urlsplit
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils import wk_docker, wk_load, wk_supervisor
+from ..module_utils import wk_docker, wk_supervisor
 
 Process = wk_supervisor.Process
 LEADER, FIRST_WORKER = "wk-load", "wk-sim"
+TOKEN, API_TOKEN = "WK_BENCH_WORKER_TOKEN", "WK_BENCH_API_TOKEN"
 #: Where the first worker's directory is in its container.
 MOUNTED_AT = "/etc/wkbench"
 
@@ -30,26 +33,20 @@ def create(process: Process, argv: list[str]) -> None:
     wk_supervisor.write(process.path("process.json"), json.dumps(spec))
 
 
-def source_of(module: Any) -> str:
-    """Return the code of one of our module_utils."""
-    return str(module.__loader__.get_source(module.__name__))
-
-
 def wkbench_in(container: str) -> list[str]:
     """Return the command that runs wkbench in a container, with our tokens."""
-    passed = ["--env", wk_load.TOKEN, "--env", wk_load.API_TOKEN]
-    return ["docker", "exec", *passed, container, "wkbench"]
+    return ["docker", "exec", "--env", TOKEN, "--env", API_TOKEN, container, "wkbench"]
 
 
-def create_worker(worker: Process, container: str, listen: str) -> None:
+def create_worker(worker: Process, container: str, url: str) -> None:
     """Start an idle container, and write the files of a process that runs a worker in it."""
     wk_docker.run(["start", container])
-    program = os.path.join(os.path.dirname(worker.directory), wk_supervisor.PROGRAM)
-    wk_supervisor.write(program, source_of(wk_supervisor))
+    wk_supervisor.install(os.path.dirname(worker.directory))
+    listen = "0.0.0.0:%s" % urlsplit(url).port
     create(worker, [*wkbench_in(container), "worker", "--listen", listen])
 
 
-def create_leader(leader: Process, load: dict[str, Any], container: str | None) -> None:
+def create_leader(leader: Process, asked: dict[str, Any], container: str | None) -> None:
     """Write the leader's files. Those of wkbench go to the first worker, which is on this host."""
     first = Process(os.path.join(os.path.dirname(leader.directory), FIRST_WORKER))
     place = {
@@ -57,10 +54,11 @@ def create_leader(leader: Process, load: dict[str, Any], container: str | None) 
         "files_mounted_at": container and MOUNTED_AT,
         "wkbench": wkbench_in(container) if container else first.spec()["argv"][:1],
     }
-    program, spec = leader.path("wk_load.py"), leader.path("load.json")
+    program, spec = leader.path("wkload.pyz"), leader.path("load.json")
     create(leader, [sys.executable, program, spec])
-    wk_supervisor.write(program, source_of(wk_load))
-    wk_supervisor.write(spec, json.dumps(dict(load, **place)))
+    with open(program, "wb") as out:
+        out.write(base64.b64decode(asked["program"]))
+    wk_supervisor.write(spec, json.dumps(dict(asked["load"], **place)))
 
 
 def start(asked: dict[str, Any], check_mode: bool) -> bool:
@@ -77,14 +75,15 @@ def start(asked: dict[str, Any], check_mode: bool) -> bool:
     leads = bool(asked["load"]) and not leader.alive()
     if check_mode:
         return bool(workers) or leads
-    secrets = {wk_load.TOKEN: asked["control_token"], wk_load.API_TOKEN: asked["api_token"]}
+    secrets = {TOKEN: asked["control_token"], API_TOKEN: asked["api_token"]}
     if container and workers:
-        create_worker(workers[0], container, asked["load"]["listen_in_container"])
+        (worker_file,) = (part["workers"] for part in asked["load"]["parts"])
+        create_worker(workers[0], container, worker_file["workers"][0]["addr"])
     wk_supervisor.check_programs(workers)
     for worker in workers:
         worker.start(secrets)
     if leads:
-        create_leader(leader, asked["load"], container)
+        create_leader(leader, asked, container)
         time.sleep(max(0.0, due - time.monotonic()))
         leader.start(secrets)
     return bool(workers) or leads
@@ -96,6 +95,7 @@ def main() -> None:
         "directory": {"type": "path", "required": True},
         "handles": {"type": "list", "elements": "dict", "required": True},
         "load": {"type": "dict", "default": {}},
+        "program": {"type": "str", "default": ""},
         "control_token": {"type": "str", "required": True, "no_log": True},
         "api_token": {"type": "str", "default": "", "no_log": True},
         "delay": {"type": "float", "default": 0},

@@ -21,6 +21,10 @@ DOCUMENTATION:
       description: The rendered C(wkbench.yml.j2) of role C(workload); only on the host of the first worker.
       type: dict
       default: {}
+    program:
+      description: The program that leads, in Base64. The action plugin sets it.
+      type: str
+      default: ""
     control_token:
       description: Protects the control API of the workers. It is only kept in the environment of the processes.
       type: str

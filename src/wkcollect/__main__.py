@@ -1,7 +1,6 @@
 """Collect a run's evidence on this host.
 
 collector.pyz start SPEC.json              start in the background
-collector.pyz poll OUTDIR                  print the state as JSON
 collector.pyz stop OUTDIR [--reason TEXT]  finish early and keep the evidence so far
 collector.pyz pack OUTDIR TARFILE          pack the evidence as tar.gz, after the end or with --stop
 """
@@ -25,7 +24,6 @@ def main(argv: Sequence[str] | None = None) -> int:
     )
     commands = parser.add_subparsers(dest="command", required=True)
     commands.add_parser("start").add_argument("spec_file", help="JSON: what to collect")
-    commands.add_parser("poll").add_argument("out")
     stop = commands.add_parser("stop")
     stop.add_argument("out")
     stop.add_argument("--reason", default="asked to stop")

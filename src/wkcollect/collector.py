@@ -70,7 +70,7 @@ class Collector:
     # -- progress
 
     def publish(self) -> None:
-        """Write state.json, which ``poll`` prints. Raises OSError."""
+        """Write state.json, which the controller reads. Raises OSError."""
         # Read and written in one turn, or an older state could replace the final one.
         with self._publishing:
             state = compact_json(self._state()).encode()

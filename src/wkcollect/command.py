@@ -1,4 +1,4 @@
-"""The commands of the collector: start, poll, stop and pack.
+"""The commands of the collector: start, stop and pack.
 
 A collector keeps its directory locked while it lives, and whatever is in ``evidence`` gets packed.
 So no other file in that directory decides whether evidence is delivered.
@@ -127,11 +127,6 @@ def _running(out: str) -> bool:
 def has_evidence(out: str) -> bool:
     """Return whether a collector was ever started in this directory."""
     return os.path.isdir(os.path.join(out, "evidence"))
-
-
-def poll(out: str) -> str:
-    """Return the collector's state as JSON."""
-    return compact_json({**_state(out), "alive": _running(out)})
 
 
 def stop(out: str, reason: str) -> str:

@@ -17,7 +17,10 @@ import pytest
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 from ansible.plugins.action import wk_collector, wk_run
 from ansible.utils.display import Display
+from tests.support.hostprograms import oldest_python
 
+from wkcollect import errands
+from wkcollect.evidence import compact_json
 from wktriage.core.errors import InfraError
 from wktriage.plugin_support import progress
 from wktriage.run import collector
@@ -91,7 +94,7 @@ def watch(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Watch:
     monkeypatch.setattr(progress, "STALL_SECONDS", 0.1)
 
     def follow(host: str, phase: str | None, *, lead: bool = False) -> dict[str, Any]:
-        def answer(_command: str) -> dict[str, Any]:
+        def answer(_command: str, **_: object) -> dict[str, Any]:
             if phase is None:
                 raise AnsibleConnectionFailure("no route to host")
             state = {"phase": phase, "done": phase == "done", "elapsed_s": 1}
@@ -99,7 +102,7 @@ def watch(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Watch:
 
         action = object.__new__(wk_collector.ActionModule)
         monkeypatch.setattr(action, "_low_level_execute_command", answer)
-        action._host, action._out = host, "/o"
+        action._host, action._out, action._python = host, "/o", "python3"
         action.paths, action._display = (
             SimpleNamespace(failed_start=tmp_path / "failed-start", packed=tmp_path),
             Display(),
@@ -157,15 +160,32 @@ def test_what_a_host_said_is_not_hidden_by_the_end_of_its_connection(
         action._shell("pack")
 
 
-def test_the_shell_of_the_collector_removes_what_was_not_there(tmp_path: Path) -> None:
-    runs, out = tmp_path / "runs", tmp_path / "runs" / ".work" / "id" / "collector" / "host"
+def errand(function: Callable[..., None], *arguments: object) -> subprocess.CompletedProcess[bytes]:
+    command, data = collector.errand(oldest_python(), function, *arguments)
+    return subprocess.run(["/bin/sh", "-c", command], input=data, capture_output=True)
+
+
+def test_only_what_was_made_for_the_collector_is_removed(tmp_path: Path) -> None:
+    runs = tmp_path / "it's $HOME"
+    out = runs / ".work" / "id" / "collector" / "host"
     for there in (False, True):
         if there:
             runs.mkdir()
-        subprocess.run(["/bin/sh", "-c", wk_collector.MAKE.format(out=out)], check=True)
+        errand(errands.make, str(out)).check_returncode()
         (out / "file").touch()
         for _ in range(2):
-            remove = wk_collector.REMOVE.format(out=out)
-            subprocess.run(["/bin/sh", "-c", remove], check=True)
+            errand(errands.remove, str(out)).check_returncode()
         assert runs.exists() is there
     assert list(runs.iterdir()) == []
+
+
+def test_a_host_stops_waiting_when_its_collector_is_done(tmp_path: Path) -> None:
+    (tmp_path / "state.json").write_text(compact_json({"done": True}))
+    assert json.loads(errand(errands.await_end, str(tmp_path), 3600).stdout) == {"done": True}
+
+
+def test_a_failed_errand_says_why_in_one_line(tmp_path: Path) -> None:
+    (tmp_path / "file").touch()
+    done = errand(errands.start, str(tmp_path / "file" / "out"), b"", "{}")
+    (line,) = done.stderr.splitlines()
+    assert (done.returncode, b"Not a directory" in line) == (1, True)

@@ -53,18 +53,19 @@ def test_wkbench_runs_in_the_simulators_container_and_the_engine_keeps_no_token(
     assert compose.override()["wk-sim"]["entrypoint"] == ["sleep"]
     directory = Path(compose.plan["directory"])
     started: dict[str, list[str]] = {}
-    monkeypatch.setattr(wk_wkbench, "source_of", lambda module: module.__name__)
     monkeypatch.setattr(
         wk_wkbench.Process,
         "start",
         lambda self, _: started.update({self.name: self.spec()["argv"]}),
     )
     asked = {"directory": str(directory), "handles": [worker.handle.as_dict()], "delay": 0}
-    asked |= {"load": {"listen_in_container": ":19091"}, "control_token": "s3cret", "api_token": ""}
+    load = {"parts": [{"workers": {"workers": [{"addr": worker.coordinator_url}]}}]}
+    asked |= {"load": load, "program": "", "control_token": "s3cret", "api_token": ""}
     assert wk_wkbench.start(asked, check_mode=False)
     assert list(started) == ["wk-sim", "wk-load"]
     assert started["wk-sim"][:2] == ["docker", "exec"]
     assert worker.handle.id in started["wk-sim"]
+    assert started["wk-sim"][-2:] == ["--listen", "0.0.0.0:19091"]
     written = (path.read_text() for path in directory.rglob("*") if path.is_file())
     assert "s3cret" not in repr([docker.commands, *written])
 

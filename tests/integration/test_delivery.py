@@ -21,7 +21,7 @@ from tests.support.incidents import wktriage
 from tests.support.races import overtake
 
 from wkcollect import collector as on_host
-from wkcollect import command
+from wkcollect import command, errands
 from wkcollect.evidence import write_atomic
 from wkreplay.files import write_object
 from wktriage.bundle.bundle import Bundle
@@ -96,7 +96,7 @@ def collected(tmp_path_factory: pytest.TempPathFactory) -> Path:
         until(lambda: run.poll()["window"]["start"])
         run("stop", str(run.out), "--reason", CONTROLLER_GONE)
         until(lambda: not run.poll()["alive"])
-    shutil.copy(run.program, run.out / collector.PROGRAM)
+    shutil.copy(run.program, run.out / errands.PROGRAM)
     shutil.copy(run.spec, run.out)
     return run.out
 
@@ -115,7 +115,7 @@ class Run:
         self.paths.topology_file.write_text(json.dumps(bundlefakes.topology(HOST)))
         self.paths.packed.mkdir()
         self.host_dir.mkdir()
-        self.shell(wk_collector.MAKE.format(out=self.out))
+        errands.make(str(self.out))
         shutil.copytree(collected, self.out, dirs_exist_ok=True)
 
     def shell(self, words: str, in_data: bytes | None = None) -> dict[str, Any]:
@@ -169,7 +169,7 @@ def unjudged(monkeypatch: pytest.MonkeyPatch) -> None:
     "names",
     [
         *("state.json", "collectors.json", "evidence/window.json", "evidence.tar.gz", "made"),
-        *("pid", "stop", "spec.json", collector.PROGRAM, "run_file", "pending_file"),
+        *("pid", "stop", "spec.json", errands.PROGRAM, "run_file", "pending_file"),
         "state.json collectors.json collector.log reserve",
     ],
 )
@@ -194,7 +194,7 @@ def test_this_machine_needs_no_bookkeeping_either(run: Run) -> None:
 
 
 def test_a_failed_fetch_is_reported_and_the_next_one_completes_the_bundle(run: Run) -> None:
-    run.refuses = " pack "
+    run.refuses = " pack"
     with pytest.raises(AnsibleActionFail, match="Permission denied"):
         run.fetch()
     recovery.make_bundle(run.paths, secrets=["of-the-caller"], interrupted=BY_USER)
@@ -227,7 +227,7 @@ def test_a_failed_fetch_is_reported_and_the_next_one_completes_the_bundle(run: R
 def test_what_a_failed_removal_leaves_is_mentioned_and_replaces_nothing(
     run: Run, damage: str
 ) -> None:
-    run.refuses = "rm -rf"
+    run.refuses = " remove"
     with pytest.raises(AnsibleActionFail):
         run.fetch()
     run.finish()

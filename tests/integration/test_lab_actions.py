@@ -18,10 +18,10 @@ from tools.lab import faults
 from tools.lab.actions import LoadKind
 from tools.lab.containers import Containers, control_group
 
+from wkhost import wk_data_root
 from wktriage.core import topology as topologies
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.topology import Node
-from wktriage.stack import data_root
 
 
 @pytest.fixture
@@ -42,7 +42,7 @@ def test_lab_destroys_nothing_but_its_own(tmp_path: Path) -> None:
         actions.perform({"do": "fill", "leave_mb": 1}, [])
     assert [p.name for p in data.rglob("*")] == ["node1", "kept"]
 
-    (data / data_root.MARKER).touch()
+    (data / wk_data_root.MARKER).touch()
     with pytest.raises(InfraError, match="has no data in a data root"):
         actions.perform({"do": "lose_data"}, [replace(node, data_dir=str(tmp_path / "elsewhere"))])
     actions.perform({"do": "lose_data"}, [mine])

@@ -14,7 +14,7 @@ import pytest
 import yaml
 
 from wkcollect.http import get, get_object
-from wktriage.stack import host_code
+from wkload import leader, steps
 
 FIXTURES = Path(__file__).parents[1] / "fixtures"
 METRICS = json.loads((FIXTURES / "wkbench-metrics.json").read_text())
@@ -82,11 +82,11 @@ def workers() -> Iterator[list[Worker]]:
 
 @pytest.fixture
 def program(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
-    module: Any = host_code._load("wk_load")
-    module.PAUSE_SECONDS = module.HOLD_SECONDS = 0
-    monkeypatch.setenv(module.TOKEN, TOKEN)
+    for name in ("PAUSE_SECONDS", "HOLD_SECONDS"):
+        monkeypatch.setattr(leader, name, 0)
+    monkeypatch.setenv(leader.TOKEN, TOKEN)
     monkeypatch.chdir(tmp_path)
-    return module
+    return leader
 
 
 def load_of(program: Any, workers: list[Worker], run_id: str = "run", **more: Any) -> Any:
@@ -101,11 +101,11 @@ def load_of(program: Any, workers: list[Worker], run_id: str = "run", **more: An
     return program.Load({**spec, "files": ".", **more})
 
 
-def test_a_real_workers_metrics_are_summed_without_the_warm_up(program: Any) -> None:
+def test_a_real_workers_metrics_are_summed_without_the_warm_up() -> None:
     warm = {key.replace("phase=run", "phase=warmup"): 7 for key in METRICS["counters"]}
     retried = {"retry_attempt_total{phase=run}": 3}
-    one = program.summary([METRICS])
-    two = program.summary([METRICS, {**METRICS, "counters": warm | METRICS["counters"] | retried}])
+    one = steps.summary([METRICS])
+    two = steps.summary([METRICS, {**METRICS, "counters": warm | METRICS["counters"] | retried}])
     assert one["sent"] == one["sendack"]["count"] > 0
     assert (two["sent"], two["send_errors"]) == (2 * one["sent"], one["send_errors"] + 3)
     assert 0 < two["sendack"]["p50"] < two["sendack"]["p99"] == one["sendack"]["p99"]

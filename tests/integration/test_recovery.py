@@ -19,13 +19,13 @@ from tests.support.topologyfakes import sample
 from tests.support.verdictfakes import verdict_with
 
 from wkcollect import command
+from wkcollect.errands import PROGRAM
 from wktriage.bundle import assembly
 from wktriage.bundle.bundle import Bundle
 from wktriage.core import zipapps
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.run import record, recovery
 from wktriage.run.baseline import Found
-from wktriage.run.collector import PROGRAM
 from wktriage.run.record import BY_USER, CONTROLLER_GONE, RunPaths, begin, end, note
 
 RUN = bundlefakes.RUN | {

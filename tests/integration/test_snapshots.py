@@ -15,9 +15,10 @@ from tests.support.repositories import commit
 from tests.support.stackfakes import FakeDocker
 from tests.support.stackfakes import docker as docker
 
+from wkhost import wk_data_root
 from wktriage.case.registration import TamperedError
 from wktriage.core.errors import UsageError
-from wktriage.stack import data_root, drivers, snapshots
+from wktriage.stack import drivers, snapshots
 
 NODES = ("node1", "node2")
 
@@ -25,7 +26,7 @@ NODES = ("node1", "node2")
 @pytest.fixture
 def data(tmp_path: Path) -> Path:
     root = tmp_path / "data"
-    data_root.prepare(root, NODES, project="p")
+    wk_data_root.prepare(root, NODES, project="p")
     (root / "node1" / "messages").mkdir()
     (root / "node1" / "messages" / "1.log").write_bytes(b"one")
     (root / "node2" / "raft.db").write_bytes(b"two")
@@ -42,7 +43,7 @@ def test_what_was_kept_is_put_back_and_nothing_else_is_there(data: Path) -> None
     assert (kept["name"], kept["bytes"]) == ("before", 6)
     assert (data / "node1" / "messages" / "1.log").read_bytes() == b"one"
     assert not (data / "node2" / "more").exists()
-    assert data_root.has_marker(data)
+    assert wk_data_root.has_marker(data)
 
 
 def test_a_name_that_is_taken_is_not_taken_anew(data: Path) -> None:
@@ -74,7 +75,7 @@ def test_what_does_not_fit_is_said_before_anything_is_copied(
 
 def test_only_data_of_the_harness_is_touched(data: Path) -> None:
     snapshots.take(data, NODES, "before")
-    (data / data_root.MARKER).unlink()
+    (data / wk_data_root.MARKER).unlink()
     with pytest.raises(UsageError, match="will not empty"):
         snapshots.restore(data, NODES, "before", as_root=None)
     assert (data / "node2" / "raft.db").exists()

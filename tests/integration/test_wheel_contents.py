@@ -10,6 +10,7 @@ from tools import wheel_contents
 
 def test_only_what_git_tracks_is_inside(tmp_path: Path) -> None:
     files = ("incidents/labels.jsonl", "src/wktriage/__init__.py", "inventory/replay/hosts.yml")
+    files += ("plugins/module_utils/wk_docker.py",)
     for name in (*files, "inventory/bench/hosts.yml", "playbooks/id_rsa", "src/wktriage/key"):
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).touch()
@@ -27,7 +28,9 @@ def test_only_what_git_tracks_is_inside(tmp_path: Path) -> None:
     hook.initialize("standard", build_data)
     hook.finalize("standard", build_data, "")
     assert sorted(build_data["force_include"].values()) == [
+        "wkhost/wk_docker.py",
         "wktriage/__init__.py",
+        f"{wheel_contents.COLLECTION}/plugins/module_utils/wk_docker.py",
         "wktriage/project/incidents/labels.jsonl",
         "wktriage/project/inventory/replay/hosts.yml",
     ]

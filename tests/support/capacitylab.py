@@ -11,16 +11,16 @@ from tests.support import experimentlab
 from tests.support.processfakes import here
 from tests.support.verdictfakes import verdict_with
 
+import wkload.steps
 from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
 from wktriage.diagnosis.document import Verdict
 from wktriage.request import workload
 from wktriage.run.bench import Bench
 from wktriage.searches import capacity
-from wktriage.stack import host_code
 from wktriage.trials.designs import rates
 
-LOAD = host_code.load
+LOAD = wkload.steps
 Passes = Callable[[float], bool]
 
 

@@ -141,5 +141,4 @@ class Detached:
         return done
 
     def poll(self) -> dict[str, Any]:
-        found: dict[str, Any] = json.loads(command.poll(str(self.out)))
-        return found
+        return {**command._state(str(self.out)), "alive": command._running(str(self.out))}

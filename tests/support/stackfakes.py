@@ -17,9 +17,10 @@ from ansible.module_utils.wk_docker import OWNER_LABEL, PROJECT_LABEL, SERVICE_L
 from ansible.plugins.filter.core import FilterModule
 from msgspec.structs import replace
 
+from wkhost import wk_docker as on_controller
 from wktriage.core.paths import COLLECTION
 from wktriage.request.request import Request
-from wktriage.stack import drivers, host_code
+from wktriage.stack import drivers
 
 NODE_TOML = """
 [node]
@@ -94,7 +95,7 @@ def ansible_module(check_mode: bool = False, **params: Any) -> SimpleNamespace:
 def docker(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> FakeDocker:
     """The engine that modules and controller call, with a checkout."""
     engine = FakeDocker(make_checkout(tmp_path / "checkout"))
-    for module in (wk_docker, host_code.docker):
+    for module in (wk_docker, on_controller):
         monkeypatch.setattr(module, "run", engine.run)
     return engine
 

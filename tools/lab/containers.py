@@ -17,10 +17,10 @@ from pathlib import Path
 
 from tools.lab import actions, delay_proxy
 from tools.lab.actions import Actions, Target
+from wkhost import wk_data_root
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.times import parse_time
 from wktriage.core.topology import Node, Sim
-from wktriage.stack import data_root as data_roots
 
 FILLER = "wktriage-filler"
 PROXY_PORT, PROXY_MARK = 17999, 87
@@ -231,7 +231,7 @@ class Containers(Actions):
     def lose_data(self, target: Node) -> None:
         """Empty a node's data directory, like a volume that was replaced with a new one."""
         directory, root = Path(target.data_dir or ""), self.data_root
-        if root is None or not data_roots.has_marker(root) or directory.parent != root:
+        if root is None or not wk_data_root.has_marker(str(root)) or directory.parent != root:
             raise InfraError(f"{target.name} has no data in a data root of the harness")
         shutil.rmtree(directory)
         directory.mkdir()

@@ -83,12 +83,16 @@ class Sim(Declared, frozen=True):
 
 
 class Worker(Declared, frozen=True):
-    """A worker of ``wkbench run``, with the URL of its control API. The first is the simulator."""
+    """A worker of ``wkbench run``, with the URL of its control API. The first is the simulator.
+
+    Its coordinator reaches that API at ``coordinator_url``.
+    """
 
     name: Name
     host: str
     url: Url
     handle: Handle
+    coordinator_url: Url | None = None
 
 
 class Topology(Declared, frozen=True):

@@ -1,4 +1,4 @@
-"""Packs the collector and the replay server as zipapps, which run on Python 3.8 or newer."""
+"""Packs the programs for hosts as zipapps, which run on Python 3.8 or newer."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from pathlib import Path
 
 from wktriage.core.paths import private_temporary
 
-PROGRAMS = ("wkcollect", "wkreplay")
+PROGRAMS = ("wkcollect", "wkload", "wkreplay")
 _MAIN = "import sys\n\nfrom {0}.__main__ import main\n\nsys.exit(main())\n"
 
 

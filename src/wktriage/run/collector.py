@@ -7,6 +7,7 @@ import binascii
 import hashlib
 import os
 import re
+import shlex
 import time
 from collections.abc import Callable, Mapping
 from pathlib import Path
@@ -14,6 +15,7 @@ from typing import Annotated, Any, Literal, NotRequired, TypedDict
 
 from msgspec import Meta
 
+from wkcollect import errands
 from wktriage.bundle.clocks import Reading, correction
 from wktriage.bundle.host_evidence import LIMITS
 from wktriage.core.declarations import Amount, Positive, Timestamp, checked
@@ -25,9 +27,6 @@ from wktriage.request.request import Request
 from wktriage.run.planning import ready_timeout
 from wktriage.stack import drivers
 
-PROGRAM = "collector.pyz"
-"""The collector's file in its directory on a host."""
-
 SETTLE_SECONDS = 40.0
 """Maximum seconds until the counters of a running load increase."""
 
@@ -38,21 +37,11 @@ Each has its own time limit in the collector."""
 START_POLL_SECONDS = 2
 """Until the window begins, hosts are asked this often whether a process keeps exiting on one."""
 
-NOTHING = "nothing"
-"""What a host without evidence prints."""
-
 PIECE_BYTES = 4 << 20
 """Bytes fetched at once. This takes a second on a slow link and little memory."""
 
 PAUSES = (1.0, 4.0, 10.0)
 """Seconds to wait before each retry."""
-
-SEND = """\
-import base64, sys
-with open(sys.argv[1], "rb") as source:
-    source.seek(int(sys.argv[2]))
-    sys.stdout.write(base64.b64encode(source.read(int(sys.argv[3]))).decode("ascii"))"""
-"""Python code for hosts that prints part of a file, given its path, an offset and a length."""
 
 READ_CLOCK = "import time; print(repr(time.time()))"
 """Python code for hosts that prints the time."""
@@ -173,6 +162,14 @@ def deadline_seconds(document: Mapping[str, Any]) -> float:
     return float(document["ready_timeout"]) + SETTLE_SECONDS + window + profiles + SLACK_SECONDS
 
 
+def errand(python: str, function: Callable[..., None], *arguments: object) -> tuple[str, bytes]:
+    """Return the command and the input with which a host calls a function of ``errands``."""
+    call = f"main({function.__name__!r}, *{arguments!r})\n"
+    # The name in the command is only for those who read a log or a list of processes.
+    command = shlex.join([python, "-IS", "-", function.__name__])
+    return command, Path(errands.__file__).read_bytes() + call.encode()
+
+
 def read_clock(ask: Callable[[], str]) -> Reading:
     """Measure how far a host's clock is ahead; ``ask`` returns the output of READ_CLOCK there.
 
@@ -202,13 +199,13 @@ def last_line(printed: str) -> str:
 def fetch(offer: str, ask: Callable[[int, int], str], target: Path, broken: type[Exception]) -> int:
     """Fetch the packed evidence of a host to ``target``; return its size, 0 if there is none.
 
-    ``offer`` is the output of the pack command. ``ask`` runs SEND with an offset and a length, and
-    raises ``broken`` if the connection fails; after the last of the ``PAUSES``, this is passed on.
-    An interrupted transfer is resumed from the partial file next to ``target``. Raises InfraError
-    for damaged or oversized evidence.
+    ``offer`` is the output of the errand ``pack``. ``ask`` runs ``send`` with an offset and a
+    length, and raises ``broken`` if the connection fails; after the last of the ``PAUSES``, this is
+    passed on. An interrupted transfer is resumed from the partial file next to ``target``. Raises
+    InfraError for damaged or oversized evidence.
     """
     line = last_line(offer)
-    if line == NOTHING:
+    if line == errands.NOTHING:
         return 0
     packed = parse_object(line) or {}
     size, sha256 = packed.get("bytes"), str(packed.get("sha256"))

@@ -13,6 +13,7 @@ from typing import Any
 
 import msgspec
 
+from wkload import steps
 from wktriage.bundle import foreign
 from wktriage.bundle.files import EvidenceFiles
 from wktriage.core.declarations import convert
@@ -20,7 +21,6 @@ from wktriage.core.errors import UsageError
 from wktriage.core.times import parse_time
 from wktriage.request import scenario_file, scenarios
 from wktriage.request.scenario_file import ScenarioFile
-from wktriage.stack import host_code
 
 REPORT = "report.json"
 _OF_RATE = re.compile(rf"reports/(\d{{1,9}})-qps/{re.escape(REPORT)}")
@@ -94,7 +94,7 @@ def _clients(files: EvidenceFiles, name: str) -> foreign.Clients:
         own = ScenarioFile.checked(_as_written(report.scenario), f"{where}: its scenario")
         measured = {each.worker_id: each.metrics for each in report.worker_metrics}
         names = [str(worker["id"]) for worker in report.workers["workers"]]
-        run = host_code.load.outcome({n: measured.get(n) for n in names}, own.offered, own.seconds)
+        run = steps.outcome({n: measured.get(n) for n in names}, own.offered, own.seconds)
         # A run that ends early has no count of what it had planned.
         due = 0 if run["lost"] else int(own.offered * own.seconds)
         run["unsent"] = max(run["unsent"], due - run["sent"] - run["send_errors"])
@@ -104,7 +104,7 @@ def _clients(files: EvidenceFiles, name: str) -> foreign.Clients:
     workload = own.workload({})
     scenario = scenarios.as_run(scenario_file.SCENARIO, own.limits, workload)
     criteria = [each for each in scenario.success["all"] if each["signal"] not in _NEED_STATUS]
-    short = run["sent"] < host_code.load.MET * (run["sent"] + run["unsent"])
+    short = run["sent"] < steps.MET * (run["sent"] + run["unsent"])
     return foreign.Clients(
         {"schema_version": 1, "run": run, "failed": report.status != "passed"},
         msgspec.structs.replace(scenario, success={"all": criteria}),

@@ -66,7 +66,9 @@ class Experiment(Search[Options]):
         last = case.experiments[-1] if number else None
         if last is None or last.stopped:
             raise UsageError(f"case {case_id} has no experiment to extend")
-        case.require_same(last.registration.inputs, experiment.digest(last.registration, self.bench))
+        case.require_same(
+            last.registration.inputs, experiment.digest(last.registration, self.bench)
+        )
         if (judged := last.judged) is not None:
             if judged.outcome != "inconclusive":
                 raise UsageError(f"experiment {number} is {judged.outcome}: register a new one")

@@ -4,15 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from wktriage.stack.host_code import data_root as _guard
+from wkhost import wk_data_root
+from wktriage.stack.host_code import as_our_errors
 
-MARKER: str = _guard.MARKER
-check = _guard.check
-has_marker = _guard.has_marker
-prepare = _guard.prepare
-data_files = _guard.data_files
-data_bytes = _guard.data_bytes
-wipe = _guard.wipe
+check = as_our_errors()(wk_data_root.check)
+wipe = as_our_errors()(wk_data_root.wipe)
 
 RemoveAsRoot = Callable[[str, list[str]], object]
 """Removes named entries of a directory that the caller has no permission to write."""

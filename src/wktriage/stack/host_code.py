@@ -1,24 +1,23 @@
-"""Loads the collection's module_utils, so that the controller runs the same code as hosts."""
+"""What the controller does with the code of Ansible's modules, with errors of its own kind.
+
+Package ``wkhost`` is ``plugins/module_utils``: a link in a checkout, a copy in the wheel.
+"""
 
 from __future__ import annotations
 
-from importlib.machinery import SourceFileLoader
-from types import ModuleType
+from collections.abc import Iterator
+from contextlib import contextmanager
 
-from wktriage.core.errors import InfraError, TriageError, UsageError
-from wktriage.core.paths import COLLECTION
-
-
-def _load(name: str, **errors: type[TriageError]) -> ModuleType:
-    """Return a module whose functions raise ``errors`` in place of its classes of those names."""
-    module = ModuleType(name)
-    source = COLLECTION / "plugins" / "module_utils" / f"{name}.py"
-    SourceFileLoader(name, str(source)).exec_module(module)
-    vars(module).update(errors)
-    return module
+from wkhost import wk_data_root, wk_docker, wk_supervisor
+from wktriage.core.errors import InfraError, UsageError
 
 
-supervisor = _load("wk_supervisor", ProcessError=InfraError)
-docker = _load("wk_docker", DockerError=InfraError)
-data_root = _load("wk_data_root", DataRootError=UsageError)
-load = _load("wk_load")
+@contextmanager
+def as_our_errors() -> Iterator[None]:
+    """Raise UsageError for a data root that must not be used, InfraError for what has failed."""
+    try:
+        yield
+    except wk_data_root.DataRootError as exc:
+        raise UsageError(str(exc)) from exc
+    except (wk_docker.DockerError, wk_supervisor.ProcessError) as exc:
+        raise InfraError(str(exc)) from exc

@@ -14,6 +14,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
+from wkhost import wk_data_root
 from wktriage.core.errors import UsageError
 from wktriage.core.json_files import read_object
 from wktriage.stack import data_root as roots
@@ -41,8 +42,8 @@ def take(data_root: Path, nodes: Sequence[str], name: str) -> dict[str, Any]:
     kept = directory(data_root) / _checked(name)
     if (known := read_object(kept / FACTS)) is not None:
         return known
-    roots.check(data_root, wipe=True)
-    total = roots.data_bytes(data_root, nodes)
+    roots.check(str(data_root), wipe=True)
+    total = wk_data_root.data_bytes(str(data_root), nodes)
     if not total:
         raise UsageError(f"data_root {data_root} has no data: run once without data_snapshot")
     _fits(total, data_root)
@@ -70,8 +71,8 @@ def restore(
     if facts is None:
         there = ", ".join(sorted(p.parent.name for p in kept.parent.glob(f"*/{FACTS}"))) or "none"
         raise UsageError(f"no snapshot {name!r} beside {data_root}; there are: {there}")
-    roots.wipe(data_root, as_root=as_root)
-    roots.prepare(data_root, (), project="")
+    roots.wipe(str(data_root), as_root=as_root)
+    wk_data_root.prepare(str(data_root), (), project="")
     _fits(int(facts["bytes"]), data_root)
     if _copy(kept, data_root, nodes) != facts["sha256"]:
         raise UsageError(
@@ -104,7 +105,7 @@ def _copy(source: Path, target: Path, nodes: Sequence[str]) -> str:
     """Copy the nodes' directories without their logs; return the hash of the copied files."""
     digest = hashlib.sha256()
     try:
-        for path in map(Path, roots.data_files(str(source), nodes)):
+        for path in map(Path, wk_data_root.data_files(str(source), nodes)):
             if path.is_symlink() or not path.is_file():
                 continue
             rel = path.relative_to(source)

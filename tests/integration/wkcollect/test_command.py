@@ -45,7 +45,7 @@ def test_detached_run_from_start_to_pack(stack: Stack) -> None:
     assert packed["sha256"] == hashlib.sha256(archive.read_bytes()).hexdigest()
     # Packed again, it would be another file, and a part that was fetched would be lost.
     assert run("pack", str(run.out), str(archive)) == packed
-    assert run("poll", str(run.out))["alive"] is False
+    assert run("stop", str(run.out))["alive"] is False
 
 
 def test_killed_collector_leaves_a_window_that_says_so(stack: Stack) -> None:
@@ -122,6 +122,6 @@ def test_a_collector_whose_directory_is_gone_ends_and_leaves_none(stack: Stack) 
 
 def test_commands_on_an_empty_directory_say_what_is_missing(stack: Stack) -> None:
     run, out = Detached(stack), str(stack.tmp / "out")
-    for command in (["poll", out], ["pack", out, "e.tar"], ["stop", out]):
+    for command in (["pack", out, "e.tar"], ["stop", out]):
         done = run(*command, check=False)
         assert (done.returncode, out in done.stderr) == (2, True)

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from wkhost import wk_data_root
 from wktriage.core.errors import UsageError
 from wktriage.stack import data_root
 
@@ -15,14 +16,14 @@ def test_data_of_nodes_is_measured_without_logs_and_emptied_but_for_the_marker(
 ) -> None:
     root = tmp_path / "data"
     assert not data_root.wipe(root)
-    data_root.prepare(root, ["node1", "node2"], project="p")
-    assert data_root.measured_mode(data_root.data_bytes(root, ["node1", "node2"])) == "clean"
+    wk_data_root.prepare(root, ["node1", "node2"], project="p")
+    assert data_root.measured_mode(wk_data_root.data_bytes(root, ["node1", "node2"])) == "clean"
     (root / "node1" / "000001.log").write_text("12345")
     (root / "node1" / "logs").mkdir()
     (root / "node1" / "logs" / "app.log").write_text("not counted")
-    assert data_root.data_bytes(root, ["node1", "node2"]) == 5
+    assert wk_data_root.data_bytes(root, ["node1", "node2"]) == 5
     assert data_root.wipe(root)
-    assert [path.name for path in root.iterdir()] == [data_root.MARKER]
+    assert [path.name for path in root.iterdir()] == [wk_data_root.MARKER]
 
 
 @pytest.mark.parametrize("marked_by_a_link", [False, True])
@@ -31,8 +32,8 @@ def test_files_without_marker_are_never_emptied(tmp_path: Path, marked_by_a_link
     (root / "node1").mkdir(parents=True)
     if marked_by_a_link:
         (tmp_path / "real").touch()
-        (root / data_root.MARKER).symlink_to(tmp_path / "real")
-    data_root.prepare(root, ["node1"], project="p")
+        (root / wk_data_root.MARKER).symlink_to(tmp_path / "real")
+    wk_data_root.prepare(root, ["node1"], project="p")
     with pytest.raises(UsageError, match="mode=clean will not empty"):
         data_root.wipe(root)
     assert (root / "node1").exists()
@@ -44,7 +45,7 @@ def test_links_are_removed_and_not_followed(tmp_path: Path) -> None:
     outside.mkdir()
     (outside / "precious").write_text("x")
     root = tmp_path / "data"
-    data_root.prepare(root, ["node1"], project="p")
+    wk_data_root.prepare(root, ["node1"], project="p")
     (root / "node2").symlink_to(outside)
     (root / "node1" / "inner").symlink_to(outside)
     assert data_root.wipe(root)
@@ -57,7 +58,7 @@ def test_links_are_removed_and_not_followed(tmp_path: Path) -> None:
 def test_what_the_user_may_not_remove_is_left_to_root(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    data_root.prepare(tmp_path, ["node1"], project="p")
+    wk_data_root.prepare(tmp_path, ["node1"], project="p")
 
     def refuse(_path: str) -> None:
         raise PermissionError
@@ -85,5 +86,5 @@ def test_what_cannot_be_read_is_unknown(tmp_path: Path, monkeypatch: pytest.Monk
         return iter(())
 
     monkeypatch.setattr("os.walk", refuse)
-    total = data_root.data_bytes(tmp_path, ["node1"])
+    total = wk_data_root.data_bytes(tmp_path, ["node1"])
     assert (total, data_root.measured_mode(total)) == (None, None)

@@ -14,6 +14,7 @@ from typing import Any
 import msgspec
 
 from wkcollect import http
+from wkhost import wk_docker
 from wktriage.bundle.files import CONFIG_CAP
 from wktriage.core import private_files
 from wktriage.core.declarations import Declared, convert
@@ -29,7 +30,7 @@ from wktriage.stack.compose.checkout import (
     numbers,
 )
 from wktriage.stack.driver import Driver, Site, write_topology
-from wktriage.stack.host_code import docker
+from wktriage.stack.host_code import as_our_errors
 from wktriage.stack.reports import Container
 
 AT_GATEWAYS = "attached"
@@ -153,7 +154,8 @@ class AttachDriver(Driver):
 
         Raises UsageError when it has no nodes.
         """
-        found = docker.services(project) if project else {}
+        with as_our_errors():
+            found = wk_docker.services(project) if project else {}
         if not numbers(found):
             # The Compose files of v2 call their nodes wukongim, or wukongim1 and so on.
             _refuse_v2(_url(found[name], API_PORT) for name in found if "wukongim" in name)
@@ -197,7 +199,7 @@ def _without_container(found: Mapping[str, Inspected], host: str) -> list[Node]:
 
 
 def _summary(container: Inspected) -> Container:
-    return convert(docker.summary(container), Container, "docker inspect")
+    return convert(wk_docker.summary(container), Container, "docker inspect")
 
 
 def _environment(container: Inspected) -> dict[str, str]:

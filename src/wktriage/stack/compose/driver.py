@@ -15,6 +15,7 @@ import msgspec
 import yaml
 from msgspec.structs import replace
 
+from wkhost import wk_data_root, wk_docker, wk_supervisor
 from wktriage.bundle.redaction import Redactor
 from wktriage.core.declarations import Declared, convert
 from wktriage.core.errors import InfraError, UsageError
@@ -47,7 +48,7 @@ from wktriage.stack.driver import (
     shifted,
     write_topology,
 )
-from wktriage.stack.host_code import docker, supervisor
+from wktriage.stack.host_code import as_our_errors
 from wktriage.stack.reports import Container, DockerProbe
 
 PROJECT = "wktriage"
@@ -217,10 +218,10 @@ class ComposeDriver(Driver):
         measured = report.data_bytes_at_start
         if request.data_snapshot is not None:
             root, names = Path(request.data_root), _data_names(request)
-            as_root = partial(docker.remove_as_root, facts["image"])
+            as_root = partial(wk_docker.remove_as_root, facts["image"])
             restored = snapshots.restore(root, names, request.data_snapshot, as_root=as_root)
-            data_root.prepare(root, names, project=request.project)
-            facts["data_snapshot"], measured = restored, data_root.data_bytes(root, names)
+            wk_data_root.prepare(str(root), names, project=request.project)
+            facts["data_snapshot"], measured = restored, wk_data_root.data_bytes(str(root), names)
         _write_topology(request, site, {each.service: each for each in report.containers})
         # Secrets are removed when it is added to the bundle.
         config = site.work_dir / "compose-config.yml"
@@ -237,27 +238,30 @@ class ComposeDriver(Driver):
             "mode_measured": data_root.measured_mode(measured),
         }
 
+    @as_our_errors()
     def remove(self, project: str, runs_dir: Path) -> bool:
         """Take the project down if it is on this machine. The tasks do that on another host."""
         directory = _directory(runs_dir, project)
         if directory.is_dir():
-            docker.down(project)
-        return bool(supervisor.remove(str(directory)))
+            wk_docker.down(project)
+        return wk_supervisor.remove(str(directory))
 
+    @as_our_errors()
     def snapshot(self, request: Request, name: str) -> dict[str, Any]:
         """Take a snapshot of the data of all nodes, which must be stopped."""
         if Project.of(request).remote:
             raise UsageError(NO_SNAPSHOTS)
-        if docker.containers(request.project, running_only=True):
+        if wk_docker.containers(request.project, running_only=True):
             raise UsageError(
                 f"the stack {request.project} is running and changes its data: take it down first "
                 "(wktriage teardown)"
             )
         return snapshots.take(Path(request.data_root), _data_names(request), name)
 
+    @as_our_errors()
     def unbuilt(self, code: Code) -> str | None:
         """Check that the image is on this machine."""
-        if docker.image(code.image) is not None:
+        if wk_docker.image(code.image) is not None:
             return None
         return f"image {code.image} ($WK_BUILD_IMAGE) does not exist"
 
@@ -345,11 +349,13 @@ def _write_topology(request: Request, site: Site, containers: Mapping[str, Conta
         status = dict(yaml.safe_load(site.config(SIM_SERVICE).read_text("utf-8"))).get("status")
     except (TypeError, ValueError, yaml.YAMLError) as exc:
         raise UsageError("stack_preset_template must make a mapping in YAML") from exc
-    url = _url(containers[SIM_SERVICE], port_of((status or {}).get("listen"), 19091))
+    port = port_of((status or {}).get("listen"), 19091)
+    url = _url(containers[SIM_SERVICE], port)
     status_at = f"http://127.0.0.1:{_status_port(request)}" if request.load else url
     sim = containers[SIM_SERVICE].as_sim(host, status_at)
-    workers = [Worker(sim.name, host, url, sim.handle)] if request.load else []
-    write_topology(request, site, nodes, sim, request.data_root, workers)
+    # Its coordinator runs in the same container.
+    worker = Worker(sim.name, host, url, sim.handle, f"http://127.0.0.1:{port}")
+    write_topology(request, site, nodes, sim, request.data_root, [worker] if request.load else [])
 
 
 def _status_port(request: Request) -> int:

@@ -13,6 +13,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from wkhost import wk_supervisor
 from wktriage.core.declarations import Declared, convert
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.topology import Handle, Node, Sim, Worker
@@ -29,7 +30,7 @@ from wktriage.stack.driver import (
     held_ports,
     write_topology,
 )
-from wktriage.stack.host_code import supervisor
+from wktriage.stack.host_code import as_our_errors
 from wktriage.stack.processes.placement import Place, layout, peers, workers
 from wktriage.stack.reports import HostReport
 
@@ -268,9 +269,10 @@ class ProcessesDriver(Driver):
             "mode_measured": data_root.measured_mode(measured),
         }
 
+    @as_our_errors()
     def remove(self, project: str, runs_dir: Path) -> bool:
         """Stop the processes on this machine. The task file stops those on other hosts."""
-        return bool(supervisor.remove(str(_directory(runs_dir, project))))
+        return wk_supervisor.remove(str(_directory(runs_dir, project)))
 
     def unbuilt(self, code: Code) -> str | None:
         """Check that both binaries exist."""
@@ -326,6 +328,7 @@ def _hash(name: str, program: Program, reports: Mapping[str, HostReport]) -> str
 def _write_topology(request: Request, site: Site, own: Layout) -> None:
     top, nodes, sim = _directory(request.host_dir, request.project), [], None
     senders = []
+    leader = f"http://{own.places[-1].at()}"
     for place in own.running(request):
         directory, python = str(top / place.name), site.reports[place.host].python
         handle = Handle(
@@ -340,9 +343,11 @@ def _write_topology(request: Request, site: Site, own: Layout) -> None:
         process: dict[str, Any] = {"name": place.name, "host": place.host, "handle": handle}
         process["verbs"] = verbs
         if place in own.workers:
-            senders.append(Worker(place.name, place.host, f"http://{place.at('control')}", handle))
+            # The coordinator goes through wkload, which slows down its polling.
+            url, through = f"http://{place.at('control')}", f"{leader}/{place.name}"
+            senders.append(Worker(place.name, place.host, url, handle, through))
         if place.id is None:
-            sim = sim or Sim(status_url=f"http://{own.places[-1].at()}/status", **process)
+            sim = sim or Sim(status_url=f"{leader}/status", **process)
         else:
             url, data = f"http://{place.at()}", f"{request.data_root}/node{place.id}"
             logs = f"{data}/logs"

@@ -1,6 +1,6 @@
 """Finds the highest rate that meets a limit on the clients' latency, in two runs.
 
-The first steps through rates on one cluster (plugins/module_utils/wk_load.py), and is then profiled
+The first steps through rates on one cluster (``wkload``), and is then profiled
 just below the limit. The second confirms both ends on a clean cluster, and is profiled at the upper
 one. Only steps decide that a rate fails, since profiles cost the nodes some capacity.
 But steps excuse only the latency and the rate of a window, never its errors or a crash.
@@ -19,6 +19,7 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
+from wkload.steps import WIDTH
 from wktriage.bundle import fingerprint
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import prom
@@ -44,7 +45,7 @@ from wktriage.request.request import Request
 from wktriage.run import baseline
 from wktriage.run.bench import Bench
 from wktriage.run.verdicts import cached_verdict
-from wktriage.stack import drivers, host_code
+from wktriage.stack import drivers
 from wktriage.trials import engine, flaws
 from wktriage.trials.engine import Plan
 from wktriage.trials.flaws import NEVER_RAN, value
@@ -56,7 +57,6 @@ PASSING_SECONDS, FAILING_SECONDS = 12, 22
 PROFILE_SECONDS = 10
 MOST_RUNS = 5
 """Runs after which a search ends with what it has."""
-WIDTH: float = host_code.load.WIDTH
 CLIENT = "client_bottleneck"
 
 

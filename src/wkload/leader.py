@@ -1,15 +1,4 @@
-# Copyright (c) the WuKongIM triage harness authors
-# SPDX-License-Identifier: Apache-2.0
-"""Leads ``wkbench run`` on the first load host, and answers ``/status`` as ``dev-sim`` does.
-
-A copy of this file on the host is the program: ``wk_load.py SPEC``. It runs the warm-up, any steps
-of a capacity search, the measured run, and the same load once more for the profiles. A worker tells
-its latencies only after its run, and profiles disturb them. ``/result`` becomes load.json.
-
-Each worker has a coordinator, users and channels of its own. Under one coordinator, workers log in
-as the same users as soon as a scenario has two profiles, and throw each other out.
-Standard library only, Python 3.8.
-"""
+"""Runs a coordinator for each worker, run after run, and serves status and result."""
 
 from __future__ import annotations
 
@@ -22,20 +11,18 @@ import math
 import os
 import socket
 import subprocess
-import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from http.client import HTTPConnection, HTTPException
 from http.server import BaseHTTPRequestHandler
 from socketserver import ThreadingTCPServer
-from typing import Any, Dict
+from typing import Any
 from urllib.parse import urlencode, urlsplit
 
-Document = Dict[str, Any]
+from wkload.steps import Document, counted, judged, next_rate, outcome, recovered, window_rate
 
 TOKEN = "WK_BENCH_WORKER_TOKEN"
-API_TOKEN = "WK_BENCH_API_TOKEN"
 #: Counters are published at the start, which opens the window, and then as by dev-sim.
 PUBLICATIONS = 10.0
 #: The measured run outlasts the window by the time until that opens, and by one more sample.
@@ -46,15 +33,7 @@ SKEW_SECONDS = 3
 TAIL_SECONDS = 360
 #: It ends as soon as all is acknowledged and delivered. Four attempts at a send take 23 s.
 COOLDOWN = "30s"
-STEP_SECONDS, CONFIRM_SECONDS, MOST_STEPS = 6, 10, 16
-#: So many confirming steps expect the limit to be near.
-NEAR_STEPS = 4
-#: Steps end when the rates that passed and failed are this close: their latencies tell the rest.
-RESOLUTION = 1.45
-#: The ratio of a bracket's ends: at most 1.25 after rounding.
-WIDTH = 1.237
-#: The offer counts as met from this share on, as in the scenarios.
-MET = 0.952
+STEP_SECONDS, CONFIRM_SECONDS = 6, 10
 #: Between two runs, so that every collector sees the end of a step, and scrapes its nodes.
 PAUSE_SECONDS = 1.5
 #: In its place, after a run whose sends or deliveries did not end within its cool-down.
@@ -63,163 +42,7 @@ BACKLOG_SECONDS = 15.0
 #: took 0.07 cores at 20 messages/s. So answers are held back, well below its timeout of 1 s.
 HOLD_SECONDS = 0.3
 ATTEMPTS = 3
-ERRORS_KEPT = 3
 INVALID_SCENARIO = 1  # an exit code of wkbench
-
-
-def rate_of(step: Document) -> float:
-    """Return a step's offered messages per second."""
-    return float(step["offered_rate"])
-
-
-def ends(steps: list[Document]) -> tuple[Document | None, Document | None]:
-    """Return the highest step that passed, and the lowest above it that failed."""
-    low = max((step for step in steps if step["passed"]), key=rate_of, default=None)
-    above = [step for step in steps if low is None or rate_of(step) > rate_of(low)]
-    return low, min(above, key=rate_of, default=None)
-
-
-def after_overload(steps: list[Document]) -> list[Document]:
-    """Return the steps after the highest one, if that failed."""
-    highest = max(reversed(steps), key=rate_of)
-    return [] if highest["passed"] else steps[[s is highest for s in steps].index(True) + 1 :]
-
-
-def next_rate(steps: list[Document], first: float, plan: Document) -> float | None:
-    """Return the next step's messages per second, None after the last step.
-
-    The rate moves until one step has passed and one has failed; then the gap is halved. Steps that
-    ``confirm`` start at the expected lower end, so they move by the width of a bracket at first.
-    """
-    if not steps:
-        return first
-    last, confirm = steps[-1], plan["confirm"]
-    if len(steps) >= MOST_STEPS or last["lost"] or not last["drained"]:
-        return None
-    low, high = ends(steps)
-    # A single stall can fail a short step, and would send the search far astray.
-    only_failure = sum(not step["passed"] for step in steps) == 1
-    if last["doubtful"] and only_failure and not (confirm and low):
-        return rate_of(last)
-    stride = WIDTH if confirm and len(steps) <= NEAR_STEPS else 2.0
-    if high is None:
-        more = min(_rounded(stride * rate_of(low or last)), plan["max_rate"])
-        return more if more > rate_of(low or last) else None
-    if low is None:
-        return _rounded(rate_of(high) / stride) if rate_of(high) > first / 8 else None
-    if rate_of(high) / rate_of(low) > (1.01 * WIDTH if confirm else RESOLUTION):
-        return _rounded(math.sqrt(rate_of(low) * rate_of(high)))
-    # Only a step that passes shows that the failures were not due to the overload before them.
-    easiest = min(rate_of(step) for step in steps if step["passed"])
-    shown = any(step["passed"] or rate_of(step) == easiest for step in after_overload(steps))
-    return None if confirm or shown else easiest
-
-
-def recovered(steps: list[Document], plan: Document) -> bool | None:
-    """Return whether a step passed after the highest overload; None if that was not tried."""
-    low, high = ends(steps)
-    if low is None or high is None or plan["confirm"] or steps[-1]["lost"]:
-        return None
-    return bool(steps[-1]["drained"]) and any(step["passed"] for step in after_overload(steps))
-
-
-def counted(steps: list[Document], plan: Document) -> list[Document]:
-    """Add whether each step ``counts``. A failure doesn't if a stall or an overload explains it."""
-    passed = {rate_of(step) for step in steps if step["passed"]}
-    damaged = after_overload(steps) if recovered(steps, plan) is False else []
-    return [
-        dict(step, counts=step["passed"] or not (rate_of(step) in passed or step in damaged))
-        for step in steps
-    ]
-
-
-def window_rate(steps: list[Document], plan: Document) -> float:
-    """Return the rate of the window after the steps: the upper end if they ``confirm``.
-
-    Otherwise it is the lower end of a bracket that has the limit in its middle, since a rate close
-    to the limit passes or fails by chance.
-    """
-    low, high = ends(steps)
-    if low is None or high is None or plan["confirm"]:
-        return rate_of(high or low or steps[-1])
-    below, above = low["sendack"]["p99"], (high["sendack"] or {}).get("p99", 0.0)
-    share = 0.5
-    if above > plan["p99"] > below > 0:
-        share = math.log(plan["p99"] / below) / math.log(above / below)
-    return _rounded(rate_of(low) * (rate_of(high) / rate_of(low)) ** share / math.sqrt(WIDTH))
-
-
-def _rounded(rate: float) -> float:
-    return float("%.3g" % rate)
-
-
-def judged(step: Document, p99: float) -> Document:
-    """Add whether a step met its offer without errors, within a limit for the p99 (seconds)."""
-    carried = step["sent"] >= MET * (step["sent"] + step["unsent"])
-    clean = carried and not (step["send_errors"] or step["recv_errors"] or step["lost"])
-    latency = step["sendack"] if clean and step["drained"] else None
-    passed = bool(latency and latency["p99"] <= p99)
-    doubtful = bool(latency and not passed and latency["p50"] <= p99 / 4)
-    return dict(step, passed=passed, doubtful=doubtful)
-
-
-def measured(series: Document, *names: str) -> list[Any]:
-    """Return the values of a worker's metrics with these names, without those of the warm-up."""
-    return [v for key, v in series.items() if key.partition("{")[0] in names and "phase=run" in key]
-
-
-def latency(parts: list[Document]) -> Document | None:
-    """Join summaries of latencies, in seconds. A percentile is the largest of any part."""
-    count = sum(part["count"] for part in parts)
-    if not count:
-        return None
-    joined = {name: max(part[name + "_seconds"] for part in parts) for name in ("p50", "p99")}
-    return dict(joined, count=count, mean=sum(part["sum_seconds"] for part in parts) / count)
-
-
-def summary(snapshots: list[Document]) -> Document:
-    """Return the client's view, given ``/v1/metrics`` of workers. Each retry is a failed send."""
-
-    def total(*names: str) -> int:
-        return sum(sum(measured(each.get("counters") or {}, *names)) for each in snapshots)
-
-    def times(kind: str) -> Document | None:
-        names = ["%s_%s_latency_seconds" % (channel, kind) for channel in ("person", "group")]
-        return latency([h for s in snapshots for h in measured(s.get("histograms") or {}, *names)])
-
-    def connects(result: str) -> int:
-        name = "connect_%s_total" % result
-        return sum((each.get("counters") or {}).get(name, 0) for each in snapshots)
-
-    sendack = times("send")
-    # The logical counters only exist with retries.
-    begun = total("logical_sent_total") or total("workload_scheduler_dispatched_total")
-    failed = total("person_send_error_total", "group_send_error_total")
-    messages = (error["message"] for each in snapshots for error in each.get("errors") or ())
-    return {
-        "sent": sendack["count"] if sendack else 0,
-        "unsent": max(0, total("workload_scheduler_planned_total") - begun),
-        "send_errors": total("retry_attempt_total")
-        + max(failed, total("logical_terminal_error_total")),
-        "recv_errors": total("person_recv_error_total", "group_recv_error_total"),
-        "connects": connects("attempt"),
-        "connect_errors": connects("error"),
-        "errors": list(dict.fromkeys(message[:300] for message in messages))[:ERRORS_KEPT],
-        "sendack": sendack,
-        "receive": times("recv"),
-    }
-
-
-def outcome(snapshots: dict[str, Document | None], rate: float, seconds: float) -> Document:
-    """Return a run for load.json, given each worker's metrics; None for one that was lost."""
-    known = {name: each for name, each in snapshots.items() if each is not None}
-    return {
-        **summary(list(known.values())),
-        "offered_rate": rate,
-        "seconds": seconds,
-        "lost": [name for name in snapshots if name not in known],
-        "workers": {name: summary([each]) for name, each in known.items()},
-    }
 
 
 def streams(scenario: Document) -> list[tuple[Document, Document]]:
@@ -282,7 +105,7 @@ class Worker:
         scenario = copy.deepcopy(self.scenario)
         warmup = "0s" if warm else self._spec["warmup"]
         scenario.setdefault("run", {}).update(
-            warmup=warmup, duration="%ds" % seconds, cooldown=COOLDOWN, report_dir=""
+            warmup=warmup, duration=f"{seconds}s", cooldown=COOLDOWN, report_dir=""
         )
         if not warm:
             scenario["online"].pop("churn", None)  # the run is shorter than its interval
@@ -297,7 +120,7 @@ class Worker:
         files["scenario"] = scenario
         argv = [*self._spec["wkbench"], "run", "--phase-poll-timeout", "30s"]
         for kind, document in files.items():
-            name = "%s-%s.yaml" % (self.name, kind)
+            name = f"{self.name}-{kind}.yaml"
             with open(os.path.join(self._spec["files"], name), "w", encoding="utf-8") as out:
                 # For a container's user. The files have no secret, and the stack is private.
                 os.fchmod(out.fileno(), 0o644)
@@ -334,7 +157,7 @@ class Worker:
             return ""
         with open(self.name + ".err", encoding="utf-8", errors="replace") as source:
             text = " ".join(source.read(500).split())
-        return "%s: %s" % (self.name, text or "wkbench run ended with status %d" % code)
+        return f"{self.name}: {text or f'wkbench run ended with status {code}'}"
 
     def metrics(self) -> Document | None:
         """Return the metrics of its finished run, None if it was lost."""
@@ -342,7 +165,7 @@ class Worker:
         return self.ask("/v1/metrics?" + urlencode(assignment), 10.0) if assignment else None
 
 
-class NotStarted(Exception):  # noqa: N818
+class NotStarted(Exception):
     """A run ended before all workers had sent their first measured message."""
 
 
@@ -358,7 +181,7 @@ class Load:
         self.offered = float(spec["rate"])
         self.result: Document = {"schema_version": 1, "steps": []}
         self.status: Document = {
-            "run_id": "wkbench-%d" % time.time_ns(),
+            "run_id": f"wkbench-{time.time_ns()}",
             "measuring": True,
             "steps_ended": 0,
             "last_error": "",
@@ -540,18 +363,3 @@ def serve(load: Load, url: str) -> ThreadingTCPServer:
     server = Server((address, parts.port or 0), Handler)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     return server
-
-
-def main(spec_file: str) -> None:
-    """Run the load, and answer until the stack is removed."""
-    with open(spec_file, encoding="utf-8") as source:
-        spec = json.load(source)
-    load = Load(spec)
-    serve(load, spec["status_url"])
-    load.lead()
-    while os.path.exists(spec_file):
-        time.sleep(1)
-
-
-if __name__ == "__main__":
-    main(sys.argv[1])

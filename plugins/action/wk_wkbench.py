@@ -1,0 +1,19 @@
+# Copyright (c) the WuKongIM triage harness authors
+# SPDX-License-Identifier: Apache-2.0
+"""Runs the module of the same name, and gives it the program that leads the load."""
+
+from __future__ import annotations
+
+import base64
+from typing import Any
+
+from wktriage.core import zipapps
+from wktriage.plugin_support.action_base import TriageAction
+
+
+class ActionModule(TriageAction):
+    _requires_connection = True
+
+    def act(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
+        asked = {**self._task.args, "program": base64.b64encode(zipapps.content("wkload")).decode()}
+        return self._execute_module(module_args=asked, task_vars=task_vars)

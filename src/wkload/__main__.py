@@ -1,0 +1,24 @@
+"""Lead the load of wkbench run, and answer until the stack is removed."""
+
+from __future__ import annotations
+
+import argparse
+import json
+import os
+import time
+
+from wkload.leader import Load, serve
+
+
+def main() -> None:
+    """Run the load that the file in the command line describes."""
+    parser = argparse.ArgumentParser(prog="wkload.pyz", description=__doc__)
+    parser.add_argument("spec_file", help="JSON: workers, scenarios and times")
+    spec_file = parser.parse_args().spec_file
+    with open(spec_file, encoding="utf-8") as source:
+        spec = json.load(source)
+    load = Load(spec)
+    serve(load, spec["status_url"])
+    load.lead()
+    while os.path.exists(spec_file):
+        time.sleep(1)
