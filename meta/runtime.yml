@@ -5,8 +5,6 @@ plugin_routing:
   modules:
     wk_compose:
       action_plugin: wukongim.triage.wk_on_host
-    wk_data:
-      action_plugin: wukongim.triage.wk_on_host
     wk_members:
       action_plugin: wukongim.triage.wk_on_host
     wk_processes:

@@ -1,6 +1,6 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the module of the same name, until the nodes are ready or one on any host keeps exiting."""
+"""Waits until the nodes are ready, or one on any host keeps exiting."""
 
 from __future__ import annotations
 
@@ -10,6 +10,9 @@ from typing import Any
 from wkcollect.start import FAILED_START
 from wktriage.plugin_support.action_base import REQUEST, TriageAction
 from wktriage.run import collector
+
+MODULE = "wukongim.triage.wk_members"
+"""It also starts the load. Ansible takes half a second to pack a module when it is first used."""
 
 
 class ActionModule(TriageAction):
@@ -22,14 +25,18 @@ class ActionModule(TriageAction):
 
     def act(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
         directory = collector.directory(self.request, task_vars["inventory_hostname"])
-        asked = {"nodes": arguments["nodes"], "unless": f"{directory}/{FAILED_START}"}
+        asked = {
+            "state": "ready",
+            "members": arguments["nodes"],
+            "unless": f"{directory}/{FAILED_START}",
+        }
         alone = len(task_vars["ansible_play_hosts"]) == 1
         end = time.monotonic() + arguments["timeout"]
         while True:
             left = max(0.0, end - time.monotonic())
             # Only the controller hears what happens on other hosts.
             asked["timeout"] = left if alone else min(left, collector.START_POLL_SECONDS)
-            result: dict[str, Any] = self._execute_module(module_args=asked, task_vars=task_vars)
+            result: dict[str, Any] = self._execute_module(MODULE, asked, task_vars=task_vars)
             if result.get("gave_up"):
                 self.paths.failed_start.touch()
             gave_up = self.paths.failed_start.exists()

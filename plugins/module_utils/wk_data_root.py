@@ -117,3 +117,30 @@ def wipe(data_root: str, as_root: Callable[[str, list[str]], object] | None = No
             % (data_root, data_root)
         )
     return bool(entries)
+
+
+def provide(
+    check_mode: bool,
+    root: str,
+    mode: str,
+    nodes: list[str],
+    project: str,
+    as_root: Callable[[str, list[str]], object] | None = None,
+) -> dict[str, Any]:
+    """Create the nodes' directories, which mode ``clean`` empties; return ``diff`` and ``report``.
+
+    Raises DataRootError like :func:`wipe`, and OSError.
+    """
+    clean = mode == "clean"
+    check(root, wipe=clean)
+    before = sorted(os.listdir(root)) if os.path.isdir(root) else []
+    kept = [MARKER] if clean or not before else before
+    after = [name if name in kept else name + " (empty)" for name in sorted({*kept, *nodes})]
+    if not check_mode:
+        if clean:
+            wipe(root, as_root)
+        prepare(root, nodes, project)
+    return {
+        "diff": {"before": {root: before}, "after": {root: after}},
+        "report": {"data_bytes_at_start": data_bytes(root, nodes)},
+    }

@@ -99,7 +99,7 @@ class Process:
     def _launch(self, secrets: dict[str, str]) -> None:
         program = os.path.join(os.path.dirname(self.directory), PROGRAM)
         done = subprocess.run(
-            [sys.executable, program, "supervise", self.directory],
+            [sys.executable, "-S", program, "supervise", self.directory],
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
@@ -255,6 +255,18 @@ def check_programs(ours: list[Process]) -> None:
                 digest.update(piece)
         if digest.hexdigest() != sha256:
             raise ProcessError("%s has changed since it was checked: start the run again" % program)
+
+
+def start_all(ours: list[Process]) -> None:
+    """Start processes at the same time: once the first runs, it leaves the others little CPU.
+
+    Raises ProcessError if one can't be executed.
+    """
+    # Imported here, since each supervisor would take longer to start.
+    from concurrent.futures import ThreadPoolExecutor
+
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(Process.start, ours))
 
 
 def forbid_starts(top: str) -> None:

@@ -8,11 +8,12 @@ from __future__ import annotations
 import json
 import os
 import tempfile
+from functools import partial
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils import wk_docker, wk_supervisor
+from ..module_utils import wk_data_root, wk_docker, wk_supervisor
 
 SOURCE_LABEL = "org.wktriage.source"
 BUILD_SECONDS = 1800
@@ -64,22 +65,25 @@ def empty(module: AnsibleModule) -> dict[str, Any]:
 
 
 def created(module: AnsibleModule) -> dict[str, Any]:
-    """Create the containers without starting them, and report them."""
+    """Create the data directories and the containers without starting them, and report them."""
     params = module.params
+    as_root = partial(wk_docker.remove_as_root, params["image"])
+    data = wk_data_root.provide(module.check_mode, as_root=as_root, **params["data"])
     if module.check_mode:
-        return {"changed": True}
+        return {"changed": True, **data}
     up = compose(params, "up", "--no-start", "--no-build", "--pull", "never", *params["services"])
     wk_docker.run(up, env=params["env"])
     containers = containers_of(params["project"], params["services"])
     known = dict(params["known_programs"])
     config = wk_docker.run(compose(params, "config", *params["services"]), env=params["env"])
     report = {
+        **data["report"],
         "containers": [wk_docker.summary(each) for each in containers],
         "programs": {each["Path"]: program_hash(module, each, known) for each in containers},
         "known_programs": known,
         "compose_config": config,
     }
-    return {"changed": True, "report": report}
+    return {"changed": True, "diff": data["diff"], "report": report}
 
 
 def started(module: AnsibleModule) -> dict[str, Any]:
@@ -144,13 +148,14 @@ def main() -> None:
             "image": {"type": "str"},
             "build": {"type": "str", "choices": ["auto", "always", "never"], "default": "never"},
             "source": {"type": "str", "default": ""},
+            "data": {"type": "dict"},
             "env": {"type": "dict", "default": {}},
             "known_programs": {"type": "dict", "default": {}},
         },
         required_if=[
             ("state", "built", ["image", "files", "services"]),
             ("state", "empty", ["directory"]),
-            ("state", "created", ["files", "services"]),
+            ("state", "created", ["files", "services", "image", "data"]),
             ("state", "started", ["services"]),
             ("state", "absent", ["directory"]),
         ],
@@ -158,7 +163,12 @@ def main() -> None:
     )
     try:
         result = states[module.params["state"]](module)
-    except (wk_docker.DockerError, wk_supervisor.ProcessError, OSError) as exc:
+    except (
+        wk_docker.DockerError,
+        wk_supervisor.ProcessError,
+        wk_data_root.DataRootError,
+        OSError,
+    ) as exc:
         module.fail_json(msg=str(exc))
     module.exit_json(**{"report": {}, **result})
 

@@ -31,7 +31,7 @@ DOCUMENTATION:
       type: list
       elements: str
     image:
-      description: Name of the image.
+      description: Name of the image. It also deletes data that containers wrote as root.
       type: str
     build:
       description: When to build. V(auto) builds a missing image, and one that was built from another O(source).
@@ -42,6 +42,11 @@ DOCUMENTATION:
       description: Identifies the state of the checkout. It becomes a label of the image.
       type: str
       default: ""
+    data:
+      description:
+        - The nodes' data (V(created)), with C(root), the C(nodes)' directories in it, C(project) and C(mode).
+        - Mode V(clean) empties the root, but only one with the harness's marker file, which a new or empty one gets.
+      type: dict
     env:
       description: Values of the variables in the compose files.
       type: dict

@@ -1,7 +1,7 @@
 #!/usr/bin/python
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Start or stop simulators and nodes on their host, given their entries in topology.json."""
+"""Start, await or stop simulators and nodes on their host, given their entries in topology.json."""
 
 from __future__ import annotations
 
@@ -9,26 +9,71 @@ import http.client
 import json
 import os
 import re
+import threading
 import time
-import urllib.request
+from contextlib import closing
 from typing import Any
+from urllib.parse import urlsplit
 
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils import wk_docker, wk_supervisor
 
 CONNECTIONS = re.compile(rb"^wukongim_gateway_connections_active\S* ([0-9.e+]+)$", re.MULTILINE)
-POLL_SECONDS = 0.5
+POLL_SECONDS, READY_POLL_SECONDS = 0.5, 0.1
+# /readyz does a write probe on every slot and may take 5 s.
+ANSWER_SECONDS = 6
+NO_ANSWER = (OSError, ValueError, http.client.HTTPException)
+
+
+def get(url: str, page: str, cap: int) -> tuple[int, bytes]:
+    """Return the status and the first ``cap`` bytes of a node's page. Raises one of NO_ANSWER."""
+    # Not Ansible's open_url: importing it takes longer than all the rest of this module.
+    with closing(http.client.HTTPConnection(urlsplit(url).netloc, timeout=ANSWER_SECONDS)) as node:
+        node.request("GET", page)
+        answer = node.getresponse()
+        return answer.status, answer.read(cap)
 
 
 def has_connections(url: str) -> bool:
     """Return whether a node's gateway has connections. One that doesn't answer has none."""
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     try:
-        with opener.open(url + "/metrics", timeout=5) as answer:
-            return any(map(float, CONNECTIONS.findall(answer.read(64 << 20))))
-    except (OSError, ValueError, http.client.HTTPException):
+        return any(map(float, CONNECTIONS.findall(get(url, "/metrics", 64 << 20)[1])))
+    except NO_ANSWER:
         return False
+
+
+def why_not_ready(url: str) -> str | None:
+    """Return None if the node is ready for writes, else the reason from its answer."""
+    try:
+        status, reason = get(url, "/readyz", 300)
+    except NO_ANSWER as exc:
+        return str(exc)[:300]
+    return None if status == 200 else reason.decode("utf-8", "replace") or "HTTP %d" % status
+
+
+def await_ready(members: list[dict[str, Any]], timeout: float, unless: str) -> dict[str, Any]:
+    """Wait until the nodes are ready, for ``timeout`` seconds or until ``unless`` exists."""
+    start, nodes = time.monotonic(), {node["name"]: node["api_url"] for node in members}
+    waiting: dict[str, str | None] = dict.fromkeys(nodes, "not asked")
+
+    def wait(name: str) -> None:
+        while True:
+            waiting[name] = why_not_ready(nodes[name])
+            if waiting[name] is None or time.monotonic() - start > timeout:
+                return
+            time.sleep(READY_POLL_SECONDS)
+
+    # In threads: each answer takes a while, and another program on a node's port may give none.
+    threads = [threading.Thread(target=wait, args=(name,), daemon=True) for name in nodes]
+    for thread in threads:
+        thread.start()
+    gave_up = False
+    for thread in threads:
+        while not (gave_up := os.path.exists(unless)) and thread.is_alive():
+            thread.join(READY_POLL_SECONDS)
+    unready = {name: why for name, why in waiting.items() if why is not None}
+    return {"waiting": unready, "gave_up": gave_up, "seconds": round(time.monotonic() - start, 2)}
 
 
 def find(
@@ -54,8 +99,7 @@ def start(members: list[dict[str, Any]], delay: float, check_mode: bool) -> bool
     changed = bool(processes or containers)
     if changed and not check_mode:
         time.sleep(max(0.0, due - time.monotonic()))
-        for process in processes:
-            process.start()
+        wk_supervisor.start_all(processes)
         if containers:
             wk_docker.run(["start", *containers])
     return changed
@@ -90,13 +134,18 @@ def stop(members: list[dict[str, Any]], drain: float, check_mode: bool) -> bool:
 def main() -> None:
     """Run the module."""
     spec = {
-        "state": {"type": "str", "choices": ["started", "stopped"], "required": True},
+        "state": {"type": "str", "choices": ["started", "ready", "stopped"], "required": True},
         "members": {"type": "list", "elements": "dict", "required": True},
         "delay": {"type": "float", "default": 0},
         "drain": {"type": "float", "default": 0},
+        "timeout": {"type": "float", "default": 60},
+        "unless": {"type": "path", "default": ""},
     }
     module = AnsibleModule(argument_spec=spec, supports_check_mode=True)
     given = module.params
+    if given["state"] == "ready":
+        nodes = [] if module.check_mode else given["members"]
+        module.exit_json(changed=False, **await_ready(nodes, given["timeout"], given["unless"]))
     try:
         if given["state"] == "started":
             changed = start(given["members"], given["delay"], module.check_mode)

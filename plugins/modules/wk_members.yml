@@ -1,16 +1,16 @@
 ---
 DOCUMENTATION:
   module: wk_members
-  short_description: Start or stop simulators and nodes on their host
+  short_description: Start, await or stop simulators and nodes on their host
   author: WuKongIM triage harness authors (@WuKongIM)
   description:
     - Starts processes or containers that role C(stack) has created, all at the same time.
     - Stops them with SIGTERM, the simulators first, and waits until they have exited. Their files stay.
   options:
     state:
-      description: Whether they shall run.
+      description: Whether they shall run. V(ready) only waits for nodes, on behalf of C(wk_ready).
       type: str
-      choices: [started, stopped]
+      choices: [started, ready, stopped]
       required: true
     members:
       description: Entries of C(topology.json), from C(sim) or C(nodes).
@@ -25,6 +25,14 @@ DOCUMENTATION:
       description: Seconds to wait, at most, until the nodes have no connections left, before they are stopped.
       type: float
       default: 0
+    timeout:
+      description: Seconds to wait, at most, until the nodes are ready.
+      type: float
+      default: 60
+    unless:
+      description: A file that ends the wait for the nodes when it appears.
+      type: path
+      default: ""
 EXAMPLES: |
   - name: Start the simulator
     wukongim.triage.wk_members:

@@ -13,7 +13,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils import wk_supervisor
+from ..module_utils import wk_data_root, wk_supervisor
 
 Process = wk_supervisor.Process
 BINARIES = ".binaries"
@@ -52,8 +52,7 @@ def start(top: str, names: list[str], check_mode: bool) -> bool:
     idle = [process for process in named if not process.alive()]
     if not check_mode:
         wk_supervisor.check_programs(idle)
-        for process in idle:
-            process.start()
+        wk_supervisor.start_all(idle)
     return bool(idle)
 
 
@@ -76,6 +75,7 @@ def main() -> None:
         "directory": path,
         "processes": {"type": "list", "elements": "dict", "default": []},
         "configs": {"type": "dict", "default": {}},
+        "data": {"type": "dict", "default": {}},
         "programs": {"type": "list", "elements": "path", "default": []},
         "forget_binaries": {"type": "bool", "default": False},
         "names": {"type": "list", "elements": "str", "default": []},
@@ -89,20 +89,24 @@ def main() -> None:
         for entry in asked["processes"]
         if entry["config_file"]
     }
+    diff = [{"before": "", "after": text, "after_header": path} for path, text in files.items()]
+    report: dict[str, Any] = {"python": sys.executable}
     try:
-        programs = {path: module.sha256(path) for path in asked["programs"]}
+        report["programs"] = {path: module.sha256(path) for path in asked["programs"]}
         if state == "started":
             changed = start(top, asked["names"], module.check_mode)
         elif state == "absent":
             changed = absent(top, asked["forget_binaries"], module.check_mode)
         elif changed and not module.check_mode:
             create(top, asked["processes"], files)
-    except wk_supervisor.ProcessError as exc:
+        if asked["data"].get("nodes"):
+            data = wk_data_root.provide(module.check_mode, **asked["data"])
+            diff.append(data["diff"])
+            report.update(data["report"])
+    except (wk_supervisor.ProcessError, wk_data_root.DataRootError) as exc:
         module.fail_json(msg=str(exc))
     except (OSError, shutil.Error) as exc:
         module.fail_json(msg="%s: %s" % (top, exc))
-    diff = [{"before": "", "after": text, "after_header": path} for path, text in files.items()]
-    report = {"programs": programs, "python": sys.executable}
     module.exit_json(changed=changed, diff=diff, report=report)
 
 

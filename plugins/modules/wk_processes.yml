@@ -31,6 +31,12 @@ DOCUMENTATION:
       description: The text of each process's C(config_file), by the name of the process.
       type: dict
       default: {}
+    data:
+      description:
+        - The nodes' data (V(created)), with C(root), the C(nodes)' directories in it, C(project) and C(mode).
+        - Mode V(clean) empties the root, but only one with the harness's marker file, which a new or empty one gets.
+      type: dict
+      default: {}
     programs:
       description: Binaries that are already on the host.
       type: list

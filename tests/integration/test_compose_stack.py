@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 import yaml
 from ansible.module_utils import wk_docker, wk_lease
-from ansible.modules import wk_compose, wk_data, wk_members, wk_wkbench
+from ansible.modules import wk_compose, wk_members, wk_wkbench
 from msgspec.structs import replace
 from tests.support.composefakes import Stack, stack
 from tests.support.stackfakes import FakeDocker, asks, make_checkout
@@ -223,9 +223,11 @@ def test_clean_empties_and_accumulated_keeps(docker: FakeDocker, tmp_path: Path)
     (tmp_path / "data" / "node1" / "logs").mkdir(parents=True)
     (tmp_path / "data" / "node1" / "1.log").write_bytes(b"x" * 10)
     (tmp_path / "data" / "node1" / "logs" / "app.log").write_bytes(b"x" * 99)
-    assert wk_data.prepare(stack(docker, mode="clean").module(check_mode=True))["changed"]
+    planned = wk_compose.created(stack(docker, mode="clean").module(check_mode=True))["diff"]
+    assert "node1 (empty)" in planned["after"][str(tmp_path / "data")]
     again = stack(docker, mode="accumulated")
-    assert not wk_data.prepare(again.module())["changed"]
+    planned = wk_compose.created(again.module(check_mode=True))["diff"]
+    assert planned["before"] == planned["after"]
     kept = again.create()
     assert (kept["data_bytes_at_start"], kept["mode_measured"]) == (10, "accumulated")
     wiped = stack(docker, mode="clean").create()

@@ -46,8 +46,8 @@ def test_disk_of_a_directory_that_is_not_there_yet(tmp_path: Path) -> None:
 @pytest.mark.parametrize(("status", "said"), [(200, None), (503, '{"ready":false}')])
 def test_readiness_is_what_the_node_says(status: int, said: str | None) -> None:
     with serving({"/readyz": (status, b'{"ready":false}')}) as node:
-        assert module("wk_ready").ask(node.url) == said
-    assert "refused" in module("wk_ready").ask(node.url)
+        assert module("wk_members").why_not_ready(node.url) == said
+    assert "refused" in module("wk_members").why_not_ready(node.url)
 
 
 @pytest.mark.skipif(not Path("/proc/net/tcp").exists(), reason="only Linux tells who holds a port")
@@ -70,11 +70,14 @@ def test_a_port_of_our_own_process_counts_as_free(tmp_path: Path) -> None:
         process.kill()
 
 
-def test_a_refused_connection_is_not_ready(listening: int) -> None:
-    with socket.socket() as free:
-        free.bind(("127.0.0.1", 0))
-        port = free.getsockname()[1]
-    assert "refused" in module("wk_ready").ask(f"http://127.0.0.1:{port}")
+def test_the_wait_for_nodes_ends_with_its_time_or_with_a_failed_start(tmp_path: Path) -> None:
+    wait, failed = module("wk_members").await_ready, tmp_path / "failed"
+    with serving({"/readyz": (200, b"")}) as up, serving({"/readyz": (503, b"no")}) as down:
+        nodes = [{"name": "up", "api_url": up.url}, {"name": "down", "api_url": down.url}]
+        late = wait(nodes, 0, str(failed))
+        assert (late["waiting"], late["gave_up"]) == ({"down": "no"}, False)
+        failed.touch()
+        assert wait(nodes, 1, str(failed))["gave_up"]
 
 
 def test_a_taken_port_names_its_process(listening: int) -> None:

@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 
 import yaml
-from ansible.modules import wk_compose, wk_data
+from ansible.modules import wk_compose
 from msgspec import convert
 from tests.support.stackfakes import FakeDocker, ansible_module, asks, render
 from tests.support.stackfakes import docker as docker
@@ -27,12 +27,17 @@ class Stack:
 
     def module(self, *services: str, check_mode: bool = False) -> Any:
         params = self.request.as_dict() | self.plan | {"files": [], "services": services}
-        params["nodes"] = [name.removeprefix("wk-") for name in self.nodes]
+        params["data"] = {
+            "root": self.request.data_root,
+            "mode": self.request.mode,
+            "nodes": [name.removeprefix("wk-") for name in self.nodes],
+            "project": self.request.project,
+        }
         return ansible_module(check_mode, **params)
 
     def create(self, *templates: str) -> dict[str, Any]:
         module, report = self.module(*self.nodes, "wk-sim"), {}
-        for task in (wk_compose.empty, wk_compose.built, wk_data.prepare, wk_compose.created):
+        for task in (wk_compose.empty, wk_compose.built, wk_compose.created):
             report |= task(module).get("report", {})
         reports = {"localhost": convert(report, HostReport)}
         site = Site(self.work, reports=reports, templates=templates)

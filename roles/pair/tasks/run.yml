@@ -42,6 +42,7 @@
         - name: Start the nodes
           ansible.builtin.include_role:
             name: wukongim.triage.stack
+            rolespec_validate: false
           vars:
             stack_state: started
             stack_request: "{{ pair_request }}"
@@ -69,6 +70,7 @@
           ansible.builtin.include_role:
             name: wukongim.triage.evidence
             tasks_from: follow
+            rolespec_validate: false
           vars:
             evidence_request: "{{ pair_request }}"
           loop: "{{ pair_requests }}"
@@ -87,6 +89,7 @@
           ansible.builtin.include_role:
             name: wukongim.triage.run
             tasks_from: halt
+            rolespec_validate: false
           vars:
             run_requests: "{{ pair_requests }}"
   rescue:
@@ -103,6 +106,7 @@
       ansible.builtin.include_role:
         name: wukongim.triage.run
         tasks_from: stop
+        rolespec_validate: false
       vars:
         run_request: "{{ pair_request }}"
       loop: "{{ pair_requests }}"
@@ -112,6 +116,7 @@
       ansible.builtin.include_role:
         name: wukongim.triage.run
         tasks_from: pack
+        rolespec_validate: false
       vars:
         run_request: "{{ pair_request }}"
       loop: "{{ pair_requests }}"

@@ -3,6 +3,11 @@
 stack_plan: "{{ stack_placed.placement }}"
 stack_nodes_here: "{{ stack_plan.nodes | selectattr('host', 'eq', inventory_hostname) }}"
 
+stack_data:
+  root: "{{ stack_request.data_root }}"
+  mode: "{{ stack_request.mode }}"
+  nodes: "{{ stack_nodes_here | map(attribute='data_dir') | map('basename') }}"
+  project: "{{ stack_request.project }}"
 stack_directory: "{{ stack_request.host_dir }}/.{{ stack_request.driver }}/{{ stack_request.project }}"
 stack_node_source: "{{ stack_node_template or 'processes/node.toml.j2' }}"
 stack_preset_source: "{{ stack_preset_template or stack_request.driver ~ '/dev-sim.yaml.j2' }}"

@@ -58,7 +58,7 @@ class DockerProbe(Declared, frozen=True):
 
 
 class HostReport(Declared, frozen=True):
-    """The combined reports of wk_data, and of wk_compose or wk_processes, on one host.
+    """The combined reports of wk_compose or wk_processes on one host.
 
     ``programs`` has the sha256 of binaries by path, ``known_programs`` by image id and path.
     """

@@ -11,9 +11,6 @@
 - name: Provide the image
   ansible.builtin.import_tasks: image.yml
 
-- name: Prepare the data
-  ansible.builtin.import_tasks: ../data.yml
-
 - name: Copy the checkout's compose file and node configuration to a remote host
   ansible.builtin.copy:
     src: "{{ stack_copy.src }}"
@@ -61,12 +58,14 @@
     process: "{{ stack_plan.sim.name }}"
     config: "{{ lookup('ansible.builtin.template', stack_preset_source) }}"
 
-- name: Create the containers
+- name: Create the containers, with their data emptied or kept
   wukongim.triage.wk_compose:
     state: created
     project: "{{ stack_request.project }}"
     files: ["{{ stack_plan.compose_file }}", "{{ stack_directory }}/override.yml"]
     services: "{{ stack_request.own.nodes + ['wk-sim'] }}"
+    image: "{{ stack_plan.image }}"
+    data: "{{ stack_data }}"
     env: "{{ stack_plan.env }}"
     known_programs: "{{ stack_plan.known_programs }}"
   register: stack_containers
@@ -79,6 +78,6 @@
     hosts: "{{ ansible_play_hosts_all }}"
     templates: "{{ stack_own_templates }}"
     sources: "{{ stack_sources }}"
-    reports: "{{ {inventory_hostname: stack_image.report | combine(stack_data.report, stack_containers.report)} }}"
+    reports: "{{ {inventory_hostname: stack_image.report | combine(stack_containers.report)} }}"
   register: stack_result
   run_once: true

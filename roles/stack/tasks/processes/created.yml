@@ -6,18 +6,16 @@
   ansible.builtin.import_tasks: render.yml
 
 # Not a `template` task for each file: that is two module calls a file, half of all in a run.
-- name: Replace an earlier stack with a new supervisor and the configuration files
+- name: Replace an earlier stack with a new one, whose data is emptied or kept
   wukongim.triage.wk_processes:
     state: created
     directory: "{{ stack_directory }}"
     processes: "{{ stack_plan.processes[inventory_hostname] }}"
     configs: "{{ stack_rendered.results | items2dict(key_name='process', value_name='config') }}"
+    data: "{{ stack_data }}"
     programs: "{{ stack_plan.on_hosts }}"
   register: stack_processes
   when: inventory_hostname in stack_plan.processes
-
-- name: Prepare the data
-  ansible.builtin.import_tasks: ../data.yml
 
 - name: Copy the binaries that are not there yet
   ansible.builtin.copy:
@@ -39,11 +37,7 @@
     templates: "{{ stack_own_templates }}"
     sources: "{{ stack_sources }}"
     reports: >-
-      {{ dict(ansible_play_hosts_all | zip(stack_process_reports | zip(stack_data_reports) | map('combine'))) }}
-  vars:
-    stack_process_reports: >-
-      {{ ansible_play_hosts_all | map('extract', hostvars) | map(attribute='stack_processes.report', default={}) }}
-    stack_data_reports: >-
-      {{ ansible_play_hosts_all | map('extract', hostvars) | map(attribute='stack_data.report', default={}) }}
+      {{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars)
+              | map(attribute='stack_processes.report', default={}))) }}
   register: stack_result
   run_once: true
