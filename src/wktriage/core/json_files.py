@@ -4,18 +4,20 @@ from __future__ import annotations
 
 import json
 import math
-import re
 from collections.abc import Mapping
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
+
+import msgspec
 
 from wktriage.core import private_files
 
 CAP = 16 * 1024 * 1024
 """Bytes read of a JSON document; a larger one counts as unreadable."""
 
-_NOT_PLAIN = re.compile(r"NaN|Infinity|[eE]\+?\d{3}|\d{200}")
-"""Cheap test for numbers that may not fit into a float; other texts can match, too."""
+_ZEROS = bytes.maketrans(b"123456789", b"000000000")
+_LONG_NUMBER = b"0" * 200
 
 
 def parse(text: str | bytes) -> Any:
@@ -24,11 +26,14 @@ def parse(text: str | bytes) -> Any:
     Numbers that don't fit into a float (NaN, infinity, 1e999, an integer of 400 digits) become
     None, and invalid UTF-8 is replaced. Raises ValueError for invalid or too deeply nested JSON.
     """
+    # msgspec is five times as fast. It refuses all these damages but a long integer.
+    with suppress(ValueError, RecursionError, msgspec.DecodeError):
+        data = text if isinstance(text, bytes) else text.encode()
+        if _LONG_NUMBER not in data.translate(_ZEROS):
+            return msgspec.json.decode(data)
     if isinstance(text, bytes):
         text = text.decode("utf-8", errors="replace")
     try:
-        if _NOT_PLAIN.search(text) is None:
-            return json.loads(text)
         return json.loads(
             text, parse_constant=lambda _: None, parse_float=_finite, parse_int=_whole
         )

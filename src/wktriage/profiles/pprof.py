@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from functools import cache
+from functools import cache, lru_cache
 from itertools import chain, islice
 from typing import Any
 
@@ -26,6 +26,9 @@ _ENTRIES_CAP = 100_000
 """Most samples, locations, functions and strings in a profile; real ones have up to 10 000."""
 
 _INLINED_CAP = 16
+
+_USUAL_LENGTH = 1000
+"""Longer names of a function with its file are not cached, which bounds the memory."""
 
 _MESSAGES = {
     "Profile": (
@@ -95,27 +98,29 @@ def decode(data: bytes, wanted: Collection[str]) -> dict[str, Profile]:
         return {}
 
 
+@lru_cache(maxsize=20_000)
+def _function(name: bytes, file: bytes) -> Frame:
+    """Return a function without a line. The hundred profiles of a run have the same ones."""
+    return frame(name.decode("utf-8", "replace"), file.decode("utf-8", "replace"), 0)
+
+
 def _decode(message: Any, wanted: Collection[str]) -> dict[str, Profile]:
-    @cache
-    def text(index: int) -> str:
-        return str(message.string_table[index].decode("utf-8", "replace"))
-
-    @cache
-    def named(name: int, filename: int) -> Frame:
-        return frame(text(name), text(filename), 0)
-
-    functions = {f.id: (f.name, f.filename) for f in message.function}
+    strings = list(message.string_table)
+    functions = {f.id: (strings[f.name], strings[f.filename]) for f in message.function}
     locations = {location.id: location for location in message.location}
+    long_one = cache(_function.__wrapped__)
 
     @cache
     def inlined(location: int) -> list[Frame]:
         frames = []
         for line in locations[location].line[:_INLINED_CAP]:
-            function, file, _, own = named(*functions[line.function_id])
+            name, path = functions[line.function_id]
+            usual = len(name) + len(path) <= _USUAL_LENGTH
+            function, file, _, own = (_function if usual else long_one)(name, path)
             frames.append(Frame(function, file, line.line, own))
         return frames
 
-    types = [text(entry.type) for entry in message.sample_type[:8]]
+    types = [strings[entry.type].decode("utf-8", "replace") for entry in message.sample_type[:8]]
     columns: dict[int, list[Stack]] = {types.index(kind): [] for kind in wanted if kind in types}
     for sample in message.sample:
         frames, values = None, sample.value

@@ -5,16 +5,16 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
 from typing import Any
+
+from msgspec import Struct
 
 from wktriage.bundle.files import OBJECT_FACTOR, EvidenceFiles
 from wktriage.core.json_files import parse_object
 from wktriage.core.times import parse_time
 
 
-@dataclass(frozen=True)
-class Row:
+class Row(Struct, frozen=True):
     """One row of a JSON-lines file, with its line number and time (epoch seconds or None)."""
 
     line: int
@@ -63,13 +63,13 @@ def _moment(line: tuple[bytes, int]) -> float:
 
 def number(value: object) -> float | None:
     """Convert a JSON number to float; None for anything else, also booleans and infinity."""
-    if isinstance(value, bool) or not isinstance(value, int | float):
+    if isinstance(value, bool) or not isinstance(value, (int, float)):
         return None
     try:
         result = float(value)
     except OverflowError:
         return None
-    return result if result == result and abs(result) != float("inf") else None
+    return result if math.isfinite(result) else None
 
 
 def exact_sum(values: Iterable[float]) -> float:

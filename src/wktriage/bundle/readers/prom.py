@@ -14,6 +14,8 @@ from dataclasses import dataclass, field
 from functools import lru_cache
 from itertools import pairwise
 
+from msgspec import Struct
+
 SCRAPE_CAP = 16 * 1024 * 1024
 """Bytes read of one scrape (WuKongIM's own client stops at 8 MiB)."""
 
@@ -44,8 +46,7 @@ POINT_BYTES, SERIES_BYTES = 120, 1000
 """Estimated memory of a point, and of the name and labels of a new series, in bytes."""
 
 
-@dataclass(frozen=True, slots=True)
-class Point:
+class Point(Struct, frozen=True, gc=False):
     """One series of one scrape. ``series`` is its text as written in the file."""
 
     name: str
@@ -109,7 +110,7 @@ def parse(
     parts = (b"\n" + data.replace(b"\r\n", b"\n")).split(_HEADER)[1:]
     # WuKongIM has no family whose name needs quotes.
     parts = [_classic(part) for part in parts if not part.startswith(b'"')]
-    names = [part.partition(b" ")[0] for part in parts]
+    names = [part[:_USUAL_LENGTH].partition(b" ")[0] for part in parts]
     if not names:
         return scrape
     scrape.first_family, scrape.last_family = (
@@ -137,13 +138,14 @@ def _classic(part: bytes) -> bytes:
 
     There, the TYPE of a counter lacks ``_total``, and units and creation times are added.
     """
-    name, _, rest = part.partition(b" ")
-    added = (name + b"_created", b"# UNIT ")
-    if any(b"\n" + start in rest for start in added):
-        rest = b"\n".join(line for line in rest.split(b"\n") if not line.startswith(added))
-    if rest.startswith(b"counter\n" + name + b"_total"):
-        name += b"_total"
-    return name + b" " + rest
+    name = part[: max(0, part.find(b" "))]
+    if b"_created" in part or b"# UNIT " in part:
+        added = (name + b"_created", b"# UNIT ")
+        first, *lines = part.split(b"\n")
+        part = b"\n".join([first, *(line for line in lines if not line.startswith(added))])
+    if part.startswith(b" counter\n" + name + b"_total", len(name)):
+        return name + b"_total" + part[len(name) :]
+    return part
 
 
 def _ends(name: bytes, part: bytes) -> bool:
@@ -323,7 +325,7 @@ def _cumulative(
     counts: dict[tuple[tuple[str, str], ...], list[float]] = {}
     buckets: dict[tuple[tuple[str, str], ...], dict[float, float]] = {}
     for point in scrape.points(family, **labels):
-        key = tuple(sorted((k, v) for k, v in point.labels.items() if k != "le"))
+        key = tuple(sorted([pair for pair in point.labels.items() if pair[0] != "le"]))
         entry = counts.setdefault(key, [0.0, 0.0])
         if point.name.endswith("_bucket"):
             try:
