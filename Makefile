@@ -110,4 +110,7 @@ $(VENV)/.run: requirements.lock pyproject.toml | $(BIN)/python
 
 $(VENV)/.dev: requirements-dev.lock $(VENV)/.run
 	$(PIP_INSTALL) --require-hashes -r requirements-dev.lock
+	$(BIN)/python -m compileall -qq -j 0 -x '/(tests|mypy|mypyc|libcst)/' $(VENV)/lib
+	@# pytest compiles the tests in its own way. Otherwise all its workers would, at the same time.
+	-@$(BIN)/python -m pytest --collect-only -qq >/dev/null
 	@touch $@

@@ -105,8 +105,8 @@ def due(verdict: Verdict) -> set[str | None]:
         ("rpc-buffer-leak", dropped("pprof/node1-heap-before.pb.gz"), "heap_leaks"),
         in_full("heapleak", dropped("pprof/*"), "heap_leaks"),
         ("slowdelivery", renamed("wukongim_delivery"), "deliveries"),
-        in_full("rpc-buffer-leak", embedded, "heap_leaks"),
-        ("ticker-leak", embedded, "goroutine_leaks"),
+        ("rpc-buffer-leak", embedded, "heap_leaks"),
+        in_full("ticker-leak", embedded, "goroutine_leaks"),
         ("baseline", dropped("window.json"), "run"),
         ("baseline", dropped("metrics/node2-before.prom"), "sends"),
         ("healthy", dropped("metrics/series/node2/*"), "connections"),
@@ -121,7 +121,7 @@ def test_a_check_that_was_due_and_not_made_is_inconclusive(
     assert check in due(verdict)
 
 
-@pytest.mark.parametrize("name", [in_full("rpc-buffer-leak"), "ticker-leak", in_full("healthy")])
+@pytest.mark.parametrize("name", ["healthy", in_full("rpc-buffer-leak"), in_full("ticker-leak")])
 def test_a_fork_gets_the_verdict_of_the_original(name: str, tmp_path: Path) -> None:
     fork, original = verdict_of(damaged(name, forked, tmp_path)), incidents.verdict(name)
     assert (exit_code(fork), fork["headline"]) == (exit_code(original), original["headline"])
@@ -244,29 +244,36 @@ def test_families_yml_lists_only_families_that_are_read() -> None:
     assert {*families.load().after_first_event, *families.load().descriptive} <= set(FAMILIES)
 
 
-def test_damaged_evidence_is_never_a_confident_lie() -> None:
+@pytest.mark.parametrize("names", ["h04 q03", in_full("h04 highrate q03 busy1 slow-july")])
+def test_damaged_evidence_is_never_a_confident_lie(names: str) -> None:
     source = random.Random(7)
-    cases = [CASES[name] for name in ("h04", "highrate", "q03", "busy1", "slow-july")]
+    cases = [CASES[name] for name in names.split()]
     trials = list(robustness.trials(cases, (*robustness.DAMAGES, *robustness.LINES)))
     # Without a file that does not decide, the category mostly stays.
     spare = ("pprof/", "logs/", "docker-stats")
     drops = [t for t in trials if t.damage == "drop" and t.target.startswith(spare)]
-    findings = list(robustness.run([*source.sample(trials, 12), *source.sample(drops, 12)], 7))
+    count = 12 * len(cases) // 5
+    chosen = [*source.sample(trials, count), *source.sample(drops, count)]
+    findings = list(robustness.run(chosen, 7))
     assert [(f.trial, f.answer) for f in findings if f.mistake] == []
     kept = [finding.kept for finding in findings if finding.trial in drops]
     assert sum(kept) >= 0.8 * len(kept) > 0
 
 
-def test_variants_that_were_once_judged_wrongly() -> None:
-    trials = [
-        Trial(CASES["channel-limit"], "wukongim_channel", RENAME),
-        Trial(CASES["channel-limit"], "wukongim_channelv2_activation_rejected_total", RENAME),
-        Trial(CASES["late-pause"], "wukongim_", RENAME),
-        Trial(CASES["mutex"], "pprof/*", "drop"),
-        Trial(CASES["mutex"], "pprof/*", "garbage"),
-        Trial(CASES["ticker-leak"], "pprof/series/{key}/*", "truncate"),
-    ]
-    findings = list(robustness.run(trials))
-    assert [finding.mistake for finding in findings] == [""] * len(trials)
+@pytest.mark.parametrize(
+    ("name", "target", "damage"),
+    [
+        # The tests above do the like with each kind of evidence.
+        in_full("channel-limit", "wukongim_channel", RENAME),
+        in_full("channel-limit", "wukongim_channelv2_activation_rejected_total", RENAME),
+        in_full("late-pause", "wukongim_", RENAME),
+        in_full("mutex", "pprof/*", "drop"),
+        ("mutex", "pprof/*", "garbage"),
+        in_full("ticker-leak", "pprof/series/{key}/*", "truncate"),
+    ],
+)
+def test_variants_that_were_once_judged_wrongly(name: str, target: str, damage: str) -> None:
+    (finding,) = robustness.run([Trial(CASES[name], target, damage)])
+    assert finding.mistake == ""
     # Or the damage did not reach the verdict.
-    assert all(finding.answer.cause != finding.whole.cause for finding in findings)
+    assert finding.answer.cause != finding.whole.cause

@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from tests.support.incidents import recorded
+from tests.support import incidents
 
-from wktriage.run.verdicts import cached_verdict
 from wktriage.trials import flaws
 
 
@@ -20,5 +19,5 @@ from wktriage.trials import flaws
     ],
 )
 def test_a_slow_or_short_run_has_no_flaw_and_a_broken_one_has(incident: str, kind: str) -> None:
-    flaw = flaws.of(cached_verdict(recorded(incident)))
+    flaw = flaws.of(incidents.verdict(incident))
     assert (flaw and flaw.kind) == kind

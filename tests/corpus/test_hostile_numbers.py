@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from tests.support.incidents import copied
+from tests.support.incidents import copied, in_full
 
 from wkreplay.surfaces import parse_size
 from wktriage.bundle.bundle import Bundle
@@ -85,7 +85,8 @@ def test_a_family_with_a_value_that_is_not_finite_is_unknown(value: str) -> None
 
 
 @pytest.mark.parametrize(
-    ("field", "text"), [(COUNTERS[n % len(COUNTERS)], text) for n, text in enumerate(NO_NUMBERS)]
+    ("field", "text"),
+    [in_full(COUNTERS[n % len(COUNTERS)], text) for n, text in enumerate(NO_NUMBERS)],
 )
 def test_a_counter_that_is_none_is_never_healthy(field: str, text: str, tmp_path: Path) -> None:
     root = copied("baseline", tmp_path / "bundle")

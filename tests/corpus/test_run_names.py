@@ -6,7 +6,7 @@ import tarfile
 from pathlib import Path
 
 import pytest
-from tests.support.incidents import copied, wktriage
+from tests.support.incidents import copied, in_full, wktriage
 
 from wktriage.core import paths
 from wktriage.core.errors import UsageError
@@ -43,7 +43,9 @@ def test_an_unknown_run_is_refused(name: str, tmp_path: Path) -> None:
 @pytest.mark.usefixtures("runs")
 @pytest.mark.parametrize(
     "command",
-    ["classify", "explain", "export --metrics", "open", "runs verify", "runs compare refused"],
+    # They all take their run from one argument type.
+    ["explain", "runs verify", "export --metrics"]
+    + [in_full(command) for command in ("classify", "open", "runs compare refused")],
 )
 def test_commands_take_incidents_and_archives_and_default_to_latest(command: str) -> None:
     words = command.split()

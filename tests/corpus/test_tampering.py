@@ -7,7 +7,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from tests.support.incidents import copied, wktriage
+from tests.support import incidents
+from tests.support.incidents import copied, in_full, wktriage
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.cli import main
@@ -23,9 +24,9 @@ def bundle(tmp_path: Path) -> Path:
 
 
 # Nothing cites git.txt, and the manifest does not list the last one.
-@pytest.mark.parametrize("file", ["window.json", "git.txt", "metrics/node9.prom"])
+@pytest.mark.parametrize("file", [in_full("window.json"), "git.txt", "metrics/node9.prom"])
 def test_it_is_said_on_screen_in_summary_and_page(file: str, bundle: Path, tmp_path: Path) -> None:
-    before = judge(Bundle.open(bundle))
+    before = incidents.verdict("lostmaj")
     assert before["mismatches"] == []
     with (bundle / file).open("a") as out:
         out.write("\n")
@@ -87,7 +88,7 @@ def test_an_edited_verdict_is_found_out(bundle: Path) -> None:
     ],
 )
 def test_a_damaged_verdict_is_refused_in_words(how: dict[str, Any], bundle: Path) -> None:
-    verdict = json.loads(json.dumps(judge(Bundle.open(bundle))))
+    verdict = json.loads(json.dumps(incidents.verdict("lostmaj")))
     verdict["reasons"][0]["citations"][0].update(how)
     damaged = verdict if how and "reasons" not in how else how
     (bundle / "verdict.json").write_text(json.dumps(damaged))

@@ -12,6 +12,7 @@ from tests.support.repositories import commit, git
 pytestmark = pytest.mark.slow
 
 
+@pytest.mark.full  # test_searches.py builds commits, too, with another driver
 def test_a_good_commit_that_is_slow_is_refused_after_its_run(tmp_path: Path) -> None:
     repository = tmp_path / "repository"
     good, _ = (

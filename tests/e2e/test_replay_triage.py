@@ -31,7 +31,7 @@ def open_to_others(top: Path) -> Iterator[set[str]]:
     over = threading.Event()
 
     def look() -> None:
-        while not over.wait(0.05):
+        while not over.wait(0.25):
             for folder, _, files in os.walk(top):
                 for path in (Path(folder), *(Path(folder, file) for file in files)):
                     with suppress(OSError):

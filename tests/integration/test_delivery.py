@@ -17,7 +17,7 @@ from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import wk_collector
 from tests.support import bundlefakes
 from tests.support.collectstack import Detached, Stack, until
-from tests.support.incidents import wktriage
+from tests.support.incidents import in_full, wktriage
 from tests.support.races import overtake
 
 from wkcollect import collector as on_host
@@ -163,14 +163,21 @@ def unjudged(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(recovery, "_judge", lambda _bundle: None)
 
 
+DAMAGED = [
+    *("state.json", "collectors.json", "evidence/window.json", "evidence.tar.gz", "made"),
+    *("pid", "stop", "spec.json", errands.PROGRAM, "run_file", "pending_file"),
+    "state.json collectors.json collector.log reserve",
+]
+
+
 @pytest.mark.usefixtures("unjudged")
-@pytest.mark.parametrize("damage", DAMAGE)
 @pytest.mark.parametrize(
-    "names",
+    ("names", "damage"),
     [
-        *("state.json", "collectors.json", "evidence/window.json", "evidence.tar.gz", "made"),
-        *("pid", "stop", "spec.json", errands.PROGRAM, "run_file", "pending_file"),
-        "state.json collectors.json collector.log reserve",
+        # Each file with one kind of damage, in turn.
+        (names, damage) if row % len(DAMAGE) == column else in_full(names, damage)
+        for row, names in enumerate(DAMAGED)
+        for column, damage in enumerate(DAMAGE)
     ],
 )
 def test_no_damaged_file_keeps_evidence_from_the_bundle(run: Run, names: str, damage: str) -> None:

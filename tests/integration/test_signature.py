@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from tests.support.incidents import copied, wktriage
+from tests.support.incidents import copied, in_full, wktriage
 
 from wktriage.core.errors import InfraError, UsageError
 
@@ -70,7 +70,7 @@ def test_what_does_not_hold_is_said(
     assert "Signature: does not hold" in text
 
 
-@pytest.mark.parametrize("name", ["report.html", "summary.md", "verdict.json"])
+@pytest.mark.parametrize("name", ["report.html", in_full("summary.md"), "verdict.json"])
 def test_a_report_that_was_swapped_after_signing_fails(
     name: str, bundle: Path, signers: tuple[Path, Path]
 ) -> None:

@@ -9,7 +9,7 @@ import string
 from dataclasses import dataclass
 from pathlib import Path
 
-import yaml
+from wktriage.core.yaml_files import read_mapping
 
 FILE = Path(__file__).parents[1] / "fixtures" / "secrets.yml"
 ALPHABETS = {
@@ -76,7 +76,7 @@ def _cases(part: str) -> list[Case]:
         return ("17" if match[1] == "D" else "K7") + "".join(letters)
 
     cases = []
-    for file, texts in yaml.safe_load(FILE.read_text(encoding="utf-8"))[part].items():
+    for file, texts in read_mapping(FILE)[part].items():
         for text in texts:
             filled = (
                 re.sub(r"@([UD]?)(\d+)(?!\.?\d)", generated, text) if part == "secrets" else text

@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 from tests.support.experimentlab import WORKLOAD, Lab, Shows, StandIn
 from tests.support.experimentlab import lab as lab
+from tests.support.incidents import in_full
 from tests.support.repositories import commit
 from tests.support.searchfakes import (
     COSTS,
@@ -149,7 +150,7 @@ def costs_of(lab: Lab, repository: Repository, since: int) -> Shows:
     return shows
 
 
-@pytest.mark.parametrize("since", [6, 8], ids=["an old commit", "the newest"])
+@pytest.mark.parametrize("since", [6, in_full(8)], ids=["an old commit", "the newest"])
 def test_a_history_has_a_row_for_each_revision_and_names_where_a_cost_changed(
     lab: Lab, repository: Repository, since: int
 ) -> None:

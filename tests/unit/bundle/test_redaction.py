@@ -22,6 +22,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from tests.support import schemas
+from tests.support.incidents import in_full
 from tests.support.secretcases import LOOKALIKES, SECRETS, Case, profile, read
 
 from wktriage.bundle import redaction
@@ -193,8 +194,9 @@ def test_hashes_tell_what_changed_and_no_more() -> None:
     ],
 )
 def test_configuration_that_cannot_be_read_is_left_out(
-    file: str, text: str, tmp_path: Path
+    file: str, text: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    monkeypatch.setattr("wktriage.bundle.redaction.redactor.NODES", 1000)
     path = tmp_path / file
     path.parent.mkdir(exist_ok=True)
     path.write_text(text)
@@ -340,7 +342,8 @@ HOSTILE = (
 )
 
 
-def test_hostile_lines_take_linear_time() -> None:
+@pytest.mark.parametrize("size", [1 << 14, in_full(1 << 16)])
+def test_hostile_lines_take_linear_time(size: int) -> None:
     def seconds(part: str, size: int) -> float:
         line = f"password: x@ {part * (size // len(part))} x"
         begun = time.process_time()
@@ -348,8 +351,9 @@ def test_hostile_lines_take_linear_time() -> None:
         return time.process_time() - begun
 
     # Four times the text takes four times as long; 16 times if the time were quadratic.
-    spent = {part: (seconds(part, 1 << 16), seconds(part, 1 << 18)) for part in HOSTILE}
-    assert not {part: s for part, s in spent.items() if s[1] > min(10, 8 * s[0] + 0.5)}
+    spent = {part: (seconds(part, size), seconds(part, 4 * size)) for part in HOSTILE}
+    noise = 0.5 * size / (1 << 16)
+    assert not {part: s for part, s in spent.items() if s[1] > min(10, 8 * s[0] + noise)}
 
 
 def test_what_stands_beside_a_secret_stays() -> None:
@@ -409,9 +413,10 @@ def test_no_bytes_break_it(data: bytes, name: str) -> None:
         redact(name, text, Redactor())
 
 
-def test_a_bundle_may_have_many_files_of_configuration() -> None:
+def test_a_bundle_may_have_many_files_of_configuration(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("wktriage.bundle.redaction.redactor.NODES", 1000)
     redactor = Redactor()
-    text = "".join(f"a{n} = {n}\n" for n in range(2000))
+    text = "".join(f"a{n} = {n}\n" for n in range(20))
     assert {redact(f"config/node{n}.toml", text, redactor) for n in range(60)} == {text}
 
 

@@ -68,13 +68,14 @@ def test_a_dump_of_endless_different_stacks_takes_bounded_memory(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(dumps, "STACKS_CAP", 50)
+    monkeypatch.setattr(dumps, "_IDS_CAP", 50)
     entry = b"goroutine %d [select]:\nmain.f%d(0x1)\n\t/a.go:1 +0x1"
-    lines = (line for n in range(20_000) for line in (entry % (n, n)).splitlines())
+    lines = (line for n in range(4_000) for line in (entry % (n, n)).splitlines())
     tracemalloc.start()
     (profile,) = dumps.parse(enumerate(lines)).dumps
     peak = tracemalloc.get_traced_memory()[1]
     tracemalloc.stop()
-    assert (len(profile.stacks), peak < 3e6) == (50, True)
+    assert (len(profile.stacks), peak < 6e5) == (50, True)
 
 
 @pytest.mark.parametrize(
