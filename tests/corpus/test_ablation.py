@@ -16,11 +16,21 @@ from wktriage.diagnosis.reading import read
 from wktriage.diagnosis.text import POSSIBLE
 
 
+class OtherNumbers:
+    """All numbers but two, which would take long to try."""
+
+    def __contains__(self, name: object) -> bool:
+        tried = ("number signals.traffic.STALL_S", "number detectors.leaks.CROWD")
+        return str(name).startswith("number") and name not in tried
+
+
 def test_only_what_decides_a_verdict_changes_it() -> None:
-    changed = ablation.changes(read(Bundle.open(recorded("short-window"))))
+    changed = ablation.changes(read(Bundle.open(recorded("short-window"))), OtherNumbers())
     assert changed["rule recorded_cause"]
     assert changed["cause window_too_short"]
     assert changed["threshold window_too_short: window_seconds < 20"]
+    assert changed["number signals.traffic.STALL_S"]
+    assert changed.get("number detectors.leaks.CROWD") is False
     assert not changed["rule firm_code"]
     assert not changed["cause paused"]
 
