@@ -555,73 +555,73 @@ hypotheses:
     expected_result: No receive fails.
     stop_condition: Stop at the first failed send.
     expect: recv_error_ratio <= 0.001
-  # a line of code: {place} is its function and line, {error} the text of its error
+  # a line of code: {call_site} is its function and line, {error} the text of its error
   finding:
-    statement: "{place} costs every message, whatever the load."
+    statement: "{call_site} costs every message, whatever the load."
     falsification_test: Run the same build at a light load. Less than a third of its share is left.
     experiment:
       kind: light_load
-      action: "Test whether {place} is worth a fix: run the same build at a light load."
+      action: "Test whether {call_site} is worth a fix: run the same build at a light load."
     expected_result: It keeps its share in both runs.
     stop_condition: Stop if it loses its share, and go on with the next finding.
   finding_recurs:
-    statement: "{place} costs every message, not only in this window."
-    falsification_test: "Repeat the run unchanged. {place} is no finding any more."
+    statement: "{call_site} costs every message, not only in this window."
+    falsification_test: "Repeat the run unchanged. {call_site} is no finding any more."
     experiment: {kind: recur}
-    expected_result: "{place} is a finding again, with about the same share."
+    expected_result: "{call_site} is a finding again, with about the same share."
     stop_condition: Stop after one more run.
   code_wait:
-    statement: "The wait in {place} holds the messages up."
-    falsification_test: "Remove only the wait in {place}. Messages are just as late."
+    statement: "The wait in {call_site} holds the messages up."
+    falsification_test: "Remove only the wait in {call_site}. Messages are just as late."
     experiment:
       kind: state
       in_code: true
-      variable: "code of {place}"
+      variable: "code of {call_site}"
       from: with the wait
       to: without it
-      person: "Read {place}. Remove the wait in a trial build, and run that."
+      person: "Read {call_site}. Remove the wait in a trial build, and run that."
       check: run_failed == false
-    expected_result: The run meets its criteria, and no goroutines pile up at this line.
-    stop_condition: Stop if the next run fails in the same way although it no longer names this place.
+    expected_result: The run meets its criteria, and no goroutines are blocked at this line.
+    stop_condition: Stop if the next run fails in the same way although it no longer names this call site.
   code_cpu:
-    statement: "{place} takes the CPU time that the messages need."
-    falsification_test: "Skip or cache only the work in {place}. Messages are just as late."
+    statement: "{call_site} takes the CPU time that the messages need."
+    falsification_test: "Skip or cache only the work in {call_site}. Messages are just as late."
     experiment:
       kind: state
       in_code: true
-      variable: "code of {place}"
+      variable: "code of {call_site}"
       from: with this work
       to: without it
-      person: "Read {place}. Skip or cache its work in a trial build, and run that."
+      person: "Read {call_site}. Skip or cache its work in a trial build, and run that."
       check: run_failed == false
     expected_result: The CPU time per message falls by this function's share, and the run meets its criteria.
-    stop_condition: Stop if the next run fails in the same way although it no longer names this place.
+    stop_condition: Stop if the next run fails in the same way although it no longer names this call site.
   code_heap_leak:
-    statement: "What {place} allocates for a message is never released."
-    falsification_test: "Release only what {place} allocates. The live heap grows just as fast."
+    statement: "What {call_site} allocates for a message is never released."
+    falsification_test: "Release only what {call_site} allocates. The live heap grows just as fast."
     experiment:
       kind: state
       in_code: true
-      variable: "code of {place}"
+      variable: "code of {call_site}"
       from: keeps the memory
       to: releases it
-      person: "Find what keeps the memory of {place}. Release it in a trial build, and run that."
+      person: "Find what keeps the memory of {call_site}. Release it in a trial build, and run that."
       check: live_heap_gain < 16000000
     expected_result: The live heap levels off.
-    stop_condition: Stop if the next run fails in the same way although it no longer names this place.
+    stop_condition: Stop if the next run fails in the same way although it no longer names this call site.
   code_goroutine_leak:
-    statement: "The goroutines that wait in {place} never end."
-    falsification_test: "End only the goroutines in {place}. The number of goroutines grows just as fast."
+    statement: "The goroutines that wait in {call_site} never end."
+    falsification_test: "End only the goroutines in {call_site}. The number of goroutines grows just as fast."
     experiment:
       kind: state
       in_code: true
-      variable: "code of {place}"
+      variable: "code of {call_site}"
       from: leaves goroutines behind
       to: ends them
-      person: "Read {place}. Let its goroutines end in a trial build, and run that."
+      person: "Read {call_site}. Let its goroutines end in a trial build, and run that."
       check: goroutines_gain < 100
     expected_result: The number of goroutines levels off.
-    stop_condition: Stop if the next run fails in the same way although it no longer names this place.
+    stop_condition: Stop if the next run fails in the same way although it no longer names this call site.
   code_error:
     statement: "The code that returns '{error}' makes the messages fail."
     falsification_test: "Change only what returns '{error}'. Just as many messages fail."
@@ -634,17 +634,17 @@ hypotheses:
       person: "Find out why '{error}' is returned. Prevent it in a trial build, and run that."
       check: run_failed == false
     expected_result: The error is not logged any more, and no message fails.
-    stop_condition: Stop if the next run fails in the same way although it no longer names this place.
+    stop_condition: Stop if the next run fails in the same way although it no longer names this call site.
   code_panic:
-    statement: "The panic in {place} makes the run fail."
-    falsification_test: "Prevent only the panic in {place}. The run fails as before."
+    statement: "The panic in {call_site} makes the run fail."
+    falsification_test: "Prevent only the panic in {call_site}. The run fails as before."
     experiment:
       kind: state
       in_code: true
-      variable: "code of {place}"
+      variable: "code of {call_site}"
       from: panics
       to: does not
-      person: "Read {place}. Prevent the panic in a trial build, and run that."
+      person: "Read {call_site}. Prevent the panic in a trial build, and run that."
       check: run_failed == false
     expected_result: No node panics, and the run meets its criteria.
-    stop_condition: Stop if the next run fails in the same way although it no longer names this place.
+    stop_condition: Stop if the next run fails in the same way although it no longer names this call site.

@@ -257,7 +257,7 @@ def schema_files() -> dict[Path, str]:
         "clocks": (clocks.Clocks, "clocks.json"),
         "redaction": (redaction.Redactions, "redaction.json"),
         "window": (collected.Window, "window.json"),
-        "counts_row": (counts.Row, "A row of counts/nodeN.jsonl, after the first"),
+        "counts_row": (counts.FunctionCounts, "A row of counts/nodeN.jsonl, after the first"),
         "growth_finding": (GrowthEntry, "One of the findings of scale --json"),
         "collectors": (collected.Report, "collectors.json of a collector"),
         "collector_spec": (collector.Spec, "spec.json of a collector"),

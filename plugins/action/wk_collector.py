@@ -19,7 +19,7 @@ from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure, AnsibleE
 
 from wkcollect import errands
 from wkcollect.start import FAILED_START
-from wktriage.bundle.clocks import SUFFIX, Reading
+from wktriage.bundle.clocks import SUFFIX, ClockReading
 from wktriage.bundle.host_evidence import PROBLEM, fell_silent
 from wktriage.core import topology, zipapps
 from wktriage.core.errors import TriageError
@@ -92,7 +92,7 @@ class ActionModule(TriageAction):
         self._spec.write_text(spec)
         return {"changed": True}
 
-    def _read_clock(self, moment: str) -> Reading:
+    def _read_clock(self, moment: str) -> ClockReading:
         """Read the host's clock and save it; ``moment`` is before or after the run."""
         ask = shlex.join([self._python, "-ISc", collector.READ_CLOCK])
         reading = collector.read_clock(lambda: self._shell(ask))
@@ -111,7 +111,7 @@ class ActionModule(TriageAction):
         if spec is None:
             return {"changed": False, "skipped": True}
         self._heard, self._answered = time.time(), True
-        watch = progress.Watch(time.monotonic())
+        watch = progress.ProgressWatch(time.monotonic())
         for signum in (signal.SIGINT, signal.SIGTERM):
             signal.signal(signum, self._interrupt)
         try:
@@ -138,7 +138,7 @@ class ActionModule(TriageAction):
             record.note(self.paths, interrupted=BY_USER)
         raise KeyboardInterrupt
 
-    def _watch(self, watch: progress.Watch, *, lead: bool, seconds: float) -> None:
+    def _watch(self, watch: progress.ProgressWatch, *, lead: bool, seconds: float) -> None:
         due = time.monotonic()
         end, opened = due + seconds, self.paths.packed / OPENED
         while True:
@@ -179,7 +179,7 @@ class ActionModule(TriageAction):
         self._answered, self._heard = True, time.time()
         return parse_object(collector.last_line(str(answer["stdout"])))
 
-    def _show(self, watch: progress.Watch, now: float) -> None:
+    def _show(self, watch: progress.ProgressWatch, now: float) -> None:
         if not PLAIN and watch.state:
             self.show_live(f"        {progress.render(watch.state, WIDTH - 8)}")
         elif PLAIN and watch.state and (line := watch.line(now)) is not None:

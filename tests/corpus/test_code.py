@@ -131,7 +131,7 @@ def sampled(root: Path, counts: Mapping[str, int | Sequence[int]]) -> Path:
         pytest.param(
             {FUTURE: 200, IDLE: 90, "lock f:3 loop:6": 8, "sleep f:4 loop:6": 1},
             "lock f.go:3",
-            id="a small pile behind a sleeping holder",
+            id="a few goroutines behind a sleeping holder",
         ),
         pytest.param({IDLE: 20, "select f:2 loop:6": 80}, "wait f.go:2", id="nobody serves it"),
         pytest.param(
@@ -374,7 +374,7 @@ def test_what_a_function_calls_tells_what_its_select_waits_for(
 
 def test_the_largest_gain_is_first_and_few_samples_count_less() -> None:
     def place(kind: Any, share: float, samples: float | None = None) -> Finding:
-        return replace(PILE, kind=kind, gain=Gain("send_time", share, samples=samples))
+        return replace(BLOCKED, kind=kind, gain=Gain("send_time", share, samples=samples))
 
     best_first = [
         place("heap_leak", 0.05),
@@ -382,7 +382,7 @@ def test_the_largest_gain_is_first_and_few_samples_count_less() -> None:
         place("sleep", 0.5, 4),
         place("allocated_bytes", 0.3),
         place("lock", 0.1),
-        PILE,
+        BLOCKED,
     ]
     assert ranked(reversed(best_first)) == best_first
 
@@ -398,7 +398,7 @@ def test_other_programs_on_the_host_hide_no_defect_and_make_none(tmp_path: Path)
 @pytest.mark.parametrize(
     ("megabytes", "expected"),
     [((2, 10, 13), ["heap_leak f.go:1"]), ((2, 10, 10.1), []), ((200, 208, 211), [])],
-    ids=["on all nodes", "it levels off", "within the scatter"],
+    ids=["on all nodes", "it levels off", "within the noise"],
 )
 def test_a_slow_leak_is_a_finding_and_fails_no_run(
     megabytes: Sequence[float], expected: list[str], tmp_path: Path
@@ -481,7 +481,7 @@ def test_an_error_of_starved_servers_is_not_accused() -> None:
     assert accused(root, **failed, host_cpu_busy=0.99) == ""
 
 
-PILE = Finding("lock", Frame("p.f", "p/f.go", 1, True), 0.9, (), (), Proof.WEAK)
+BLOCKED = Finding("lock", Frame("p.f", "p/f.go", 1, True), 0.9, (), (), Proof.WEAK)
 DISK = {"storage_commit_mean": 0.2, "storage_device_share": 0.95}
 
 
@@ -502,7 +502,7 @@ def test_code_or_infrastructure(
     proof: Proof, signals: dict[str, Any], node2: dict[str, Any], expected: str
 ) -> None:
     found = diagnose(
-        run({"wk-node2": node2}, **SLOW, **signals), locations=[replace(PILE, proof=proof)]
+        run({"wk-node2": node2}, **SLOW, **signals), locations=[replace(BLOCKED, proof=proof)]
     )
     assert ("code" if found.code else element(found)) == expected
 
@@ -512,7 +512,7 @@ def test_code_or_infrastructure(
     [((), "code"), (("wk-node2",), "code"), (("wk-node1", "wk-node3"), "cluster_link")],
 )
 def test_a_node_without_cpu_looks_like_a_bad_link(nodes: tuple[str, ...], expected: str) -> None:
-    hot = replace(PILE, kind="cpu", proof=Proof.FIRM, nodes=nodes)
+    hot = replace(BLOCKED, kind="cpu", proof=Proof.FIRM, nodes=nodes)
     failing = {"push_errors_to": 4, "push_error_share_to": 1.0}
     found = diagnose(run({"wk-node2": failing}, **SLOW), locations=[hot])
     assert ("code" if found.code else element(found)) == expected
@@ -525,13 +525,13 @@ def test_a_node_that_holds_its_sends_gets_few_new_ones(seconds: float, expected:
         "sendack_errors": 0,
         "send_server_latency_mean": seconds,
     }
-    found = diagnose(run({"wk-node2": node2}, **SLOW), locations=[PILE])
+    found = diagnose(run({"wk-node2": node2}, **SLOW), locations=[BLOCKED])
     assert ("code" if found.code else element(found)) == expected
 
 
 def test_a_full_host_is_only_likely_if_it_can_hide_nothing() -> None:
     reading = read(Bundle.open(recorded("healthy")))
-    usual = replace(PILE, kind="cpu", gain=Gain("cpu_time", 0.15), proof=Proof.NONE)
+    usual = replace(BLOCKED, kind="cpu", gain=Gain("cpu_time", 0.15), proof=Proof.NONE)
 
     def likely(places: list[Finding], **more: Any) -> bool:
         found = descent(run(**SLOW, host_cpu_busy=0.99, **more), locations=places)
@@ -548,7 +548,7 @@ def test_a_full_host_is_only_likely_if_it_can_hide_nothing() -> None:
     [("pkg/channel/reactor/a.go", "channel_append"), ("pkg/new/a.go", "none")],
 )
 def test_unknown_code_has_no_component(file: str, component: str) -> None:
-    place = replace(PILE, frame=PILE.frame._replace(file=file))
+    place = replace(BLOCKED, frame=BLOCKED.frame._replace(file=file))
     assert diagnose(run(**SLOW), locations=[place]).component == component
 
 
@@ -574,7 +574,7 @@ def test_sendacks_alone_make_no_run_healthy(deliveries: dict[str, Any]) -> None:
 
 
 def test_beside_a_healthy_run_what_was_added_comes_first() -> None:
-    usual = replace(PILE, per_message=0.5, gain=Gain("send_time", 0.9))
+    usual = replace(BLOCKED, per_message=0.5, gain=Gain("send_time", 0.9))
     added = replace(usual, frame=Frame("p.g", "p/g.go", 1, True), gain=Gain("send_time", 0.07))
     first, second = comparison.beside([usual, added], [usual])
     assert (first, second.proof) == (added, Proof.NONE)

@@ -132,7 +132,7 @@ def test_source_and_commit_subjects_only_leave_if_asked(run: Path, asked: list[s
     run = copied("mutex", run.with_name("mutex"))
     bundle = Bundle.open(run)
     line = source.Excerpt("send.go", 1, {1: "ownCode()"}, "abc ownSubject")
-    source.save(run, bundle, judge(bundle), source.Source("", [source.Lookup(line)]))
+    source.save(run, bundle, judge(bundle), source.SourceCode("", [source.Lookup(line)]))
     printed = wktriage("export", run, "--out", "sent.tar.gz", "--keep-ids", *asked)[1]
     sent = gzip.decompress(Path("sent.tar.gz").read_bytes())
     assert (b"ownCode" in sent, b"ownSubject" in sent) == (bool(asked), bool(asked))

@@ -22,7 +22,7 @@ from tests.support.verdictfakes import verdict_with
 
 from wktriage import searches
 from wktriage.cli import playbooks
-from wktriage.cli.ansible import Outcome
+from wktriage.cli.ansible import PlaybookOutcome
 from wktriage.core import paths
 from wktriage.core.commands import SEARCHES
 from wktriage.core.errors import UsageError
@@ -51,7 +51,7 @@ def requests(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Requests:
     accepted: Requests = []
     recorded("baseline")  # into the cache that all tests share, not into this user's
 
-    def check(playbook: str, words: list[str], **_: bool) -> Outcome:
+    def check(playbook: str, words: list[str], **_: bool) -> PlaybookOutcome:
         pairs = list(zip(words[::2], words[1::2], strict=True))
         values = extra_vars.read(word for flag, word in pairs if flag in ("-e", "--extra-vars"))
         accepted.append(values)
@@ -72,7 +72,7 @@ def requests(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Requests:
                 )
             ],
         )
-        return Outcome(0)
+        return PlaybookOutcome(0)
 
     monkeypatch.setattr(playbooks, "run_playbook", check)
     monkeypatch.setattr(paths, "INSTALLED", True)

@@ -95,7 +95,7 @@ def test_page_summary_and_terminal_have_the_line_that_ran_and_its_commit(checkou
     ],
 )
 def test_where_an_error_is_created(checkout: Path, error: str, lines: list[int]) -> None:
-    (found,) = source.read(run_of(checkout), logging(error), checkout).places
+    (found,) = source.read(run_of(checkout), logging(error), checkout).lookups
     assert [(o.file, o.line) for o in found.origins] == [(FILE, line) for line in lines]
     assert found.excerpt is not None
     assert found.excerpt.file == FILE
@@ -105,9 +105,9 @@ def test_where_an_error_is_created(checkout: Path, error: str, lines: list[int])
 def test_without_the_revision_only_errors_are_looked_up(checkout: Path, revision: str) -> None:
     bundle, verdict = run_of(checkout, revision), logging("app: invalid frame")
     code = source.read(bundle, verdict, checkout)
-    assert (code.places[0].excerpt, code.places[0].origins[0].line) == (None, 3)
+    assert (code.lookups[0].excerpt, code.lookups[0].origins[0].line) == (None, 3)
     assert git(checkout, "rev-parse", "HEAD")[:12] in code.note
-    assert source.read(bundle, verdict, checkout, "ran").places[0].origins[0].line == 2
+    assert source.read(bundle, verdict, checkout, "ran").lookups[0].origins[0].line == 2
 
 
 def test_evidence_selects_only_lines_of_its_function_in_committed_go_files(checkout: Path) -> None:
@@ -116,7 +116,7 @@ def test_evidence_selects_only_lines_of_its_function_in_committed_go_files(check
     files = ("secret.env", "../outside.go", str(outside), "*.go", "--help", "\0", "")
     others = ({"line": 0}, {"line": -2}, {"line": 10**30}, {"function": "app.Other"})
     for claim in (*({"file": file} for file in files), *others):
-        (found,) = source.read(bundle, accusing(**claim), checkout).places
+        (found,) = source.read(bundle, accusing(**claim), checkout).lookups
         assert (found.excerpt, bool(found.missing)) == (None, True), claim
 
 
@@ -124,22 +124,22 @@ def test_uncommitted_code_is_shown_only_while_it_is_as_it_ran(checkout: Path) ->
     (checkout / FILE).write_text(CODE.replace("a.mu.Lock", "a.tried"))
     bundle = run_of(checkout)
     code = source.read(bundle, accusing(), checkout)
-    assert "a.tried" in str(code.places[0].excerpt)
+    assert "a.tried" in str(code.lookups[0].excerpt)
     assert "uncommitted" in code.note
     (checkout / FILE).write_text(CODE)
-    assert source.read(bundle, accusing(), checkout).places[0].excerpt is None
+    assert source.read(bundle, accusing(), checkout).lookups[0].excerpt is None
 
 
 def test_a_shallow_clone_does_not_blame_its_only_commit(checkout: Path, tmp_path: Path) -> None:
     git(tmp_path, "clone", "-q", "--depth=1", "-b", "ran", checkout.as_uri(), "shallow")
-    excerpt = source.read(run_of(checkout), accusing(), tmp_path / "shallow").places[0].excerpt
+    excerpt = source.read(run_of(checkout), accusing(), tmp_path / "shallow").lookups[0].excerpt
     assert excerpt is not None
     assert git(checkout, "rev-parse", "ran")[:12] not in excerpt.changed
 
 
 def test_an_unusable_checkout_costs_only_the_source(checkout: Path) -> None:
     code = source.read(run_of(checkout), accusing(), checkout / "gone")
-    assert (code.places, bool(code.note)) == ((), True)
+    assert (code.lookups, bool(code.note)) == ((), True)
 
 
 def test_where_names_a_line_only_if_it_is_the_cause() -> None:
@@ -180,7 +180,7 @@ def test_reports_keep_their_source_while_the_places_are_the_same(checkout: Path)
     first = page.read_text()
     report.write_all(bundle, verdict, bundle.root)
     assert page.read_text() == first
-    assert not source.load(bundle.root, bundle, accusing(line=6)).places
+    assert not source.load(bundle.root, bundle, accusing(line=6)).lookups
     saved = bundle.root / "source.json"
     saved.write_text(saved.read_text().replace('"line":5', '"line":500'))
-    assert not source.load(bundle.root, bundle, verdict).places
+    assert not source.load(bundle.root, bundle, verdict).lookups

@@ -17,7 +17,7 @@ DRIFT = 200e-6
 """Largest normal drift between two clocks, in seconds per second: twice that of quartz clocks."""
 
 
-class Reading(TypedDict):
+class ClockReading(TypedDict):
     """The seconds that a host's clock was ahead of the controller's, at a time by the latter."""
 
     offset_s: float
@@ -33,8 +33,8 @@ class HostClock(TypedDict):
     """
 
     host: str
-    before: Reading | None
-    after: Reading | None
+    before: ClockReading | None
+    after: ClockReading | None
     corrected_s: float
     step_s: float | None
 
@@ -64,14 +64,14 @@ def document(folder: Path) -> Clocks | None:
     return {"schema_version": SCHEMA_VERSION, "hosts": hosts} if hosts else None
 
 
-def correction(reading: Reading | None) -> float:
+def correction(reading: ClockReading | None) -> float:
     """Return the seconds to subtract from a host's times; 0 if the offset is within its error."""
     if reading is None or abs(reading["offset_s"]) <= reading["uncertainty_s"]:
         return 0.0
     return float(reading["offset_s"])
 
 
-def step(before: Reading | None, after: Reading | None) -> float | None:
+def step(before: ClockReading | None, after: ClockReading | None) -> float | None:
     """Return by how many seconds a clock was adjusted between two readings; None when unknown.
 
     It is 0 if uncertainty and drift explain the change.

@@ -33,7 +33,7 @@ class Block(NamedTuple):
     runs: Number
 
 
-class Row(msgspec.Struct, frozen=True):
+class FunctionCounts(msgspec.Struct, frozen=True):
     """A function that ran, with its closures. Its first block counts its calls."""
 
     function: Name
@@ -47,7 +47,7 @@ class Counts:
 
     bundle: Bundle
     file: str
-    rows: dict[Frame, tuple[int, Row]]
+    rows: dict[Frame, tuple[int, FunctionCounts]]
 
     def cite(self, function: Frame, first: int) -> Citation | None:
         """Cite the count of the block that begins at this line; None if it didn't run here."""
@@ -80,7 +80,7 @@ def _of_node(bundle: Bundle, file: str) -> Counts | str:
         return bundle.error(file) or "no counts were collected"
     if not bundle.budget.keep(file, OBJECT_FACTOR * bundle.size(file)):
         return f"{file} is too large"
-    lines, decode = bundle.lines(file), msgspec.json.Decoder(Row).decode
+    lines, decode = bundle.lines(file), msgspec.json.Decoder(FunctionCounts).decode
     with suppress(msgspec.DecodeError, StopIteration):
         head = msgspec.json.decode(next(lines)[1], type=Head)
         if head.mode == "set":

@@ -40,14 +40,14 @@ Scrapes = dict[float, Target | None]
 """By time, the target at which a node answered; None if it did not."""
 
 
-class Cluster(NamedTuple):
+class ScrapedCluster(NamedTuple):
     """The nodes that were exported, and the labels that select them."""
 
     nodes: list[Node]
     selector: str
 
 
-def fetch(server: Prometheus, folder: Path, start: float, end: float) -> Cluster:
+def fetch(server: Prometheus, folder: Path, start: float, end: float) -> ScrapedCluster:
     """Write the data of a window (epoch seconds) to ``folder``.
 
     Raises UsageError unless Prometheus has exactly one cluster, up to the end of that time, and
@@ -81,7 +81,7 @@ def fetch(server: Prometheus, folder: Path, start: float, end: float) -> Cluster
     for file, fields in read_mapping(Path(__file__).with_suffix(".yml")).items():
         _write_rows(folder / file, _of_hosts(_rows(server, file, fields, start, end), hosts))
     groups = sorted({target.matchers(prometheus_targets.CLUSTER_LABELS) for target in targets})
-    return Cluster(nodes, server.selector or " or ".join(groups))
+    return ScrapedCluster(nodes, server.selector or " or ".join(groups))
 
 
 def _interval(targets: Iterable[Target]) -> float:

@@ -18,7 +18,7 @@ class Crash(NamedTuple):
     """A panic, fatal error or data race. ``frames`` go from the line to blame outwards, if known.
 
     ``other`` is the same for the earlier access of a race. ``stack`` has all frames. ``origin`` is
-    that of :class:`dumps.Crash`, or "exit" if the program ended itself with a logger's Fatal.
+    that of :class:`dumps.PrintedCrash`, or "exit" if the program ended with a logger's Fatal.
     """
 
     origin: str

@@ -9,7 +9,7 @@ import msgspec
 NAME = "capacity.json"
 
 
-class Point(msgspec.Struct, frozen=True):
+class RatePoint(msgspec.Struct, frozen=True):
     """A short ``step`` (from 1) or the window (0) of a run, at an offered ``rate`` in messages/s.
 
     ``clean`` is false on the cluster that found the region of the limit. ``p99`` and ``mean`` are
@@ -39,10 +39,10 @@ class Capacity(msgspec.Struct, frozen=True):
 
     p99: float
     max_rate: float
-    points: tuple[Point, ...] = ()
+    points: tuple[RatePoint, ...] = ()
     recovered: bool | None = None
 
-    def _those(self, *, passed: bool) -> list[Point]:
+    def _those(self, *, passed: bool) -> list[RatePoint]:
         return [point for point in self.points if point.passed is passed and point.counts]
 
     @property
@@ -59,7 +59,7 @@ class Capacity(msgspec.Struct, frozen=True):
         return self._highest_pass >= self._lowest_failure
 
     @property
-    def lower(self) -> Point | None:
+    def lower(self) -> RatePoint | None:
         """The highest pass below every failure, up to what a clean cluster carried."""
         passes = self._those(passed=True)
         confirmed = max((point.rate for point in passes if point.clean), default=0.0)
@@ -67,7 +67,7 @@ class Capacity(msgspec.Struct, frozen=True):
         return max(safe, key=lambda point: (point.rate, point.clean), default=None)
 
     @property
-    def upper(self) -> Point | None:
+    def upper(self) -> RatePoint | None:
         """The lowest failure above every pass, from where a clean cluster failed."""
         failures = self._those(passed=False)
         confirmed = min((point.rate for point in failures if point.clean), default=math.inf)

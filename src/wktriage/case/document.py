@@ -26,7 +26,7 @@ from wktriage.profiles.stacks import Frame
 from wktriage.request.dimensions import DIMENSIONS, UNSEEN, Along
 
 VERSION = 2
-CALL_SITE_SERIES, UNSEEN_SERIES = "place", "unseen"
+CALL_SITE_SERIES, UNSEEN_SERIES = "call_site", "unseen"
 
 LATENCY, DELIVERY = "send_server_latency_mean", "delivery_delay"
 LIMITS = {
@@ -418,7 +418,7 @@ class CaseFile(msgspec.Struct, frozen=True):
     request: Subject = Subject()
     trials: tuple[Trial, ...] = ()
     experiments: tuple[Experiment, ...] = ()
-    call_site: CallSiteTest | None = msgspec.field(default=None, name="place")
+    call_site: CallSiteTest | None = None
     growth: Growth | None = None
     growth_test: GrowthTest | None = None
     comparisons: tuple[Comparison, ...] = ()

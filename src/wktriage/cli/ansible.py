@@ -36,7 +36,7 @@ _VARIABLES = {"local_tmp": "ANSIBLE_LOCAL_TEMP", "interpreter_python": "ANSIBLE_
 
 
 @dataclass(frozen=True)
-class Outcome:
+class PlaybookOutcome:
     """The outcome of a playbook: Ansible's exit code, and facts from our plugins.
 
     ``exit_code`` comes from our last error or answer, ``bundle`` is the directory of the run's
@@ -50,7 +50,9 @@ class Outcome:
     answer: dict[str, Any] | None = None
 
 
-def run_playbook(playbook: str, options: Sequence[str] = (), *, aside: bool = False) -> Outcome:
+def run_playbook(
+    playbook: str, options: Sequence[str] = (), *, aside: bool = False
+) -> PlaybookOutcome:
     """Run ``ansible-playbook`` with a playbook of the project and these options, and wait for it.
 
     Ansible uses the terminal directly; ``aside``, it prints to standard error. Ctrl-C and SIGTERM
@@ -66,7 +68,7 @@ def run_playbook(playbook: str, options: Sequence[str] = (), *, aside: bool = Fa
         except OSError as exc:
             raise InfraError(f"{program}: {exc.strerror}: install wktriage again") from exc
         facts = read_object(result) or {}
-    return Outcome(
+    return PlaybookOutcome(
         rc,
         facts.get("exit_code"),
         Path(facts["bundle"]) if "bundle" in facts else None,

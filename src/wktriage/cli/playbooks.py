@@ -11,7 +11,7 @@ from typing import Any
 
 import click
 
-from wktriage.cli.ansible import INTERRUPTED, Outcome, run_playbook
+from wktriage.cli.ansible import INTERRUPTED, PlaybookOutcome, run_playbook
 from wktriage.cli.output import say
 from wktriage.core.commands import runnable
 from wktriage.core.errors import InfraError, TriageError, UsageError
@@ -20,7 +20,7 @@ from wktriage.run import record, recovery
 from wktriage.run.record import BY_USER, RunPaths
 
 
-def run_to_end(playbook: str, options: Mapping[str, Sequence[str]], **own: str) -> Outcome:
+def run_to_end(playbook: str, options: Mapping[str, Sequence[str]], **own: str) -> PlaybookOutcome:
     """Run a playbook; after Ctrl-C, wait for the bundle of the interrupted run and raise Exit.
 
     ``options`` come from :func:`playbook_command`; ``own`` has further variables.
@@ -66,7 +66,7 @@ def _wants_json(options: Mapping[str, Sequence[str]]) -> bool:
     return bool(options.get("as_json"))
 
 
-def code_of(ended: Outcome, answer: int | None = None) -> int:
+def code_of(ended: PlaybookOutcome, answer: int | None = None) -> int:
     """Return the exit code of a playbook, given that of its answer; never 0 if it failed."""
     return answer or (0 if ended.rc == 0 else ended.exit_code or InfraError.exit_code)
 

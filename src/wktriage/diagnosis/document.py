@@ -173,8 +173,8 @@ class Hypothesis(TypedDict):
 
 
 # A class cannot have a field named "from".
-Experiment = TypedDict(
-    "Experiment",
+NextExperiment = TypedDict(
+    "NextExperiment",
     {
         "kind": Literal["isolate", "workload", "config", "state", "recur", "none"],
         "by": Literal["harness", "person", "nobody"],
@@ -194,7 +194,7 @@ Experiment = TypedDict(
 )
 
 
-class Condition(TypedDict):
+class FixCondition(TypedDict):
     """A condition for changing code."""
 
     id: str
@@ -209,7 +209,7 @@ class Eligibility(TypedDict):
     code_change_needed: Literal["yes", "no"]
     reason: Text
     first_unmet: str | None
-    conditions: Annotated[list[Condition], Meta(min_length=5, max_length=5)]
+    conditions: Annotated[list[FixCondition], Meta(min_length=5, max_length=5)]
     required_regression_test: Text
 
 
@@ -257,7 +257,7 @@ class Impact(TypedDict):
     since_not_before: Time | None
 
 
-class Comparison(TypedDict):
+class SignalComparison(TypedDict):
     """A signal compared with a threshold."""
 
     signal: str
@@ -278,7 +278,7 @@ class CheckedCause(TypedDict):
     component: str
     result: Annotated[str, one_of("cause", "holds", "no", "unknown")]
     nodes: list[str]
-    comparisons: list[Comparison]
+    comparisons: list[SignalComparison]
 
 
 class Measurement(TypedDict):
@@ -343,7 +343,7 @@ class Verdict(TypedDict):
     missing_metrics: dict[str, list[str]]
     hard_stops: list[HardStop]
     hypothesis: Hypothesis
-    next_experiment: Experiment
+    next_experiment: NextExperiment
     fix_eligibility: Eligibility
     symptom: Impact
     breakdown: Times

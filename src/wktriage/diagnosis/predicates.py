@@ -55,7 +55,7 @@ class Leaf:
 
 
 @dataclass(frozen=True)
-class Evaluation:
+class PredicateResult:
     """The result of a predicate, with its comparisons, and the nodes for which it holds.
 
     If the result is unknown, ``undecided`` has the signals that are missing.
@@ -79,7 +79,7 @@ class Predicate:
     other: str | None = None
     scope: Mapping[str, str] = field(default_factory=dict, repr=False, compare=False)
 
-    def evaluate(self, signals: SignalSet) -> Evaluation:
+    def evaluate(self, signals: SignalSet) -> PredicateResult:
         """Evaluate the predicate with a bundle's signals."""
         return _evaluate(self, signals, None)
 
@@ -186,52 +186,52 @@ def kleene_or(values: list[Tri]) -> Tri:
     return ~kleene_and([~v for v in values])
 
 
-def _evaluate(p: Predicate, signals: SignalSet, node: str | None) -> Evaluation:
+def _evaluate(p: Predicate, signals: SignalSet, node: str | None) -> PredicateResult:
     if p.form in ("any_node", "all_nodes"):
         return _quantifier(p, signals)
     if p.form == "signal":
         leaf = _compare(p, signals, node)
         undecided = (p.name,) if leaf.result is Tri.UNKNOWN else ()
-        return Evaluation(leaf.result, (leaf,), undecided=undecided)
+        return PredicateResult(leaf.result, (leaf,), undecided=undecided)
     if p.form == "known":
         signal = _lookup(p, p.name, signals, node)
         known = signal is not None and signal.value is not None
         leaf = _leaf(p, node, True, signal, Tri.of(known))
-        return Evaluation(leaf.result, (leaf,))
+        return PredicateResult(leaf.result, (leaf,))
     parts = [_evaluate(child, signals, node) for child in p.children]
     leaves = tuple(leaf for part in parts for leaf in part.leaves)
     if p.form == "not":
         # No nodes: the inner predicate holds for them, not its negation.
-        return Evaluation(~parts[0].tri, leaves, undecided=parts[0].undecided)
+        return PredicateResult(~parts[0].tri, leaves, undecided=parts[0].undecided)
     if p.form == "seen":
-        return Evaluation(Tri.of(parts[0].tri is Tri.YES), leaves, parts[0].nodes)
+        return PredicateResult(Tri.of(parts[0].tri is Tri.YES), leaves, parts[0].nodes)
     tris = [part.tri for part in parts]
     tri = kleene_and(tris) if p.form == "all" else kleene_or(tris)
     names = dict.fromkeys(n for part in parts if part.tri is Tri.YES for n in part.nodes)
-    return Evaluation(tri, leaves, tuple(names), _undecided(tri, parts))
+    return PredicateResult(tri, leaves, tuple(names), _undecided(tri, parts))
 
 
-def any_node(predicate: Predicate, signals: SignalSet) -> Evaluation:
+def any_node(predicate: Predicate, signals: SignalSet) -> PredicateResult:
     """Evaluate a predicate about one node (see :func:`parse_node`) as inside ``any_node``."""
     return _quantifier(Predicate("any_node", (predicate,), scope=predicate.scope), signals)
 
 
-def _undecided(tri: Tri, parts: Iterable[Evaluation]) -> tuple[str, ...]:
+def _undecided(tri: Tri, parts: Iterable[PredicateResult]) -> tuple[str, ...]:
     if tri is not Tri.UNKNOWN:
         return ()
     return tuple(dict.fromkeys(name for part in parts for name in part.undecided))
 
 
-def _quantifier(p: Predicate, signals: SignalSet) -> Evaluation:
+def _quantifier(p: Predicate, signals: SignalSet) -> PredicateResult:
     child = p.children[0]
     parts = {node: _evaluate(child, signals, node) for node in signals.nodes}
     leaves = tuple(leaf for part in parts.values() for leaf in part.leaves)
     tris = [part.tri for part in parts.values()]
     if not tris:
-        return Evaluation(Tri.UNKNOWN)
+        return PredicateResult(Tri.UNKNOWN)
     tri = kleene_or(tris) if p.form == "any_node" else kleene_and(tris)
     names = tuple(n for n, e in parts.items() if e.tri is Tri.YES)
-    return Evaluation(tri, leaves, names, _undecided(tri, parts.values()))
+    return PredicateResult(tri, leaves, names, _undecided(tri, parts.values()))
 
 
 def _lookup(p: Predicate, name: str, signals: SignalSet, node: str | None) -> Signal | None:

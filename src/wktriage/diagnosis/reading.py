@@ -85,7 +85,7 @@ class Reading(Decision):
         return self.lead.frame.name if self.lead else ""
 
     @property
-    def next_step(self) -> next_experiment.NextStep:
+    def next_step(self) -> next_experiment.ProposedStep:
         """The experiment to run next."""
         suspect = next(iter(self.suspect_settings), None)
         return next_experiment.propose(

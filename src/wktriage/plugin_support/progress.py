@@ -80,7 +80,7 @@ def render(state: Mapping[str, Any], width: int) -> str:
 
 
 @dataclass
-class Watch:
+class ProgressWatch:
     """Follows the state of a collector, to print its progress and to notice if it dies.
 
     Times are seconds on the caller's monotonic clock; ``changed`` is when the state last changed.

@@ -87,7 +87,7 @@ _PRINTS_STACK = "runtime/debug.Stack"
 _DUMPS_ITSELF = "runtime/pprof.writeGoroutineStacks"
 
 
-class Crash(NamedTuple):
+class PrintedCrash(NamedTuple):
     """A crash, with the line that announces it, and its frames from the innermost outwards.
 
     ``origin`` is who printed it. For Go's ``runtime`` and the ``race`` detector, ``heading`` is the
@@ -109,7 +109,7 @@ class Traces:
     """
 
     dumps: list[Profile] = field(default_factory=list)
-    crashes: list[Crash] = field(default_factory=list)
+    crashes: list[PrintedCrash] = field(default_factory=list)
     logged: dict[int, Frames] = field(default_factory=dict)
     lines: set[int] = field(default_factory=set)
 
@@ -178,8 +178,8 @@ class _Stream:
         self.until = 0
         self._traces, self._counted = traces, counted
         self._entry: _Entry | None = None
-        self._crash: Crash | None = None  # announced, and waiting for its stack
-        self._alarm: Crash | None = None  # a log line that may announce one
+        self._crash: PrintedCrash | None = None  # announced, and waiting for its stack
+        self._alarm: PrintedCrash | None = None  # a log line that may announce one
         self._text = (0, b"")  # the last line that was no part of a stack
         self._call, self._call_line = b"", 0
         self._after_blank = self._after_gin = False
@@ -334,14 +334,14 @@ class _Stream:
         # Without a stack in between, it is the same crash: a panic again, or in several threads.
         if race or self._crash is None or self._crash.origin == "race":
             self.finish()
-            self._crash = Crash("race" if race else "runtime", message, number)
+            self._crash = PrintedCrash("race" if race else "runtime", message, number)
         self.until = number + NEARBY
 
     def _other(self, number: int, text: bytes) -> None:
         self._end_stack()
         self._text = number, text[:4000]
         if _alarms(text):
-            self._alarm, self.until = Crash("log", text[:4000], number), number + NEARBY
+            self._alarm, self.until = PrintedCrash("log", text[:4000], number), number + NEARBY
 
     def _end_stack(self) -> None:
         entry, self._entry, self._after_gin = self._entry, None, False
@@ -368,7 +368,7 @@ class _Stream:
         elif len(self._traces.logged) < STACKS_CAP:
             self._traces.logged.setdefault(self._text[0] or entry.line, frames)
 
-    def _logged_crash(self, entry: _Entry, frames: Frames) -> Crash | None:
+    def _logged_crash(self, entry: _Entry, frames: Frames) -> PrintedCrash | None:
         """Return the crash that a stack without Go's own message shows, if it does."""
         alarm, (line, text) = self._alarm, self._text
         self._alarm = None
@@ -377,14 +377,18 @@ class _Stream:
             return alarm._replace(heading=b"panic recovered: " + text, frames=frames)
         message = alarm and entry.state and _AFTER_A_PREFIX.search(alarm.heading)
         if alarm and message and frames[0].function != _PRINTS_STACK:
-            return Crash("runtime", message[1], alarm.line, frames)
+            return PrintedCrash("runtime", message[1], alarm.line, frames)
         belongs = alarm and alarm.line == line and (entry.state or _ENDS.search(alarm.heading))
         if alarm and (belongs or stacks.panics(frames)):
             return alarm._replace(frames=frames)
         if not stacks.panics(frames):
             return None
         near = line and entry.line - line <= 2
-        return Crash("log", text, line, frames) if near else Crash("log", b"", entry.line, frames)
+        return (
+            PrintedCrash("log", text, line, frames)
+            if near
+            else PrintedCrash("log", b"", entry.line, frames)
+        )
 
     def _count(self, entry: _Entry, frames: Frames) -> None:
         if entry.state == "running" and any(f.function == _DUMPS_ITSELF for f in frames[:3]):

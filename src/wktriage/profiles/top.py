@@ -20,7 +20,7 @@ _HEAD = re.compile(
 )
 
 
-class Row(NamedTuple):
+class TopRow(NamedTuple):
     """A function with its share (0 to 1): ``flat`` by itself, ``cum`` with what it calls."""
 
     frame: Frame
@@ -33,11 +33,11 @@ class Table(NamedTuple):
     """``kind`` is pprof's sample type; ``lines`` are those that belong to the table."""
 
     kind: str
-    rows: list[Row]
+    rows: list[TopRow]
     lines: set[int]
 
     @property
-    def responsible(self) -> Row | None:
+    def responsible(self) -> TopRow | None:
         """The innermost function of the program that most of the program's cost goes through."""
         own = [row for row in self.rows if row.frame.own and row.cum > 0]
         least = MOST * max((row.cum for row in own), default=0)
@@ -50,7 +50,7 @@ class Table(NamedTuple):
 
 def parse(lines: Iterable[tuple[int, bytes]]) -> Table:
     """Return the first table in numbered lines; it has no rows if there is none."""
-    kind, rows, numbers = "", list[Row](), set[int]()
+    kind, rows, numbers = "", list[TopRow](), set[int]()
     for number, line in lines:
         text = unwrap(line[:1000]).text.rstrip()
         if head := _HEAD.match(text):
@@ -60,7 +60,7 @@ def parse(lines: Iterable[tuple[int, bytes]]) -> Table:
         elif b"%" in text and (row := _ROW.match(text)):
             function, file = (part.decode("utf-8", "replace") for part in (row[5], row[6] or b""))
             flat, cum = (min(1.0, max(0.0, float(row[n]) / 100)) for n in (2, 4))
-            rows.append(Row(frame(function, file, int(row[7] or 0)), flat, cum, number))
+            rows.append(TopRow(frame(function, file, int(row[7] or 0)), flat, cum, number))
             if not kind and row[3].endswith((b"s", b"B")):
                 kind = "cpu" if row[3].endswith(b"s") else "inuse_space"
         else:

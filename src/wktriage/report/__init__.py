@@ -14,7 +14,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.manifest import LEFT
 from wktriage.core import private_files, receipts
 from wktriage.diagnosis.document import Verdict
-from wktriage.report.source import NO_SOURCE, Source, load, save
+from wktriage.report.source import NO_SOURCE, SourceCode, load, save
 
 PAGE, SUMMARY = "report.html", "summary.md"
 _CAP = 64 << 20
@@ -36,7 +36,7 @@ def write_all(
     out: Path,
     cases: Sequence[CaseLink] = (),
     *,
-    source: Source = NO_SOURCE,
+    source: SourceCode = NO_SOURCE,
     healthy: Bundle | None = None,
 ) -> None:
     """Do :func:`write_summary`, then :func:`write_page`."""
@@ -50,7 +50,7 @@ def write_summary(
     out: Path,
     cases: Sequence[CaseLink] = (),
     *,
-    source: Source = NO_SOURCE,
+    source: SourceCode = NO_SOURCE,
     text: str | None = None,
 ) -> None:
     """Write summary.md into ``out``, and keep the ``source`` there for later reports.
@@ -59,7 +59,7 @@ def write_summary(
     ``source``, that of the earlier reports in ``out`` is shown. Raises UsageError or InfraError
     when a file cannot be written.
     """
-    if source.places:
+    if source.lookups:
         save(out, bundle, verdict, source)
     if text is None:
         text = _summary(bundle, verdict, cases, _or_saved(source, out, bundle, verdict))
@@ -72,7 +72,7 @@ def write_page(
     out: Path,
     cases: Sequence[CaseLink] = (),
     *,
-    source: Source = NO_SOURCE,
+    source: SourceCode = NO_SOURCE,
     healthy: Bundle | None = None,
 ) -> None:
     """Write report.html like :func:`write_summary`. Profiles are compared with ``healthy``."""
@@ -112,12 +112,14 @@ def altered(bundle: Bundle, verdict: Verdict) -> list[str]:
     return list(foreign)
 
 
-def _or_saved(source: Source, out: Path, bundle: Bundle, verdict: Verdict) -> Source:
-    saved = source if source.places else load(out, bundle, verdict)
-    return saved if saved.places else source
+def _or_saved(source: SourceCode, out: Path, bundle: Bundle, verdict: Verdict) -> SourceCode:
+    saved = source if source.lookups else load(out, bundle, verdict)
+    return saved if saved.lookups else source
 
 
-def _summary(bundle: Bundle, verdict: Verdict, cases: Sequence[CaseLink], source: Source) -> str:
+def _summary(
+    bundle: Bundle, verdict: Verdict, cases: Sequence[CaseLink], source: SourceCode
+) -> str:
     # Imported late: commands that only print do not need templates.
     from wktriage.report import summary
 
@@ -128,7 +130,7 @@ def _page(
     bundle: Bundle,
     verdict: Verdict,
     cases: Sequence[CaseLink],
-    source: Source,
+    source: SourceCode,
     healthy: Bundle | None = None,
 ) -> str:
     # Imported late: nothing else needs plots and flame graphs.

@@ -87,14 +87,14 @@ def _drawn(case: Case, number: int) -> dict[str, Any]:
 
 
 @dataclass(frozen=True)
-class Scale:
+class EffectAxis:
     """An axis that maps values to a percentage of the plot's width."""
 
     low: float
     high: float
 
     @classmethod
-    def of(cls, values: Sequence[float]) -> Scale:
+    def of(cls, values: Sequence[float]) -> EffectAxis:
         """Return a scale that covers all values; it is never empty."""
         low, high = min(values), max(values)
         room = 0.0 if low < high else abs(low) * 0.1 or 1.0
@@ -128,11 +128,11 @@ def _plot(registration: Registration, comparison: Effect) -> dict[str, Any]:
         "title": title(comparison.signal),
         "sides": sides,
         "expected": expected,
-        "values": Scale.of([*values, *expected]) if values else None,
+        "values": EffectAxis.of([*values, *expected]) if values else None,
         "percent": percent,
         "changes": None
         if low is None or high is None
-        else Scale.of([percent * size for size in (low, high, -room, room, 0.0)]),
+        else EffectAxis.of([percent * size for size in (low, high, -room, room, 0.0)]),
     }
 
 
@@ -159,12 +159,12 @@ def _revisions(case: Case) -> dict[str, Any]:
                 "values": values,
                 "levels": levels,
                 "unit": catalogue()[name]["unit"],
-                "up": Scale.of(known(values)),
+                "up": EffectAxis.of(known(values)),
             }
         )
     return {
         "revisions": [(r, r.bundle and _href(case, bundles[r.bundle])) for r in kept.rows],
-        "across": Scale(-0.5, len(kept.rows) - 0.5),
+        "across": EffectAxis(-0.5, len(kept.rows) - 0.5),
         "courses": courses,
     }
 
@@ -175,9 +175,9 @@ def _capacity(case: Case) -> dict[str, Any] | None:
     if found is None or not found.points:
         return None
     points = sorted(found.points, key=lambda point: (point.rate, point.clean))
-    across, limit = Scale.of([0.0, points[-1].rate]), math.log10(found.p99)
+    across, limit = EffectAxis.of([0.0, points[-1].rate]), math.log10(found.p99)
     latencies = [math.log10(p.p99) if p.p99 and p.p99 > 0 else None for p in points]
-    up = Scale.of([limit - 0.3, limit + 0.3, *known(latencies)])
+    up = EffectAxis.of([limit - 0.3, limit + 0.3, *known(latencies)])
     round_times = (n * 10.0**power for power in range(-4, 3) for n in (1, 2, 5))
     return {
         "found": found,

@@ -22,7 +22,7 @@ CONTEXT, STACK_LINES = 1, 16
 
 @dataclass
 class Passage:
-    """A cited place. ``fact`` is the value read there, ``lines`` are safe to show, by number."""
+    """A cited location. ``fact`` is the value read there, ``lines`` are safe to show, by number."""
 
     id: str
     file: str
@@ -33,7 +33,7 @@ class Passage:
     lines: dict[int, str] = field(default_factory=dict)
 
     @property
-    def place(self) -> str:
+    def location(self) -> str:
         """File and line, for a link."""
         return clean(self.file, 80) + (f":{self.line}" if self.line else "")
 
@@ -46,16 +46,16 @@ class CitedLines:
         self._passages: dict[tuple[object, ...], Passage] = {}
 
     def add(self, citations: Sequence[Cited]) -> list[Passage]:
-        """Return the passages to link to for a claim: the first few, in different places."""
-        by_place: dict[tuple[str, int | None], Cited] = {}
+        """Return the passages to link to for a claim: the first few, in different locations."""
+        by_location: dict[tuple[str, int | None], Cited] = {}
         for cited in citations:
-            by_place.setdefault((cited["file"], cited["line"]), cited)
+            by_location.setdefault((cited["file"], cited["line"]), cited)
         linked = []
-        for place, cited in islice(by_place.items(), PER_CLAIM):
+        for location, cited in islice(by_location.items(), PER_CLAIM):
             series, value = cited["series"] or "", cited["value"]
             name = clean(series or cited["pointer"] or "", 300)
             fact = f"{name} = {clean(value, 300)}" if name and value is not None else name
-            key = (*place, series, cited["excerpt"], fact)
+            key = (*location, series, cited["excerpt"], fact)
             if key in self._passages or len(self._passages) < PER_PAGE:
                 passage = Passage(f"cited-{len(self._passages)}", *key)
                 linked.append(self._passages.setdefault(key, passage))

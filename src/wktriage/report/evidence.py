@@ -11,7 +11,7 @@ from wktriage.bundle.readers import usage
 from wktriage.bundle.readers.jsonl import number
 from wktriage.core.model import Citation, Cited
 from wktriage.diagnosis import signals
-from wktriage.diagnosis.document import CheckedCause, Comparison, Verdict
+from wktriage.diagnosis.document import CheckedCause, SignalComparison, Verdict
 from wktriage.diagnosis.signals.context import Context
 from wktriage.diagnosis.signals.logs import templates as log_templates
 from wktriage.diagnosis.text import clean, counted, show
@@ -54,7 +54,7 @@ def _values(cause: CheckedCause) -> dict[str, Any]:
     holds = cause["result"] in ("cause", "holds")
     units = {name: entry["unit"] for name, entry in signals.catalogue().items()}
 
-    def rank(one: Comparison) -> tuple[bool, bool]:
+    def rank(one: SignalComparison) -> tuple[bool, bool]:
         elsewhere = one["node"] is not None and one["node"] not in (cause["nodes"] or [one["node"]])
         return (one["result"] == "yes") != holds, elsewhere
 

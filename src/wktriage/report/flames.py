@@ -87,7 +87,7 @@ def read(bundle: Bundle, verdict: Verdict, healthy: Bundle | None) -> dict[str, 
 
     measured, usual = _measure(bundle), _measure(healthy) if healthy else {}
     failures = {n: bundle.error(f"pprof/{bundle.metrics_key(n)}-cpu.pb.gz") for n in bundle.nodes}
-    accused = place["kind"] if (place := cause(verdict)) else ""
+    accused = site["kind"] if (site := cause(verdict)) else ""
     preferred = _GRAPH_OF.get(accused, accused), "cpu", *measured
     return {
         "first_graph": next((kind for kind in preferred if kind in measured), None),
@@ -96,7 +96,7 @@ def read(bundle: Bundle, verdict: Verdict, healthy: Bundle | None) -> dict[str, 
         "no_profiles": [(node, why) for node, why in failures.items() if why][:NODES_SHOWN],
         "compared_with": healthy.bundle_id if healthy else None,
         "groups": [
-            _group(bundle, place, name) for place in evidence.call_sites(bundle)[:GROUPS_SHOWN]
+            _group(bundle, site, name) for site in evidence.call_sites(bundle)[:GROUPS_SHOWN]
         ],
         "samples": max((len(of.samples) for of in profiles.read(bundle).values()), default=0),
     }
@@ -196,18 +196,18 @@ def _boxes(runs: Sequence[Measured], factors: Sequence[float], name: Namer) -> d
     return {"functions": list(functions), "boxes": boxes}
 
 
-def _group(bundle: Bundle, place: waiting.CallSite, name: Namer) -> dict[str, Any]:
+def _group(bundle: Bundle, site: waiting.CallSite, name: Namer) -> dict[str, Any]:
     """Return the goroutines at one line, with their most frequent stack."""
 
     def shown(frame: Frame) -> dict[str, Any]:
         return {"name": name(frame.name), "position": name(frame.position), "own": frame.own}
 
-    nodes = sorted(place.nodes.items(), key=lambda item: -item[1])[:NODES_SHOWN]
+    nodes = sorted(site.nodes.items(), key=lambda item: -item[1])[:NODES_SHOWN]
     return {
-        **shown(place.frame),
-        "goroutines": counted(round(place.goroutines, 2), "goroutine"),
-        "activity": _ACTIVITIES[place.activity],
+        **shown(site.frame),
+        "goroutines": counted(round(site.goroutines, 2), "goroutine"),
+        "activity": _ACTIVITIES[site.activity],
         "nodes": ", ".join(f"{show(round(mean, 2))} on {clean(node, 60)}" for node, mean in nodes),
-        "frames": [shown(frame) for frame in place.frames[:FRAMES_SHOWN]],
-        "citations": [citation.as_dict() for citation in evidence.cite_goroutines(bundle, place)],
+        "frames": [shown(frame) for frame in site.frames[:FRAMES_SHOWN]],
+        "citations": [citation.as_dict() for citation in evidence.cite_goroutines(bundle, site)],
     }

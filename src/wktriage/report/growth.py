@@ -15,7 +15,7 @@ from wktriage.case.document import Growth
 from wktriage.case.store import Case
 from wktriage.diagnosis.scaling.document import Fit, GrowthEntry, amount
 from wktriage.report import source
-from wktriage.report.source import Source
+from wktriage.report.source import SourceCode
 from wktriage.request.dimensions import DIMENSIONS, UNSEEN
 
 SOURCE = "source.json"
@@ -30,12 +30,12 @@ WIDTH, HEIGHT, LEFT, RIGHT, TOP, BOTTOM = 460, 260, 52, 24, 12, 36
 
 def keep_source(case: Case, bundle: Bundle, fit: Fit, checkout: Path) -> None:
     """Keep the lines around the findings, at the revision that ran in ``bundle``."""
-    places = [source.WantedLine(c.function, c.file, c.line) for c in fit.findings[:DRAWN]]
-    case.keep(SOURCE, msgspec.json.encode(source.look_up(bundle, places, checkout)))
+    sites = [source.WantedLine(c.function, c.file, c.line) for c in fit.findings[:DRAWN]]
+    case.keep(SOURCE, msgspec.json.encode(source.look_up(bundle, sites, checkout)))
 
 
 @dataclass(frozen=True)
-class Axis:
+class LogAxis:
     """A logarithmic axis, from the value ``low`` at position ``start`` to ``high`` at ``end``."""
 
     low: float
@@ -44,7 +44,7 @@ class Axis:
     end: float
 
     @classmethod
-    def of(cls, values: Iterable[float], start: float, end: float) -> Axis:
+    def of(cls, values: Iterable[float], start: float, end: float) -> LogAxis:
         """Return an axis with some room around the positive ones of these values."""
         positive = [value for value in values if value > 0] or [1.0]
         return cls(min(positive) / 1.3, max(positive) * 1.3, start, end)
@@ -76,8 +76,8 @@ Points = Sequence[tuple[float, float]]
 def _plot(curves: Sequence[tuple[str, str, Points]]) -> dict[str, Any]:
     """Return axes and positions, given the class, the name and the points of each curve."""
     points = [point for _, _, of_curve in curves for point in of_curve]
-    across = Axis.of((size for size, _ in points), LEFT, WIDTH - RIGHT)
-    up = Axis.of((value for _, value in points), HEIGHT - BOTTOM, TOP)
+    across = LogAxis.of((size for size, _ in points), LEFT, WIDTH - RIGHT)
+    up = LogAxis.of((value for _, value in points), HEIGHT - BOTTOM, TOP)
     drawn = [
         (style, name, [(across.at(size), up.at(value)) for size, value in of_curve if value > 0])
         for style, name, of_curve in curves
@@ -128,10 +128,10 @@ def variables(case: Case) -> dict[str, Any] | None:
     growth = case.document.growth
     if growth is None:
         return None
-    fit, found = growth.fit, case.kept(SOURCE, Source) or Source()
+    fit, found = growth.fit, case.kept(SOURCE, SourceCode) or SourceCode()
     findings = []
     for position, cost in enumerate(fit.findings[:DRAWN]):
-        lookup = next(iter(found.places[position:]), None)
+        lookup = next(iter(found.lookups[position:]), None)
         excerpt = lookup.excerpt if lookup else None
         excerpt = excerpt if excerpt and excerpt.line == cost.line else None
         plot = _finding_plot(case, growth, cost)

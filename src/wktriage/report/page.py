@@ -28,7 +28,7 @@ from wktriage.report import (
     verdict_text,
 )
 from wktriage.report.cited_lines import CitedLines
-from wktriage.report.source import NO_SOURCE, Source
+from wktriage.report.source import NO_SOURCE, SourceCode
 
 SCRIPTS = ("uPlot.iife.min.js", "d3-flame-graph.min.js", "report.js", "flames.js")
 STYLES = ("uPlot.min.css", "d3-flame-graph.min.css", "report.css")
@@ -79,7 +79,7 @@ def render(
     bundle: Bundle,
     verdict: Verdict,
     cases: Sequence[Any] = (),
-    source: Source = NO_SOURCE,
+    source: SourceCode = NO_SOURCE,
     healthy: Bundle | None = None,
 ) -> str:
     """Return report.html for a bundle and its verdict. Deterministic; needs no network.

@@ -27,7 +27,7 @@ from wktriage.core.errors import TriageError, UsageError
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import clean
 
-PLACES, ORIGINS, CONTEXT = 3, 3, 4
+CALL_SITES, ORIGINS, CONTEXT = 3, 3, 4
 """Findings that are looked up, lines listed that create one error, and lines on each side."""
 
 _FILE_CAP, _LINE_CAP, _SAVED_CAP = 4_000_000, 160, 100_000
@@ -68,7 +68,7 @@ class Excerpt:
 
 @dataclass(frozen=True)
 class Lookup:
-    """The code at a place, or why it is ``missing``. ``origins`` create the text of its error."""
+    """The code of a line, or why it is ``missing``. ``origins`` create the text of its error."""
 
     excerpt: Excerpt | None = None
     missing: str = ""
@@ -76,18 +76,18 @@ class Lookup:
 
 
 @dataclass(frozen=True)
-class Source:
-    """What a checkout shows for the first places of a verdict; ``note`` names the revision."""
+class SourceCode:
+    """What a checkout shows for the first call sites of a verdict; ``note`` names the revision."""
 
     note: str = ""
-    places: Sequence[Lookup] = ()
+    lookups: Sequence[Lookup] = ()
 
     def rows(self, verdict: Verdict) -> list[tuple[str, str]]:
         """Return labels and texts about the cause, for the terminal and the summary."""
-        if not any(place["is_cause"] for place in verdict["code_locations"][:1]):
+        if not any(site["is_cause"] for site in verdict["code_locations"][:1]):
             return []
         rows = []
-        for cause in self.places[:1]:
+        for cause in self.lookups[:1]:
             labelled = [("created at", origin) for origin in cause.origins]
             if cause.excerpt and not labelled:
                 labelled = [("line", cause.excerpt)]
@@ -97,59 +97,59 @@ class Source:
         return [(label, text) for label, text in (*rows, ("source", self.note)) if text]
 
 
-NO_SOURCE = Source()
+NO_SOURCE = SourceCode()
 
 
 def read(
     bundle: Bundle, verdict: Verdict, checkout: Path | None, revision: str | None = None
-) -> Source:
-    """Look up the first places at the revision that ran, or at the commit ``revision``.
+) -> SourceCode:
+    """Look up the first call sites at the revision that ran, or at the commit ``revision``.
 
     Never raises: a report is worth having without its source, and the note says what went wrong.
     """
-    places = [
+    sites = [
         WantedLine(
             p["function"], p["file"], p["line"], p["error"] if p["kind"] == "error" else None
         )
-        for p in verdict["code_locations"][:PLACES]
+        for p in verdict["code_locations"][:CALL_SITES]
     ]
-    return look_up(bundle, places, checkout, revision) if checkout else NO_SOURCE
+    return look_up(bundle, sites, checkout, revision) if checkout else NO_SOURCE
 
 
 def look_up(
-    bundle: Bundle, places: Sequence[WantedLine], checkout: Path, revision: str | None = None
-) -> Source:
-    """Like :func:`read`, for any places."""
-    if not places:
+    bundle: Bundle, sites: Sequence[WantedLine], checkout: Path, revision: str | None = None
+) -> SourceCode:
+    """Like :func:`read`, for any call sites."""
+    if not sites:
         return NO_SOURCE
     try:
-        return _read(bundle, places, checkout, revision)
+        return _read(bundle, sites, checkout, revision)
     except (TriageError, OSError) as error:
-        return Source(f"The checkout could not be read: {clean(error)}")
+        return SourceCode(f"The checkout could not be read: {clean(error)}")
 
 
-def save(directory: Path, bundle: Bundle, verdict: Verdict, source: Source) -> None:
+def save(directory: Path, bundle: Bundle, verdict: Verdict, source: SourceCode) -> None:
     """Keep the lines for reports that are written again without a checkout. Raises TriageError."""
     data = msgspec.json.encode({_identity(bundle, verdict): source})
     private_files.write(directory / SOURCE, data, synced=False)
 
 
-def load(directory: Path, bundle: Bundle, verdict: Verdict) -> Source:
-    """Return the saved lines, unless they are damaged or belong to another run or other places."""
+def load(directory: Path, bundle: Bundle, verdict: Verdict) -> SourceCode:
+    """Return the saved lines, unless they are damaged or belong to another run or call sites."""
     with suppress(OSError, ValueError, KeyError, RecursionError, msgspec.MsgspecError):
         data = private_files.read(directory / SOURCE, _SAVED_CAP) or b""
-        return msgspec.json.decode(data, type=dict[str, Source])[_identity(bundle, verdict)]
+        return msgspec.json.decode(data, type=dict[str, SourceCode])[_identity(bundle, verdict)]
     return NO_SOURCE
 
 
 def _identity(bundle: Bundle, verdict: Verdict) -> str:
-    places = [(p["file"], p["line"], p["error"]) for p in verdict["code_locations"][:PLACES]]
-    return hashlib.sha256(ascii((bundle.bundle_id, places)).encode()).hexdigest()
+    sites = [(p["file"], p["line"], p["error"]) for p in verdict["code_locations"][:CALL_SITES]]
+    return hashlib.sha256(ascii((bundle.bundle_id, sites)).encode()).hexdigest()
 
 
 def _read(
-    bundle: Bundle, places: Sequence[WantedLine], checkout: Path, revision: str | None
-) -> Source:
+    bundle: Bundle, sites: Sequence[WantedLine], checkout: Path, revision: str | None
+) -> SourceCode:
     state = bundle.read_text("git.txt") or ""
     recorded = re.search(r"^[0-9a-f]{40}$", state, re.MULTILINE)
     try:
@@ -157,21 +157,21 @@ def _read(
     except UsageError:
         # Line numbers mean nothing in another revision, but the text of an error rarely changes.
         head = _Tree(checkout, git.resolve(checkout, "HEAD"), {})
-        found = [Lookup(origins=head.origins(place)) for place in places]
+        found = [Lookup(origins=head.origins(site)) for site in sites]
         note = "The run did not record its revision: name it with classify --revision."
         if recorded:
             note = (
                 f"The checkout does not have {recorded[0][:12]}, the revision that ran: "
                 "fetch it, or name one with the same code with classify --revision."
             )
-        if any(place.origins for place in found):
+        if any(lookup.origins for lookup in found):
             note += f" The error was looked up at HEAD ({head.commit[:12]}) instead."
-        return Source(note, found)
+        return SourceCode(note, found)
     tree = _Tree(checkout, commit, {} if revision else _uncommitted(bundle, state))
     note = f"Read at {commit[:12]}, the revision that {'you named' if revision else 'ran'}."
     if tree.uncommitted:
         note += " The run also had uncommitted changes."
-    return Source(note, [tree.look_up(place) for place in places])
+    return SourceCode(note, [tree.look_up(site) for site in sites])
 
 
 def _uncommitted(bundle: Bundle, state: str) -> dict[str, object]:
@@ -190,8 +190,8 @@ class _Tree:
     commit: str
     uncommitted: Mapping[str, object]
 
-    def look_up(self, place: WantedLine) -> Lookup:
-        origins, name, line = self.origins(place), place.file, place.line
+    def look_up(self, site: WantedLine) -> Lookup:
+        origins, name, line = self.origins(site), site.file, site.line
         if not name:
             return Lookup(None, "The evidence names no file.", origins)
         # A log has only the last folder of a file.
@@ -205,18 +205,18 @@ class _Tree:
         lines = self._working_copy(file) if edited else self._committed(file)
         if lines is None:
             why = f"{clean(file)} ran with uncommitted changes that the checkout may not have."
-        elif not 0 < line <= len(lines) or not _ends_inside(lines[:line], place.function):
+        elif not 0 < line <= len(lines) or not _ends_inside(lines[:line], site.function):
             why = f"{clean(file)}:{line} is other code in this revision: another one was built."
         else:
             changed = "the file has uncommitted changes" if edited else self._changed(file, line)
             return Lookup(_excerpt(file, line, lines, changed), "", origins)
         return Lookup(None, why, origins)
 
-    def origins(self, place: WantedLine) -> list[Excerpt]:
+    def origins(self, site: WantedLine) -> list[Excerpt]:
         """Return the lines whose literal text makes up most of a logged error."""
-        if not place.error:
+        if not site.error:
             return []
-        fits = [(_fit(text, place.error), file, line) for file, line, text in self._errors]
+        fits = [(_fit(text, site.error), file, line) for file, line, text in self._errors]
         best = max((fit for fit, _, _ in fits), default=0)
         found = [(file, line) for fit, file, line in fits if fit == best > 0][:ORIGINS]
         return [

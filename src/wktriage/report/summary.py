@@ -14,10 +14,10 @@ from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import clean
 from wktriage.report import rendering, verdict_text
 from wktriage.report.rendering import CAP
-from wktriage.report.source import NO_SOURCE, Source
+from wktriage.report.source import NO_SOURCE, SourceCode
 
 
-def place(citation: Cited) -> str:
+def location(citation: Cited) -> str:
     """Return a citation as short text: file, line and series."""
     line = "" if citation["line"] is None else f":{citation['line']}"
     series = f" {citation['series']}" if citation["series"] else ""
@@ -34,8 +34,8 @@ def reason_line(verdict: Verdict) -> str:
     end = f"since {since}{bound}" if since else ""
     parts: list[str] = []
     for reason in verdict["reasons"]:
-        places = list(dict.fromkeys(place(c) for c in reason["citations"]))[:3]
-        text = reason["text"].rstrip(".") + (f" ({', '.join(places)})" if places else "")
+        locations = list(dict.fromkeys(location(c) for c in reason["citations"]))[:3]
+        text = reason["text"].rstrip(".") + (f" ({', '.join(locations)})" if locations else "")
         if parts and sum(map(len, parts)) + len(text) + len(end) > CAP - 60:
             break
         parts.append(clean(text, CAP - 160))
@@ -49,7 +49,7 @@ def render(
     cases: Sequence[Any] = (),
     left: object = None,
     template: Path | None = None,
-    source: Source = NO_SOURCE,
+    source: SourceCode = NO_SOURCE,
 ) -> str:
     """Return summary.md for a verdict. Text from evidence is never evaluated as a template.
 

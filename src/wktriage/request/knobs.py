@@ -128,7 +128,7 @@ class ConfigChange(Declared, frozen=True, tag_field="kind", tag="config"):
     to: Setting
 
 
-class Hypothesis(Declared, frozen=True):
+class HypothesisEntry(Declared, frozen=True):
     """A hypothesis with the one experiment that can refute it. Texts are as in causes/.
 
     ``attached`` replaces it on a cluster with its own load, which can't be changed from here.
@@ -156,7 +156,7 @@ class Hypotheses(Declared, frozen=True):
     """knobs/hypotheses.yml."""
 
     schema_version: Literal[1]
-    hypotheses: dict[str, Hypothesis]
+    hypotheses: dict[str, HypothesisEntry]
 
 
 @cache
@@ -182,7 +182,7 @@ def load(directory: Path = DIRECTORY) -> dict[str, Knob]:
 
 
 @cache
-def hypotheses(directory: Path = DIRECTORY) -> Mapping[str, Hypothesis]:
+def hypotheses(directory: Path = DIRECTORY) -> Mapping[str, HypothesisEntry]:
     """Return the hypotheses by id.
 
     Raises UsageError with file and place for an invalid one, or an unknown knob or scenario.

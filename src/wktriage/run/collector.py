@@ -16,7 +16,7 @@ from typing import Annotated, Any, Literal, NotRequired, TypedDict
 from msgspec import Meta
 
 from wkcollect import errands
-from wktriage.bundle.clocks import Reading, correction
+from wktriage.bundle.clocks import ClockReading, correction
 from wktriage.bundle.host_evidence import LIMITS
 from wktriage.core.declarations import Amount, Positive, Timestamp, checked
 from wktriage.core.errors import InfraError
@@ -109,7 +109,7 @@ def spec(
     request: Request,
     topology: Topology,
     host: str,
-    clock: Reading | None,
+    clock: ClockReading | None,
     settings: Mapping[str, Any],
 ) -> Spec:
     """Return the collector's specification (spec.json) for a host.
@@ -170,13 +170,13 @@ def errand(python: str, function: Callable[..., None], *arguments: object) -> tu
     return command, Path(errands.__file__).read_bytes() + call.encode()
 
 
-def read_clock(ask: Callable[[], str]) -> Reading:
+def read_clock(ask: Callable[[], str]) -> ClockReading:
     """Measure how far a host's clock is ahead; ``ask`` returns the output of READ_CLOCK there.
 
     As in NTP, the uncertainty is half of the round trip. Slow answers are repeated, and the fastest
     one counts. Raises InfraError when the host does not print a time.
     """
-    readings: list[Reading] = []
+    readings: list[ClockReading] = []
     for _ in range(3):
         before, printed, after = time.time(), last_line(ask()), time.time()
         way, middle = round(max(0.0, after - before) / 2, 6), (before + after) / 2

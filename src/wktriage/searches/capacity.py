@@ -11,7 +11,7 @@ import msgspec
 from msgspec import Meta
 
 from wktriage.bundle.bundle import Bundle
-from wktriage.case.capacity import NAME, Capacity, Point
+from wktriage.case.capacity import NAME, Capacity, RatePoint
 from wktriage.case.document import Answer, Run, Subject
 from wktriage.case.registration import FOREIGN_LOAD
 from wktriage.case.store import VERDICT, Case, find, find_or_create
@@ -135,7 +135,9 @@ def _answer(case: Case, result: rates.Measurements) -> Answer:
     return Answer("limit_found", f"{why} Bottleneck: {headline}", action, details)
 
 
-def _bottleneck(bundle: Bundle, verdict: Verdict, lower: Point | None, upper: Point) -> list[str]:
+def _bottleneck(
+    bundle: Bundle, verdict: Verdict, lower: RatePoint | None, upper: RatePoint
+) -> list[str]:
     """Say how the failing side failed, where its time went, and who used the CPU."""
     sent, p99 = show(upper.sent_rate, "1/s"), show(upper.p99, "s")
     errors = f" and {upper.errors:g} errors" if upper.errors else ""

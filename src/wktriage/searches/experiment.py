@@ -14,7 +14,7 @@ from wktriage.trials.engine import Plan
 from wktriage.trials.search import Search
 
 
-class Experiment(Search[Options]):
+class ExperimentSearch(Search[Options]):
     """Test one change: run both sides several times.
 
     Needs --control BUNDLE with --variable, --value and --expect, or with --proposal 1; or
@@ -79,4 +79,4 @@ class Experiment(Search[Options]):
         return case
 
 
-SEARCH = Experiment
+SEARCH = ExperimentSearch

@@ -46,7 +46,7 @@ class Options(commits.Options, frozen=True):
     every: Annotated[int, Meta(ge=1), described("Take every Nth commit.")] = 1
 
 
-class History(Search[Options]):
+class HistorySearch(Search[Options]):
     """Plot the cost per message of many revisions.
 
     Needs --refs A..B or a list of revisions, --stack-build-command and
@@ -194,4 +194,4 @@ def _revisions(options: Options, bench: Bench) -> list[git.Commit]:
     return git.in_order(repository, hashes)
 
 
-SEARCH = History
+SEARCH = HistorySearch

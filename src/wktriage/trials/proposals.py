@@ -12,7 +12,7 @@ from wktriage.core.categories import HEALTHY
 from wktriage.diagnosis.advice import next_experiment
 from wktriage.diagnosis.advice.next_experiment import UNEXPLAINED, of_setting
 from wktriage.diagnosis.advice.settings import Setting
-from wktriage.diagnosis.document import Experiment, Hypothesis
+from wktriage.diagnosis.document import Hypothesis, NextExperiment
 from wktriage.diagnosis.reading import Reading, read
 from wktriage.report.wording import advice
 from wktriage.report.wording.explanation import step_formatter
@@ -30,7 +30,7 @@ class Proposal:
     cause: str
     share: float
     hypothesis: Hypothesis
-    experiment: Experiment
+    experiment: NextExperiment
 
 
 def proposals(bundle: Bundle) -> list[Proposal]:
@@ -45,15 +45,15 @@ def proposals(bundle: Bundle) -> list[Proposal]:
         return []
     found: dict[str, Proposal] = {}
     suspected = reading.suspect_settings
-    for place, setting in enumerate(suspected):
+    for position, setting in enumerate(suspected):
         name = of_setting(setting)
-        cause = name if place == 0 else setting.name
+        cause = name if position == 0 else setting.name
         found[cause] = _proposal(name, reading.confidence / len(suspected), reading, cause, setting)
     names = [state.cause.entry.hypothesis for state in diagnosis.others]
     if reading.hypothesis != UNEXPLAINED or not names:
         names.insert(0, reading.hypothesis)
-    for place, name in enumerate(dict.fromkeys(names)):
-        share = reading.confidence if place == 0 else (1 - reading.confidence) / len(names)
+    for position, name in enumerate(dict.fromkeys(names)):
+        share = reading.confidence if position == 0 else (1 - reading.confidence) / len(names)
         found.setdefault(name, _proposal(name, share, reading, name))
     return list(found.values())
 

@@ -13,7 +13,7 @@ from tests.support.capacitylab import LOAD, Cluster, Passes, cluster_in, step, s
 from tests.support.experimentlab import lab as lab
 from tests.support.processfakes import binaries as binaries
 
-from wktriage.case.capacity import Capacity, Point
+from wktriage.case.capacity import Capacity, RatePoint
 from wktriage.core.errors import UsageError
 from wktriage.request import workload
 
@@ -26,7 +26,7 @@ def searched(in_steps: Passes, clean: Passes, most: float = 1e5) -> Capacity:
     first = stepped(in_steps, 100, plan(most))
     second = stepped(clean, first["offered_rate"], plan(most, confirm=True))
     points = (
-        Point(each["offered_rate"], each["passed"], load is second, counts=each["counts"])
+        RatePoint(each["offered_rate"], each["passed"], load is second, counts=each["counts"])
         for load in (first, second)
         for each in load["steps"]
     )

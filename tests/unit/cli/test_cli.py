@@ -14,7 +14,7 @@ from tests.support.verdictfakes import verdict_with
 
 from wktriage import searches
 from wktriage.cli import main, playbooks
-from wktriage.cli.ansible import Outcome
+from wktriage.cli.ansible import PlaybookOutcome
 from wktriage.core.commands import SEARCHES, SECTIONS
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.plugin_support import extra_vars, inventories
@@ -75,9 +75,9 @@ def variables(monkeypatch: pytest.MonkeyPatch) -> dict[str, Any]:
     """The extra vars that a command hands to its playbook, which does not run."""
     seen: dict[str, Any] = {}
 
-    def playbook(_name: str, options: list[str], **_: bool) -> Outcome:
+    def playbook(_name: str, options: list[str], **_: bool) -> PlaybookOutcome:
         seen.update(extra_vars.read(word for word in options if word.startswith("{")))
-        return Outcome(0)
+        return PlaybookOutcome(0)
 
     monkeypatch.setattr(playbooks, "run_playbook", playbook)
     return seen
@@ -132,13 +132,13 @@ def test_options_that_do_not_apply_are_refused(typed: str) -> None:
 
 
 def play(
-    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, ended: Outcome, category: str | None
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, ended: PlaybookOutcome, category: str | None
 ) -> tuple[int, dict[str, Any]]:
     """Run ``wktriage triage`` with a playbook that ends so and leaves that verdict."""
     seen: dict[str, Any] = {}
     bundle = tmp_path / "bundle"
 
-    def playbook(_name: str, options: list[str], **_: bool) -> Outcome:
+    def playbook(_name: str, options: list[str], **_: bool) -> PlaybookOutcome:
         seen.update(extra_vars.read(options[1::2]))
         if category is not None:
             bundle.mkdir()
@@ -174,7 +174,7 @@ def test_the_verdict_sets_the_exit_code(
     exit_code: int | None,
     code: int,
 ) -> None:
-    ended = Outcome(rc=0 if category == "healthy" else 2, exit_code=exit_code)
+    ended = PlaybookOutcome(rc=0 if category == "healthy" else 2, exit_code=exit_code)
     found, seen = play(monkeypatch, tmp_path, ended, category)
     assert found == code
     assert seen == {"runs_dir": str(tmp_path), "scenario": "custom"}
@@ -189,7 +189,7 @@ def test_ctrl_c_finishes_the_bundle(monkeypatch: pytest.MonkeyPatch, tmp_path: P
         return []
 
     monkeypatch.setattr("wktriage.run.recovery.finalise_all", finalise)
-    ended = Outcome(rc=99, exit_code=None)
+    ended = PlaybookOutcome(rc=99, exit_code=None)
     assert play(monkeypatch, tmp_path, ended, None)[0] == 130
     assert asked == [tmp_path]
 
@@ -201,7 +201,7 @@ def test_ctrl_c_exits_130_even_if_the_run_cannot_be_finished(
         raise InfraError("wk-node1 can't be ended")
 
     monkeypatch.setattr("wktriage.run.recovery.finalise_all", finalise)
-    assert play(monkeypatch, tmp_path, Outcome(rc=99, exit_code=None), None)[0] == 130
+    assert play(monkeypatch, tmp_path, PlaybookOutcome(rc=99, exit_code=None), None)[0] == 130
 
 
 def test_our_errors_are_one_line(

@@ -131,7 +131,7 @@ def test_every_hypothesis_can_be_said_of_any_nodes(name: str, nodes: tuple[str, 
     hypothesis, experiment = propose(
         name,
         run,
-        replace(FORMATTER, nodes=nodes, words={**FORMATTER.words, "place": "f", "error": "e"}),
+        replace(FORMATTER, nodes=nodes, words={**FORMATTER.words, "call_site": "f", "error": "e"}),
         suspects.get(name),
     )
     texts = [*hypothesis.values(), experiment["expected_result"], experiment["action"] or "none"]

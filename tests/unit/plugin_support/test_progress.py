@@ -33,7 +33,7 @@ def test_a_line_says_where_the_run_is_and_unknown_is_not_zero() -> None:
 
 
 def test_a_collector_that_no_longer_changes_is_stalled() -> None:
-    watch = progress.Watch(0.0)
+    watch = progress.ProgressWatch(0.0)
     watch.update(STATE, 0.0)
     assert watch.line(0.0) is not None
     assert watch.line(1.0) is None
@@ -46,7 +46,7 @@ def test_a_collector_that_no_longer_changes_is_stalled() -> None:
 
 
 def test_the_final_state_counts_even_if_it_follows_another_at_once() -> None:
-    watch = progress.Watch(0.0)
+    watch = progress.ProgressWatch(0.0)
     for done in (False, True):
         watch.update({"elapsed_s": 20.7, "done": done}, 1.0)
     assert watch.done

@@ -13,7 +13,7 @@ from tests.support.recorded import Scenario
 from wktriage.bundle.archive import gathered
 from wktriage.bundle.bundle import Bundle
 from wktriage.cli import main, playbooks
-from wktriage.cli.ansible import Outcome
+from wktriage.cli.ansible import PlaybookOutcome
 from wktriage.core.errors import InfraError, TriageError
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.findings.evidence import call_sites
@@ -90,7 +90,9 @@ def test_verdict_and_summary_do_not_need_the_page(tmp_path: Path) -> None:
 def test_a_playbook_that_failed_after_a_good_answer_does_not_exit_0(
     command: str, rc: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(playbooks, "run_playbook", lambda *_, **__: Outcome(rc, 0, tmp_path))
+    monkeypatch.setattr(
+        playbooks, "run_playbook", lambda *_, **__: PlaybookOutcome(rc, 0, tmp_path)
+    )
     monkeypatch.setattr(verdict_files, "stored", lambda _: {"category": "healthy", "findings": []})
     ended = CliRunner().invoke(main.group, [command], standalone_mode=False)
     assert ended.return_value == (InfraError.exit_code if rc else 0)

@@ -182,7 +182,7 @@ def _write(
     verdict: Verdict,
     where: Path,
     runs_dir: Path,
-    code: source.Source,
+    code: source.SourceCode,
     healthy: Bundle | None,
 ) -> None:
     # Imported late: without reports, templates and plots are not needed.
@@ -242,7 +242,7 @@ def chosen(
 
 def compared(causes: Sequence[CheckedCause]) -> list[str]:
     """Return causes as lines with values, limits and citations."""
-    from wktriage.report.summary import place
+    from wktriage.report.summary import location
 
     lines: list[str] = []
     for cause in causes:
@@ -256,7 +256,7 @@ def compared(causes: Sequence[CheckedCause]) -> list[str]:
             )
             for citation in leaf["citations"][:1]:
                 pointer = f"#{citation['pointer']}" if citation["pointer"] else ""
-                text += f"  <- {clean(place(citation) + pointer, 300)}"
+                text += f"  <- {clean(location(citation) + pointer, 300)}"
             lines.append(text)
         if more := len(cause["comparisons"][COMPARISONS:]):
             lines.append(f"    and {more} more, see --json")

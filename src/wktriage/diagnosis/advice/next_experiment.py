@@ -45,7 +45,7 @@ CHECKOUT = "PATH"
 """Placeholder for the WuKongIM checkout in commands."""
 
 
-class Change(NamedTuple):
+class Variation(NamedTuple):
     """The one variable of an experiment, and the command of the run with its new value."""
 
     kind: str
@@ -56,7 +56,7 @@ class Change(NamedTuple):
 
 
 @dataclass(frozen=True)
-class NextStep:
+class ProposedStep:
     """A hypothesis of ``knobs/hypotheses.yml``, by its name, with the experiment that tests it.
 
     ``by`` says who does it. What a person does shows in the next run by the condition ``check``.
@@ -67,7 +67,7 @@ class NextStep:
     hypothesis: str
     run: RunInputs
     setting: Setting
-    change: Change
+    change: Variation
     by: Literal["harness", "person", "nobody"] = "harness"
     check: str | None = None
     experiment: str | None = None
@@ -84,7 +84,7 @@ def propose(
     *,
     function: str = "",
     isolate: bool = False,
-) -> NextStep:
+) -> ProposedStep:
     """Return the next step after a run, given the hypothesis ``name`` for its cause.
 
     ``suspect`` is a setting that may be the cause: it is reset before anything else is tried.
@@ -101,12 +101,12 @@ def propose(
         return step
     scenario = next(iter(run.isolates), None)
     first = _command(run, scenario=scenario, change=None if scenario else {"group_channels": 0})
-    return NextStep(name, run, step.setting, step.change, isolated_run=first)
+    return ProposedStep(name, run, step.setting, step.change, isolated_run=first)
 
 
 def step_of(
     name: str, run: RunInputs, suspect: Setting | None, seen: SignalSet | None, function: str
-) -> NextStep:
+) -> ProposedStep:
     """Return the experiment of exactly this hypothesis, which may be about a ``function``.
 
     ``seen`` are the run's signals: the run itself must not meet the expectation.
@@ -114,7 +114,7 @@ def step_of(
     entry = knobs.hypotheses()[name]
     plan = entry.experiment
     setting = suspect or Setting(next(iter(run.refused), ""), "config", "", None)
-    step = NextStep(name, run, setting, _change(entry, run, setting, function))
+    step = ProposedStep(name, run, setting, _change(entry, run, setting, function))
     if isinstance(plan, knobs.NoChange):
         return replace(step, by="nobody")
     if isinstance(plan, knobs.StateChange):
@@ -180,40 +180,44 @@ def of_setting(suspect: Setting) -> str:
     return SHIPPED if suspect.kind == "config" else OWN
 
 
-def _change(entry: knobs.Hypothesis, run: RunInputs, setting: Setting, function: str) -> Change:
+def _change(
+    entry: knobs.HypothesisEntry, run: RunInputs, setting: Setting, function: str
+) -> Variation:
     plan, name, workload = entry.experiment, setting.name, workloads.valid(run.workload)
     before: Any
     match plan:
         case knobs.NoChange():
-            return Change("none", plan.variable, plan.from_, plan.to, None)
+            return Variation("none", plan.variable, plan.from_, plan.to, None)
         case knobs.Recur():
-            return Change("recur", RECUR, "as it was", "as it was", _command(run))
+            return Variation("recur", RECUR, "as it was", "as it was", _command(run))
         case knobs.LightLoad():
             command = investigation(run, function)
-            return Change("workload", "rate", workload.get("rate"), "at most half of it", command)
+            return Variation(
+                "workload", "rate", workload.get("rate"), "at most half of it", command
+            )
         case knobs.Unset():
             before = commands.name(run.node_env.get(name), "set")
-            return Change("config", name, before, "not set", _command(run, unset=name))
+            return Variation("config", name, before, "not set", _command(run, unset=name))
         case knobs.OwnWorkload():
             own = int(setting.shipped or 0) if name in INTEGERS else setting.shipped
             command = _command(run, change={name: own})
-            return Change("workload", name, workload.get(name), own, command)
+            return Variation("workload", name, workload.get(name), own, command)
         case knobs.StateChange():
             command = _command(run, scenario=plan.scenario, mode=plan.mode, duration=plan.duration)
-            return Change("state", plan.variable, plan.from_, plan.to, command)
+            return Variation("state", plan.variable, plan.from_, plan.to, command)
         case knobs.ConfigChange():
             knob = knobs.load()[plan.knob]
             # 0 means that the node chooses the value.
             before = run.node_env.get(knob.env, knob.default) or "not set"
             before = commands.name(before, "set") if isinstance(before, str) else before
             command = _command(run, node_env={knob.env: str(plan.to)})
-            return Change("config", knob.env, before, plan.to, command)
+            return Variation("config", knob.env, before, plan.to, command)
         case knobs.WorkloadChange():
             knob = knobs.load()[plan.knob]
             before = workload.get(knob.name, knob.default)
             after = _changed(before, plan, knob)
             command = _command(run, change={knob.name: after})
-            return Change("workload", knob.name, before, after, command)
+            return Variation("workload", knob.name, before, after, command)
 
 
 def _changed(before: Any, plan: knobs.WorkloadChange, knob: knobs.Knob) -> Any:

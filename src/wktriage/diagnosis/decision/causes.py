@@ -25,7 +25,7 @@ from wktriage.core.yaml_files import load_typed
 from wktriage.diagnosis import predicates, signals, typed_predicates
 from wktriage.diagnosis.decision.breakdown import StageName
 from wktriage.diagnosis.decision.symptom import ANY, SymptomKind
-from wktriage.diagnosis.predicates import Evaluation, Predicate
+from wktriage.diagnosis.predicates import Predicate, PredicateResult
 from wktriage.request import knobs
 
 DIRECTORY = PROJECT / "causes"
@@ -50,7 +50,7 @@ class Everywhere(Declared, frozen=True):
     component: ComponentName
 
 
-class Entry(Declared, frozen=True):
+class CauseEntry(Declared, frozen=True):
     """One cause, as written in its file.
 
     ``when`` is a condition on the run, or on a single node if ``node`` is set. For a condition on
@@ -87,14 +87,14 @@ class CauseFile(Declared, frozen=True):
     """causes/<kind>.yml."""
 
     schema_version: Literal[1]
-    causes: Annotated[tuple[Entry, ...], Meta(min_length=1)]
+    causes: Annotated[tuple[CauseEntry, ...], Meta(min_length=1)]
 
 
 @dataclass(frozen=True)
 class Cause:
     """A cause with parsed conditions."""
 
-    entry: Entry
+    entry: CauseEntry
     kind: str
     when: Predicate
     nodes: tuple[Predicate, ...]
@@ -121,7 +121,7 @@ class State:
     """Whether a cause holds. ``nodes`` is empty if it concerns the whole run, or every node."""
 
     cause: Cause
-    evaluation: Evaluation
+    evaluation: PredicateResult
     nodes: tuple[str, ...] = ()
     everywhere: bool = False
 

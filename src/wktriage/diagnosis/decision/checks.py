@@ -31,7 +31,7 @@ CONNECTIONS = (metrics.ACTIVE, metrics.STARTED)
 """The metric families that these checks need of every node."""
 
 SAMPLED_WINDOW = leaks.SHORTEST_LEAK_S + 10
-"""From so many seconds on, a window must have samples enough for a trend. The first and the last
+"""Shortest window (s) that must have enough samples to show a leak. The first and the last
 one of the goroutines may each be 5 s away from its ends."""
 
 STATUS_END = 5.0
@@ -198,7 +198,7 @@ class _Evidence:
     def goroutine_trend(self, node: str) -> Lack | None:
         samples = profiles.read(self.bundle)[node].through_window
         span = leaks.span(samples)
-        if len(samples) >= leaks.TREND.parts and span >= max(
+        if len(samples) >= leaks.LEAK_TREND.parts and span >= max(
             leaks.SHORTEST_LEAK_S, self._seconds / 2
         ):
             return _other_program(samples[-1])

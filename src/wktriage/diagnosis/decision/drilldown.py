@@ -132,7 +132,7 @@ class Diagnosis:
 
 @dataclass(frozen=True)
 class Descent:
-    """All that the rules decide on. Causes (``states``) and ``findings`` are in their order.
+    """The input of the rules. Causes (``states``) and ``findings`` are in their order.
 
     Without ``all_checked``, a check that was due could not be made.
     """

@@ -9,7 +9,7 @@ from wktriage.diagnosis.decision.drilldown import Diagnosis
 from wktriage.diagnosis.findings.finding import EXPLAINS, GARBAGE, LEAKS, WAITS, Finding, Proof
 from wktriage.diagnosis.findings.ranking import merged, stands_out
 
-MOST = 5
+MOST_FINDINGS = 5
 """Most of them that a verdict lists."""
 
 
@@ -31,7 +31,7 @@ def of(diagnosis: Diagnosis, findings: Sequence[Finding]) -> list[Finding]:
         # Behind a defect, messages wait at many call sites, and hold their memory meanwhile.
         findings = [f for f in findings if f.kind not in (*WAITS, *LEAKS) or f.proof is Proof.FIRM]
     groups = merged(filter(_despite_crowd, findings) if crowded else findings, first)
-    return [group[0] for group in groups[:MOST]]
+    return [group[0] for group in groups[:MOST_FINDINGS]]
 
 
 def _despite_crowd(finding: Finding) -> bool:

@@ -21,11 +21,11 @@ from wktriage.profiles import consumers, pprof
 from wktriage.profiles.consumers import MOST, Consumer
 from wktriage.profiles.stacks import Frame
 
-EXAMINED = 30
+MOST_FUNCTIONS = 30
 """The largest functions of each kind that are examined."""
 
 ONE_CORE = 0.6
-"""From so many cores on, the work of a single goroutine queues up (M/M/1)."""
+"""Utilisation of one core from which a single goroutine's work queues up (M/M/1)."""
 
 SIBLINGS = 3
 """Fewest methods of one type that are added up, if none of them has half of their sum."""
@@ -63,7 +63,7 @@ def find(evidence: Evidence) -> Iterator[Finding]:
         largest = [
             _finding(evidence, cost, consumer, siblings)
             for consumer, siblings in _grouped(_consumers(cost, costs["allocated_bytes"]))[
-                :EXAMINED
+                :MOST_FUNCTIONS
             ]
         ]
         yield from largest

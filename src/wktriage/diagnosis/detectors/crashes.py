@@ -17,7 +17,7 @@ from wktriage.profiles import stacks
 from wktriage.profiles.dumps import CRASHES_CAP
 from wktriage.profiles.stacks import Frame, Frames
 
-EXAMINED = 20
+MOST_CRASH_SITES = 20
 """Most different lines whose crashes are weighed."""
 
 RACE = "data race"
@@ -68,7 +68,7 @@ def find(evidence: Evidence) -> Iterator[Finding]:
         origins = {crash.origin for crashes in by_line[line].values() for crash in crashes}
         return not line, "runtime" not in origins
 
-    for line in sorted(by_line, key=rank)[:EXAMINED]:
+    for line in sorted(by_line, key=rank)[:MOST_CRASH_SITES]:
         by_node = by_line[line]
         firsts = [crashes[0] for crashes in by_node.values()][:CITED]
         message = RACE if firsts[0].origin == "race" else clean(firsts[0].message, 300)

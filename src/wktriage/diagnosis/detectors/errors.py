@@ -21,7 +21,7 @@ from wktriage.diagnosis.text import clean
 from wktriage.profiles import stacks
 from wktriage.profiles.stacks import Frame
 
-FEW = 5
+LEAST_ERRORS = 5
 """Least number of equal errors that prove anything."""
 
 RETRIES = 2
@@ -33,7 +33,7 @@ WEIGHTS = {"WARN": 0.3, log_entries.GUESSED: 0.3}
 CONSEQUENCE = 0.03
 """The weight of a pasted error that only reports a delay or an overload: less than any wait."""
 
-EXAMINED = 30
+MOST_ERRORS = 30
 """Most errors of a pasted log that are looked at."""
 
 _CONSEQUENCE = re.compile(
@@ -108,7 +108,7 @@ def _by_failures(evidence: Evidence) -> Iterator[Finding]:
             share,
             (Logged(count, failures),),
             tuple(context.cite_templates(cited, window=bool(bundle.window))),
-            proof if explains and share >= 0.5 and count >= FEW else Proof.NONE,
+            proof if explains and share >= 0.5 and count >= LEAST_ERRORS else Proof.NONE,
             nodes=evidence.affected({n: lines(t) for n, t in sites[site].items()}),
             error=error,
             gain=Gain("failures", share, samples=count) if explains or refused else None,
@@ -132,7 +132,7 @@ def _by_gravity(bundle: Bundle) -> Iterator[Finding]:
         (_weigh(template, repeats, logged), template, repeats) for template, repeats in errors
     ]
     weighed.sort(key=lambda row: -row[0][0])
-    for (weight, remedy), template, repeats in weighed[:EXAMINED]:
+    for (weight, remedy), template, repeats in weighed[:MOST_ERRORS]:
         if not bundle.sha256(template.file):
             continue
         site, _, error = template.key.partition("\t")
@@ -167,7 +167,7 @@ def _weigh(template: Template, repeats: Repeats, logged: int) -> tuple[float, st
         return 0.75 + share / 2, remedy
     if remedy:
         return 0.5 * WEIGHTS.get(template.level, 1.0) + share, remedy
-    weight = WEIGHTS.get(template.level, 1.0) * min(1.0, template.count / FEW)
+    weight = WEIGHTS.get(template.level, 1.0) * min(1.0, template.count / LEAST_ERRORS)
     if _CONSEQUENCE.search(template.key) or log_entries.EXITED.search(repeats.entry.message):
         return CONSEQUENCE * share * weight, ""
     return max(share * weight, CONSEQUENCE * (template.level == "ERROR") * (1 + share)), ""

@@ -27,7 +27,7 @@ from wktriage.profiles.stacks import Frame, Frames, difference, owner
 GOES_ON = 0.4
 """Growth has levelled off if it ends at less than this share of its mean speed."""
 
-TREND = Trend(parts=4, last_step=GOES_ON)
+LEAK_TREND = Trend(parts=4, last_step=GOES_ON)
 """A window has only about a dozen samples."""
 
 SHORTEST_LEAK_S = 15.0
@@ -37,8 +37,8 @@ GOROUTINES, BYTES = 100, 16e6
 """Least growth on a node. That is a worker pool, or 32 samples at the default rate of Go."""
 
 SIGMAS, KEPT = 4, 1000
-"""Less growth than that fails no run, but is a finding if it is so many standard deviations above
-chance, and so many bytes a message. The caches of unchanged code keep up to 300 while they fill."""
+"""A smaller leak fails no run, but is a finding from this many standard deviations above the noise,
+and bytes per message. The caches of unchanged code keep up to 300 while they fill."""
 
 CROWD = 1000
 """Least goroutines in one function of a single dump. A healthy node has about 600 in all."""
@@ -109,7 +109,8 @@ def _goroutines(evidence: Evidence, nodes: list[str], seconds: float) -> Iterato
                     ways[frame] = stack.frames
         for frame, series in counts.items():
             large = series[-1] - series[0] >= _least(GOROUTINES, evidence)
-            if (large or _beyond_chance(series[0], series[-1], evidence)) and TREND.rises(series):
+            grew = large or _beyond_chance(series[0], series[-1], evidence)
+            if grew and LEAK_TREND.rises(series):
                 grown[frame][node] = series[-1] - series[0]
     for frame, by_node in grown.items():
         added = sum(by_node.values())
@@ -241,7 +242,7 @@ def _by_metrics(
 
     Less than that may be garbage: Go lets the heap double between two collections.
     """
-    if heaps and TREND.rises(in_use) and in_use[-1] >= 2 * in_use[0]:
+    if heaps and LEAK_TREND.rises(in_use) and in_use[-1] >= 2 * in_use[0]:
         last = heaps[-1].profile
         for consumer in list(consumers.by_function({"": last.stacks}).values())[:1]:
             if consumer.value >= last.total / 2 and not consumer.in_library:

@@ -30,13 +30,13 @@ from wktriage.profiles.consumers import HELPERS
 from wktriage.profiles.stacks import Frame
 from wktriage.profiles.waiting import PASSIVE, Activity, CallSite
 
-EXAMINED = 60
+MOST_CALL_SITES = 60
 """Most call sites that are examined; a node has about 20 with work."""
 
-SEEN = 8
+LEAST_GOROUTINES = 8
 """Least number of goroutines in all samples together that prove anything."""
 
-STILL = 4
+STUCK_SAMPLES = 4
 """A goroutine that waits at one line in so many samples in a row is stuck. On a busy host, where
 locks are contended, it takes two more."""
 
@@ -141,7 +141,7 @@ class _Waits:
     @cached_property
     def examined(self) -> list[CallSite]:
         """The call sites with most goroutines, the largest first."""
-        return call_sites(self.evidence.bundle)[:EXAMINED]
+        return call_sites(self.evidence.bundle)[:MOST_CALL_SITES]
 
     @cached_property
     def holders(self) -> list[tuple[CallSite, CallSite]]:
@@ -155,7 +155,7 @@ class _Waits:
         return [(site, holder) for site, holder in found if holder]
 
     def _may_have_holder(self, site: CallSite) -> bool:
-        return _seen(site) >= STILL
+        return _seen(site) >= STUCK_SAMPLES
 
     def behind(self, site: CallSite) -> list[CallSite]:
         """Return those who wait for a lock that is held at a call site."""
@@ -164,7 +164,7 @@ class _Waits:
     @cached_property
     def queued(self) -> bool:
         """Whether work queues up anywhere."""
-        return sum(site.goroutines for site in self.examined) >= SEEN
+        return sum(site.goroutines for site in self.examined) >= LEAST_GOROUTINES
 
     @cached_property
     def ends(self) -> list[CallSite]:
@@ -217,7 +217,7 @@ class _Waits:
             for way in other.stacks
             if any(frame.follows(line) for line in own for frame in way if frame.own)
         )
-        return later >= STILL and site.depth > waiting.LOOP_DEPTH
+        return later >= STUCK_SAMPLES and site.depth > waiting.LOOP_DEPTH
 
     @cached_property
     def _calls(self) -> dict[str, set[tuple[int, Frame]]]:
@@ -240,7 +240,7 @@ class _Waits:
         batches. On a busy host, its servers may just not get their turn.
         """
         for position, site in reversed(list(enumerate(self.examined))):
-            if _seen(site) < SEEN or not site.takes_work or self.evidence.host_busy:
+            if _seen(site) < LEAST_GOROUTINES or not site.takes_work or self.evidence.host_busy:
                 continue
             if site.activity not in PASSIVE or site.in_library:
                 taken_up = _occupied(site) >= (EXPLAINS if site.in_library else LEAST_GAIN)
@@ -277,9 +277,13 @@ class _Waits:
         if finding.proof:
             return finding
         proof = Proof.NONE
-        if finding.gain and finding.gain.share >= EXPLAINS and sum(map(_seen, together)) >= SEEN:
+        if (
+            finding.gain
+            and finding.gain.share >= EXPLAINS
+            and sum(map(_seen, together)) >= LEAST_GOROUTINES
+        ):
             proof = self._proof(site, next(iter(inside), None), finding.gain)
-        elif inside and inside[0].activity == "sleep" and _seen(site) >= SEEN:
+        elif inside and inside[0].activity == "sleep" and _seen(site) >= LEAST_GOROUTINES:
             # No load makes a holder sleep, even if a full host hides how much that costs.
             proof = Proof.WEAK
         elif self.queued and site.activity == "full_channel" and _stuck(site, self.evidence):
@@ -325,7 +329,7 @@ class _Waits:
             share = min(1.0, seconds / whole)
         else:
             # Without metrics, the most goroutines at one line estimate the messages in flight.
-            share = min(1.0, goroutines / max(self.examined[0].goroutines, SEEN))
+            share = min(1.0, goroutines / max(self.examined[0].goroutines, LEAST_GOROUTINES))
         # Replicas and connections work at the same time, but all gains add up to one message.
         own = min(share, goroutines / max(goroutines, _goroutines_at(self.ends)))
         if len(together) == 1 and site.depth < waiting.LOOP_DEPTH:
@@ -395,7 +399,9 @@ def _of_workers(finding: Finding, together: list[CallSite]) -> Finding:
     A few workers can hold up all messages, which then wait in a queue and not at this line.
     """
     site, share = together[0], min(1.0, max(map(_occupied, together)))
-    workers = any(each.takes_work for each in together) and sum(map(_seen, together)) >= SEEN
+    workers = (
+        any(each.takes_work for each in together) and sum(map(_seen, together)) >= LEAST_GOROUTINES
+    )
     if not workers or share < EXPLAINS or (finding.gain and finding.gain.share >= EXPLAINS):
         return finding
     gain = Gain("worker_time", share, finding.per_message, sum(map(_seen, together)))
@@ -427,7 +433,7 @@ def _never_leave(site: CallSite, samples: int) -> bool:
 
 def _stuck(site: CallSite, evidence: Evidence) -> Proof:
     """Return how sure it is that goroutines never leave a line."""
-    if site.for_minutes or _never_leave(site, STILL + 2 * evidence.host_busy):
+    if site.for_minutes or _never_leave(site, STUCK_SAMPLES + 2 * evidence.host_busy):
         return Proof.FIRM
     # Single dumps: a lone waiter at the same lock on several nodes, while messages are held up.
     dumps = [counts for counts in site.counts.values() if counts == [1]]

@@ -19,7 +19,7 @@ from wktriage.diagnosis.signals.metrics import SENDACKS, Metrics
 from wktriage.request.dimensions import Dimension
 
 AS_EXPECTED = 3
-"""So many costs that grow as they should are kept, to be shown beside the findings."""
+"""Number of costs with the expected exponent that are shown beside the findings."""
 
 CARRIED = 0.8
 """A run is fitted if this share of its load was acknowledged: 0.16 of an exponent at most."""

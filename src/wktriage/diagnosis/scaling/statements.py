@@ -32,21 +32,22 @@ from wktriage.profiles import pprof
 from wktriage.profiles.stacks import Frame, Frames
 from wktriage.request.dimensions import Dimension
 
-FEW, MANY = 20, 300
-"""A count up to FEW is mostly chance. One below MANY at the largest size costs nothing."""
+NOISE_COUNT, LEAST_COUNT = 20, 300
+"""Counts up to the first are mostly noise; below the second, at the largest size, they cost
+nothing."""
 
 SUPERLINEAR = 0.3
 """Counts are exact, so they need less excess than samples: only more than the 0.2 that the
 logarithm in the cost of sorting or of a tree adds at these sizes."""
 
-LEAST_SHARE = 1e-4
+LEAST_STATEMENT_SHARE = 1e-4
 """A finding has this share of all statements, at least. A square then needs a hundred times the
 size to cost as much as the rest."""
 
 LATER = 1.4
 """A function ran up to so many times as often as a counter says, which is read before the end."""
 
-SAME = 0.03
+SAME_CALLS = 0.03
 """Counts that differ by less are taken for the same calls. Other callers add a few."""
 
 
@@ -125,7 +126,11 @@ class Statements:
 
     def _growth(self, function: Function) -> GrowingBlock | None:
         """Return the block that grows most, one that grows too fast before any other."""
-        busy = (block for block, counts in function.counts.items() if counts[self._largest] >= MANY)
+        busy = (
+            block
+            for block, counts in function.counts.items()
+            if counts[self._largest] >= LEAST_COUNT
+        )
         return max(
             filter(None, (self._of_block(function, block) for block in busy)),
             key=lambda growth: (growth.suspect, growth.power, growth.values[-1], -growth.block[0]),
@@ -135,14 +140,14 @@ class Statements:
     def _of_block(self, function: Function, block: tuple[int, int]) -> GrowingBlock | None:
         runs, counts = self._runs, function.counts[block]
         steady = self._goes_on(counts)
-        too_fast = runs.exceeds(self._fitted(counts, steady=steady), 1 + SUPERLINEAR, FEW)
+        too_fast = runs.exceeds(self._fitted(counts, steady=steady), 1 + SUPERLINEAR, NOISE_COUNT)
         too_fast = too_fast and not self._is_branch(function, block)
         # A square doubles the noise of a count, so its calls tell better whether it goes on.
         steady &= not too_fast or self._goes_on(function.calls)
         values = self._fitted(counts, steady=steady)
-        if not runs.exceeds(values, EXCESS, FEW):
+        if not runs.exceeds(values, EXCESS, NOISE_COUNT):
             return None
-        if (exponent := runs.exponent(values, FEW) or 0.0) < EXCESS:
+        if (exponent := runs.exponent(values, NOISE_COUNT) or 0.0) < EXCESS:
             return None
         of_calls = runs.exponent(self._fitted(function.calls, steady=steady)) or 0.0
         # A branch that is taken more often, such as a cache miss, is no loop.
@@ -178,7 +183,7 @@ class Statements:
 
     @cached_property
     def _once(self) -> float:
-        """How much more of the work that is done once the longer run has.
+        """The ratio of one-time work, such as creating channels, in the long run to the short one.
 
         That is 1, unless a busy host kept the warm-up from creating all of many channels. The
         longer run creates the rest later.
@@ -243,7 +248,7 @@ class Statements:
         return {self._at(frame) for stack in stacks for frame in stack.frames if frame.own}
 
     def _goes_through_items(self, growth: GrowingBlock) -> bool:
-        called = growth.function.calls[self._largest] > FEW
+        called = growth.function.calls[self._largest] > NOISE_COUNT
         return growth.loops and called and growth.function not in self._resident
 
     def _is_origin(self, growth: GrowingBlock) -> bool:
@@ -285,7 +290,7 @@ class Statements:
             larger &= other is not helper
             if other is not helper and (larger or other.loops):
                 blocks = (counts[self._largest :] for counts in other.function.counts.values())
-                as_often = any(_alike(counts, calls, SAME) for counts in blocks)
+                as_often = any(_alike(counts, calls, SAME_CALLS) for counts in blocks)
                 near = other.function.frame.package == frame.package and other.power == helper.power
                 if as_often or near:
                     ranked.append(
@@ -316,7 +321,7 @@ class Statements:
         for growth, helpers in groups.items():
             cost = self._cost(growth, helpers, self._runs.dimension.steady if growth.steady else 1)
             followed = any(frame.function in self._runs.followed for frame in cost.frames)
-            large = cost.share >= LEAST_SHARE or followed
+            large = cost.share >= LEAST_STATEMENT_SHARE or followed
             if large and (growth.loops or self._is_called_too_often(growth)):
                 yield cost
 
@@ -326,7 +331,7 @@ class Statements:
         The loop that calls it may be in a library, or each item may have a timer.
         """
         runs, calls = self._runs, growth.function.calls
-        if runs.exceeds(self._fitted(calls, steady=growth.steady), 1 + EXCESS, FEW):
+        if runs.exceeds(self._fitted(calls, steady=growth.steady), 1 + EXCESS, NOISE_COUNT):
             return True
         # Messages find colder caches among more channels, but that doesn't grow in proportion.
         in_proportion = (runs.exponent(self._fitted(calls, steady=True)) or 0) >= 1 - EXCESS / 2
@@ -348,7 +353,7 @@ class Statements:
             for frame, function in sorted(self._functions.items())
             if words and all(word in frame.name.lower() for word in words)
             if all(
-                total - FEW <= calls <= LATER * total + FEW
+                total - NOISE_COUNT <= calls <= LATER * total + NOISE_COUNT
                 for calls, total in zip(function.calls, totals, strict=False)
             )
         ]
@@ -379,7 +384,9 @@ class Statements:
             seconds=seconds,
             blocks=[(b, n[: self._largest + 1]) for b, n in sorted(function.counts.items())],
         )
-        fact = StatementsGrow(runs.dimension, runs.fitted(growth.values, FEW), runs.short is None)
+        fact = StatementsGrow(
+            runs.dimension, runs.fitted(growth.values, NOISE_COUNT), runs.short is None
+        )
         return finding((frame, *(helper.frame for helper in helpers)), share, law, fact, cited)
 
 
@@ -392,7 +399,9 @@ def _warmed_up(bundle: Bundle) -> float:
 
 
 def _alike(counts: Sequence[float], others: Sequence[float], tolerance: float) -> bool:
-    return all(abs(a - b) <= tolerance * b + FEW for a, b in zip(counts, others, strict=False))
+    return all(
+        abs(a - b) <= tolerance * b + NOISE_COUNT for a, b in zip(counts, others, strict=False)
+    )
 
 
 def runs_of(cost: GrowthEntry, nodes: Sequence[Counts], *, same_build: bool) -> float:

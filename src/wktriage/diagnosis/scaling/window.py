@@ -31,14 +31,14 @@ SAMPLES = 30
 """Fewest samples at the largest size; the noise of their count is then below a fifth (Poisson)."""
 
 FOLLOWED_SAMPLES = SAMPLES // 3
-"""The same for a cost that was a finding before. Chance doesn't take it from SAMPLES to so few."""
+"""Fewest samples of a cost that was a finding before; noise doesn't take SAMPLES down to this."""
 
 Blame = Callable[[Frames], Frame]
 """Returns the frame of a stack that a wait is counted for."""
 
 
 @dataclass
-class Measured:
+class MeasuredCost:
     """One kind of cost in one run, on all nodes: by function, or by the label of a counter.
 
     ``sample`` is the value of one observation. ``frames`` has a function's line, and then what it
@@ -67,13 +67,13 @@ class CostGrows(Fact, frozen=True):
 
 def _profiled(
     bundle: Bundle, source: Callable[[NodeProfiles], Source | None], *, rate: bool
-) -> Measured | None:
+) -> MeasuredCost | None:
     """Add up one profile of each node by function; as a ``rate``, per second.
 
     Without ``rate``, it is the live heap. Memory inside libraries is left out, as for leaks: the
     storage engine's tables have a limit, but take minutes to fill up.
     """
-    measured = Measured()
+    measured = MeasuredCost()
     for node, of_node in profiles.read(bundle).items():
         found = source(of_node)
         if found is None or (rate and found.profile.duration <= 0):
@@ -95,7 +95,7 @@ def _cpu_samples(node: NodeProfiles) -> Source | None:
     return Source(replace(node.cpu.profile, stacks=samples, period=1), node.cpu.files)
 
 
-def _waiting(bundle: Bundle, blame: Blame) -> Measured | None:
+def _waiting(bundle: Bundle, blame: Blame) -> MeasuredCost | None:
     """Return how many goroutines wait, by the function that is to blame.
 
     By Little's law, that is the seconds of waiting in each second.
@@ -104,7 +104,7 @@ def _waiting(bundle: Bundle, blame: Blame) -> Measured | None:
     samples = {node: [sample.profile for sample in each.samples] for node, each in nodes.items()}
     if min(map(len, samples.values()), default=0) < 2:
         return None
-    measured = Measured(sample=1 / min(map(len, samples.values())))
+    measured = MeasuredCost(sample=1 / min(map(len, samples.values())))
     measured.files = [each.samples[-1].files[0] for each in nodes.values()]
     idle = [each.idle.profile for each in nodes.values() if each.idle]
     for stack in sorted(
@@ -118,9 +118,11 @@ def _waiting(bundle: Bundle, blame: Blame) -> Measured | None:
     return measured
 
 
-def _counted(bundle: Bundle, family: str, label: str, stage: str | None = None) -> Measured | None:
+def _counted(
+    bundle: Bundle, family: str, label: str, stage: str | None = None
+) -> MeasuredCost | None:
     """Return the growth of a counter, or of a histogram's count, per second and by a label."""
-    metrics, measured = Metrics.of(bundle), Measured()
+    metrics, measured = Metrics.of(bundle), MeasuredCost()
     for node in bundle.nodes:
         ends, seconds = metrics.ends(node, family), metrics.seconds(node)
         if isinstance(ends, str) or not seconds:
@@ -143,7 +145,7 @@ class Meter:
 
     kind: CostKind
     unit: str
-    read: Callable[[Bundle, Blame], Measured | None]
+    read: Callable[[Bundle, Blame], MeasuredCost | None]
 
 
 METERS = (
@@ -194,7 +196,7 @@ def findings(meter: Meter, runs: Runs, statements: Statements | None) -> list[Fi
 
 
 def _growing(
-    meter: Meter, runs: Runs, measured: list[Measured], statements: Statements | None
+    meter: Meter, runs: Runs, measured: list[MeasuredCost], statements: Statements | None
 ) -> Iterator[Finding]:
     by_size, expected = measured[: len(runs.sizes)], expected_of(meter.kind, runs)
     largest = by_size[-1]
@@ -223,7 +225,7 @@ def _growing(
         )
 
 
-def _making(label: str, by_size: list[Measured], statements: Statements | None) -> list[Frame]:
+def _making(label: str, by_size: list[MeasuredCost], statements: Statements | None) -> list[Frame]:
     """Return the functions that make the calls or commits of a counter, if counts show them."""
     totals = [each.totals.get(label, 0.0) for each in by_size]
     words = re.findall("[a-z]+", label.lower())

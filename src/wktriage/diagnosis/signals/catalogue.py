@@ -1,6 +1,6 @@
 """Loads the signal catalogue.
 
-A signal that needs no code has one of these keys: ``from`` for a metric (see :class:`Source`),
+A signal that needs no code has one of these keys: ``from`` for a metric (:class:`MetricSource`),
 ``lines`` for the number of log lines with one of these texts, ``over`` for the ratio of two
 signals, or ``beside`` to compare a node's signal with the median of its peers (with ``best: true``,
 the best of them).
@@ -34,7 +34,7 @@ def title(name: str) -> str:
     return str(catalogue()[name]["title"])
 
 
-class Source(Declared, frozen=True):
+class MetricSource(Declared, frozen=True):
     """The metric for a signal: ``from`` in catalogue.yml.
 
     ``value`` says what to compute from the metric ``family``: for a histogram its mean, p99, the
@@ -68,10 +68,10 @@ def _some(value: str | tuple[str, ...]) -> tuple[str, ...]:
 
 
 @cache
-def sources() -> Mapping[str, Source]:
+def sources() -> Mapping[str, MetricSource]:
     """Return the metrics for signals, by signal. Raises UsageError for an invalid entry."""
     return {
-        name: convert(entry["from"], Source, f"catalogue.yml: {name}")
+        name: convert(entry["from"], MetricSource, f"catalogue.yml: {name}")
         for name, entry in catalogue().items()
         if "from" in entry
     }

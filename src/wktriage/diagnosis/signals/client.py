@@ -9,7 +9,7 @@ from wktriage.diagnosis.text import clean, join
 
 FILE = "load.json"
 NOT_MEASURED = "the load generator did not report it"
-NAMED = 10
+MOST_WORKERS = 10
 
 
 def reports_at_end(sample: Sample) -> bool:
@@ -78,7 +78,7 @@ def _lost(ctx: Context) -> Found:
     lost = pointed(ctx.bundle.read_json(FILE), "/run/lost")
     if not isinstance(lost, list):
         return NOT_MEASURED
-    names = [str(name) for name in lost[:NAMED]]
+    names = [str(name) for name in lost[:MOST_WORKERS]]
     cites = [ctx.bundle.cite(FILE, pointer=f"/run/lost/{n}", value=v) for n, v in enumerate(names)]
     return Seen(join(_named(ctx, n) for n in names) or "none", cites or measured(ctx, "sent").cites)
 

@@ -27,7 +27,7 @@ from wktriage.diagnosis.text import show
 from wktriage.profiles import consumers
 from wktriage.profiles.stacks import Profile, difference
 
-TREND = Trend(parts=8, every_step=0.25)
+SLOW_GROWTH = Trend(parts=8, every_step=0.25)
 """In random data, eight minimums all rise in one of 40 000 cases. Steps of very different size mean
 a cache that fills up, or random changes."""
 
@@ -79,7 +79,7 @@ def readings(before: Scrape, after: Scrape, seconds: float) -> dict[Quantity, fl
 def steady(points: Points) -> float | None:
     """Return the growth per second; None if it is not steady, or may still be the warm-up."""
     return (
-        TREND.growth(points)
+        SLOW_GROWTH.growth(points)
         if points and points[-1][0] - points[0][0] >= SHORTEST_GROWTH_S
         else None
     )

@@ -52,7 +52,7 @@ WORTH_NAMING = 0.05
 """Least CPU usage of another program to name it, in cores."""
 
 NAME_MAX = 80
-LISTED = 10
+MOST_HOSTS = 10
 
 Reader = Callable[[Context, str], Found]
 
@@ -135,7 +135,7 @@ def _limit(ctx: Context, entity: str) -> Seen:
     host = ctx.seen("host_ncpu")
     if entity in ctx.senders and ctx.bundle.topology.workers:
         # Load hosts are often smaller than the others.
-        for own in (each for each in ctx.hosts if each.name == _places(ctx).get(entity)):
+        for own in (each for each in ctx.hosts if each.name == _hosts_of(ctx).get(entity)):
             for cpus, row in list(own.values("ncpu"))[:1]:
                 host = Seen(cpus, [ctx.cite_row("host.jsonl", row, "/ncpu")])
     return Seen(host.value if free else None, [*host.cites, *ctx.cite_usage(entity, free)])
@@ -337,18 +337,18 @@ def _highest(shares: list[tuple[float | None, _Load]]) -> list[tuple[float, _Loa
     return sorted(known, key=lambda entry: -entry[0])[:1]
 
 
-def _places(ctx: Context) -> dict[str, str]:
+def _hosts_of(ctx: Context) -> dict[str, str]:
     """Return the host of each node and of the simulator."""
-    places = {
+    hosts = {
         e.name: str(e.host) for e in (*ctx.bundle.topology.workers, *ctx.bundle.topology.nodes)
     }
-    return {SIM: str(ctx.bundle.topology.sim.host), **places}
+    return {SIM: str(ctx.bundle.topology.sim.host), **hosts}
 
 
 def _load(ctx: Context, host: HostSamples) -> _Load:
     alone = len(ctx.hosts) == 1
-    places = _places(ctx)
-    entities = [e for e in (*ctx.nodes, *ctx.senders) if alone or places.get(e) == host.name]
+    hosts = _hosts_of(ctx)
+    entities = [e for e in (*ctx.nodes, *ctx.senders) if alone or hosts.get(e) == host.name]
     known = [mean for e in entities if (mean := _mean(ctx, e)).value is not None]
     stack = exact_sum(float(m.value or 0) for m in known) if known or not entities else None
     cpus, busy, foreign = next((n for n, _ in host.values("ncpu")), None), host.busy(), None
@@ -541,11 +541,11 @@ def _shared_network(ctx: Context, entity: str) -> bool:
 
 
 def _sharing(ctx: Context) -> set[str]:
-    places = _places(ctx)
+    hosts = _hosts_of(ctx)
     inside: dict[tuple[str, float], set[str]] = {}
     for entity in (*ctx.nodes, SIM):
         for sample in _samples(ctx, entity, "network_namespace")[-1:]:
-            space = str(places.get(entity)), sample.counters["network_namespace"]
+            space = str(hosts.get(entity)), sample.counters["network_namespace"]
             inside.setdefault(space, set()).add(entity)
     return {entity for together in inside.values() if len(together) > 1 for entity in together}
 
@@ -559,10 +559,10 @@ def _lost(ctx: Context) -> Found:
     if not isinstance((ctx.bundle.manifest or {}).get("collectors"), list):
         return "no manifest"
     lost = _lost_collectors(ctx)
-    names = ", ".join(clean(name, NAME_MAX) for name, _, _ in lost[:LISTED])
-    if len(lost) > LISTED:
-        names += f" and {len(lost) - LISTED} more"
-    cites = [cite for _, _, cite in lost[:LISTED]] or [ctx.bundle.cite("manifest.json")]
+    names = ", ".join(clean(name, NAME_MAX) for name, _, _ in lost[:MOST_HOSTS])
+    if len(lost) > MOST_HOSTS:
+        names += f" and {len(lost) - MOST_HOSTS} more"
+    cites = [cite for _, _, cite in lost[:MOST_HOSTS]] or [ctx.bundle.cite("manifest.json")]
     return Seen(names or "none", cites)
 
 
@@ -587,10 +587,10 @@ def _silent(ctx: Context, node: str) -> Found:
     """Return whether a node's host became unreachable, and since when."""
     if ctx.value("hosts_lost") is None:
         return "no manifest"
-    place = _places(ctx).get(node)
+    home = _hosts_of(ctx).get(node)
     for host, error, cite in _lost_collectors(ctx):
         match = SILENT_SINCE.search(error)
-        heard = parse_time(match.group(1)) if match and host == place else None
+        heard = parse_time(match.group(1)) if match and host == home else None
         if heard is not None:
             return Seen(True, [cite], heard)
     return Seen(False, [ctx.bundle.cite("manifest.json")])

@@ -33,7 +33,7 @@ GONE_STATES = ("exited", "dead", "missing", "removing")
 GONE_S = 10.0
 """Seconds without a docker stats row (normal: every 4-5 s) after which a container is gone."""
 
-STALL_S = 0.5
+PROBE_STALLED_S = 0.5
 """A healthz response that takes this many seconds is a stall. Normally it takes milliseconds, as it
 does no checks and no I/O."""
 
@@ -279,7 +279,7 @@ def _frozen(ctx: Context, node: str) -> Found:
     stood = [p for p in stalls[node] if p.ok or not works]
     probes = [p for p in _probes(ctx, node) if p.took is not None]
     if len(stood) >= max(FROZEN_STALLS, 3 * others):
-        good = [p.time for p in probes if p.ok and (p.took or 0) < STALL_S]
+        good = [p.time for p in probes if p.ok and (p.took or 0) < PROBE_STALLED_S]
         before = [time for time in good if time < stood[0].time]
         cites = _cite_probes(ctx, stood[:2])
         signs.append(Seen(True, cites, stood[0].time, before[-1] if before else None))
@@ -288,7 +288,7 @@ def _frozen(ctx: Context, node: str) -> Found:
 
 
 def _stalls(ctx: Context, node: str) -> list[Probe]:
-    return [p for p in _probes(ctx, node) if p.took is not None and p.took >= STALL_S]
+    return [p for p in _probes(ctx, node) if p.took is not None and p.took >= PROBE_STALLED_S]
 
 
 # -- stopped --------------------------------------------------------------------------------------

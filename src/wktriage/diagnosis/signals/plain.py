@@ -7,7 +7,7 @@ from functools import partial
 from wktriage.bundle.readers.jsonl import exact_sum, number
 from wktriage.bundle.readers.prom import EMPTY, Histogram, Point, Scrape
 from wktriage.core.model import Citation
-from wktriage.diagnosis.signals.catalogue import Source, catalogue, sources
+from wktriage.diagnosis.signals.catalogue import MetricSource, catalogue, sources
 from wktriage.diagnosis.signals.context import (
     CITE_MAX,
     Context,
@@ -29,7 +29,7 @@ SLOW_S = 0.25
 """A send that takes longer is slow, in seconds: the scenarios' limit for the mean."""
 
 
-def _histogram(source: Source, ctx: Context, node: str = "") -> Found:
+def _histogram(source: MetricSource, ctx: Context, node: str = "") -> Found:
     """Return a value from a histogram of one node, or of all nodes together."""
     pooled = waits = EMPTY
     cites: list[Citation] = []
@@ -63,14 +63,14 @@ def figure(value: str, observed: Histogram, waited: Histogram) -> float | None:
     return max((share for share in shares if share is not None), default=None)
 
 
-def _growth(source: Source, ctx: Context, node: str) -> Found:
+def _growth(source: MetricSource, ctx: Context, node: str) -> Found:
     grown = ctx.metrics.increase(node, source.family, source.takes)
     if isinstance(grown, str):
         return grown
     return Seen(grown[0], ctx.metrics.cite_counter(node, source.family, grown[1]))
 
 
-def _counted(source: Source, ctx: Context, node: str) -> Found:
+def _counted(source: MetricSource, ctx: Context, node: str) -> Found:
     """Return the growth of a histogram's count, for events without a counter of their own."""
     ends = ctx.metrics.ends(node, source.family)
     if isinstance(ends, str):
@@ -84,7 +84,7 @@ def _counted(source: Source, ctx: Context, node: str) -> Found:
     return Seen(exact_sum(growth for growth, _ in grown), cites)
 
 
-def _counter(source: Source, ctx: Context, node: str) -> Found:
+def _counter(source: MetricSource, ctx: Context, node: str) -> Found:
     """Return the growth of a counter, in total or per message."""
     found = (_counted if source.value == "counted" else _growth)(source, ctx, node)
     if isinstance(found, Seen) and source.per_message:
@@ -93,7 +93,7 @@ def _counter(source: Source, ctx: Context, node: str) -> Found:
     return found
 
 
-def _of_cluster(name: str, source: Source, ctx: Context) -> Found:
+def _of_cluster(name: str, source: MetricSource, ctx: Context) -> Found:
     """Combine the nodes' counters or gauges. A node without the family must not count as zero."""
     combined = of_known(ctx, name, source.cluster)
     if isinstance(combined, str):
@@ -116,7 +116,7 @@ def _acknowledged(ctx: Context) -> float | None:
     return exact_sum(known) if len(known) == len(grown) else None
 
 
-def _gauge(source: Source, ctx: Context, node: str) -> Found:
+def _gauge(source: MetricSource, ctx: Context, node: str) -> Found:
     """Return the highest value of a gauge in any scrape, or its value in the last one."""
     scrapes = ctx.metrics.scrapes(node, source.family)
     if source.value == "last":
@@ -129,7 +129,7 @@ def _gauge(source: Source, ctx: Context, node: str) -> Found:
     return Seen(value, cites or [ctx.bundle.cite(scrape.file)])
 
 
-def _reading(scrape: Scrape, source: Source) -> tuple[float, list[Point]] | None:
+def _reading(scrape: Scrape, source: MetricSource) -> tuple[float, list[Point]] | None:
     points = [p for p in scrape.points(source.family) if source.takes(p.labels)]
     points.sort(key=lambda p: (-p.value, p.series))
     if source.summed:

@@ -38,7 +38,7 @@ SENDS = {"frame_type": "SEND"}
 EFFECT_POOLS = {"append": "append_effect", "post_commit": "post_commit"}
 """The goroutine pool for each stage of the append's effects."""
 
-FEW = 5
+LEAST_COLLECTIONS = 5
 """Least number of garbage collections to compute their interval."""
 
 NOT_SCRAPED = "no scrapes, or no observations in the window"
@@ -280,7 +280,7 @@ def _headroom(ctx: Context, node: str) -> Found:
     if count is None or heap is None:
         return f"{ends[1].file} does not have the garbage collector's counters"
     cycles = count.value - (earlier.value if earlier is not None else 0.0)
-    value = ratio(allocated[0] / cycles, heap.value) if cycles >= FEW else None
+    value = ratio(allocated[0] / cycles, heap.value) if cycles >= LEAST_COLLECTIONS else None
     return Seen(value, [ctx.metrics.cite(ends[1], point) for point in (count, heap)])
 
 

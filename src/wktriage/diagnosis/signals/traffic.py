@@ -20,10 +20,10 @@ from wktriage.request.workload import INTEGERS, KEYS, STATUS_NAMES, check
 PUBLISHED_S = 10.0
 """Interval at which the simulator publishes its counters, in seconds (devsim/runner.go)."""
 
-STALL_S = 15.0
+COUNTERS_STALLED_S = 15.0
 """Seconds without a change after which the counters count as stalled (normal: 10)."""
 
-SHORT = 0.9
+TOO_SLOW = 0.9
 """A step with a smaller share of the offered rate is too slow (WuKongIM's own gate: 0.90-0.95)."""
 
 MET = 0.952
@@ -122,7 +122,7 @@ def steps(samples: Sequence[Sample], window: tuple[float, float] | None) -> list
             both = None if before is None or before_mark is None else (before_mark, before)
             counted.append(CounterStep(mark, sample, both))
             mark, before_mark = sample, before
-    if mark is not None and last is not None and last.time - mark.time >= STALL_S:
+    if mark is not None and last is not None and last.time - mark.time >= COUNTERS_STALLED_S:
         counted.append(CounterStep(mark, last))
     start, end = window
     return [
@@ -177,7 +177,7 @@ def _publications(ctx: Context) -> Found:
     if not counted or ctx.window is None:
         cites = ctx.cite_status("messages_sent", *ctx.samples[-1:])
         return {name: Seen(0, cites) for name in ("counter_intervals", "publication_coverage")}
-    seen = _seconds([s for s in counted if s.seconds <= STALL_S]) + PUBLISHED_S
+    seen = _seconds([s for s in counted if s.seconds <= COUNTERS_STALLED_S]) + PUBLISHED_S
     covered = min(1.0, seen / max(ctx.window[1] - ctx.window[0], 1.0))
     cites = _cite(ctx, "messages_sent", counted)
     return {
@@ -224,7 +224,7 @@ def _against_offer(ctx: Context) -> Found:
     ends = _cite(ctx, "messages_sent", counted)
     basis = [*ctx.cites("offered_rate")[:2], *ends]
     worst = min(counted, key=lambda s: s.sent / s.seconds)
-    short = [s for s in counted if s.sent < SHORT * offer * s.seconds]
+    short = [s for s in counted if s.sent < TOO_SLOW * offer * s.seconds]
     began = (short[0].last.time, short[0].first.time) if short else ()
     unsent = sum(_unsent_beside_failures(s, offer) for s in counted)
     failed = [c for name in ERRORS for c in ctx.cite_status(name, counted[-1].last)]
@@ -361,9 +361,9 @@ def _run_failed(ctx: Context) -> Found:
         if ctx.number(name):
             return Seen(True, ctx.cites(name))
     achieved = ctx.number("achieved_rate_ratio")
-    if achieved is None or (achieved >= SHORT and None in map(ctx.number, ERRORS)):
+    if achieved is None or (achieved >= TOO_SLOW and None in map(ctx.number, ERRORS)):
         return Seen(None)
-    return Seen(achieved < SHORT, ctx.cites("achieved_rate_ratio"))
+    return Seen(achieved < TOO_SLOW, ctx.cites("achieved_rate_ratio"))
 
 
 @of_run("last_error_seen", why=NO_ANSWER)

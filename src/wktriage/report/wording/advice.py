@@ -10,14 +10,14 @@ import msgspec
 from wktriage.core.categories import SERVERS
 from wktriage.diagnosis.advice.eligibility import names_failing_part
 from wktriage.diagnosis.advice.hard_stops import Stop
-from wktriage.diagnosis.advice.next_experiment import NextStep
+from wktriage.diagnosis.advice.next_experiment import ProposedStep
 from wktriage.diagnosis.document import (
     CodeLocation,
-    Condition,
     Eligibility,
-    Experiment,
+    FixCondition,
     HardStop,
     Hypothesis,
+    NextExperiment,
 )
 from wktriage.diagnosis.signals.window import NO_TWIN
 from wktriage.report.wording.sentences import SentenceFormatter
@@ -52,8 +52,8 @@ def eligibility(
     named = names_failing_part(category, component, confidence, in_code=code is not None)
     facts = {"component": component, "nodes": nodes, "code": code, "servers": category in SERVERS}
     part = say("failing_part", named=named, category=category, confidence=confidence, **facts)
-    conditions = [Condition(id="named_failure_mode", met="yes" if named else "no", text=part)]
-    conditions += [Condition(id=name, met="unknown", text=say(f"no_{name}")) for name in _LATER]
+    conditions = [FixCondition(id="named_failure_mode", met="yes" if named else "no", text=part)]
+    conditions += [FixCondition(id=name, met="unknown", text=say(f"no_{name}")) for name in _LATER]
     unmet = conditions[1 if named else 0]
     crashed = code is not None and code["kind"] == "panic"
     return {
@@ -66,7 +66,9 @@ def eligibility(
     }
 
 
-def next_step(step: NextStep, formatter: SentenceFormatter) -> tuple[Hypothesis, Experiment]:
+def next_step(
+    step: ProposedStep, formatter: SentenceFormatter
+) -> tuple[Hypothesis, NextExperiment]:
     """Return ``hypothesis`` and ``next_experiment``, with the sentences of the hypothesis."""
     entry, setting, change = knobs.hypotheses()[step.hypothesis], step.setting, step.change
     words = {"setting": setting.name, "value": setting.value}
@@ -95,4 +97,4 @@ def next_step(step: NextStep, formatter: SentenceFormatter) -> tuple[Hypothesis,
         "falsification_test": fill(entry.falsification_test),
         "variable": variable,
     }
-    return hypothesis, msgspec.convert(experiment, Experiment)
+    return hypothesis, msgspec.convert(experiment, NextExperiment)

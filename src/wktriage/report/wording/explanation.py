@@ -31,10 +31,10 @@ from wktriage.diagnosis.document import (
     Alternative,
     CheckedCause,
     CodeLocation,
-    Comparison,
     Criterion,
-    Experiment,
+    NextExperiment,
     Reason,
+    SignalComparison,
     Unknown,
     WalkStep,
 )
@@ -79,7 +79,7 @@ def _templates(part: str) -> Any:
     return read_mapping(Path(__file__).with_suffix(".yml"))[part]
 
 
-_PLACE = re.compile(r"[\w./*()\[\]-]+(?::\d+| \([\w.-]*(?::\d+)?\))")
+_CALL_SITE = re.compile(r"[\w./*()\[\]-]+(?::\d+| \([\w.-]*(?::\d+)?\))")
 _NOT_QUOTED = re.compile(r'[^\w :.,/=*()<>"…-]+')
 _LOG_TIMES = re.compile(r"^(?:[\w.-]+ +\| ?)?(?:\d{4}[-/]\d\d[-/]\d\d[T ][\d:.,]+Z?\s+)*")
 _STRUCTURED = re.compile(r"\.go:\d+ ([^{]+)(?:\{|$)")
@@ -94,11 +94,11 @@ class Wording(NamedTuple):
 
     headline: str
     reasons: list[Reason]
-    next_step: Experiment
+    next_step: NextExperiment
     evidence: dict[str, str]
 
 
-def answer(decision: Decision, proposed: Experiment, criteria: Sequence[Criterion]) -> Wording:
+def answer(decision: Decision, proposed: NextExperiment, criteria: Sequence[Criterion]) -> Wording:
     """Return what is said about a run with these success criteria."""
     missed = [row for row in criteria if row["met"] is False]
     return Wording(
@@ -113,20 +113,22 @@ def step_formatter(decision: Decision) -> SentenceFormatter:
     """Return what fills a next step: with the cause, or in a healthy run the first finding."""
     formatter = _formatter(decision.signals, decision.diagnosis.cause)
     code = decision.lead
-    place, error = (named(code.frame), code.error or "") if code else ("", "")
-    words = step_words(decision.bundle, formatter.nodes, place, error)
+    call_site, error = (named(code.frame), code.error or "") if code else ("", "")
+    words = step_words(decision.bundle, formatter.nodes, call_site, error)
     words["function"] = code.frame.name if code else ""
     return replace(formatter, words={**formatter.words, **words})
 
 
-def step_words(bundle: Bundle, nodes: Sequence[str], place: str, error: str) -> dict[str, str]:
+def step_words(bundle: Bundle, nodes: Sequence[str], call_site: str, error: str) -> dict[str, str]:
     """Return what the sentences about the next step take from evidence.
 
     People copy commands from these sentences, so each word must have the form of what it stands
-    for. ``place`` is a line of code, ``error`` a logged text that the sentence puts in quotes.
+    for. ``call_site`` is a line of code, ``error`` a logged text that the sentence puts in quotes.
     """
     words = {
-        "place": place if _PLACE.fullmatch(place) else "the code that the report names",
+        "call_site": call_site
+        if _CALL_SITE.fullmatch(call_site)
+        else "the code that the report names",
         "error": _NOT_QUOTED.sub("…", error),
     }
     if not all(map(commands.is_name, nodes)):
@@ -155,8 +157,8 @@ def _step_of_baseline(decision: Decision) -> str:
     if not isinstance(plan, knobs.StateChange) or plan.person is None:
         return ""
     cause = next((p for p in _code_of_baseline(decision) if p["is_cause"]), None)
-    place, error = (f"{cause['file']}:{cause['line']}", cause["error"]) if cause else ("", "")
-    words = step_words(decision.bundle, decision.nodes, place, error or "")
+    call_site, error = (f"{cause['file']}:{cause['line']}", cause["error"]) if cause else ("", "")
+    words = step_words(decision.bundle, decision.nodes, call_site, error or "")
     sentence = SentenceFormatter(decision.signals, decision.nodes, words).format(plan.person)
     return sentence.text if sentence else ""
 
@@ -533,8 +535,8 @@ def causes_table(diagnosis: Diagnosis, states: Sequence[State]) -> list[CheckedC
     ]
 
 
-def _comparisons(state: State) -> list[Comparison]:
-    rows: dict[tuple[Any, ...], Comparison] = {}
+def _comparisons(state: State) -> list[SignalComparison]:
+    rows: dict[tuple[Any, ...], SignalComparison] = {}
     for leaf in state.evaluation.leaves:
         key = (leaf.signal, leaf.node, leaf.op, str(leaf.threshold))
         if leaf.op == "known" or key in rows or leaf.result is Tri.UNKNOWN:

@@ -53,11 +53,11 @@ Occurs: >-
 
 # detectors/leaks.py
 GoroutinesGrow: >-
-  Goroutines pile up in {{ finding.frame | named }}: {{ added | show }} more at the end of the window, and their number
+  Goroutines accumulate in {{ finding.frame | named }}: {{ added | show }} more at the end of the window, and their number
   still grows.
 ManyGoroutines: >-
   {{ count | show }} of {{ total | show }} goroutines are in {{ finding.frame | named }}.
-  {% if at_first is none %}Another dump would show whether they pile up.
+  {% if at_first is none %}Another dump would show whether they leak.
   {% else %}The first dump had {{ at_first | show }}.{% endif %}
 HeapGrows: >-
   Memory {{ 'leaks' if large else 'may leak' }} in {{ finding.frame | named }}: the live heap grows by

@@ -9,7 +9,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import Citation
 from wktriage.diagnosis.decision.result import Decision
 from wktriage.diagnosis.detectors import crashes
-from wktriage.diagnosis.document import Experiment, Reason
+from wktriage.diagnosis.document import NextExperiment, Reason
 from wktriage.diagnosis.findings.finding import WAITS, Finding, named
 from wktriage.diagnosis.findings.ranking import LISTED, stands_out
 from wktriage.diagnosis.pasted import (
@@ -35,7 +35,7 @@ EXCERPT = 10
 """A dump with no more different stacks than this is a part that somebody has picked."""
 
 
-def answer(decision: Decision, proposed: Experiment) -> explanation.Wording:
+def answer(decision: Decision, proposed: NextExperiment) -> explanation.Wording:
     """Return what is said about pasted files."""
     bundle, listed = decision.bundle, decision.listed
     return explanation.Wording(
@@ -114,7 +114,9 @@ def _reasons(bundle: Bundle, listed: Sequence[Finding]) -> list[Reason]:
     ]
 
 
-def _next_step(bundle: Bundle, listed: Sequence[Finding], proposed: Experiment) -> Experiment:
+def _next_step(
+    bundle: Bundle, listed: Sequence[Finding], proposed: NextExperiment
+) -> NextExperiment:
     """Return a step that this program allows: only WuKongIM's main branch can be attached to."""
     program, first = program_of(bundle, listed), next(iter(listed), None)
     if first and first.remedy:
@@ -126,7 +128,7 @@ def _next_step(bundle: Bundle, listed: Sequence[Finding], proposed: Experiment) 
     words = explanation.step_words(bundle, (), named(first.frame) if first else "", "")
     # For the main branch, the hypothesis has the step and its command.
     attach = name == "profiles_main"
-    action = (proposed["action"] or "") if attach else say(name, line=words["place"])
+    action = (proposed["action"] or "") if attach else say(name, line=words["call_site"])
     if first is None and lines_read(bundle)[LOG]:
         action = f"{say('stderr')} {action}"
     elif first and first.kind == "error" and not first.remedy:

@@ -3,7 +3,7 @@
 
 # The headline.
 pasted_finding: >-
-  {% if minor %}No large pile of work is among {{ goroutines | counted('goroutine') }}.{% endif %} {{ text }}
+  {% if minor %}No large group is blocked among {{ goroutines | counted('goroutine') }}.{% endif %} {{ text }}
 pasted_stack: There is a stack in {{ frame | named }}, but no message, and no lock is waited for.
 pasted_unread: Not all of it could be read, so a problem may have been missed.
 pasted_unknown: >-

@@ -37,7 +37,7 @@ SIMILAR_RATE = 2.0
 """Comparisons at up to this many times the rate, or as many times less, have a similar noise."""
 
 
-class Sample(msgspec.Struct, frozen=True):
+class NoiseSample(msgspec.Struct, frozen=True):
     """The noise of one comparison, at ``rate`` messages per second."""
 
     rate: float
@@ -69,7 +69,7 @@ class Memory:
         samples = []
         for path in sorted(self.directory.glob("*.json"), reverse=True):
             with suppress(OSError, msgspec.DecodeError):
-                sample = msgspec.json.decode(path.read_bytes(), type=Sample)
+                sample = msgspec.json.decode(path.read_bytes(), type=NoiseSample)
                 rates = sorted((sample.rate, self.rate))
                 if path.name != self.name and rates[1] <= SIMILAR_RATE * rates[0]:
                     samples.append(sample.variances)
@@ -79,7 +79,7 @@ class Memory:
         """Keep the noise of this comparison. If that fails, later ones only take longer."""
         with suppress(OSError, TriageError):
             private_files.directory(self.directory)
-            data = msgspec.json.encode(Sample(self.rate, dict(variances)))
+            data = msgspec.json.encode(NoiseSample(self.rate, dict(variances)))
             private_files.write(self.directory / self.name, data, synced=False)
 
 

@@ -1,6 +1,6 @@
 """Tests a call site by running the same build at a light load.
 
-On a saturated cluster, innocent code shows up in profiles, because work piles up in front of it. A
+On a saturated cluster, innocent code shows up in profiles, because work queues up in front of it. A
 defect costs every message, so it is still there when nothing is saturated.
 """
 

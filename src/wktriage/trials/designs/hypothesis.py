@@ -22,7 +22,7 @@ from wktriage.core import commands
 from wktriage.core.errors import UsageError
 from wktriage.core.times import utc_now
 from wktriage.diagnosis.advice.next_experiment import SHIPPED
-from wktriage.diagnosis.document import Experiment, Hypothesis
+from wktriage.diagnosis.document import Hypothesis, NextExperiment
 from wktriage.request import code as codes
 from wktriage.request.options import RECORDED, described
 from wktriage.run.bench import Bench, window_of
@@ -122,7 +122,7 @@ def registration_of(options: Options, bench: Bench, control: Control) -> Registr
     )
 
 
-def _proposed(proposal: Experiment, inputs: Mapping[str, Any]) -> Variable:
+def _proposed(proposal: NextExperiment, inputs: Mapping[str, Any]) -> Variable:
     name, expect = proposal.get("knob"), proposal.get("expect")
     if isinstance(name, str) and isinstance(expect, str):
         return variables.variable_of(name, proposal.get("to"), inputs)
@@ -136,7 +136,7 @@ def _proposed(proposal: Experiment, inputs: Mapping[str, Any]) -> Variable:
     )
 
 
-def _cause(variable: Variable, blamed: Hypothesis, proposal: Experiment) -> str:
+def _cause(variable: Variable, blamed: Hypothesis, proposal: NextExperiment) -> str:
     """Return the id of the hypothesis that this variable tests, or else the knob's name."""
     names = (variable.knob, variable.fingerprint_input.removeprefix("node_env."))
     away = blamed.get("id") == SHIPPED and variable.after is not None

@@ -23,7 +23,7 @@ from wkload.steps import WIDTH
 from wktriage.bundle import fingerprint
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import prom
-from wktriage.case.capacity import Capacity, Point
+from wktriage.case.capacity import Capacity, RatePoint
 from wktriage.case.document import Answer, Rules, Run, Trial
 from wktriage.case.registration import BundleRef, Side, exclusion_rule
 from wktriage.case.store import Case
@@ -296,10 +296,10 @@ def _met(verdict: Verdict) -> bool | None:
     return False if False in results else None if None in results else True
 
 
-def _of_window(verdict: Verdict, *, passed: bool) -> Point:
+def _of_window(verdict: Verdict, *, passed: bool) -> RatePoint:
     errors = [value(verdict, name) for name in ("send_errors", "recv_errors")]
     stages = verdict["breakdown"]["stages"]
-    return Point(
+    return RatePoint(
         round(value(verdict, "offered_rate") or 0.0, 3),
         passed,
         clean=True,
@@ -312,7 +312,7 @@ def _of_window(verdict: Verdict, *, passed: bool) -> Point:
     )
 
 
-def _of_steps(bundle: Bundle, *, clean: bool) -> tuple[list[Point], bool | None]:
+def _of_steps(bundle: Bundle, *, clean: bool) -> tuple[list[RatePoint], bool | None]:
     """Return the steps of a run up to one that lost a worker, and whether its cluster recovered."""
     load = bundle.read_json(client.FILE) or {}
     recorded, recovered = load.get("steps"), load.get("recovered")
@@ -324,7 +324,7 @@ def _of_steps(bundle: Bundle, *, clean: bool) -> tuple[list[Point], bool | None]
         if step.lost or step.seconds <= 0 or step.offered_rate <= 0:
             break
         points.append(
-            Point(
+            RatePoint(
                 round(step.offered_rate, 3),
                 step.passed,
                 clean,
@@ -351,7 +351,7 @@ def with_stages(result: Measurements) -> Capacity:
     return replace(result.capacity, points=tuple(points))
 
 
-def _stages(bundle: Bundle, point: Point) -> dict[str, float]:
+def _stages(bundle: Bundle, point: RatePoint) -> dict[str, float]:
     """Return the latency breakdown of a step, from the scrapes around it; empty without them."""
     with tempfile.TemporaryDirectory(prefix="wktriage-") as directory:
         metrics = Path(directory, "metrics")

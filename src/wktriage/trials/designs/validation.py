@@ -60,7 +60,7 @@ class Control:
 
     @property
     def fingerprint(self) -> Mapping[str, Any]:
-        """Its fingerprint. Raises UsageError without one."""
+        """The control's fingerprint. Raises UsageError without one."""
         return fingerprint_of(self.bundle)
 
 
