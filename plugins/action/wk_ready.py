@@ -9,7 +9,9 @@ from typing import Any
 
 from wkcollect.start import FAILED_START
 from wktriage.plugin_support.action_base import REQUEST, TriageAction
+from wktriage.request.request import from_dict
 from wktriage.run import collector
+from wktriage.run.record import RunPaths
 
 MODULE = "wukongim.triage.wk_members"
 """It also starts the load. Ansible takes half a second to pack a module when it is first used."""
@@ -19,26 +21,33 @@ class ActionModule(TriageAction):
     ARGUMENTS = {
         "request": REQUEST,
         "nodes": {"type": "list", "elements": "dict", "required": True},
+        "beside": {"type": "dict"},
         "timeout": {"type": "float", "default": 60},
     }
     _requires_connection = True
 
     def act(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
-        directory = collector.directory(self.request, task_vars["inventory_hostname"])
-        asked = {
-            "state": "ready",
-            "members": arguments["nodes"],
-            "unless": f"{directory}/{FAILED_START}",
-        }
+        members, failed = [], {}
+        for stack in filter(None, (arguments, arguments["beside"])):
+            request = from_dict(stack["request"])
+            file = f"{collector.directory(request, task_vars['inventory_hostname'])}/{FAILED_START}"
+            members += [{**node, "unless": file} for node in stack["nodes"]]
+            # Only the controller hears what happens on other hosts.
+            failed[file] = RunPaths.of(request).failed_start
         alone = len(task_vars["ansible_play_hosts"]) == 1
         end = time.monotonic() + arguments["timeout"]
         while True:
             left = max(0.0, end - time.monotonic())
-            # Only the controller hears what happens on other hosts.
-            asked["timeout"] = left if alone else min(left, collector.START_POLL_SECONDS)
+            timeout = left if alone else min(left, collector.START_POLL_SECONDS)
+            asked = {"state": "ready", "members": members, "timeout": timeout}
             result: dict[str, Any] = self._execute_module(MODULE, asked, task_vars=task_vars)
-            if result.get("gave_up"):
-                self.paths.failed_start.touch()
-            gave_up = self.paths.failed_start.exists()
-            if gave_up or self.dry or not result.get("waiting") or time.monotonic() >= end:
-                return {**result, "gave_up": gave_up}
+            for file in result.get("given_up", ()):
+                failed[file].touch()
+            waiting = result.get("waiting", ())
+            members = [
+                node
+                for node in members
+                if node["api_url"] in waiting and not failed[node["unless"]].exists()
+            ]
+            if not members or time.monotonic() >= end:
+                return {**result, "gave_up": self.paths.failed_start.exists()}

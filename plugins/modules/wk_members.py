@@ -52,28 +52,32 @@ def why_not_ready(url: str) -> str | None:
     return None if status == 200 else reason.decode("utf-8", "replace") or "HTTP %d" % status
 
 
-def await_ready(members: list[dict[str, Any]], timeout: float, unless: str) -> dict[str, Any]:
-    """Wait until the nodes are ready, for ``timeout`` seconds or until ``unless`` exists."""
-    start, nodes = time.monotonic(), {node["name"]: node["api_url"] for node in members}
-    waiting: dict[str, str | None] = dict.fromkeys(nodes, "not asked")
+def await_ready(nodes: list[dict[str, Any]], timeout: float) -> dict[str, Any]:
+    """Wait ``timeout`` seconds, at most, until each node is ready or its file ``unless`` exists."""
+    end = time.monotonic() + timeout
+    waiting: dict[str, str | None] = {node["api_url"]: "not asked" for node in nodes}
 
-    def wait(name: str) -> None:
+    def wait(url: str) -> None:
         while True:
-            waiting[name] = why_not_ready(nodes[name])
-            if waiting[name] is None or time.monotonic() - start > timeout:
+            waiting[url] = why_not_ready(url)
+            if waiting[url] is None or time.monotonic() > end:
                 return
             time.sleep(READY_POLL_SECONDS)
 
     # In threads: each answer takes a while, and another program on a node's port may give none.
-    threads = [threading.Thread(target=wait, args=(name,), daemon=True) for name in nodes]
-    for thread in threads:
+    files = {
+        threading.Thread(target=wait, args=(node["api_url"],), daemon=True): node.get("unless", "")
+        for node in nodes
+    }
+    for thread in files:
         thread.start()
-    gave_up = False
-    for thread in threads:
-        while not (gave_up := os.path.exists(unless)) and thread.is_alive():
+    for thread, file in files.items():
+        while thread.is_alive() and not os.path.exists(file):
             thread.join(READY_POLL_SECONDS)
-    unready = {name: why for name, why in waiting.items() if why is not None}
-    return {"waiting": unready, "gave_up": gave_up, "seconds": round(time.monotonic() - start, 2)}
+    return {
+        "waiting": {url: why for url, why in waiting.items() if why is not None},
+        "given_up": sorted(set(filter(os.path.exists, files.values()))),
+    }
 
 
 def find(
@@ -139,13 +143,12 @@ def main() -> None:
         "delay": {"type": "float", "default": 0},
         "drain": {"type": "float", "default": 0},
         "timeout": {"type": "float", "default": 60},
-        "unless": {"type": "path", "default": ""},
     }
     module = AnsibleModule(argument_spec=spec, supports_check_mode=True)
     given = module.params
     if given["state"] == "ready":
         nodes = [] if module.check_mode else given["members"]
-        module.exit_json(changed=False, **await_ready(nodes, given["timeout"], given["unless"]))
+        module.exit_json(changed=False, **await_ready(nodes, given["timeout"]))
     try:
         if given["state"] == "started":
             changed = start(given["members"], given["delay"], module.check_mode)

@@ -26,13 +26,9 @@ DOCUMENTATION:
       type: float
       default: 0
     timeout:
-      description: Seconds to wait, at most, until the nodes are ready.
+      description: Seconds to wait, at most, until each node is ready, or the file in its C(unless) exists.
       type: float
       default: 60
-    unless:
-      description: A file that ends the wait for the nodes when it appears.
-      type: path
-      default: ""
 EXAMPLES: |
   - name: Start the simulator
     wukongim.triage.wk_members:

@@ -19,6 +19,9 @@ DOCUMENTATION:
       type: list
       elements: dict
       required: true
+    beside:
+      description: The C(request) and the C(nodes) of a second stack to wait for.
+      type: dict
     timeout:
       description: Seconds to wait for all nodes.
       type: float

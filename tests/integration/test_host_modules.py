@@ -73,11 +73,10 @@ def test_a_port_of_our_own_process_counts_as_free(tmp_path: Path) -> None:
 def test_the_wait_for_nodes_ends_with_its_time_or_with_a_failed_start(tmp_path: Path) -> None:
     wait, failed = module("wk_members").await_ready, tmp_path / "failed"
     with serving({"/readyz": (200, b"")}) as up, serving({"/readyz": (503, b"no")}) as down:
-        nodes = [{"name": "up", "api_url": up.url}, {"name": "down", "api_url": down.url}]
-        late = wait(nodes, 0, str(failed))
-        assert (late["waiting"], late["gave_up"]) == ({"down": "no"}, False)
+        nodes = [{"api_url": up.url}, {"api_url": down.url, "unless": str(failed)}]
+        assert wait(nodes, 0) == {"waiting": {down.url: "no"}, "given_up": []}
         failed.touch()
-        assert wait(nodes, 1, str(failed))["gave_up"]
+        assert wait(nodes, 1)["given_up"] == [str(failed)]
 
 
 def test_a_taken_port_names_its_process(listening: int) -> None:

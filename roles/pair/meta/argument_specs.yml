@@ -5,6 +5,7 @@ argument_specs:
     description:
       - Like role C(triage), on two stacks that share the hosts. Both simulators start together, so that
         whatever else the hosts do affects both windows alike.
+      - It starts the clusters itself, so a replay or an attached cluster will not do.
       - Fails if a baseline is not healthy, and never for a verdict.
     options:
       pair_extra_vars:

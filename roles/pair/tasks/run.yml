@@ -39,32 +39,9 @@
           loop: "{{ pair_requests }}"
           loop_control: *each
 
-        - name: Start the nodes
-          ansible.builtin.include_role:
-            name: wukongim.triage.stack
-            rolespec_validate: false
-          vars:
-            stack_state: started
-            stack_request: "{{ pair_request }}"
-          loop: "{{ pair_requests }}"
-          loop_control: *each
-
-        - name: Wait for the nodes
-          ansible.builtin.include_role:
-            name: wukongim.triage.workload
-            tasks_from: ready
-          vars:
-            workload_request: "{{ pair_request }}"
-          loop: "{{ pair_requests }}"
-          loop_control: *each
-
-        - name: Start the load
-          ansible.builtin.include_tasks: start.yml
-          when:
-            - not ansible_check_mode
-            # A recording has started its load already.
-            - pair_stacks[0].data_root is not none
-            - inventory_hostname == pair_stacks[0].sim.host
+        - name: Start the nodes and the load
+          ansible.builtin.import_tasks: start.yml
+          when: not ansible_check_mode
 
         - name: Watch the runs
           ansible.builtin.include_role:

@@ -12,7 +12,7 @@ argument_specs:
         type: dict
         required: true
         description: The checked request.
-      workload_ready_seconds: &ready_seconds
+      workload_ready_seconds:
         type: int
         default: 60
         description: Seconds to wait for the nodes. Then the simulator starts anyway, since its errors are evidence.
@@ -20,12 +20,6 @@ argument_specs:
         type: path
         default: "{{ workload_request.runs_dir }}/.work/{{ workload_request.bundle_id }}"
         description: Where role C(stack) wrote C(topology.json).
-  ready:
-    short_description: Only wait for the nodes
-    options:
-      workload_request: *request
-      workload_ready_seconds: *ready_seconds
-      workload_work_dir: *work_dir
   stop:
     short_description: Stop the simulator, and then the nodes
     description:

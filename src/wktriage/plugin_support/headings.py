@@ -13,7 +13,7 @@ _HEADINGS = {
     "stack created": "Creating the cluster",
     "stack started": "Starting {nodes}",
     "workload start": "Starting the load",
-    "pair start": "Starting the load",
+    "pair start": "Starting both clusters and their load",
     "stack absent": "Stopping the cluster",
     "evidence follow": "Measuring",
     "evidence hand_in": "Fetching the evidence",
