@@ -20,7 +20,7 @@ PIP_INSTALL = $(BIN)/python -m pip install --quiet --disable-pip-version-check -
 COMPILE = $(BIN)/uv pip compile pyproject.toml --quiet --universal --python-version 3.11 \
   --generate-hashes --no-emit-index-url --no-emit-find-links --no-header --extra build
 
-.PHONY: help setup triage test test-full quick mutants lint lint-ruff lint-mypy lint-imports lint-hosts lint-yaml lint-ansible sanity format docs samples lock wheel release clean
+.PHONY: help setup triage test test-full quick coverage mutants lint lint-ruff lint-mypy lint-imports lint-hosts lint-yaml lint-ansible sanity format docs samples lock wheel release clean
 
 help: ## Show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
@@ -40,6 +40,12 @@ test-full: ## Also repeat those paths with other drivers, ways of installing and
 quick: $(VENV)/.dev ## Run ruff and the unit tests
 	@$(MAKE) --no-print-directory lint-ruff
 	$(BIN)/python -m pytest -q -n 2 tests/unit $(PYTEST_ARGS)
+
+coverage: $(VENV)/.dev ## Show the line coverage of src and plugins by make test (twice as slow)
+	rm -rf .cache/coverage
+	-$(BIN)/coverage run -m pytest -q -n 3 --no-loadscope-reorder --ignore tests/gates
+	$(BIN)/coverage combine --quiet
+	$(BIN)/coverage report --skip-covered --precision 1
 
 mutants: $(VENV)/.dev ## Break the hard stops and the statistics, and check that tests notice
 	$(BIN)/python -m tools.mutants
