@@ -8,7 +8,7 @@ VENV := .venv
 BIN := $(VENV)/bin
 INCIDENT ?=
 # More than a small machine has cores: the long tests mostly wait for a replay.
-JOBS ?= 6
+JOBS ?= 5
 # Many images set this. Then every command, and every task of a playbook, compiles its code again.
 unexport PYTHONDONTWRITEBYTECODE
 

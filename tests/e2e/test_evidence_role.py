@@ -36,9 +36,10 @@ AHEAD = """\
 import os, runpy, sys, time
 real = time.time
 time.time = lambda: real() + 90 + (5 if os.path.exists("DONE") else 0)
-sys.argv = sys.argv[1:]
+sys.argv = [word for word in sys.argv[1:] if word != "-IS"]
+sys.executable = __file__
 if sys.argv[0].startswith("-"):
-    exec(sys.argv.pop(1))
+    exec(sys.stdin.read() if sys.argv[0] == "-" else sys.argv.pop(1))
 else:
     runpy.run_path(sys.argv[0], run_name="__main__")
 """

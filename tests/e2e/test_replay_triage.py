@@ -56,9 +56,8 @@ def test_what_was_not_recorded_is_refused_before_anything_starts(tmp_path: Path)
     assert not (tmp_path / "runs" / ".replay").exists()
 
 
-@pytest.mark.slow
-def test_a_replayed_run_is_reproduced_from_its_bundle(tmp_path: Path) -> None:
-    runs = tmp_path / "runs"
+def replayed(runs: Path) -> Path:
+    """Triage a replay, check what it leaves, and return its bundle."""
     shorter = extra(duration=8, profile_seconds=0)
     with open_to_others(runs) as exposed:
         done = _triage(runs, "-e", "incident=baseline", *shorter)
@@ -73,7 +72,18 @@ def test_a_replayed_run_is_reproduced_from_its_bundle(tmp_path: Path) -> None:
         assert json.loads((old / name).read_text())["replay_of"] == "baseline"
     for text in (done.stdout, *((old / n).read_text() for n in ("summary.md", "report.html"))):
         assert "REPLAY" in text
-    done = _reproduce(old, tmp_path / "again")
+    return old
+
+
+@pytest.mark.slow
+def test_a_replay_leaves_only_a_private_bundle_that_says_what_it_is(tmp_path: Path) -> None:
+    replayed(tmp_path / "runs")
+
+
+@pytest.mark.slow
+@pytest.mark.full  # a second replay; tests/unit/stack/test_same_bundle.py compares runs
+def test_a_replayed_run_is_reproduced_from_its_bundle(tmp_path: Path) -> None:
+    done = _reproduce(replayed(tmp_path / "runs"), tmp_path / "again")
     assert done.returncode == 0, done.stdout[-4000:]
     (new,) = (path for path in (tmp_path / "again").glob("2*"))
     compared = json.loads((new / "reproduction.json").read_text())

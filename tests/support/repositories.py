@@ -22,7 +22,7 @@ def commit(root: Path, tag: str, **files: str) -> str:
     """
     if not root.exists():
         root.mkdir()
-        git(root, "init", "-q", "-b", "main")
+        git(root, "init", "-q", "--template=", "-b", "main")
     for name, text in files.items():
         (root / ".".join(name.rsplit("_", 1))).write_text(text)
     git(root, "add", "-A")

@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+import functools
+import os
+import shutil
+import tempfile
 from pathlib import Path
 from typing import Any
 
@@ -71,14 +75,19 @@ def load(**values: Any) -> dict[str, Any]:
     return {"scenario": "custom", "duration": 60, "connect_rate": 100, **workload, **values}
 
 
+@functools.cache
+def _original(commits: int) -> tuple[Path, tuple[str, ...]]:
+    folder = Path(tempfile.mkdtemp(dir=os.environ["JUDGED_RECORDINGS"]), "repository")
+    texts = (f"package x // {n}\n" for n in range(commits))
+    return folder, tuple(commit(folder, f"commit{n}", code_go=go) for n, go in enumerate(texts))
+
+
 class Repository:
     """Commits in a row; each has its number as its subject and in a file."""
 
     def __init__(self, directory: Path, commits: int) -> None:
-        self.directory = directory
-        self.commits = [
-            commit(directory, f"commit{n}", code_go=f"package x // {n}\n") for n in range(commits)
-        ]
+        original, hashes = _original(commits)
+        self.directory, self.commits = Path(shutil.copytree(original, directory)), list(hashes)
 
     def asked(self, **values: Any) -> dict[str, Any]:
         return {

@@ -171,6 +171,9 @@ def _of_hosts(rows: list[dict[str, Any]], hosts: Collection[str]) -> list[dict[s
     return [row for row in rows if alone or _host(row["host"]) in hosts]
 
 
+_quoted = json.JSONEncoder(ensure_ascii=False).encode
+
+
 def _text(series: Series, target: Collection[str]) -> str:
     """Return a scrape as the node returned it, without the labels that Prometheus added."""
     values = {each["metric"]["__name__"]: each["value"][1] for each in series}
@@ -183,7 +186,7 @@ def _text(series: Series, target: Collection[str]) -> str:
             for key, value in each["metric"].items()
             if key not in target
         }
-        shown = ",".join(f"{k}={json.dumps(v, ensure_ascii=False)}" for k, v in labels.items())
+        shown = ",".join(f"{k}={_quoted(v)}" for k, v in labels.items())
         whole = f"{stem}_sum" in values and f"{stem}_count" in values
         line = f"{name}{{{shown}}} {each['value'][1]}\n"
         families.setdefault(stem if whole else name, []).append(line)
