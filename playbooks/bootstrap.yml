@@ -38,3 +38,6 @@
         wanted: "{{ item }}"
       become: true
       loop: "{{ bootstrap_made.results | selectattr('rc', 'defined') | selectattr('rc') | map(attribute='item') }}"
+
+    - name: Answer
+      ansible.builtin.import_tasks: tasks/succeeded.yml

@@ -9,3 +9,6 @@
       ansible.builtin.import_role:
         name: wukongim.triage.preflight
         tasks_from: check
+
+    - name: Answer
+      ansible.builtin.import_tasks: tasks/succeeded.yml

@@ -15,3 +15,6 @@
       wukongim.triage.wk_request:
         attached: true
       run_once: true
+
+    - name: Answer
+      ansible.builtin.import_tasks: tasks/succeeded.yml

@@ -15,3 +15,4 @@
       vars:
         report_bundle: "{{ bundle | default('latest') }}"
         report_out: "{{ out | default('') }}"
+        report_publish: true

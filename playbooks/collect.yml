@@ -14,3 +14,6 @@
       ansible.builtin.fail:
         msg: "{{ baseline_found.msg }}"
       when: [preflight_checked.needs_baseline, baseline_found.refused]
+
+    - name: Answer
+      ansible.builtin.import_tasks: tasks/succeeded.yml

@@ -38,3 +38,6 @@
     - name: Say what there was
       ansible.builtin.debug:
         msg: "{{ inventory_hostname }}: {{ purge_left.msg }}"
+
+    - name: Answer
+      ansible.builtin.import_tasks: tasks/succeeded.yml

@@ -21,3 +21,6 @@
         case: "{{ case }}"
         checkout: "{{ wukongim_checkout }}"
         cases_dir: "{{ cases_dir | default('') }}"
+
+    - name: Answer
+      ansible.builtin.import_tasks: tasks/succeeded.yml

@@ -26,3 +26,6 @@
           Mend what failed above, then run: wktriage runs fetch
       when: preflight_finished.left_on | length > 0
       run_once: true # noqa: run-once[task]
+
+    - name: Answer
+      ansible.builtin.import_tasks: tasks/succeeded.yml

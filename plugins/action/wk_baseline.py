@@ -8,8 +8,8 @@ import os
 from typing import Any
 
 from wktriage.plugin_support.action_base import REQUEST, TriageAction
+from wktriage.plugin_support.answers import published
 from wktriage.plugin_support.exit_codes import HARD_STOP
-from wktriage.plugin_support.result_file import update_result
 from wktriage.run import planning, recovery
 from wktriage.run.baseline import gate
 
@@ -40,5 +40,5 @@ class ActionModule(TriageAction):
         document = planning.run_document(self.request, purpose="target", boot_id=boot_id)
         recovery.refuse(self.paths, document, answer.found[0], pid=os.getppid())
         why = f"not started, because its baseline is not healthy: {self.paths.bundle}"
-        update_result(exit_code=HARD_STOP)
+        result |= published(exit_code=HARD_STOP)
         return {**result, "changed": True, "refused": True, "msg": why}

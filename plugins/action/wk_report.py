@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 from pathlib import Path
-from typing import Any
+from typing import Any, Final
 
 from wktriage import report
 from wktriage.bundle.archive import opened
@@ -21,6 +21,7 @@ from wktriage.report.verdict_text import headline
 from wktriage.run.verdicts import cached_verdict, judged_bundle
 
 NAMES = ("verdict.json", "summary.md", "report.html")
+PUBLISHED: Final = ("category", "component", "nodes", "confidence", "headline")
 
 
 class ActionModule(TriageAction):
@@ -67,15 +68,20 @@ class ActionModule(TriageAction):
         code = source.read(bundle, verdict, checkout)
         report.write_summary(bundle, verdict, out, source=code, text=summary)
         result |= {"source": code.rows(verdict), "summary_file": str(out / NAMES[1])}
+        fail_on = arguments["fail_on"]
+        status, answer = exit_code(verdict, fail_on), {key: verdict[key] for key in PUBLISHED}
         try:
             report.write_page(bundle, verdict, out, cases, source=code)
         except TriageError as error:
             # The result still has the verdict, which the callback shows.
-            return {**result, "failed": True, "page_failed": True, "msg": str(error)}
-        fail_on = arguments["fail_on"]
-        return {
-            **result,
-            "report_file": str(out / NAMES[2]),
-            "msg": f"{headline(verdict)}: see {out / NAMES[2]}",
-            "failed": fail_on != "never" and exit_code(verdict, fail_on) != 0,
-        }
+            result |= {"failed": True, "page_failed": True, "msg": str(error)}
+            status = status or error.exit_code
+        else:
+            result |= {
+                "report_file": str(out / NAMES[2]),
+                "msg": f"{headline(verdict)}: see {out / NAMES[2]}",
+                "failed": fail_on != "never" and status != 0,
+            }
+        files = {key: value for key, value in result.items() if key.endswith("_file")}
+        # Role report publishes it: Ansible takes no stats from a task that fails.
+        return result | {"exit_code": status, "answer": {**answer, **files}}

@@ -11,8 +11,8 @@ from wktriage.core.errors import UsageError
 from wktriage.core.paths import note_runs_dir, work_dir
 from wktriage.diagnosis.project_data import check_project_data
 from wktriage.plugin_support.action_base import TriageAction, known_variables, stack_options
+from wktriage.plugin_support.answers import published
 from wktriage.plugin_support.extra_vars import typed_variables
-from wktriage.plugin_support.result_file import update_result
 from wktriage.request.request import Asked, check_names
 from wktriage.run import baseline
 from wktriage.run.record import RunPaths
@@ -51,8 +51,12 @@ class ActionModule(TriageAction):
         )
         if "runs_dir" not in typed:
             note_runs_dir(Path(request.runs_dir))
-        update_result(bundle=str(RunPaths.of(request).bundle), request=request.as_dict())
-        return {
+        facts: dict[str, Any] = {}
+        if arguments["attached"]:
+            facts["request"] = request.as_dict()  # for wktriage watch
+        elif needs_stack and not only_check:
+            facts["bundle"] = str(RunPaths.of(request).bundle)
+        return published(**facts) | {
             "changed": built,
             "request": request.as_dict(),
             "needs_baseline": baseline.needed(request, arguments["purpose"]),

@@ -14,6 +14,7 @@ description:
   - If a play for the stack has no hosts, ends with an error and its remedy.
   - On Ctrl-C, prints where the bundle of the interrupted run will be.
   - Ends with the verdict in a box, if a task returned RV(ignore:verdict_file).
+  - Under ansible-runner, writes what tasks have published to C(answer.json) among its artifacts.
   - With C(-v), prints all results like the default callback.
 extends_documentation_fragment:
   - default_callback
@@ -39,10 +40,10 @@ from ansible.plugins.callback.default import CallbackModule as DefaultCallback
 
 from wktriage.core import topology
 from wktriage.core.errors import InfraError, UsageError
+from wktriage.core.json_files import write_object
 from wktriage.core.terminal import visible
 from wktriage.diagnosis import verdict_files
-from wktriage.plugin_support import console, headings, inventories
-from wktriage.plugin_support.result_file import update_result
+from wktriage.plugin_support import answers, console, headings, inventories
 from wktriage.run.record import RunPaths, interrupt
 
 #: Tasks that only lead to others, and may be skipped with them.
@@ -79,6 +80,7 @@ class CallbackModule(DefaultCallback):
         self._live = False
         self._report: dict[str, Any] = {}
         self._outcome: dict[str, Any] = {}
+        self._answer: dict[str, Any] = {}
         self._hidden = False
         self._broken = False
         self._noting = False
@@ -144,7 +146,7 @@ class CallbackModule(DefaultCallback):
         # Ansible itself would end with exit code 0.
         places = context.CLIARGS.get("inventory") or ()
         error = UsageError(inventories.no_hosts(STACK_GROUP, places))
-        update_result(exit_code=error.exit_code)
+        self._keep_answer(answers.published(exit_code=error.exit_code))
         self._say(f"        {error!s}", constants.COLOR_ERROR)
         raise SystemExit(error.exit_code)
 
@@ -249,6 +251,7 @@ class CallbackModule(DefaultCallback):
         self, result: CallbackTaskResult, how: str, item: str = "", *, ignored: bool = False
     ) -> None:
         self._warn(result)
+        self._keep_answer(result.result)
         self._broken = self._broken or not ignored
         task, host = result.task, self.host_label(result)
         color = constants.COLOR_UNREACHABLE if how == "UNREACHABLE" else constants.COLOR_ERROR
@@ -301,7 +304,19 @@ class CallbackModule(DefaultCallback):
         except ValueError:
             again()
 
+    def _keep_answer(self, result: Any) -> None:
+        """Add what a task publishes to ansible-runner's artifacts, at once and even if it failed.
+
+        Runner's own callback only has the stats of tasks that succeeded, and none after Ctrl-C.
+        """
+        data = (result.get("ansible_stats") or {}).get("data") or {}
+        ours = {name: value for name, value in data.items() if name.startswith(answers.PREFIX)}
+        if ours and (artifacts := os.environ.get(answers.ARTIFACTS)):
+            self._answer |= ours
+            write_object(Path(artifacts, answers.FILE), self._answer)
+
     def _remember(self, result: Any) -> None:
+        self._keep_answer(result)
         if isinstance(opened := result.get("paths"), dict) and opened.get("bundle"):
             bundle = Path(str(opened["bundle"]))
             unfinished = [run for run in self._runs if run.pending_file.exists()]

@@ -51,6 +51,13 @@ def test_a_search_is_its_module_and_its_playbook(name: str) -> None:
     assert [file for file in shared if branch.search(file.read_text())] == []
 
 
+@pytest.mark.parametrize("name", sorted(path.name for path in PLAYBOOKS.glob("*.yml")))
+def test_every_playbook_ends_with_a_task_that_publishes_its_answer(name: str) -> None:
+    last = yaml.safe_load((PLAYBOOKS / name).read_text())[-1]["tasks"][-1]
+    publishing = "succeeded.yml|trials.yml|wk_reproduce|'report_publish': True|triage.triage'}}"
+    assert re.search(publishing, str(last))
+
+
 SEARCH = """
 from ansible.plugins.action import ActionBase
 class ActionModule(ActionBase):

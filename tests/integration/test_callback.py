@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 from tests.support.verdictfakes import verdict_with
 
+from wktriage.plugin_support import answers
 from wktriage.run.record import BY_USER, RunPaths, interrupt
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -152,11 +153,11 @@ def test_a_terminal_shows_the_running_task_and_a_box(playbook: Path) -> None:
 
 def test_a_stack_without_hosts_is_an_error_that_says_what_to_do(playbook: Path) -> None:
     playbook.write_text(PLAY.replace("hosts: localhost", "hosts: wk_stack"))
-    result = playbook.with_name("result.json")
-    out = run(playbook, WKTRIAGE_RESULT_FILE=str(result))
+    result = playbook.with_name(answers.FILE)
+    out = run(playbook, **{answers.ARTIFACTS: str(playbook.parent)})
     assert "no host of group wk_stack in localhost," in out
     assert "inventory/replay" in out
-    assert json.loads(result.read_text())["exit_code"] == 2
+    assert json.loads(result.read_text())["wktriage_exit_code"] == 2
 
 
 @pytest.mark.parametrize("signum", [signal.SIGINT, signal.SIGTERM])

@@ -8,12 +8,15 @@ import os
 import signal
 import subprocess
 import sys
+import tempfile
 import time
 from pathlib import Path
 
 import pytest
+from ansible_runner import Runner
 
 from wktriage.cli import ansible
+from wktriage.core.errors import InfraError
 
 
 def test_a_plugins_error_comes_back_with_its_exit_code(
@@ -62,6 +65,46 @@ def test_sigterm_ends_a_background_job_whose_ansible_handles_no_signal(
         assert ansible.run_playbook("triage.yml").rc == 130
     finally:
         signal.signal(signal.SIGINT, inherited)
+
+
+@pytest.fixture
+def program(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """Where a stand-in for ansible-playbook goes. Temporary files are in ``tmp`` beside it."""
+    (tmp_path / "tmp").mkdir()
+    monkeypatch.setattr(tempfile, "tempdir", str(tmp_path / "tmp"))
+    monkeypatch.setattr(sys, "executable", str(tmp_path / "python"))
+    return tmp_path / "ansible-playbook"
+
+
+def test_runner_keeps_no_secret_on_disk_and_leaves_the_users_settings_alone(
+    program: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.delenv("ANSIBLE_CONFIG", raising=False)
+    monkeypatch.chdir(program.parent)
+    monkeypatch.setenv("TOKEN", "s3cret")
+    Path("ansible.cfg").write_text("[defaults]\nhost_key_checking = yes\n")
+    program.write_text('#!/bin/sh\ngrep -rl s3cret tmp\necho "$ANSIBLE_HOST_KEY_CHECKING."\n')
+    program.chmod(0o755)
+    assert ansible.run_playbook("triage.yml", ["-e", "password=s3cret"]).rc == 0
+    assert capfd.readouterr().out == ".\n"
+    assert list(Path("tmp").iterdir()) == []
+
+
+def test_a_missing_ansible_is_one_error(program: Path) -> None:
+    with pytest.raises(InfraError, match=program.name):
+        ansible.run_playbook("triage.yml")
+
+
+def test_a_signal_before_ansible_has_started_is_not_lost(
+    program: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    program.write_text("#!/bin/sh\n")
+    program.chmod(0o755)
+    run = Runner.run
+    monkeypatch.setattr(
+        Runner, "run", lambda self: signal.raise_signal(signal.SIGTERM) or run(self)
+    )
+    assert ansible.run_playbook("triage.yml").rc == 130
 
 
 def test_hosts_are_connected_to_as_the_operator_has_set(tmp_path: Path) -> None:

@@ -3,4 +3,5 @@ report_out: ""
 report_runs_dir: "{{ runs_dir | default('') }}"
 report_checkout: "{{ wukongim_checkout | default('') }}"
 report_fail_on: never
+report_publish: false
 report_summary_template: ""

@@ -30,6 +30,10 @@ argument_specs:
         type: str
         choices: [unhealthy, findings, never]
         default: never
+      report_publish:
+        description: Whether this verdict is the answer of the playbook, which C(set_stats) publishes.
+        type: bool
+        default: false
       report_summary_template:
         description: Your own template for C(summary.md), as the filter C(summary) takes it; empty for the standard one.
         type: path

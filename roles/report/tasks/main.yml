@@ -22,3 +22,11 @@
       ansible.builtin.set_fact:
         report_verdict: "{{ lookup('ansible.builtin.file', report_result.verdict_file) | from_json }}"
       when: report_result.verdict_file is defined and not ansible_check_mode
+
+    - name: Publish the verdict
+      ansible.builtin.set_stats:
+        data:
+          wktriage_exit_code: "{{ report_result.exit_code }}"
+          wktriage_answer: "{{ report_result.answer }}"
+        aggregate: false
+      when: report_publish and report_result.answer is defined

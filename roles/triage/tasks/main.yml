@@ -27,4 +27,6 @@
   vars:
     report_bundle: "{{ wk_request.runs_dir }}/{{ wk_request.bundle_id }}"
     report_fail_on: "{{ triage_fail_on | default(wk_request.fail_on) }}"
+    # A run that a search has asked for is not its answer.
+    report_publish: "{{ triage_extra_vars is falsy }}"
   when: triage_judge

@@ -1,4 +1,4 @@
-"""Runs a playbook of this project and returns its outcome."""
+"""Runs a playbook of this project through ansible-runner, and returns its outcome."""
 
 from __future__ import annotations
 
@@ -6,14 +6,12 @@ import contextlib
 import locale
 import os
 import signal
-import subprocess
 import sys
 import tempfile
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from configparser import ConfigParser
 from configparser import Error as ConfigError
 from dataclasses import dataclass
-from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -23,7 +21,7 @@ from wktriage.core import cleanup, user_environment
 from wktriage.core.errors import InfraError
 from wktriage.core.json_files import read_object
 from wktriage.core.paths import PROJECT, cache_dir
-from wktriage.plugin_support.result_file import RESULT_FILE
+from wktriage.plugin_support import answers
 
 INTERRUPTIONS = (signal.SIGINT, signal.SIGTERM)
 INTERRUPTED = frozenset({99, 130, -2})  # ansible-playbook's own code for Ctrl-C, and the shell's
@@ -31,16 +29,21 @@ INTERRUPTED = frozenset({99, 130, -2})  # ansible-playbook's own code for Ctrl-C
 GRACE_SECONDS = 60.0
 """How long Ansible may take to end after an interruption. It normally needs one or two seconds."""
 
+_LAUNCH = 'echo $$ > "$0/pid" && test ! -e "$0/stop" && exec "$@"'
+"""Runner does not tell Ansible's pid, which signals need. An early one leaves the file ``stop``."""
+
+NOT_STARTED = frozenset({126, 127, 254})  # the shell's codes, and runner's
+
 _VARIABLES = {"local_tmp": "ANSIBLE_LOCAL_TEMP", "interpreter_python": "ANSIBLE_PYTHON_INTERPRETER"}
 """Settings of ansible.cfg whose environment variable has another name."""
 
 
 @dataclass(frozen=True)
 class PlaybookOutcome:
-    """The outcome of a playbook: Ansible's exit code, and facts from our plugins.
+    """The outcome of a playbook: Ansible's exit code, and what its tasks have published.
 
     ``exit_code`` comes from our last error or answer, ``bundle`` is the directory of the run's
-    bundle, ``request`` the checked request, ``answer`` that of a search.
+    bundle, ``request`` that for an attached cluster, ``answer`` a verdict or that of a search.
     """
 
     rc: int
@@ -58,55 +61,69 @@ def run_playbook(
     Ansible uses the terminal directly; ``aside``, it prints to standard error. Ctrl-C and SIGTERM
     interrupt it. Raises InfraError when it can't be started.
     """
+    from ansible_runner.interface import init_command_config  # only these commands need it
+
+    def forget_secrets(status: dict[str, Any], **_: object) -> None:
+        # Runner has just written options and environment there, and Ansible is not started yet.
+        if status["status"] == "running":
+            (artifacts / "command").unlink()
+
+    program = str(Path(sys.executable).with_name("ansible-playbook"))
     with tempfile.TemporaryDirectory(prefix="wktriage-") as private:
-        result = Path(private) / "result.json"
+        runner = init_command_config(
+            "/bin/sh",
+            ["-c", _LAUNCH, private, program, *options, str(PROJECT / playbook)],
+            private_data_dir=private,
+            runner_mode="subprocess",
+            output_fd=2 if aside else 1,
+            error_fd=2,
+            status_handler=forget_secrets,
+        )
+        artifacts = Path(runner.config.artifact_dir)
+        # In place of runner's, which switches the check of host keys off over the user's
+        # ansible.cfg, and whose callback writes control codes and the result of every task.
+        env = {**environment(private), answers.ARTIFACTS: str(artifacts)}
+        runner.config.env = user_environment.noted(env)
         sys.stdout.flush()
-        program = str(Path(sys.executable).with_name("ansible-playbook"))
-        env = user_environment.noted({**environment(private), RESULT_FILE: str(result)})
-        try:
-            rc = _run_interruptibly([program, *options, str(PROJECT / playbook)], env, aside=aside)
-        except OSError as exc:
-            raise InfraError(f"{program}: {exc.strerror}: install wktriage again") from exc
-        facts = read_object(result) or {}
+        rc = _run_interruptibly(lambda: runner.run()[1], Path(private))
+        stats = read_object(artifacts / answers.FILE) or {}
+    if rc in NOT_STARTED:
+        raise InfraError(f"{program} can't be started: install wktriage again")
+    facts = {name.removeprefix(answers.PREFIX): value for name, value in stats.items()}
+    bundle = Path(facts["bundle"]) if "bundle" in facts else None
     return PlaybookOutcome(
-        rc,
-        facts.get("exit_code"),
-        Path(facts["bundle"]) if "bundle" in facts else None,
-        facts.get("request"),
-        facts.get("answer"),
+        rc, facts.get("exit_code"), bundle, facts.get("request"), facts.get("answer")
     )
 
 
-def _run_interruptibly(argv: Sequence[str], env: dict[str, str], *, aside: bool) -> int:
-    """Run Ansible; return its exit code, or 130 if an interruption ended it."""
-    interrupted = False
-    ansible: subprocess.Popen[bytes] | None = None
+def _run_interruptibly(run: Callable[[], int], private: Path) -> int:
+    """Run Ansible as _LAUNCH does; return its exit code, or 130 if an interruption ended it."""
+    interrupted, pid_file = False, private / "pid"
+
+    def send(number: int) -> None:
+        with contextlib.suppress(OSError, ValueError):  # not started yet, or ended
+            os.kill(int(pid_file.read_text()), number)
 
     def interrupt(signum: int, _frame: object) -> None:
         nonlocal interrupted
+        with contextlib.suppress(OSError):  # a full disk
+            (private / "stop").touch()
         # The terminal sends Ctrl-C to Ansible as well. A second signal would cut off its cleanup.
-        if ansible and (signum == signal.SIGTERM or interrupted or not _in_foreground()):
-            ansible.send_signal(signal.SIGINT)
+        if signum == signal.SIGTERM or interrupted or not _in_foreground():
+            send(signal.SIGINT)
         if not interrupted:
             signal.setitimer(signal.ITIMER_REAL, GRACE_SECONDS)
         interrupted = True
 
-    def kill(_signum: int, _frame: object) -> None:
-        if ansible:
-            ansible.kill()
-
     # Set before Ansible starts: a script's background job ignores SIGINT. Ansible would inherit
     # that, miss a signal while it is still loading, and do the whole run.
     previous = {number: signal.signal(number, interrupt) for number in INTERRUPTIONS}
-    previous[signal.SIGALRM] = signal.signal(signal.SIGALRM, kill)
+    previous[signal.SIGALRM] = signal.signal(signal.SIGALRM, lambda *_: send(signal.SIGKILL))
     try:
         # Ansible is interrupted if this process is killed.
-        tie = partial(cleanup.signal_after_parent, os.getpid(), signal.SIGINT)
-        output = 2 if aside else None
-        ansible = subprocess.Popen(argv, env=env, stdout=output, preexec_fn=tie)  # noqa: PLW1509 (no threads here)
-        if interrupted:
-            ansible.send_signal(signal.SIGINT)
-        rc = ansible.wait()
+        with cleanup.afterwards('read -r pid < "$1" && kill -s INT "$pid"', pid_file):
+            rc = run()
+            pid_file.unlink(missing_ok=True)
     finally:
         signal.setitimer(signal.ITIMER_REAL, 0)
         for number, handler in previous.items():

@@ -59,16 +59,16 @@ def run_to_answer(playbook: str, options: Mapping[str, Sequence[str]], **own: st
     ended = run_to_end(playbook, options, **own)
     if _wants_json(options) and ended.answer is not None:
         say(json.dumps(ended.answer, indent=2, sort_keys=True, ensure_ascii=False))
-    return code_of(ended, ended.exit_code)
+    return code_of(ended)
 
 
 def _wants_json(options: Mapping[str, Sequence[str]]) -> bool:
     return bool(options.get("as_json"))
 
 
-def code_of(ended: PlaybookOutcome, answer: int | None = None) -> int:
-    """Return the exit code of a playbook, given that of its answer; never 0 if it failed."""
-    return answer or (0 if ended.rc == 0 else ended.exit_code or InfraError.exit_code)
+def code_of(ended: PlaybookOutcome) -> int:
+    """Return the exit code that a playbook has published; never 0 if it failed."""
+    return ended.exit_code or (InfraError.exit_code if ended.rc else 0)
 
 
 def _words(

@@ -25,7 +25,7 @@ from wktriage.core.paths import do_without_account
 from wktriage.core.private_files import umask
 from wktriage.core.terminal import visible
 from wktriage.plugin_support import console, inventories
-from wktriage.plugin_support.result_file import update_result
+from wktriage.plugin_support.answers import published
 from wktriage.request.code import CODE, COMMAND
 from wktriage.request.request import (
     FOREIGN_PREFIXES,
@@ -119,8 +119,7 @@ class TriageAction(ActionBase):  # type: ignore[misc]
             with umask(0o077):
                 return self.act(arguments, dict(task_vars or {}))
         except TriageError as exc:
-            update_result(exit_code=exc.exit_code)
-            raise AnsibleActionFail(str(exc)) from None
+            raise AnsibleActionFail(str(exc), result=published(exit_code=exc.exit_code)) from None
 
     @abstractmethod
     def act(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:

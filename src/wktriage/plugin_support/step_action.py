@@ -7,8 +7,8 @@ from typing import Any
 
 from wktriage.core.paths import work_dir
 from wktriage.plugin_support.action_base import TriageAction, known_variables
+from wktriage.plugin_support.answers import published
 from wktriage.plugin_support.extra_vars import typed_variables
-from wktriage.plugin_support.result_file import update_result
 from wktriage.run.bench import Bench
 
 
@@ -16,7 +16,7 @@ class StepAction(TriageAction):
     """Gives :meth:`step` the user's variables and the inventory's stack."""
 
     def act(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
-        """Print the lines in the step's ``say``, and hand its ``ending`` to the command."""
+        """Print the lines in the step's ``say``, and publish its ``ending``."""
         typed = typed_variables(self._loader)
         # Extra vars are not templated, since the name of a bundle may look like a template.
         extra_vars = {**known_variables(self._templar, task_vars, typed), **typed}
@@ -24,8 +24,8 @@ class StepAction(TriageAction):
         result = self.step(arguments, extra_vars, bench)
         for line in result.pop("say", ()):
             self.say(line)
-        update_result(**result.pop("ending", {}))
-        return result
+        ending = result.pop("ending", {})
+        return result | published(**ending)
 
     @abstractmethod
     def step(

@@ -130,7 +130,7 @@ All others need the prefix ``wk_`` there, because inventories use names such as 
 """
 # Variables of Ansible, roles and playbooks, which are not checked here.
 FOREIGN_PREFIXES = (
-    *("ansible_", "wk_", "search_", "lab_", "purge_"),
+    *("ansible_", "wk_", "wktriage_", "search_", "lab_", "purge_"),
     *(f"{role.name}_" for role in (COLLECTION / "roles").iterdir()),
 )
 # The harness sets these itself, to find data and logs.

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -17,7 +16,7 @@ from wktriage.cli import main, playbooks
 from wktriage.cli.ansible import PlaybookOutcome
 from wktriage.core.commands import SEARCHES, SECTIONS
 from wktriage.core.errors import InfraError, UsageError
-from wktriage.plugin_support import extra_vars, inventories
+from wktriage.plugin_support import exit_codes, extra_vars, inventories
 
 BUILD = "docker build --build-arg mode=release ."
 
@@ -132,17 +131,14 @@ def test_options_that_do_not_apply_are_refused(typed: str) -> None:
 
 
 def play(
-    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, ended: PlaybookOutcome, category: str | None
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, ended: PlaybookOutcome
 ) -> tuple[int, dict[str, Any]]:
-    """Run ``wktriage triage`` with a playbook that ends so and leaves that verdict."""
+    """Run ``wktriage triage`` with a playbook that ends so."""
     seen: dict[str, Any] = {}
     bundle = tmp_path / "bundle"
 
     def playbook(_name: str, options: list[str], **_: bool) -> PlaybookOutcome:
         seen.update(extra_vars.read(options[1::2]))
-        if category is not None:
-            bundle.mkdir()
-            (bundle / "verdict.json").write_text(json.dumps(verdict_with(category=category)))
         return replace(ended, bundle=bundle)
 
     monkeypatch.setattr(playbooks, "run_playbook", playbook)
@@ -156,26 +152,20 @@ def play(
 
 
 @pytest.mark.parametrize(
-    ("category", "exit_code", "code"),
-    [
-        ("healthy", None, 0),
-        ("send_path", None, 3),
-        ("insufficient_evidence", None, 4),
-        ("baseline_health", 5, 5),
-        # Without a verdict the failure sets it.
-        (None, 2, 2),
-        (None, None, 6),
-    ],
+    ("category", "code"),
+    [("healthy", 0), ("send_path", 3), ("insufficient_evidence", 4), ("baseline_health", 5)],
 )
-def test_the_verdict_sets_the_exit_code(
-    monkeypatch: pytest.MonkeyPatch,
-    tmp_path: Path,
-    category: str | None,
-    exit_code: int | None,
-    code: int,
+def test_the_verdict_sets_the_exit_code(category: str, code: int) -> None:
+    assert exit_codes.exit_code(verdict_with(category=category)) == code
+
+
+@pytest.mark.parametrize(
+    ("rc", "published", "code"), [(0, 0, 0), (0, 3, 3), (2, 3, 3), (2, 2, 2), (2, None, 6)]
+)
+def test_the_command_ends_with_the_published_code(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, rc: int, published: int | None, code: int
 ) -> None:
-    ended = PlaybookOutcome(rc=0 if category == "healthy" else 2, exit_code=exit_code)
-    found, seen = play(monkeypatch, tmp_path, ended, category)
+    found, seen = play(monkeypatch, tmp_path, PlaybookOutcome(rc, published))
     assert found == code
     assert seen == {"runs_dir": str(tmp_path), "scenario": "custom"}
 
@@ -190,7 +180,7 @@ def test_ctrl_c_finishes_the_bundle(monkeypatch: pytest.MonkeyPatch, tmp_path: P
 
     monkeypatch.setattr("wktriage.run.recovery.finalise_all", finalise)
     ended = PlaybookOutcome(rc=99, exit_code=None)
-    assert play(monkeypatch, tmp_path, ended, None)[0] == 130
+    assert play(monkeypatch, tmp_path, ended)[0] == 130
     assert asked == [tmp_path]
 
 
@@ -201,7 +191,7 @@ def test_ctrl_c_exits_130_even_if_the_run_cannot_be_finished(
         raise InfraError("wk-node1 can't be ended")
 
     monkeypatch.setattr("wktriage.run.recovery.finalise_all", finalise)
-    assert play(monkeypatch, tmp_path, PlaybookOutcome(rc=99, exit_code=None), None)[0] == 130
+    assert play(monkeypatch, tmp_path, PlaybookOutcome(rc=99, exit_code=None))[0] == 130
 
 
 def test_our_errors_are_one_line(

@@ -15,7 +15,6 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.cli import main, playbooks
 from wktriage.cli.ansible import PlaybookOutcome
 from wktriage.core.errors import InfraError, TriageError
-from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.findings.evidence import call_sites
 from wktriage.profiles.waiting import Activity
 from wktriage.report import breakdown, cited_lines, evidence, flames, page, plots, verdict_text
@@ -93,6 +92,5 @@ def test_a_playbook_that_failed_after_a_good_answer_does_not_exit_0(
     monkeypatch.setattr(
         playbooks, "run_playbook", lambda *_, **__: PlaybookOutcome(rc, 0, tmp_path)
     )
-    monkeypatch.setattr(verdict_files, "stored", lambda _: {"category": "healthy", "findings": []})
     ended = CliRunner().invoke(main.group, [command], standalone_mode=False)
     assert ended.return_value == (InfraError.exit_code if rc else 0)
