@@ -30,45 +30,20 @@ PORT_RANGE_EVERY = 6
 
 _TCP = {
     "ActiveOpens": "tcp_connects",
-    "AttemptFails": "tcp_connects_failed",
     "EstabResets": "tcp_established_resets",
     "OutSegs": "tcp_segments_sent",
     "RetransSegs": "tcp_segments_retransmitted",
-    "ListenOverflows": "listen_overflows",
-    "ListenDrops": "listen_drops",
-    "TCPTimeouts": "tcp_timeouts",
-    "TCPSynRetrans": "tcp_syns_retransmitted",
-    "TCPBacklogDrop": "tcp_backlog_drops",
-    "TCPRcvQDrop": "tcp_receive_queue_drops",
-    "TCPAbortOnTimeout": "tcp_aborts_on_timeout",
 }
-_SOCKETS = {"inuse": "tcp_sockets", "orphan": "tcp_orphans", "tw": "tcp_time_wait"}
+_SOCKETS = {"inuse": "tcp_sockets", "tw": "tcp_time_wait"}
 #: Columns of /proc/net/dev after the interface: eight for receiving, then eight for sending.
-_LINK = {
-    0: "link_rx_bytes",
-    1: "link_rx_packets",
-    2: "link_rx_errors",
-    3: "link_rx_drops",
-    8: "link_tx_bytes",
-    9: "link_tx_packets",
-    10: "link_tx_errors",
-    11: "link_tx_drops",
-}
-_MEMORY_EVENTS = {
-    "high": "memory_high_hits",
-    "max": "memory_limit_hits",
-    "oom_kill": "memory_oom_kills",
-}
-_IO_V2 = {
-    "rbytes": "io_read_bytes",
-    "wbytes": "io_write_bytes",
-    "rios": "io_reads",
-    "wios": "io_writes",
-}
-_IO_V1 = {
-    "blkio.throttle.io_service_bytes": {"Read": "io_read_bytes", "Write": "io_write_bytes"},
-    "blkio.throttle.io_serviced": {"Read": "io_reads", "Write": "io_writes"},
-}
+_LINK = {0: "link_rx_bytes", 8: "link_tx_bytes"}
+_IO = dict.fromkeys(("Write", "wbytes"), "io_write_bytes")
+#: All counters of a process. Each is one that a signal reads.
+NAMES = (
+    *(name for table in (_TCP, _SOCKETS, _LINK, _IO) for name in table.values()),
+    *("descriptor_limit", "open_descriptors", "cpu_wait_us"),
+    *("network_namespace", "port_range_low", "port_range_high"),
+)
 #: Columns of /proc/diskstats after the name (Documentation/admin-guide/iostats.rst).
 _DISK = {
     0: "reads",
@@ -211,7 +186,7 @@ class KernelCounters:
             self._ports = port_range(pid)
         self._samples += 1
         counters: Counters = {}
-        for part in (self._process, self._network, self._memory, self._io):
+        for part in (self._process, self._network, self._io):
             # An unexpected file format loses only the counters of that file.
             with contextlib.suppress(OSError, ValueError, LookupError):
                 part(pid, counters)
@@ -228,9 +203,6 @@ class KernelCounters:
         # Since Linux 6.2, the size of the directory is the number of descriptors.
         directory = f"{self._proc.root}/{pid}/fd"
         counters["open_descriptors"] = os.stat(directory).st_size or len(os.listdir(directory))
-        stat = self._proc.stat(pid)
-        if stat:
-            counters["major_faults"] = int(stat[1][9])
 
     def _cpu_wait(self, pid: int, identity: str, counters: Counters) -> None:
         """Add up how long each thread was ready to run, but had no CPU."""
@@ -252,11 +224,10 @@ class KernelCounters:
             counters["cpu_wait_us"] = self._waited // 1000
 
     def _network(self, pid: int, counters: Counters) -> None:
-        for name, protocol in (("snmp", "Tcp:"), ("netstat", "TcpExt:")):
-            # A line of names, then one of values.
-            text = self._proc.read(f"{pid}/net/{name}")
-            lines = [line.split() for line in text.splitlines() if line.startswith(protocol)]
-            _count(counters, _TCP, zip(*lines) if len(lines) == 2 else ())
+        # A line of names, then one of values.
+        text = self._proc.read(f"{pid}/net/snmp")
+        lines = [line.split() for line in text.splitlines() if line.startswith("Tcp:")]
+        _count(counters, _TCP, zip(*lines) if len(lines) == 2 else ())
         sockets = re.search(r"^TCP: (.+)", self._proc.read(f"{pid}/net/sockstat"), re.M)
         _count(counters, _SOCKETS, re.findall(r"(\w+) (\d+)", sockets[1] if sockets else ""))
         for line in self._proc.read(f"{pid}/net/dev").splitlines()[2:]:
@@ -265,26 +236,13 @@ class KernelCounters:
                 _count(counters, _LINK, enumerate(rest.split()))
         counters["network_namespace"] = os.stat(f"{self._proc.root}/{pid}/ns/net").st_ino
 
-    def _memory(self, _pid: int, counters: Counters) -> None:
-        group = self._groups.get("memory")
-        path = f"{group}/memory.oom_control" if group else f"{self._groups['']}/memory.events"
-        _count(counters, _MEMORY_EVENTS, _pairs(read_text(path)).items())
-        if group:
-            counters["memory_limit_hits"] = int(read_text(f"{group}/memory.failcnt"))
-
     def _io(self, _pid: int, counters: Counters) -> None:
         if "blkio" in self._groups:
-            for name, operations in _IO_V1.items():
-                text = read_text(f"{self._groups['blkio']}/{name}")
-                _count(counters, operations, re.findall(r"^\d+:\d+ (\w+) (\d+)$", text, re.M))
+            text = read_text(f"{self._groups['blkio']}/blkio.throttle.io_service_bytes")
+            _count(counters, _IO, re.findall(r"^\d+:\d+ (\w+) (\d+)$", text, re.M))
         else:
             text = read_text(f"{self._groups['']}/io.stat")
-            _count(counters, _IO_V2, re.findall(r"\b(\w+)=(\d+)", text))
-        for resource in ("cpu", "io", "memory"):
-            text = read_text(f"{self._groups['']}/{resource}.pressure")
-            total = re.search(r"^some .*total=(\d+)", text, re.M)
-            if total:
-                counters[f"{resource}_pressure_us"] = int(total[1])
+            _count(counters, _IO, re.findall(r"\b(\w+)=(\d+)", text))
 
 
 def port_range(pid: int) -> Sequence[int]:

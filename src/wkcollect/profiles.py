@@ -1,8 +1,8 @@
 """Fetches pprof profiles: CPU under load, heap, and goroutines all through the window.
 
 A profile taken after a stall shows an idle server; only one taken during the stall shows the cause.
-So profiles can also be taken in the window, as soon as a problem starts (its onset). Two runs side
-by side can be profiled during their whole windows, since that disturbs both alike.
+So goroutines are sampled all through the window, and a watch profiles at the onset of a problem.
+Two runs side by side can be profiled during their whole windows, since that disturbs both alike.
 
 A sample of goroutines costs a node about as many allocations as ten messages (tools/sampling.py).
 So for a quiet window, most are taken right after it, while the load still runs.
@@ -12,24 +12,14 @@ from __future__ import annotations
 
 import logging
 import random
-import re
 import threading
 import time
 from collections.abc import Callable
-from typing import Any
 
 from wkcollect import limits
 from wkcollect.http import Unanswered, get_object
 from wkcollect.run import Run, Target
-from wkcollect.window import Window, number, one_line
-
-SHORT = 0.9
-"""A problem starts when less than this share of the offered messages is sent between two updates of
-the simulator's counters."""
-
-SILENT_SECONDS = 25.0
-"""A problem starts when the counters don't change for so long. The simulator updates them every
-10 s."""
+from wkcollect.window import one_line
 
 LONGEST = 5.0
 """Longest CPU profile in the window, in seconds: profiling disturbs the measurement."""
@@ -64,41 +54,6 @@ DUMPS = (
     ("goroutine", "goroutine-summary.json", "/debug/goroutines/summary"),
 )
 _ONSET = (("pprof-onset", "onset-goroutine.txt", "/debug/pprof/goroutine?debug=2"),)
-_RATE = re.compile(r"([0-9]+(?:\.[0-9]+)?)/([smh])\Z")
-_SECONDS = {"s": 1.0, "m": 60.0, "h": 3600.0}
-
-
-def offered(status: dict[str, Any]) -> float | None:
-    """Return the offered load in messages per second; None when it is unknown."""
-    config = status.get("config")
-    if not isinstance(config, dict):
-        return None
-    total = 0.0
-    for kind in ("person", "group"):
-        rate = _RATE.match(str(config.get(f"{kind}_rate_per_channel")))
-        if rate:
-            channels = number(config.get(f"{kind}_channels")) or 0
-            total += channels * float(rate[1]) / _SECONDS[rate[2]]
-    return total or None
-
-
-def broken(window: Window, now: float) -> str | None:
-    """Return the first problem since the start of the window, or None."""
-    if window.start is None or not window.opening:
-        return None
-    for place, name in ((1, "send_errors"), (2, "recv_errors")):
-        if (number(window.latest.get(name)) or 0) > window.opening[place]:
-            return name + " rose"
-    offer, rate = offered(window.latest), window.rate
-    if offer is None:
-        return None
-    inside = rate.value is not None and rate.since >= window.start - window.interval
-    if inside and (rate.value or 0) < SHORT * offer:
-        sent = f"{rate.value:.4g} of {offer:.4g} messages/s"
-        return sent + " were sent between two publications"
-    if now - max(window.start, rate.moved_at) > SILENT_SECONDS:
-        return f"no message was sent for {SILENT_SECONDS:g} s"
-    return None
 
 
 def stacks_pause(every: float, took: float) -> float:
@@ -194,27 +149,14 @@ class Profiles:
             run.evidence.store("goroutine-series", file, lambda: body)
 
     def watch(self) -> None:
-        """Profile in the background, if that was requested: right away, or at a problem."""
-        when = {"onset": self._await_onset, "during": self._during}
-        take = when.get(self._run.spec.get("profile", ""))
-        if take is not None and self._seconds > 0:
-            self._watcher = self._run.spawn("pprof-cpu", take)
+        """Profile in the background, if that was requested for the window."""
+        if self._run.spec.get("profile") == "during" and self._seconds > 0:
+            self._watcher = self._run.spawn("pprof-cpu", self._during)
 
     def _during(self) -> None:
         seconds = max(1, round(self._seconds))
         self._run.window.profile["during"] = {"seconds": seconds}
         self._fenced(lambda node: self._cpu(node, seconds))
-
-    def _await_onset(self) -> None:
-        run, window = self._run, self._run.window
-        reason = None
-        with window.changed:
-            while reason is None:
-                if window.end is not None or run.stop_reason is not None:
-                    return
-                window.changed.wait(0.5)
-                reason = broken(window, time.monotonic())
-        self.at_onset(reason)
 
     def at_onset(self, reason: str) -> None:
         """Profile all nodes now; ``reason`` is the problem."""
@@ -234,10 +176,8 @@ class Profiles:
         """Take CPU profiles of all nodes at once, unless they were taken in the window."""
         run, profile = self._run, self._run.window.profile
         if self._watcher is not None:
-            if run.spec["profile"] == "during":
-                self._finish_during(self._watcher)
-                return
-            self._watcher.join()
+            self._finish_during(self._watcher)
+            return
         if "onset" in profile:
             return
         if self._seconds <= 0 or run.stop_reason is not None or run.start.failure:

@@ -26,14 +26,11 @@ def one_line(value: Any) -> str | None:
 
 
 class Rate:
-    """Messages per second between the last two changes of the counter.
-
-    ``since`` and ``moved_at`` are the times of these two samples (monotonic).
-    """
+    """Messages per second between the last two changes of the counter."""
 
     def __init__(self) -> None:
         self.value: float | None = None
-        self.since = self.moved_at = 0.0
+        self._changed_at = 0.0
         self._last: tuple[float, Any] | None = None
 
     def follow(self, sent: float, now: float, sim_run_id: Any) -> None:
@@ -41,11 +38,10 @@ class Rate:
         if self._last is None or self._last[1] != sim_run_id or sent < self._last[0]:
             self.value = None
         elif sent > self._last[0]:
-            self.value = (sent - self._last[0]) / max(0.001, now - self.moved_at)
-            self.since = self.moved_at
+            self.value = (sent - self._last[0]) / max(0.001, now - self._changed_at)
         else:
             return
-        self._last, self.moved_at = (sent, sim_run_id), now
+        self._last, self._changed_at = (sent, sim_run_id), now
 
 
 class Window:

@@ -177,56 +177,13 @@ class HealthRow(TypedDict):
     body: Annotated[str, Meta(max_length=MAX_BODY_FIELD)] | None
 
 
-class KernelCounters(TypedDict, total=False):
-    """Every 5 s: what Linux counts for a process, its network namespace and its control group.
-
-    cpu_wait_us is the time that its threads, each by itself, were ready to run and had no CPU.
-    """
-
-    descriptor_limit: Count
-    open_descriptors: Count
-    cpu_wait_us: Count
-    network_namespace: Count
-    tcp_connects: Count
-    tcp_connects_failed: Count
-    tcp_established_resets: Count
-    tcp_segments_sent: Count
-    tcp_segments_retransmitted: Count
-    listen_overflows: Count
-    listen_drops: Count
-    tcp_timeouts: Count
-    tcp_syns_retransmitted: Count
-    tcp_backlog_drops: Count
-    tcp_receive_queue_drops: Count
-    tcp_aborts_on_timeout: Count
-    tcp_sockets: Count
-    tcp_orphans: Count
-    tcp_time_wait: Count
-    link_rx_bytes: Count
-    link_rx_packets: Count
-    link_rx_errors: Count
-    link_rx_drops: Count
-    link_tx_bytes: Count
-    link_tx_packets: Count
-    link_tx_errors: Count
-    link_tx_drops: Count
-    port_range_low: Count
-    port_range_high: Count
-    major_faults: Count
-    memory_high_hits: Count
-    memory_limit_hits: Count
-    memory_oom_kills: Count
-    io_read_bytes: Count
-    io_write_bytes: Count
-    io_reads: Count
-    io_writes: Count
-    cpu_pressure_us: Count
-    io_pressure_us: Count
-    memory_pressure_us: Count
-
-
 class ResourceRow(TypedDict):
-    """What one container or process used until then."""
+    """What one container or process used until then.
+
+    Every 5 s, kernel has what Linux counts for the process, its network namespace and its control
+    group; wkcollect/kernel.py names these. cpu_wait_us is the time that its threads, each by
+    itself, were ready to run and had no CPU.
+    """
 
     sample_time: Timestamp
     name: str
@@ -249,7 +206,7 @@ class ResourceRow(TypedDict):
     restart_count: Count | None
     oom_killed: bool | None
     exit_code: int | None
-    kernel: NotRequired[KernelCounters | None]
+    kernel: NotRequired[dict[str, Count] | None]
 
 
 class Disk(TypedDict):

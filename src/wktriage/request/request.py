@@ -34,7 +34,7 @@ from wktriage.request.workload import INTEGERS, KEYS, offered
 MODES = ("clean", "accumulated")
 BUILDS = ("auto", "always", "never")
 FAIL_ON = ("unhealthy", "findings", "never")
-PROFILES = ("after", "during", "onset", "none")
+PROFILES = ("after", "during", "none")
 MIN_DURATION = 5  # s: half of the interval at which the simulator publishes its counters
 MAX_DURATION = 86_000  # s: the simulator stops after 24 h
 MAX_PORT = 65535
@@ -186,7 +186,7 @@ class Request(Declared, frozen=True):
     """The driver's own data."""
 
     profile: str = "after"
-    """When profiles are taken: after the window, during it, at a problem's onset, or never."""
+    """When profiles are taken: after the window, during it, or never."""
 
     idle_seconds: int = 0
     """How long the nodes are measured before the load starts."""

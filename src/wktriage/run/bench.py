@@ -98,7 +98,7 @@ class Bench:
         profiled = fingerprint.profiled(inputs.get("profiled"))
         if profiled == "none":
             values["profile_seconds"] = 0
-        elif profiled in ("onset", "during"):
+        elif profiled == "during":
             values["profile"] = profiled
         if codes.CODE not in values:
             values |= drivers.named(self.driver).recall(original, inputs)

@@ -85,7 +85,7 @@ class Spec(TypedDict):
     own_stack: NotRequired[bool]
     ready_timeout: NotRequired[Amount]
     settle: NotRequired[Amount]
-    profile: NotRequired[Literal["after", "during", "onset", "none"]]
+    profile: NotRequired[Literal["after", "during", "none"]]
     profile_seconds: NotRequired[Amount]
     docker_socket: NotRequired[str]
     disk_paths: NotRequired[list[str]]

@@ -14,7 +14,7 @@ import sys
 import threading
 import time
 import zlib
-from collections import defaultdict, deque
+from collections import deque
 from collections.abc import Callable, Collection, Iterator
 from contextlib import ExitStack, contextmanager, redirect_stderr, suppress
 from pathlib import Path
@@ -41,15 +41,7 @@ from wktriage.core.times import iso, parse_time
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.signals import catalogue, families, growth
 from wktriage.diagnosis.signals.catalogue import sources
-from wktriage.diagnosis.signals.metrics import (
-    ACTIVE,
-    CPU,
-    MOST_FILES,
-    POOL_TASK,
-    POOL_WORKERS,
-    SEND,
-    SENDACKS,
-)
+from wktriage.diagnosis.signals.metrics import ACTIVE, MOST_FILES, SEND, SENDACKS
 from wktriage.diagnosis.signals.plain import figure
 from wktriage.diagnosis.text import join, show
 from wktriage.profiles import pprof
@@ -84,10 +76,10 @@ FAILED = sources()[ERRORS].takes
 SEND_WAIT = sources()[TIMED["mean"]].behind
 
 FAMILIES = (
-    *(ACTIVE, CPU, MOST_FILES, POOL_TASK, POOL_WORKERS, SEND, SENDACKS, SEND_WAIT),
+    *(ACTIVE, MOST_FILES, SEND, SENDACKS, SEND_WAIT),
     *(quantity.family for quantity in growth.QUANTITIES),
 )
-NEEDLES = {SEND: b'frame_type="SEND"', POOL_TASK: b"_sum{"}
+NEEDLES = {SEND: b'frame_type="SEND"'}
 
 EVENTS = {
     "pause": "was paused",
@@ -117,7 +109,6 @@ class Step(NamedTuple):
     took: Histogram
     waited: Histogram
     connections: float | None
-    busiest: tuple[float, str] | None
 
 
 class Ring(Evidence):
@@ -292,11 +283,6 @@ class Watch:
             return "no measurements yet, or no answer"
         seen = _signals(steps.values())
         times = [f"{name} {show(seen[s], 's')}" for name, s in TIMED.items() if s in seen]
-        busy = [(step.busiest, node) for node, step in steps.items() if step.busiest]
-        busiest = [
-            f"busiest: {node} {server} {show(share, 'share')}"
-            for (share, server), node in sorted(busy)[-1:]
-        ]
 
         def total(what: str, values: list[float | None]) -> str:
             known = [value for value in values if value is not None]
@@ -308,7 +294,6 @@ class Watch:
                 *times,
                 total("failed", [step.errors for step in steps.values()]),
                 total("connections", [step.connections for step in steps.values()]),
-                *busiest,
             ]
         )
 
@@ -408,16 +393,8 @@ class Watch:
         if moment <= then:
             return
         seconds = moment - then
-        sends, errors, cpu = (
-            prom.increase(before, scrape, family, where)
-            for family, where in ((SENDACKS, None), (SENDACKS, FAILED), (CPU, None))
-        )
-        limit = self._ring.latest.get(("resources", self._names[node]), {}).get("cpu_limit_cores")
-        cores = limit or os.cpu_count() or 1
+        sends, errors = (prom.increase(before, scrape, SENDACKS, where) for where in (None, FAILED))
         took, waited = (prom.histogram(before, scrape, family, {}) for family in (SEND, SEND_WAIT))
-        busy = _pools(before, scrape, seconds) + (
-            [(cpu[0] / seconds / cores, "CPU")] if cpu else []
-        )
         step = Step(
             moment,
             sends[0] / seconds if sends else None,
@@ -426,7 +403,6 @@ class Watch:
             took if took and waited else prom.EMPTY,
             waited or prom.EMPTY,
             sum(point.value for point in scrape.points(ACTIVE)) if scrape.known(ACTIVE) else None,
-            max(busy, default=None),
         )
         kept = 1 + int(self._request.duration / self._spec["series_interval"])
         self._recent.setdefault(node, deque(maxlen=kept)).append(step)
@@ -560,15 +536,3 @@ def _signals(steps: Collection[Step]) -> dict[str, float]:
     known = {signal: value for signal, value in seen.items() if value is not None}
     errors = [step.errors for step in steps if step.errors is not None]
     return {ERRORS: sum(errors), **known} if errors else known
-
-
-def _pools(before: Scrape, after: Scrape, seconds: float) -> list[tuple[float, str]]:
-    """Return the utilisation of each worker pool, with its name."""
-    if not (before.known(POOL_TASK) and after.known(POOL_TASK)):
-        return []
-    worked: defaultdict[str, float] = defaultdict(float)
-    for sign, scrape in ((-1, before), (1, after)):
-        for point in scrape.points(POOL_TASK):
-            worked[point.labels.get("pool", "")] += sign * point.value
-    workers = {p.labels.get("pool", ""): p.value for p in after.points(POOL_WORKERS) if p.value > 0}
-    return [(worked[pool] / seconds / count, pool) for pool, count in workers.items()]

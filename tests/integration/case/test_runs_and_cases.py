@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import time
 from pathlib import Path
 from typing import Any
@@ -38,9 +39,9 @@ def test_prune_never_removes_what_a_case_or_a_baseline_reference_needs(lab: Lab)
     for day, name in enumerate(("baseline", "old", "new"), start=1):
         shelved(runs, name, f"2099-11-0{day}T00:00:00Z", "baseline" if name == "new" else None)
     words = ["runs", "prune", "--keep", "1", "--runs-dir", str(runs), "--cases-dir", str(cases)]
-    told = json.loads(CliRunner().invoke(group, [*words, "--dry-run", "--json"]).output)
-    assert "old" in [row["id"] for row in told["removed"]]
-    assert {"control", "baseline"} <= {row["id"] for row in told["kept"]}
+    told = CliRunner().invoke(group, [*words, "--dry-run"]).output
+    assert "would remove old" in told.splitlines()
+    assert {"control", "baseline"} <= set(re.findall(r"^kept (\S+):", told, re.MULTILINE))
     assert (runs / "old").is_dir()
     done = CliRunner().invoke(group, words)
     assert done.exit_code == 0, done.output
@@ -185,7 +186,7 @@ REQUESTS: list[tuple[dict[str, Any], dict[str, Any], dict[str, Any]]] = [
     ({"node_env": {"WK_T": "REDACTED"}}, {"node_env": {"WK_T": "t"}}, {"node_env": {"WK_T": "t"}}),
     ({"quiet_window": True}, {}, {"quiet_window": True}),
     ({"profiled": "none"}, {}, {"profile_seconds": 0}),
-    ({"profiled": "onset"}, {}, {"profile": "onset"}),
+    ({"profiled": "during"}, {}, {"profile": "during"}),
     (BUILT, {}, {"code": None}),
 ]
 

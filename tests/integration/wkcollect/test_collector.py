@@ -16,8 +16,6 @@ from tests.support.collectstack import Stack, seconds_between, until
 from tests.support.standin import serving
 
 from wkcollect import limits, profiles
-from wkcollect.clock import Clock
-from wkcollect.window import Window
 from wktriage.bundle import collected, layout
 
 
@@ -199,22 +197,6 @@ def test_without_proc_and_engine_usage_is_unknown_not_zero(stack: Stack) -> None
     assert (stack.evidence / "logs/compose/wk-node1.log.err").exists()
 
 
-def test_profiles_at_the_onset_of_trouble_when_asked_for(stack: Stack) -> None:
-    stack.spec.update(profile="onset", window={"seconds": 4.0})
-    stack.sim.run()
-    stack.start()
-    until(lambda: stack.phase() == "window")
-    stack.sim.status["send_errors"] = 3
-    window = stack.finish()
-    onset = window["profile"]["onset"]
-    files = sorted(p.name for p in (stack.evidence / "pprof").glob("node2-onset*"))
-    for node in stack.nodes:
-        assert sum("/debug/pprof/profile" in path for path in node.seen) == 1
-    assert files == ["node2-onset-goroutine.txt"]
-    assert onset["reason"] == "send_errors rose"
-    assert window["start"] < onset["at"] < window["end"]
-
-
 def test_profiles_during_the_window_replace_those_after_it(stack: Stack) -> None:
     stack.spec.update(profile="during", profile_seconds=2)
     window = stack.run()
@@ -246,35 +228,6 @@ def test_an_interruption_does_not_wait_for_a_profile_of_the_whole_window(stack: 
     finally:
         released.set()
     assert stack.statuses()["pprof-cpu"] == "skipped"
-
-
-CONFIG = {
-    "person_channels": 10,
-    "person_rate_per_channel": "1/s",
-    "group_channels": 2,
-    "group_rate_per_channel": "30/m",
-}
-
-
-@pytest.mark.parametrize(
-    ("status", "rate", "since", "now", "says"),
-    [
-        ({}, None, 0.0, 110.0, None),
-        ({}, 5.0, 100.0, 110.0, "5 of 11 messages/s"),
-        # The interval began before the window did.
-        ({}, 5.0, 92.0, 110.0, None),
-        ({}, None, 0.0, 126.0, "no message was sent for 25 s"),
-    ],
-)
-def test_when_a_run_goes_wrong(
-    status: dict[str, Any], rate: float | None, since: float, now: float, says: str | None
-) -> None:
-    window = Window(Clock(0.0), 60, 1.0)
-    window.start, window.opening = 100.0, [0, 2, 0]
-    window.latest = {"send_errors": 2, "recv_errors": 0, "config": CONFIG, **status}
-    window.rate.value, window.rate.since, window.rate.moved_at = rate, since, 100.0
-    reason = profiles.broken(window, now)
-    assert reason is None if says is None else says in str(reason)
 
 
 def test_containers_are_read_from_the_engine(stack: Stack, tmp_path: Path) -> None:

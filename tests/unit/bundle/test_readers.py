@@ -144,7 +144,7 @@ def test_grep_counts_lines_of_any_length(tmp_path: Path) -> None:
 def test_usage_of_either_layout(tmp_path: Path) -> None:
     rows = "".join(
         f'{{"sample_time":"2026-01-01T00:00:0{i}Z","name":"wk-node1","cpu_seconds":{cpu},'
-        f'"kernel":{{"io_reads":{i},"made_up":1}}}}\n'
+        f'"kernel":{{"io_write_bytes":{i},"made_up":1}}}}\n'
         for i, cpu in enumerate([1.0, 1.5, 0.1, 0.4])
     )
     log = {"logs/app/wk-node1.log": b""}
@@ -153,7 +153,7 @@ def test_usage_of_either_layout(tmp_path: Path) -> None:
     # The counter that went backwards is a new process: no rate across it.
     assert [s.cpu_cores for s in samples] == [None, 0.5, None, pytest.approx(0.3)]
     # Names that nobody knows take no memory.
-    assert samples[3].counters == {"io_reads": 3}
+    assert samples[3].counters == {"io_write_bytes": 3}
     opened = Bundle.open(PAUSED)
     paused = usage.read(opened, opened.nodes)
     assert set(paused) == {"wk-node1", "wk-node2", "wk-node3", "wk-sim"}

@@ -9,12 +9,10 @@ from typing import Any
 
 import pytest
 
-from wkcollect.kernel import KernelCounters, Proc, device_of, disk_counters
+from wkcollect.kernel import NAMES, KernelCounters, Proc, device_of, disk_counters
 from wkcollect.usage import CpuUsers
-from wktriage.bundle import collected
 
 SNMP = "Tcp: ActiveOpens AttemptFails EstabResets OutSegs RetransSegs\nTcp: 5 1 2 900 9\n"
-NETSTAT = "TcpExt: ListenOverflows ListenDrops New\nTcpExt: 3 4 6\nIpExt: A\nIpExt: 1\n"
 DEV = (
     "Inter-|   Receive\n face |bytes\n"
     "    lo: 9 9 9 9 0 0 0 0 9 9 9 9 0 0 0 0\n"
@@ -33,7 +31,6 @@ def fake_host(root: Path, cgroup: str, files: dict[str, str]) -> Proc:
         "proc/7/ns/net": "",
         "proc/7/stat": "7 (a) b) S " + " ".join(str(n) for n in range(1, 30)),
         "proc/7/net/snmp": SNMP,
-        "proc/7/net/netstat": NETSTAT,
         "proc/7/net/dev": DEV,
         "proc/7/net/sockstat": "sockets: used 9\nTCP: inuse 12 orphan 1 tw 30 alloc 14 mem 2\n",
         **files,
@@ -47,8 +44,6 @@ def fake_host(root: Path, cgroup: str, files: dict[str, str]) -> Proc:
 
 
 V1 = {
-    "cgroup/memory/docker/ab12/memory.failcnt": "17\n",
-    "cgroup/memory/docker/ab12/memory.oom_control": "under_oom 0\noom_kill 2\n",
     "cgroup/memory/docker/ab12/cgroup.procs": "7\n8\n",
     "cgroup/blkio/docker/ab12/blkio.throttle.io_service_bytes": "254:0 Read 10\n254:0 Write 30\n"
     "254:0 Total 40\n7:1 Write 5\nTotal 45\n",
@@ -57,9 +52,7 @@ V1 = {
     "proc/8/task/8/schedstat": "5000 4000 1\n",
 }
 V2 = {
-    "cgroup/ab12.scope/memory.events": "low 0\nhigh 4\nmax 5\noom 1\noom_kill 1\n",
     "cgroup/ab12.scope/io.stat": "8:0 rbytes=1 wbytes=2 rios=3 wios=4\n8:16 wbytes=8 wios=6\n",
-    "cgroup/ab12.scope/cpu.pressure": "some avg10=1.00 avg60=0 avg300=0 total=77\nfull total=1\n",
 }
 
 
@@ -72,16 +65,9 @@ V2 = {
             {
                 "descriptor_limit": 120,
                 "tcp_segments_retransmitted": 9,
-                "listen_overflows": 3,
                 "tcp_time_wait": 30,
                 "link_rx_bytes": 1100,
                 "link_tx_bytes": 550,
-                "link_rx_drops": 1,
-                "link_tx_drops": 7,
-                "major_faults": 9,
-                "memory_limit_hits": 17,
-                "memory_oom_kills": 2,
-                "io_read_bytes": 10,
                 "io_write_bytes": 35,
                 "cpu_wait_us": 9,
             },
@@ -90,12 +76,7 @@ V2 = {
             "0::/ab12.scope\n",
             V2,
             {
-                "memory_high_hits": 4,
-                "memory_limit_hits": 5,
-                "memory_oom_kills": 1,
                 "io_write_bytes": 10,
-                "io_writes": 10,
-                "cpu_pressure_us": 77,
             },
         ),
     ],
@@ -105,9 +86,7 @@ def test_counters_of_a_container_by_version_of_control_groups(
 ) -> None:
     counters = KernelCounters(fake_host(tmp_path, cgroup, files)).sample(7, "ab12") or {}
     assert counters.items() >= counted.items()
-    assert "io_pressure_us" not in counters
-    row = collected.KernelCounters.__annotations__
-    assert counters.keys() <= row.keys()
+    assert counters.keys() <= set(NAMES)
 
 
 def test_waiting_for_a_cpu_never_falls_and_is_unknown_where_nothing_counts(tmp_path: Path) -> None:
@@ -149,7 +128,7 @@ def test_what_is_damaged_costs_itself_and_no_other(tmp_path: Path) -> None:
     files = {"proc/7/stat": "7 (a", "proc/7/net/snmp": "Tcp: A\n", "proc/7/net/dev": "a\nb\ne: x"}
     counters = KernelCounters(fake_host(tmp_path, "0::/\n", files)).sample(7) or {}
     assert (counters["descriptor_limit"], counters["tcp_time_wait"]) == (120, 30)
-    assert not any(k.startswith(("link_", "tcp_segments", "major")) for k in counters)
+    assert not any(k.startswith(("link_", "tcp_segments")) for k in counters)
 
 
 def test_devices_are_those_under_the_directories(tmp_path: Path) -> None:

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from functools import cache, lru_cache
 from typing import TypeVar
 
-from wktriage.bundle.collected import KernelCounters
+from wkcollect import kernel
 from wktriage.bundle.files import EvidenceFiles
 from wktriage.bundle.readers import container_stats, topology
 from wktriage.bundle.readers.jsonl import Row, number, rows
@@ -198,7 +198,7 @@ def _of(kind: type[T], row: Row, column: str) -> T | None:
 @cache
 def _counter_names() -> dict[str, str]:
     """Return the names of known counters. Others are ignored: they could fill the memory."""
-    return {name: name for name in KernelCounters.__annotations__}
+    return {name: name for name in kernel.NAMES}
 
 
 def _counters(row: Row) -> dict[str, float]:

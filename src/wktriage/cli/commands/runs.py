@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import shutil
 from pathlib import Path
 
@@ -79,10 +78,7 @@ def runs(
     "--keep", type=click.IntRange(min=0), required=True, help="How many of the newest runs to keep."
 )
 @click.option("--dry-run", is_flag=True, help="Only say what would be removed.")
-@JSON
-def prune_command(
-    runs_dir: Path | None, cases_dir: Path, keep: int, dry_run: bool, as_json: bool
-) -> None:
+def prune_command(runs_dir: Path | None, cases_dir: Path, keep: int, dry_run: bool) -> None:
     """Remove all but the newest runs, and builds of git refs that no run needs any more.
 
     Runs are kept if a case uses them, or if they are the baseline of a kept run.
@@ -94,13 +90,6 @@ def prune_command(
     for path in [*(where / row.id for row in plan.removed), *(b.path for b in plan.builds)]:
         if not dry_run:
             _remove(path)
-    if as_json:
-        kept = [{"id": row.id, "why": why} for row, why in plan.needed]
-        removed = [{"id": row.id, "bytes": row.bytes} for row in plan.removed]
-        built = [{"path": str(build.path), "bytes": build.bytes} for build in plan.builds]
-        document = {"builds": built, "dry_run": dry_run, "kept": kept, "removed": removed}
-        say(json.dumps(document, sort_keys=True))
-        return
     done = "would remove" if dry_run else "removed"
     for row in plan.removed:
         say(f"{done} {row.id}")

@@ -264,7 +264,7 @@ def _command(
         data_root=CLEAN_DATA_ROOT if mode == "clean" != run.mode else None,
         connect_rate=run.connect_rate,
         profile_seconds=0 if run.profiled == "none" else None,
-        profile=run.profiled if run.profiled in ("onset", "during") else None,
+        profile=run.profiled if run.profiled == "during" else None,
         node_env={**kept, **(node_env or {})} or None,
     )
 

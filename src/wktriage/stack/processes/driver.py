@@ -40,8 +40,6 @@ PROJECT = "wktriage"
 ON_HOSTS = "host:"
 """Prefix for the path of a binary that is already on the hosts."""
 
-SUPERVISOR = "wk_supervisor.py"
-VERBS = ("pause", "unpause", "kill", "stop", "start", "restart", "logs")
 STOP_SECONDS = 10  # same as for containers
 NOT_APPLICABLE = "not_applicable"
 
@@ -339,7 +337,8 @@ def _write_topology(request: Request, site: Site, own: Layout) -> None:
             restarts_file=f"{directory}/restarts",
             ports=place.ports,
         )
-        verbs = {verb: [python, str(top / SUPERVISOR), verb, directory] for verb in VERBS}
+        program = str(top / wk_supervisor.PROGRAM)
+        verbs = {verb: [python, program, verb, directory] for verb in wk_supervisor.VERBS}
         process: dict[str, Any] = {"name": place.name, "host": place.host, "handle": handle}
         process["verbs"] = verbs
         if place in own.workers:
