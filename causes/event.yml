@@ -151,7 +151,7 @@ causes:
       and not seen(host_cpu_busy >= 0.9 and node_unreachable_ratio < 0.3)
       and node_standstill_ratio == 0 and node_cpu_cores > 0
       and not seen(peers_reporting_failures == 0 and push_errors_to == 0 and send_errors == 0)
-      and (send_errors > 0 or recv_errors > 0 or achieved_rate_ratio < 0.952)
+      and known(send_errors)
     category: {failed_sends: send_path, failed_receives: delivery_path, capacity: distributed_lag}
     message:
       - "{nodes} could not be reached{at}, although {its} process kept running."

@@ -12,11 +12,9 @@ causes:
     # A node whose code is slow makes its peers fail, too. But then TCP and the pushes in both directions are fine.
     when: >-
       ((peers_reporting_failures >= 2 and peer_reported_failure_share >= 0.8)
-      or (peers_reporting_failures >= 1 and peer_reported_failure_share >= 0.8 and peer_reported_failures >= 5)
       or link_failure_suspected == true
       or peer_connects >= 50
       or (push_errors_to >= 3 and push_error_share_to >= 0.8)
-      or rpc_served_vs_peers <= 0.1
       or (push_rpc_latency_to_vs_others >= 4 and push_rpc_latency_to_mean >= 0.03)
       or (quorum_wait_vs_peers >= 10 and quorum_wait_mean >= 0.1 and storage_commit_vs_peers < 2)
       or (node_tcp_retransmit_ratio >= 0.02 and sim_tcp_retransmit_ratio < 0.02))

@@ -88,7 +88,7 @@ causes:
     when: >-
       seen(mode_accumulated == true) and seen(clean_twin_passed == true)
       and (sim_ever_running == false or seen(any_node(node_last_words != 'none'))
-      or send_errors > 0 or recv_errors > 0 or achieved_rate_ratio < 0.952)
+      or send_errors > 0 or recv_errors > 0 or achieved_rate_ratio < $offer_met)
     nodes: [node_start_failed == true or node_panics > 0 or node_absent == true, node_never_up == true]
     category: {any: history_sensitive}
     message:

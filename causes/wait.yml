@@ -14,7 +14,7 @@ causes:
     category: {failed_sends: cold_start, capacity: cold_start}
     message:
       - "{channel_metadata_created:channel} had to be created while the first message waited."
-      - "The slowest step of creating one took up to {channel_metadata_create_p99}."
+      - "Creating one took up to {channel_metadata_create_p99}."
     incidents: [H29, H30]
     hypothesis: longer_warmup
 

@@ -21,7 +21,7 @@ success:
     - {signal: counters_moved, op: "==", value: true}
     - {signal: send_errors, op: "==", value: 0}
     - {signal: recv_errors, op: "==", value: 0}
-    - {signal: achieved_rate_ratio, op: ">=", value: 0.952}
+    - {signal: achieved_rate_ratio, op: ">=", value: $offer_met}
     - {signal: worst_achieved_rate_ratio, op: ">=", value: 0.8}
     - {signal: client_unsent_ratio, op: "<=", value: 0.048}
     # The limits of WuKongIM's own cloud scenarios (docker/sim/cloud-small.yaml), in seconds.

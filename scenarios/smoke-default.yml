@@ -20,7 +20,7 @@ success:
     - {signal: counters_moved, op: "==", value: true}
     - {signal: send_errors, op: "==", value: 0}
     - {signal: recv_errors, op: "==", value: 0}
-    - {signal: achieved_rate_ratio, op: ">=", value: 0.952}
+    - {signal: achieved_rate_ratio, op: ">=", value: $offer_met}
     # A stall that is made up for later is still a stall.
     - {signal: worst_achieved_rate_ratio, op: ">=", value: 0.8}
     # Generous on purpose: shared disks and small machines reach 0.15 s when healthy (seconds).

@@ -14,7 +14,7 @@ NEAR_STEPS = 4
 RESOLUTION = 1.45
 #: The ratio of a bracket's ends: at most 1.25 after rounding.
 WIDTH = 1.237
-#: The offer counts as met from this share on, as in the scenarios.
+#: The offer counts as met from this share on. Scenarios, causes and faults write $offer_met.
 MET = 0.952
 ERRORS_KEPT = 3
 

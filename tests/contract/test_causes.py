@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 from tests.support.signalfakes import diagnose, element, run, signal_set
 
+from wkload.steps import MET
 from wktriage.bundle.redaction import redact_text
 from wktriage.core.categories import SERVERS
 from wktriage.core.errors import UsageError
@@ -17,9 +18,9 @@ from wktriage.diagnosis.advice import next_experiment
 from wktriage.diagnosis.advice.inputs import RunInputs
 from wktriage.diagnosis.decision import causes
 from wktriage.diagnosis.signals.hosts import BUSY, FULL
-from wktriage.diagnosis.signals.traffic import MET
 from wktriage.report.wording import advice
 from wktriage.report.wording.sentences import SentenceFormatter
+from wktriage.request import scenarios
 
 HALF = {"achieved_rate_ratio": 0.5, "worst_achieved_rate_ratio": 0.5}
 SLOW = {"send_server_latency_mean": 0.6, "send_server_latency_p99": 2.0, "sends_slow_share": 0.7}
@@ -108,10 +109,8 @@ def test_a_host_is_busy_or_full_from_the_same_usage_everywhere() -> None:
 
 
 def test_the_offer_is_met_from_the_same_share_everywhere() -> None:
-    """Scenarios and causes are data, and the load program runs on hosts: none can import it."""
-    files = [*PROJECT.glob("scenarios/*.yml"), *PROJECT.glob("causes/*.yml")]
-    files += [file for top in ("src", "plugins") for file in (PROJECT / top).rglob("*.py")]
-    share = re.compile(r'(?:^MET = |signal: achieved_rate_ratio, op: ">=", value: )([\d.]+)', re.M)
-    missed = re.compile(r"or achieved_rate_ratio < ([\d.]*\d)")
-    texts = [file.read_text() for file in files]
-    assert {float(n) for text in texts for n in share.findall(text) + missed.findall(text)} == {MET}
+    files = [f for top in ("scenarios", "causes", "tools/faults") for f in PROJECT.glob(f"{top}/*")]
+    files += PROJECT.glob("src/**/*.py")
+    assert [file.name for file in files if str(MET) in file.read_text()] == ["steps.py"]
+    criteria = scenarios.load("smoke-default").success["all"]
+    assert {"signal": "achieved_rate_ratio", "op": ">=", "value": MET} in criteria

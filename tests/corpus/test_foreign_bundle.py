@@ -10,13 +10,12 @@ from typing import Any
 
 import click
 import pytest
+from tests.support.citations import citations, verify_citation
 from tests.support.incidents import copied, wktriage
 
 from wktriage import report
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.citations import verify_citation
 from wktriage.cli import main
-from wktriage.cli.commands.verify import citations
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis.verdict_files import dump, is_ours, target, write
 from wktriage.report.verdict import judge

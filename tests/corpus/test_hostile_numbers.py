@@ -9,13 +9,12 @@ from typing import Any
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
+from tests.support.citations import citations, verify_citation
 from tests.support.incidents import copied, in_full
 
 from wkreplay.surfaces import parse_size
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.citations import verify_citation
 from wktriage.bundle.readers import container_stats, prom, status
-from wktriage.cli.commands.verify import citations
 from wktriage.core import json_files
 from wktriage.diagnosis.verdict_files import decode, dump
 from wktriage.report.verdict import judge

@@ -7,14 +7,13 @@ from pathlib import Path
 import pytest
 from tests.corpus.test_findings import EXPLAINED
 from tests.support import incidents
+from tests.support.citations import citations, verify_citation
 from tests.support.incidents import copied, in_full, mostly_in_full, recorded
 from tools import code_score, robustness, score
 
 from wktriage.bundle import clocks, collected, fingerprint, manifest, redaction
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.citations import verify_citation
 from wktriage.bundle.redaction import redact_tree
-from wktriage.cli.commands.verify import citations
 from wktriage.core.declarations import problem
 from wktriage.core.json_files import read_object
 from wktriage.diagnosis.document import Verdict

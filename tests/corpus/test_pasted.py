@@ -15,6 +15,7 @@ from click.testing import CliRunner
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from tests.support import schemas, wrappings
+from tests.support.citations import verify_citation
 from tests.support.incidents import copied, recorded, wktriage
 from tests.support.wrappings import FIXTURES, INFO, REAL, real
 from tools import pasted_score
@@ -22,7 +23,6 @@ from tools import pasted_score
 from wktriage.bundle import manifest, traces
 from wktriage.bundle.archive import gathered, unpack_bundle
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.citations import verify_citation
 from wktriage.bundle.readers import log_entries
 from wktriage.cli import main
 from wktriage.core.budget import Budget

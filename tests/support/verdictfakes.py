@@ -42,7 +42,6 @@ _BLANK: dict[str, Any] = {
         "missed": [],
         "signs": [],
         "shares": {},
-        "nodes": {},
         "since": None,
         "since_not_before": None,
     },

@@ -10,4 +10,4 @@ labels:
     when: {all: [{signal: clean_twin_passed, op: "==", value: true},
                  {any: [{signal: send_errors, op: ">", value: 0}, {signal: recv_errors, op: ">", value: 0},
                         {signal: workload_ran, op: "==", value: false},
-                        {signal: achieved_rate_ratio, op: "<", value: 0.952}]}]}
+                        {signal: achieved_rate_ratio, op: "<", value: $offer_met}]}]}

@@ -22,6 +22,6 @@ labels:
                  {signal: error_free_tail, op: ">=", value: 15}]}
     also_ok: [send_path]
   - label: local_capacity
-    when: {signal: achieved_rate_ratio, op: "<", value: 0.952}
+    when: {signal: achieved_rate_ratio, op: "<", value: $offer_met}
     also_ok: [cold_start, server_hot_path]
     components: [channel_append, host]

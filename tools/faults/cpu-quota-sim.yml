@@ -15,4 +15,4 @@ heal:
 check: {do: limited, cpus: $cpus}
 labels:
   - label: client_bottleneck
-    when: {signal: achieved_rate_ratio, op: "<", value: 0.952}
+    when: {signal: achieved_rate_ratio, op: "<", value: $offer_met}

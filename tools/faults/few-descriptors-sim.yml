@@ -21,4 +21,4 @@ labels:
     also_ok: [baseline_health]
   - label: client_bottleneck
     when:
-      any: [{signal: send_error_ratio, op: ">", value: 0.001}, {signal: achieved_rate_ratio, op: "<", value: 0.952}]
+      any: [{signal: send_error_ratio, op: ">", value: 0.001}, {signal: achieved_rate_ratio, op: "<", value: $offer_met}]

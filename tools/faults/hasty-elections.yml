@@ -17,5 +17,5 @@ labels:
   - label: distributed_lag
     when: {any: [{signal: send_server_latency_mean, op: ">", value: 0.25},
                  {signal: send_server_latency_p99, op: ">", value: 1},
-                 {signal: achieved_rate_ratio, op: "<", value: 0.952}]}
+                 {signal: achieved_rate_ratio, op: "<", value: $offer_met}]}
     also_ok: [server_hot_path]

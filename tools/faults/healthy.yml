@@ -20,6 +20,6 @@ labels:
   - label: local_capacity
     when:
       all:
-        - {signal: achieved_rate_ratio, op: "<", value: 0.952}
+        - {signal: achieved_rate_ratio, op: "<", value: $offer_met}
         - {signal: host_cpu_busy, op: ">=", value: 0.9}
     also_ok: [server_hot_path]

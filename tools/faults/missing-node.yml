@@ -11,5 +11,5 @@ inject:
   - {do: verb, verb: stop}
 check: {do: state, equals: exited}
 labels:
-  - {label: baseline_health, when: {signal: achieved_rate_ratio, op: "<", value: 0.952}, names_target: true}
+  - {label: baseline_health, when: {signal: achieved_rate_ratio, op: "<", value: $offer_met}, names_target: true}
   - {label: baseline_health, when: {signal: workload_ran, op: "==", value: false}, names_target: true}

@@ -16,4 +16,4 @@ run:
   concurrency: 256
 labels:
   - label: client_bottleneck
-    when: {signal: achieved_rate_ratio, op: "<", value: 0.952}
+    when: {signal: achieved_rate_ratio, op: "<", value: $offer_met}

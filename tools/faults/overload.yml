@@ -20,5 +20,5 @@ labels:
     when: {signal: send_error_ratio, op: ">", value: 0.001}
     also_ok: [send_path]
   - label: local_capacity
-    when: {signal: achieved_rate_ratio, op: "<", value: 0.952}
+    when: {signal: achieved_rate_ratio, op: "<", value: $offer_met}
     also_ok: [server_hot_path]

@@ -10,17 +10,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
-from statistics import fmean
 from typing import Any, Literal, NotRequired, TypedDict
 
 from wktriage.bundle.files import EvidenceFiles
-from wktriage.bundle.readers import host_cpu, usage
-from wktriage.bundle.readers.jsonl import exact_sum, rows
 from wktriage.bundle.redaction import Redactor
 from wktriage.bundle.run_record import RunRecord
-from wktriage.core.declarations import Amount, Count, checked
+from wktriage.core.declarations import Count, checked
 from wktriage.core.errors import TriageError
-from wktriage.core.times import parse_time
 from wktriage.core.topology import Topology
 from wktriage.request.workload import KEYS
 
@@ -75,8 +71,6 @@ class Observed(TypedDict):
 
     data_bytes_at_start: Count | None
     data_snapshot: NotRequired[dict[str, Any]]
-    disk_free_bytes: Count | None
-    foreign_cpu: Amount | None
     kernel: str | None
     cpu_model: str | None
     ncpu: Count | None
@@ -111,8 +105,6 @@ def build(
     facts: Mapping[str, Any] = next(iter(host_facts.values()), {})
     observed = {
         "data_bytes_at_start": run.data_bytes_at_start,
-        "disk_free_bytes": _disk_free(files),
-        "foreign_cpu": foreign_cpu(files, [node.name for node in topology.nodes]),
         "kernel": facts.get("kernel"),
         "cpu_model": facts.get("cpu_model"),
         "ncpu": facts.get("ncpu"),
@@ -228,32 +220,3 @@ def _has_counters(files: EvidenceFiles) -> bool:
     return any(
         name.startswith("counts/") and name.endswith(".jsonl") for name in files.files
     ) or any(b"GOCOVERDIR not set" in (files.read_bytes(name, 4096) or b"") for name in outputs)
-
-
-def _disk_free(files: EvidenceFiles) -> int | None:
-    """Return the least free space of any disk in the first sample, in bytes; None when unknown."""
-    first = next(rows(files, "host.jsonl"), None)
-    disks = (first.data.get("disks") if first else None) or []
-    free = [disk.get("free_bytes") for disk in disks if isinstance(disk, dict)]
-    return min((size for size in free if isinstance(size, int)), default=None)
-
-
-def foreign_cpu(files: EvidenceFiles, nodes: Iterable[str]) -> float | None:
-    """Return the CPU cores that other programs used in the window, summed over all hosts.
-
-    None when it can't be computed for every host. The container engine counts as foreign.
-    """
-    window = files.read_json("window.json") or {}
-    start, end = parse_time(window.get("start")), parse_time(window.get("end"))
-    if start is None or end is None:
-        return None
-    # The first sample covers time before the window.
-    inside = (each.within(start, end)[1:] for each in usage.read(files, nodes).values())
-    stack = [[s.cpu_cores for s in samples if s.cpu_cores is not None] for samples in inside]
-    used = [(h.busy_cores(), h.collector_cores()) for h in host_cpu.read(files, (start, end))]
-    known = [(busy, own) for busy, own in used if busy is not None and own is not None]
-    if not any(stack) or not used or len(known) < len(used):
-        return None
-    busy, own = map(exact_sum, zip(*known, strict=True))
-    mean = exact_sum(fmean(cores) for cores in stack if cores)
-    return round(host_cpu.foreign_cores(busy, mean, own), 3)

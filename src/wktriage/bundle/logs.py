@@ -165,8 +165,6 @@ def scan(
     app and compose logs.
     """
     logs = NodeLogs()
-    if bundle.texts:
-        return _scan_pasted(bundle) if node in bundle.nodes else logs
     severe = [f for k in ("warn", "error") if bundle.exists(f := f"logs/{k}/{node}.log")]
     others = [f for k in ("app", "compose") if bundle.exists(f := f"logs/{k}/{node}.log")]
     if not severe and others:
@@ -181,9 +179,9 @@ def scan(
     return logs
 
 
-def _scan_pasted(bundle: Bundle) -> NodeLogs:
-    """Count the errors of any logger: warnings and lines without a level, too."""
-    logs, earlier, number = NodeLogs(), set[int](), 0
+def errors_in_texts(bundle: Bundle) -> list[Template]:
+    """Count the errors of any logger in loose texts: warnings and lines without a level, too."""
+    errors, earlier, number = dict[str, Template](), set[int](), 0
 
     def wants_next() -> bool:
         return number < traces.IN_FULL
@@ -205,20 +203,20 @@ def _scan_pasted(bundle: Bundle) -> NodeLogs:
             if entry.stamp and len(earlier) + len(here) < _SEEN_CAP:
                 here.add(hash(text))
             key, stamp = _error_of(entry), entry.stamp or stamp.replace(b"T", b" ")
-            if known := logs.errors.get(key):
+            if known := errors.get(key):
                 known.count += 1
                 if known.repeats:
                     known.repeats.add(entry, stamp)
-            elif len(logs.errors) < _TEMPLATE_CAP * (1 + (entry.level not in ("WARN", GUESSED))):
+            elif len(errors) < _TEMPLATE_CAP * (1 + (entry.level not in ("WARN", GUESSED))):
                 excerpt = _excerpt(bundle.shown(_text(line)))
-                logs.errors[key] = Template(key, entry.level, file, number, None, excerpt, 1)
+                errors[key] = Template(key, entry.level, file, number, None, excerpt, 1)
                 # Redact the whole line: only a field's name shows that its value is a secret.
                 shown = log_entries.parse(bundle.shown(_text(text)).encode(errors="replace"))
-                logs.errors[key].repeats = Repeats.of(shown, stamp)
-            if line in ending and key in logs.errors and (repeats := logs.errors[key].repeats):
+                errors[key].repeats = Repeats.of(shown, stamp)
+            if line in ending and key in errors and (repeats := errors[key].repeats):
                 repeats.last_words = True
         earlier |= here
-    return logs
+    return list(errors.values())
 
 
 def _last_words(tail: bytes) -> list[bytes]:

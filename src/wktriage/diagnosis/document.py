@@ -252,7 +252,6 @@ class Impact(TypedDict):
     missed: list[str]
     signs: list[str]
     shares: dict[str, float | None]
-    nodes: dict[str, dict[str, float | None]]
     since: Time | None
     since_not_before: Time | None
 

@@ -5,7 +5,10 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Sequence
+from dataclasses import replace
 from itertools import islice
+
+import msgspec
 
 from wktriage.bundle import profiles, traces
 from wktriage.bundle.bundle import Bundle
@@ -13,7 +16,7 @@ from wktriage.bundle.pasted import KINDS
 from wktriage.bundle.readers import log_entries
 from wktriage.core.errors import UsageError
 from wktriage.core.unwrap import unwrap
-from wktriage.diagnosis.findings.finding import Finding
+from wktriage.diagnosis.findings.finding import Finding, Proof
 from wktriage.diagnosis.findings.ranking import ranked
 from wktriage.diagnosis.text import counted
 
@@ -42,8 +45,15 @@ def understood(bundle: Bundle, findings: Sequence[Finding]) -> list[Finding]:
     nothing = lines.total() == lines[UNKNOWN] and not (findings or profile_count(bundle))
     if nothing and not bundle.budget.left_out:
         raise UsageError(f"{counted(lines.total(), 'line')} read, none understood: give {KINDS}")
+    findings = [_of_one_process(f) if f.kind == "panic" else f for f in findings]
     # Whoever sends a heap profile asks what holds the memory, not what made garbage.
     return ranked(findings, lead=next((f for f in findings if f.kind == "heap"), None))
+
+
+def _of_one_process(crash: Finding) -> Finding:
+    """Name no node. Nothing else shows why the process gave up, so its own words are the cause."""
+    facts = msgspec.structs.replace(crash.facts[0], nodes=()), *crash.facts[1:]
+    return replace(crash, facts=facts, proof=Proof.FIRM if crash.frame.own else Proof.NONE)
 
 
 def lines_read(bundle: Bundle) -> Counter[str]:

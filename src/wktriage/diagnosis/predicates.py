@@ -106,12 +106,6 @@ def parse(raw: Any, where: str, catalogue: Catalogue) -> Predicate:
     return _parse(raw, where, scope, in_node=False, depth=0)
 
 
-def parse_node(raw: Any, where: str, catalogue: Catalogue) -> Predicate:
-    """Like :func:`parse`, for a predicate about one node (see :func:`any_node`)."""
-    scope = {name: str(entry["scope"]) for name, entry in catalogue.items()}
-    return _parse(raw, where, scope, in_node=True, depth=0)
-
-
 def _parse(
     raw: Any, where: str, scope: Mapping[str, str], *, in_node: bool, depth: int
 ) -> Predicate:
@@ -209,11 +203,6 @@ def _evaluate(p: Predicate, signals: SignalSet, node: str | None) -> PredicateRe
     tri = kleene_and(tris) if p.form == "all" else kleene_or(tris)
     names = dict.fromkeys(n for part in parts if part.tri is Tri.YES for n in part.nodes)
     return PredicateResult(tri, leaves, tuple(names), _undecided(tri, parts))
-
-
-def any_node(predicate: Predicate, signals: SignalSet) -> PredicateResult:
-    """Evaluate a predicate about one node (see :func:`parse_node`) as inside ``any_node``."""
-    return _quantifier(Predicate("any_node", (predicate,), scope=predicate.scope), signals)
 
 
 def _undecided(tri: Tri, parts: Iterable[PredicateResult]) -> tuple[str, ...]:

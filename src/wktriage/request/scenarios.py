@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Annotated, Any, Literal
@@ -9,6 +10,7 @@ from typing import Annotated, Any, Literal
 import msgspec
 from msgspec import Meta
 
+from wkload.steps import MET
 from wktriage.core.declarations import Declared, PredicateTree, Purpose, shown
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import PROJECT
@@ -20,6 +22,8 @@ from wktriage.request.workload import Workload
 
 DIRECTORY = PROJECT / "scenarios"
 CUSTOM = "custom"
+OFFER_MET = "$offer_met"
+"""In a criterion: the share of the offered messages from which a run has kept up."""
 
 Name = Annotated[str, Meta(pattern=r"^[a-z0-9][a-z0-9-]{0,40}$")]
 
@@ -61,7 +65,8 @@ def load(name: str, directory: Path = DIRECTORY) -> Scenario:
         raise UsageError(f"{shown(path)}: at /name: must be {name!r}, like the file's name")
     for position, other in enumerate(scenario.isolates):
         require_known(other, known, f"{shown(path)}: at /isolates/{position}: unknown scenario")
-    return scenario
+    success = json.loads(json.dumps(scenario.success).replace(f'"{OFFER_MET}"', str(MET)))
+    return msgspec.structs.replace(scenario, success=success)
 
 
 def adjustable(name: str) -> str:

@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from wkload.steps import MET
 from wktriage.bundle import fingerprint
 from wktriage.bundle.layout import MANIFEST
 from wktriage.bundle.manifest import sha256
@@ -22,7 +23,6 @@ from wktriage.core.errors import TriageError, UsageError
 from wktriage.core.json_files import read_object
 from wktriage.core.times import parse_time
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.signals.traffic import MET
 from wktriage.request import scenarios, workload
 from wktriage.request.request import Request
 from wktriage.run.record import RunPaths

@@ -8,6 +8,7 @@ from typing import Any
 
 import msgspec
 import pytest
+from tests.support.citations import verify_citation
 from tests.support.experimentlab import Lab
 from tests.support.experimentlab import lab as lab
 from tests.support.growthlab import LOOP_LINE, Cluster, Load, Server
@@ -15,7 +16,6 @@ from tests.support.searchfakes import Repository
 from tests.support.searchfakes import repository as repository
 
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.citations import verify_citation
 from wktriage.case import eligibility, gotest
 from wktriage.case.gotest import Result, TestRun
 from wktriage.case.registration import TamperedError

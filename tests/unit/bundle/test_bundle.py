@@ -8,9 +8,9 @@ import json
 from pathlib import Path
 
 import pytest
+from tests.support.citations import resolve, verify_citation
 
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.citations import resolve, verify_citation
 from wktriage.core.errors import UsageError
 
 PAUSED = Path(__file__).parents[2] / "fixtures" / "signals" / "paused"

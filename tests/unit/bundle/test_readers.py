@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import gzip
+import json
 import math
 import re
 from pathlib import Path
@@ -11,7 +12,7 @@ import pytest
 
 from wktriage.bundle import logs
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.files import LINE_CAP
+from wktriage.bundle.files import LINE_CAP, EvidenceFiles
 from wktriage.bundle.readers import health, prom, usage
 from wktriage.core.durations import parse_duration, parse_rate
 from wktriage.core.times import iso, parse_time
@@ -309,3 +310,13 @@ def test_stats_of_podman(tmp_path: Path, form: str, cores: float) -> None:
     idle, busy = (u.samples[-1] for u in usage.read(bundle, ["wk-node1", "wk-node2"]).values())
     assert (idle.cpu_cores, busy.cpu_cores) == (0, pytest.approx(cores, rel=0.01))
     assert busy.memory_limit == pytest.approx(256 << 20, rel=0.001)
+
+
+def test_cpu_seconds_that_fall_are_a_restart_and_no_negative_usage(tmp_path: Path) -> None:
+    rows = (
+        {"sample_time": f"2026-01-01T00:00:0{n}.000Z", "name": "wk-node1", "cpu_seconds": total}
+        for n, total in enumerate((100, 100.5, 0.25, 0.5))
+    )
+    (tmp_path / "resources.jsonl").write_text("".join(f"{json.dumps(row)}\n" for row in rows))
+    samples = usage.read(EvidenceFiles(tmp_path), ["wk-node1"])["wk-node1"].samples
+    assert [sample.cpu_cores for sample in samples] == [None, 0.5, None, 0.25]

@@ -10,7 +10,7 @@ from tests.support.signalfakes import NODES, SUCCESS, diagnose, element, run, si
 from wktriage.core.errors import UnknownSignalError
 from wktriage.core.model import Signal, SignalSet, Tri
 from wktriage.diagnosis import signals
-from wktriage.diagnosis.decision import breakdown, symptom
+from wktriage.diagnosis.decision import breakdown, causes, symptom
 from wktriage.diagnosis.text import show
 from wktriage.report.wording.sentences import SentenceFormatter
 
@@ -160,6 +160,67 @@ def test_category_cause_and_nodes(
     found = " ".join([said.category, element(said), *said.nodes])
     assert found.startswith(expected)
     assert " " not in expected or found == expected
+
+
+NO_SIMULATOR = {"sim_ever_running": None}
+AWAY = {"node_unreachable": True, "node_unreachable_seconds": 12}
+NOT_RUNNING = {"sim_ever_running": False, "nodes_expected": 3}
+CONNECTED = {"status_unreadable_rows": 1, "connections_after": 40, "active_channels": 9}
+BLAMED = {"peers_reporting_failures": 2, "peer_reported_failure_share": 1.0}
+GOOD_LINK = {"node_tcp_retransmit_ratio": 0, "push_rpc_latency_to_vs_others": 1}
+GOOD_LINK |= dict.fromkeys(("peer_connects", "push_errors", "push_errors_to"), 0)
+QUORUM = {"quorum_wait_vs_peers": 20, "storage_commit_vs_peers": 1}
+QUOTA = {"node_cpu_limit_cores": 0.5}
+
+
+# The cases for thresholds that decide no recording: a cause holds with the first value only.
+@pytest.mark.parametrize(
+    ("cause", "changes", "node2", "signal", "holds", "does_not"),
+    [
+        ("never_ran", NOT_RUNNING | CONNECTED, {}, "status_unreadable_rows", 0, 1),
+        ("never_ran", NOT_RUNNING | CONNECTED, {}, "connections_after", 0, 40),
+        ("never_ran", NOT_RUNNING | CONNECTED, {}, "active_channels", 0, 9),
+        ("exited", {}, {"node_host_silent": True}, "peers_reporting_failures", 1, 0),
+        ("silent", NO_SIMULATOR | FULL, AWAY, "node_unreachable_ratio", 0.3, 0.2),
+        ("silent", NO_SIMULATOR, AWAY, "node_unreachable_ratio", 0.1, 0.05),
+        ("silent", NO_SIMULATOR, AWAY | {"node_unreachable_ratio": 0.2}, "host_cpu_busy", 0.5, 0.9),
+        (
+            "silent",
+            NO_SIMULATOR,
+            AWAY | {"node_unreachable_ratio": 0.2},
+            "node_unreachable_seconds",
+            10,
+            4,
+        ),
+        ("node_cpu", {"host_ncpu": 2}, QUOTA, "node_cpu_of_limit", 0.9, 0.8),
+        ("cluster_link", {}, {}, "link_failure_suspected", True, False),
+        ("cluster_link", {}, {"push_error_share_to": 1.0}, "push_errors_to", 3, 1),
+        ("cluster_link", {}, QUORUM, "quorum_wait_mean", 0.2, 0.02),
+        # Slow code on a node makes its peers fail, too.
+        ("cluster_link", {}, BLAMED | GOOD_LINK, "node_tcp_retransmit_ratio", 0.02, 0.01),
+        ("cluster_link", {}, BLAMED | GOOD_LINK, "push_errors", 3, 2),
+        ("cluster_link", {}, BLAMED | GOOD_LINK, "push_errors_to", 3, 2),
+        ("cluster_link", {}, BLAMED | GOOD_LINK, "push_rpc_latency_to_vs_others", 4, 2),
+    ],
+)
+def test_the_case_of_a_threshold(
+    cause: str,
+    changes: dict[str, Any],
+    node2: dict[str, Any],
+    signal: str,
+    holds: Any,
+    does_not: Any,
+) -> None:
+    for value in (holds, does_not):
+        found = run({"wk-node2": node2 | {signal: value}}, **changes | {signal: value})
+        assert (causes.load()[cause].state(found).tri is Tri.YES) == (value is holds)
+
+
+@pytest.mark.parametrize(("busy", "slow"), [(0.5, True), (0.85, False)])
+def test_slow_pushes_show_a_slow_network_unless_the_host_is_busy(busy: float, slow: bool) -> None:
+    pushes = {node: {"push_rpc_latency_to_mean": 0.1} for node in NODES}
+    state = causes.load()["network"].state(run(pushes, host_cpu_busy=busy))
+    assert (state.tri is Tri.YES) == slow
 
 
 def test_a_full_host_fails_no_sends_while_they_are_fast() -> None:

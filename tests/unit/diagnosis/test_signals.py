@@ -13,10 +13,10 @@ from typing import Any
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
+from tests.support.citations import verify_citation
 from tests.support.recorded import NODES, T0, P, Scenario, at, exposition, gateway
 
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.citations import verify_citation
 from wktriage.bundle.host_evidence import fell_silent
 from wktriage.bundle.readers.jsonl import Row
 from wktriage.bundle.readers.status import Sample
@@ -278,7 +278,7 @@ CASES: dict[str, tuple[dict[str, Any], dict[str, Any]]] = {
             },
         },
         {
-            "peer_reported_failures": [0, 0, 6],
+            "peer_reported_failure_share": [0, 0, 1],
             "peers_reporting_failures": [0, 0, 2],
             "push_errors_to": [0, 0, 4],
             "peers_reporting_failures wk-node3": (at(55), at(40)),
@@ -437,9 +437,9 @@ def test_evidence_says(case: str, tmp_path: Path) -> None:
     check(Scenario(tmp_path, **recorded).signals(), expected)
 
 
-def test_a_workload_that_cannot_run_is_refused_though_no_log_says_so(tmp_path: Path) -> None:
+def test_why_a_simulator_never_answered_is_unknown_without_its_log(tmp_path: Path) -> None:
     signals = Scenario(tmp_path, files=UNANSWERED | {"config/workload.json": WORKLOAD}).signals()
-    assert "users=10" in str(signals.value("sim_refusal"))
+    assert signals.value("sim_refusal") is None
 
 
 def test_status_gaps_show_in_the_coverage(tmp_path: Path) -> None:

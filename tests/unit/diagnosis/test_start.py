@@ -10,10 +10,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from tests.support.citations import verify_citation
 from tests.support.recorded import NODES, Scenario, at
 
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.citations import verify_citation
 from wktriage.core.model import Citation
 from wktriage.diagnosis.document import Verdict
 from wktriage.report.verdict import judge

@@ -99,9 +99,7 @@ def test_experiment_changes_exactly_one_variable(
 
 def test_command_keeps_what_the_run_was_and_nothing_that_ansible_would_template() -> None:
     env = {"WK_CLUSTER_MAX_CHANNELS": "40", "WK_X": "{{ lookup('pipe', 'id') }}", "HOME": "x"}
-    run = RunInputs(
-        "person-hotpath", WORKLOAD | {"group_channels": 0}, "clean", 60, "target", env, 100
-    )
+    run = RunInputs("person-hotpath", WORKLOAD | {"group_channels": 0}, "clean", 60, env, 100)
     _, experiment = propose("data_device", run, FORMATTER)
     assert "-e connect_rate=100 " in experiment["command"]
     assert '{"node_env": {"WK_CLUSTER_MAX_CHANNELS": "40"}}' in experiment["command"]

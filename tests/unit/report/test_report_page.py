@@ -8,11 +8,11 @@ import re
 from pathlib import Path
 
 import pytest
+from tests.support.citations import verify_citation
 from tests.support.recorded import Scenario
 
 from wktriage.bundle import logs
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.citations import verify_citation
 from wktriage.diagnosis.decision.breakdown import STAGES
 from wktriage.report import breakdown, evidence, page, plots, rendering
 from wktriage.report.verdict import judge

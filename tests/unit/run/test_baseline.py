@@ -10,8 +10,8 @@ from unittest import mock
 import pytest
 from tests.support.baselinefakes import HEALTHY, INPUTS, NOW, STACK, bundle, gate
 
+from wkload.steps import MET
 from wktriage.core.errors import UsageError
-from wktriage.diagnosis.signals.traffic import MET
 from wktriage.run import baseline
 from wktriage.run.baseline import find_baseline, find_twin
 

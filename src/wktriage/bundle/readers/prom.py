@@ -350,10 +350,19 @@ def increase(
     family: str,
     where: Callable[[Mapping[str, str]], bool] | None = None,
 ) -> tuple[float, list[Point]] | None:
-    """Return the total growth of matching counters, and those that grew, largest growth first.
+    """Return the total growth of matching counters, and those that grew, largest growth first."""
+    if (every := grown(before, after, family)) is None:
+        return None
+    chosen = [(by, p) for by, p in every if by > 0 and (where is None or where(p.labels))]
+    chosen.sort(key=lambda pair: (-pair[0], pair[1].series))
+    return sum(by for by, _ in chosen), [point for _, point in chosen]
 
-    A counter that went backwards was restarted, so that its later value is its growth. None when
-    the family is unknown in either scrape, or a series is missing in the later one.
+
+def grown(before: Scrape | None, after: Scrape, family: str) -> list[tuple[float, Point]] | None:
+    """Return how much each series of a counter grew.
+
+    One that went backwards was restarted, so that its later value is its growth. None when the
+    family is unknown in either scrape, or a series is missing in the later one.
     """
     if not after.known(family) or (before is not None and not before.known(family)):
         return None
@@ -361,13 +370,5 @@ def increase(
     later = after.families.get(family, ())
     if not old.keys() <= {p.series for p in later}:
         return None
-    grown: list[tuple[float, Point]] = []
-    for point in later:
-        if where is not None and not where(point.labels):
-            continue
-        was = old.get(point.series, 0.0)
-        delta = point.value - was if point.value >= was else point.value
-        if delta > 0:
-            grown.append((delta, point))
-    grown.sort(key=lambda g: (-g[0], g[1].series))
-    return sum(g[0] for g in grown), [g[1] for g in grown]
+    deltas = ((point.value - old.get(point.series, 0.0), point) for point in later)
+    return [(delta if delta >= 0 else point.value, point) for delta, point in deltas]

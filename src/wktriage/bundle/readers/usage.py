@@ -20,14 +20,12 @@ _WORKER = re.compile(r"wk-sim\d{1,4}")
 _NAME_CAP = 128
 """Characters that are used of a container's name."""
 
-_ENGINE_COUNTERS = {"net_rx_bytes": "link_rx_bytes", "net_tx_bytes": "link_tx_bytes"}
-
 
 @dataclass(frozen=True)
 class UsageSample:
     """One sample. ``cpu_cores`` is the mean since the previous sample (None when unknown).
 
-    ``counters`` are totals from Linux and the container engine, by their names in the rows.
+    ``counters`` are totals from Linux, by their names in the rows.
     """
 
     time: float
@@ -202,10 +200,8 @@ def _counter_names() -> dict[str, str]:
 
 
 def _counters(row: Row) -> dict[str, float]:
-    """Return the counters of a row. Every fifth row has the kernel's, all have the engine's."""
+    """Return the counters of a row. Every fifth row has them."""
     values = _of(dict, row, "kernel") or {}
-    engine = {name: row.data.get(column) for column, name in _ENGINE_COUNTERS.items()}
-    values = {**values, **{name: value for name, value in engine.items() if value is not None}}
     # Use the type's strings for the names, so that they are in memory only once.
     known = ((_counter_names().get(k), number(v)) for k, v in values.items())
     return {name: value for name, value in known if name is not None and value is not None}

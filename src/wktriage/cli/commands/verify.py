@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -12,12 +11,10 @@ from wktriage import report
 from wktriage.bundle import layout
 from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.citations import verify_citation
 from wktriage.bundle.signature import signer
 from wktriage.cli.arguments import BUNDLE, PATH
 from wktriage.cli.output import say
 from wktriage.core import private_files
-from wktriage.core.model import Citation
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import clean
@@ -42,7 +39,7 @@ SHOWN = 200
 def verify(bundle: Path, signature: Path | None, allowed_signers: Path) -> int:
     """Check that a bundle is unchanged and its verdict is right.
 
-    Compares the files with the manifest, each claim with the line that it cites, and verdict.json
+    Compares the files with the manifest, and verdict.json, with all its claims and citations,
     with a new verdict. With --signature, the manifest must be signed by one of the allowed signers.
     That covers the evidence only, so verdict and reports must then be exactly what this version
     makes of it.
@@ -56,7 +53,6 @@ def verify(bundle: Path, signature: Path | None, allowed_signers: Path) -> int:
         fresh = judge(evidence)
         amiss = [*evidence.mismatches, *evidence.budget.statements()]
         amiss += [f"{file} is too large to be checked" for file in evidence.too_large]
-        cited, wrong = _checked(evidence, written or fresh)
         differences = _differences(written or fresh, fresh)
         altered = _altered(evidence, fresh)
         unsigned = sorted(name for name in layout.DERIVED if (directory / name).exists())
@@ -64,7 +60,7 @@ def verify(bundle: Path, signature: Path | None, allowed_signers: Path) -> int:
         amiss.append(f"the signature does not hold: {why}")
     if signature:
         amiss += [f"{name} is not signed, and not what the evidence gives" for name in altered]
-    _say_all([*amiss, *wrong, *differences])
+    _say_all([*amiss, *differences])
     say(f"Bundle: {clean(verdict_text.identity(fresh), 200)}")
     covered = len(evidence.files) - evidence.exists("manifest.json")
     if evidence.manifest is None:
@@ -81,13 +77,12 @@ def verify(bundle: Path, signature: Path | None, allowed_signers: Path) -> int:
             f"Don't open or trust {', '.join(altered)}: changed, or written by another version. "
             "wktriage open makes the report anew."
         )
-    say(f"Citations: {cited}, {len(wrong)} wrong")
     if written is None:
         say(f"Verdict: no {NAME} in the bundle; the evidence says {verdict_text.headline(fresh)}")
     else:
         agrees = "differs from" if differences else "is"
         say(f"Verdict: {NAME} {agrees} what the evidence says: {verdict_text.headline(fresh)}")
-    return WRONG if amiss or wrong or differences else 0
+    return WRONG if amiss or differences else 0
 
 
 def _altered(evidence: Bundle, fresh: Verdict) -> list[str]:
@@ -107,21 +102,6 @@ def _say_all(wrong: list[str]) -> None:
         say(f"and {more} more", err=True)
 
 
-def _checked(evidence: Bundle, verdict: Verdict) -> tuple[int, list[str]]:
-    """Return the number of citations in a verdict, and the errors in them."""
-    checked: dict[Citation, str | None] = {}
-    for citation in citations(verdict):
-        if citation not in checked:
-            checked[citation] = verify_citation(evidence, citation)
-    wrong = sorted({why for why in checked.values() if why is not None})
-    bare = [
-        f"{r['rule']}: a reason without a citation"
-        for r in verdict["reasons"]
-        if not r["citations"]
-    ]
-    return len(checked), wrong + bare
-
-
 def _differences(verdict: Verdict, fresh: Verdict) -> list[str]:
     """Return how a verdict differs from a new one."""
     written = dict(verdict)
@@ -136,16 +116,3 @@ def _told(value: Any) -> str:
     if isinstance(value, (dict, list)) and len(str(value)) > 80:
         return "something else" if not value else f"{str(value)[:80]}…"
     return "none" if value in (None, []) else str(value)
-
-
-def citations(value: Any) -> Iterator[Citation]:
-    """Yield all citations in a verdict."""
-    keys = set(Citation("", "").as_dict())
-    if isinstance(value, Mapping):
-        if set(value) == keys:
-            yield Citation(**value)
-            return
-        value = list(value.values())
-    if isinstance(value, list):
-        for item in value:
-            yield from citations(item)

@@ -42,7 +42,6 @@ class RunInputs:
     workload: Mapping[str, Any]
     mode: str
     duration: int
-    purpose: str = "target"
     node_env: Mapping[str, str] = field(default_factory=dict)
     connect_rate: int | None = None
     refused: tuple[str, ...] = ()
@@ -88,7 +87,6 @@ class RunInputs:
 def of(bundle: Bundle, signal_set: SignalSet, *, attached: bool = False) -> RunInputs:
     """Return what was run. ``attached``: it is known that this tool did not start it."""
     scenario = scenario_of(bundle)
-    manifest = bundle.manifest or {}
     accumulated = signal_set.value("mode_accumulated")
     seconds = signal_set.value("window_seconds")
     duration = round(seconds) if isinstance(seconds, (int, float)) else scenario.duration
@@ -106,7 +104,6 @@ def of(bundle: Bundle, signal_set: SignalSet, *, attached: bool = False) -> RunI
         },
         mode=ATTACHED if attached else mode,
         duration=max(duration, SHORTEST_WINDOW_S),
-        purpose=clean(manifest.get("purpose", "target"), 40),
         node_env={k: str(v) for k, v in env.items() if NODE_ENV.match(k)},
         refused=_refused_settings(signal_set),
         bundle="" if attached else bundle.bundle_id,

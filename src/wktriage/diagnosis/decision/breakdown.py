@@ -61,18 +61,15 @@ _MEASURED = {
 }
 """The signal with the mean time (s) of each stage that has its own histogram."""
 
-_FAILURES = (
-    ("answers of the gateway", "sendack_errors", ("sendack_error_class", "send_failed_class")),
-    ("append queues", "append_errors_backpressured", ()),
-    ("the leader's store", "storage_errors", ()),
-    ("exchanges with followers", "peer_exchange_errors", ()),
-    ("calls between nodes", "rpc_errors", ("rpc_error_service",)),
-    ("pushes of deliveries", "push_errors", ()),
-)
-"""Where servers count failures, with the signals for their number and most frequent reason."""
-
-
-_NO_REASON = (None, "none", "unknown")
+_FAILURES = {
+    "sendack_errors": "answers of the gateway",
+    "append_errors_backpressured": "append queues",
+    "storage_errors": "the leader's store",
+    "peer_exchange_errors": "exchanges with followers",
+    "rpc_errors": "calls between nodes",
+    "push_errors": "pushes of deliveries",
+}
+"""The signals that count failures, and where the servers count them."""
 
 
 @dataclass(frozen=True)
@@ -202,10 +199,10 @@ def _rest(whole: float | None, parts: Iterable[float | None]) -> float | None:
 
 
 def _failures(signal_set: SignalSet) -> Iterator[Failures]:
-    for where, name, reasons in _FAILURES:
+    for name, where in _FAILURES.items():
         for node in signal_set.nodes:
             if count := signal_set.number(name, node):
-                known = [v for r in reasons if (v := signal_set.value(r, node)) not in _NO_REASON]
+                why = name == "sendack_errors" and signal_set.value("sendack_error_class", node)
                 yield Failures(
-                    where=where, node=node, count=count, reason=str(known[0]) if known else None
+                    where=where, node=node, count=count, reason=str(why) if why else None
                 )

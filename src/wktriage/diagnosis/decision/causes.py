@@ -6,7 +6,7 @@ causes in a file from top to bottom.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
@@ -15,18 +15,19 @@ from typing import Annotated, Literal
 import msgspec
 from msgspec import Meta
 
+from wkload.steps import MET
 from wktriage.core.categories import CategoryName, ComponentName
 from wktriage.core.declarations import Declared, Purpose, shown
 from wktriage.core.errors import UsageError
 from wktriage.core.model import Citation, SignalSet, Tri
 from wktriage.core.paths import PROJECT
-from wktriage.core.suggestions import did_you_mean
+from wktriage.core.suggestions import require_known
 from wktriage.core.yaml_files import load_typed
 from wktriage.diagnosis import predicates, signals, typed_predicates
 from wktriage.diagnosis.decision.breakdown import StageName
 from wktriage.diagnosis.decision.symptom import ANY, SymptomKind
 from wktriage.diagnosis.predicates import Predicate, PredicateResult
-from wktriage.request import knobs
+from wktriage.request import knobs, scenarios
 
 DIRECTORY = PROJECT / "causes"
 
@@ -101,15 +102,10 @@ class Cause:
 
     def state(self, signal_set: SignalSet) -> State:
         """Return whether the cause holds, and on which nodes."""
-        entry = self.entry
-        if entry.node:
-            evaluation = predicates.any_node(self.when, signal_set)
-            named = evaluation.nodes
-        else:
-            evaluation, named = self.when.evaluate(signal_set), ()
-            if evaluation.tri is Tri.YES:
-                found = (predicates.any_node(p, signal_set).nodes for p in self.nodes)
-                named = next((nodes for nodes in found if nodes), ())
+        evaluation = self.when.evaluate(signal_set)
+        named = evaluation.nodes if self.entry.node else ()
+        if evaluation.tri is Tri.YES and not named:
+            named = next((on for p in self.nodes if (on := p.evaluate(signal_set).nodes)), ())
         # If it holds on every node, no single one is at fault.
         everywhere = len(signal_set.nodes) > 1 and len(named) == len(signal_set.nodes)
         applies = evaluation.tri is Tri.YES
@@ -177,7 +173,9 @@ def load(directory: Path = DIRECTORY) -> Mapping[str, Cause]:
             where = f"{shown(path)}: at /causes/{position}"
             if entry.element in found:
                 raise UsageError(f"{where}/element: duplicate cause {entry.element}")
-            _check(entry.hypothesis, knobs.hypotheses(), f"{where}/hypothesis")
+            require_known(
+                entry.hypothesis, knobs.hypotheses(), f"{where}/hypothesis: unknown hypothesis"
+            )
             found[entry.element] = Cause(
                 entry,
                 kind,
@@ -194,10 +192,5 @@ def states(signal_set: SignalSet) -> list[State]:
 
 def condition(text: str, where: str, *, of_node: bool = False) -> Predicate:
     """Parse a condition on the run, or on a node if ``of_node``. Raises UsageError."""
-    parse = predicates.parse_node if of_node else predicates.parse
-    return parse(typed_predicates.tree(text, where), where, signals.catalogue())
-
-
-def _check(name: str, known: Iterable[str], where: str) -> None:
-    if name not in known:
-        raise UsageError(f"{where}: unknown hypothesis {name!r}{did_you_mean(name, known)}")
+    tree = typed_predicates.tree(text.replace(scenarios.OFFER_MET, str(MET)), where)
+    return predicates.parse({"any_node": tree} if of_node else tree, where, signals.catalogue())

@@ -20,7 +20,7 @@ The first three are failures. They dominate if they are at least half of the tot
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import Any, Final, Literal
 
 from wktriage.bundle.readers.jsonl import exact_sum
@@ -103,7 +103,6 @@ class Symptom:
     shares: Mapping[str, float | None]
     dominant: Mapping[SymptomKind, Tri]
     signs: tuple[str, ...] = ()
-    nodes: Mapping[str, Mapping[str, float | None]] = field(default_factory=dict)
     since: str | None = None
     since_not_before: str | None = None
     at_gateways: bool = False
@@ -123,7 +122,6 @@ class Symptom:
             "missed": [kind for kind, tri in self.missed.items() if tri is Tri.YES],
             "signs": [*self.signs, *self.deliveries],
             "shares": dict(self.shares),
-            "nodes": {node: dict(values) for node, values in self.nodes.items()},
             "since": self.since,
             "since_not_before": self.since_not_before,
         }
@@ -131,8 +129,6 @@ class Symptom:
 
 def of(signal_set: SignalSet, success: Mapping[str, Any]) -> Symptom:
     """Return the symptom of a run, according to a scenario's success criteria."""
-    catalogue = signals.catalogue()
-    criteria = predicates.parse(success, "success", catalogue).evaluate(signal_set).tri
     missed = {
         kind: _missed(kind, success, signal_set)
         for kind in (FAILED_SENDS, FAILED_RECEIVES, NOT_SENT, SLOW)
@@ -144,7 +140,7 @@ def of(signal_set: SignalSet, success: Mapping[str, Any]) -> Symptom:
     onset = signal_set.get("onset_seen")
     dated = onset if onset is not None and onset.value is True else None
     return Symptom(
-        criteria,
+        _met(success, signal_set),
         missed,
         shares,
         {
@@ -153,7 +149,6 @@ def of(signal_set: SignalSet, success: Mapping[str, Any]) -> Symptom:
             CAPACITY: capacity,
         },
         _signs(success, signal_set),
-        _by_node(signal_set),
         dated.since if dated else None,
         dated.since_not_before if dated else None,
         at_gateways,
@@ -177,23 +172,17 @@ def _leaves(tree: Mapping[str, Any]) -> Iterator[Mapping[str, Any]]:
 
 def _signs(success: Mapping[str, Any], signal_set: SignalSet) -> tuple[str, ...]:
     """Return the signals with a missed criterion."""
-    catalogue = signals.catalogue()
-    return tuple(
-        str(leaf["signal"])
-        for leaf in _leaves(success)
-        if predicates.parse(leaf, "success", catalogue).evaluate(signal_set).tri is Tri.NO
-    )
+    return tuple(leaf["signal"] for leaf in _leaves(success) if _met(leaf, signal_set) is Tri.NO)
 
 
 def _missed(kind: str, success: Mapping[str, Any], signal_set: SignalSet) -> Tri:
     """Return whether a criterion of that kind is missed; NO if the scenario has none."""
-    catalogue = signals.catalogue()
-    met = [
-        predicates.parse(leaf, "success", catalogue).evaluate(signal_set).tri
-        for leaf in _leaves(success)
-        if _KINDS.get(str(leaf["signal"])) == kind
-    ]
-    return ~kleene_and(met) if met else Tri.NO
+    of_kind = (leaf for leaf in _leaves(success) if _KINDS.get(leaf["signal"]) == kind)
+    return ~kleene_and([_met(leaf, signal_set) for leaf in of_kind])
+
+
+def _met(criteria: Mapping[str, Any], signal_set: SignalSet) -> Tri:
+    return predicates.parse(criteria, "success", signals.catalogue()).evaluate(signal_set).tri
 
 
 def _shares(missed: Mapping[str, Tri], signal_set: SignalSet) -> dict[str, float | None]:
@@ -314,17 +303,3 @@ def _most(shares: Mapping[str, float | None]) -> Tri:
 
 def _or(share: float | None, unknown: float) -> float:
     return unknown if share is None else share
-
-
-def _by_node(signal_set: SignalSet) -> dict[str, dict[str, float | None]]:
-    """Return what each node measured about its own users; None if unknown."""
-    names = (
-        "sendack_errors",
-        "sendack_error_ratio",
-        "send_server_latency_mean",
-        "connections_lost",
-        "node_unreachable_seconds",
-    )
-    return {
-        node: {name: signal_set.number(name, node) for name in names} for node in signal_set.nodes
-    }

@@ -7,7 +7,6 @@ from collections.abc import Iterator
 from itertools import takewhile
 
 from wktriage.bundle import traces
-from wktriage.bundle.bundle import PastedFiles
 from wktriage.bundle.readers import log_entries
 from wktriage.bundle.traces import Crash
 from wktriage.diagnosis.findings.evidence import CITED, Evidence
@@ -55,7 +54,6 @@ class Repeated(Fact, frozen=True):
 def find(evidence: Evidence) -> Iterator[Finding]:
     """Yield a finding for each line: first what ended the process, then what happened first."""
     bundle = evidence.bundle
-    in_run = not isinstance(bundle, PastedFiles)
     by_line: dict[str, dict[str, list[Crash]]] = defaultdict(lambda: defaultdict(list))
     for node in bundle.nodes:
         for crash in traces.crashes(bundle, node):
@@ -73,7 +71,7 @@ def find(evidence: Evidence) -> Iterator[Finding]:
         firsts = [crashes[0] for crashes in by_node.values()][:CITED]
         message = RACE if firsts[0].origin == "race" else clean(firsts[0].message, 300)
         exited = firsts[0].origin == "exit"
-        facts = _what(firsts[0], message, tuple(by_node) if in_run else ()), *_how_often(by_node)
+        facts = _what(firsts[0], message, tuple(by_node)), *_how_often(by_node)
         for frames in (firsts[0].frames, *filter(None, [firsts[0].other])):
             frame = frames[0] if frames else _NOWHERE
             yield Finding(
@@ -82,8 +80,8 @@ def find(evidence: Evidence) -> Iterator[Finding]:
                 1.0,
                 facts,
                 tuple(bundle.cite(crash.file, line=crash.line) for crash in firsts),
-                # In a run, what made a node give up is the cause, not the line that says so.
-                Proof.FIRM if frame.own and not (in_run and exited) else Proof.NONE,
+                # What made a node give up is the cause, not the line that says so.
+                Proof.FIRM if frame.own and not exited else Proof.NONE,
                 nodes=evidence.affected(dict.fromkeys(by_node, 1.0)),
                 frames=frames,
                 error=message or None,

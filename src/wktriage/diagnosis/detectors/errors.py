@@ -6,8 +6,8 @@ import re
 from collections import defaultdict
 from collections.abc import Iterator
 
-from wktriage.bundle import traces
-from wktriage.bundle.bundle import Bundle, PastedFiles
+from wktriage.bundle import logs, traces
+from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.logs import Repeats, Template
 from wktriage.bundle.readers import log_entries
 from wktriage.diagnosis.findings.evidence import (
@@ -67,9 +67,9 @@ class Occurs(Fact, frozen=True):
 
 
 def find(evidence: Evidence) -> Iterator[Finding]:
-    """Yield the errors grouped by their text."""
-    bundle = evidence.bundle
-    return _by_gravity(bundle) if isinstance(bundle, PastedFiles) else _by_failures(evidence)
+    """Yield the errors grouped by their text: those in the logs of nodes, and in loose texts."""
+    yield from _by_failures(evidence)
+    yield from _by_gravity(evidence.bundle)
 
 
 def _by_failures(evidence: Evidence) -> Iterator[Finding]:
@@ -117,12 +117,12 @@ def _by_failures(evidence: Evidence) -> Iterator[Finding]:
 
 def _by_gravity(bundle: Bundle) -> Iterator[Finding]:
     """Yield the errors of logs without metrics: last words, the system's errors, then floods."""
-    node = bundle.nodes[0]
-    crashes = {(crash.file, crash.line): crash.message for crash in traces.crashes(bundle, node)}
+    crashed = (crash for node in bundle.nodes for crash in traces.crashes(bundle, node))
+    crashes = {(crash.file, crash.line): crash.message for crash in crashed}
     messages = " ".join(set(crashes.values()))
     errors = [
         (template, template.repeats)
-        for template in Context(bundle).logs[node].errors.values()
+        for template in logs.errors_in_texts(bundle)
         if template.repeats
         and (template.file, template.line) not in crashes
         and template.repeats.entry.words not in messages

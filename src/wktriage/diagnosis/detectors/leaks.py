@@ -11,7 +11,6 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 
 from wktriage.bundle import profiles
-from wktriage.bundle.bundle import PastedFiles
 from wktriage.bundle.profiles import Source
 from wktriage.diagnosis.findings.evidence import (
     Evidence,
@@ -110,7 +109,7 @@ def _goroutines(evidence: Evidence, nodes: list[str], seconds: float) -> Iterato
         for frame, series in counts.items():
             large = series[-1] - series[0] >= _least(GOROUTINES, evidence)
             grew = large or _beyond_chance(series[0], series[-1], evidence)
-            if grew and LEAK_TREND.rises(series):
+            if grew and LEAK_TREND.growth([*enumerate(series)]):
                 grown[frame][node] = series[-1] - series[0]
     for frame, by_node in grown.items():
         added = sum(by_node.values())
@@ -135,11 +134,11 @@ def _goroutines(evidence: Evidence, nodes: list[str], seconds: float) -> Iterato
 def _crowds(evidence: Evidence) -> Iterator[Finding]:
     """Yield the line with most goroutines of a node that has only one dump, if they are many.
 
-    They may be idle workers or serve one connection each, so that is no proof. Of several pasted
-    dumps, the last is compared with the first.
+    They may be idle workers or serve one connection each, so that is no proof. Of several dumps
+    that are no samples of a window, the last is compared with the first.
     """
     for node, of in profiles.read(evidence.bundle).items():
-        if not of.samples or (of.samples[1:] and not isinstance(evidence.bundle, PastedFiles)):
+        if not of.samples or (of.samples[1:] and evidence.bundle.window):
             continue
         dump, files = of.samples[-1]
         before, now = (consumers.by_function({node: of.samples[n].profile.stacks}) for n in (0, -1))
@@ -242,7 +241,7 @@ def _by_metrics(
 
     Less than that may be garbage: Go lets the heap double between two collections.
     """
-    if heaps and LEAK_TREND.rises(in_use) and in_use[-1] >= 2 * in_use[0]:
+    if heaps and LEAK_TREND.growth([*enumerate(in_use)]) and in_use[-1] >= 2 * in_use[0]:
         last = heaps[-1].profile
         for consumer in list(consumers.by_function({"": last.stacks}).values())[:1]:
             if consumer.value >= last.total / 2 and not consumer.in_library:

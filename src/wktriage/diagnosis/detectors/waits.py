@@ -14,7 +14,6 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from itertools import pairwise, takewhile
 
-from wktriage.bundle.bundle import PastedFiles
 from wktriage.diagnosis.document import Budget, Kind
 from wktriage.diagnosis.findings.evidence import (
     CITED,
@@ -124,8 +123,7 @@ class Holder(Fact, frozen=True):
 
 def find(evidence: Evidence) -> Iterator[Finding]:
     """Yield the lines at which work waits."""
-    kind = _PastedDumps if isinstance(evidence.bundle, PastedFiles) else _Waits
-    waits = kind(evidence)
+    waits = _Waits(evidence) if evidence.bundle.window else _Dumps(evidence)
     for site in waits.examined:
         merged = any(_same_function(site, waiters) for waiters in waits.behind(site))
         if site.activity != "running" and not merged:
@@ -362,8 +360,8 @@ class _Waits:
         return finding
 
 
-class _PastedDumps(_Waits):
-    """Dumps that somebody took by hand: they are few, may be excerpts, and are never added up."""
+class _Dumps(_Waits):
+    """Dumps without a measured window: they are few, may be excerpts, and are never added up."""
 
     @cached_property
     def examined(self) -> list[CallSite]:

@@ -47,7 +47,7 @@ def shortfall(bundle: Bundle) -> str | None:
     metrics, acknowledged = Metrics.of(bundle), 0.0
     for node in bundle.nodes:
         by_reason = metrics.growth_by(node, SENDACKS, "reason")
-        acknowledged += by_reason.get(("success",), 0.0) / (metrics.seconds(node) or math.inf)
+        acknowledged += by_reason.get("success", 0.0) / (metrics.seconds(node) or math.inf)
     if acknowledged >= CARRIED * (offer := offered(bundle)) > 0:
         return None
     return f"{acknowledged:.3g} of {offer:.3g} messages/s were acknowledged"

@@ -6,27 +6,17 @@ every bundle; without evidence it is unknown, with a reason.
 
 from __future__ import annotations
 
+from importlib import import_module
+from pkgutil import iter_modules
+
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import SignalSet
-from wktriage.diagnosis.signals import (
-    client,
-    growth,
-    hosts,
-    logs,
-    nodes,
-    peers,
-    plain,
-    servers,
-    start,
-    traffic,
-    window,
-)
 from wktriage.diagnosis.signals.catalogue import catalogue, title
 from wktriage.diagnosis.signals.context import Context
 
 __all__ = ["Context", "catalogue", "compute", "title"]
 
-AREAS = (window, plain, traffic, client, logs, start, nodes, hosts, servers, peers, growth)
+AREAS = [import_module(f"{__name__}.{module.name}") for module in iter_modules(__path__)]
 """Importing these modules registers their signals."""
 
 

@@ -613,12 +613,6 @@ signals:
     scope: node
     meaning: Failures of this node as reported by its peers, over those of all nodes
     source: logs/, metrics/
-  - name: peer_reported_failures
-    title: failures of a node reported by its peers
-    unit: "count"
-    scope: node
-    meaning: Failures of this node in the logs and counters of other nodes
-    source: logs/, metrics/
   - name: answered_by_others
     title: scrapes of a node that another node answered
     unit: "count"
@@ -648,14 +642,6 @@ signals:
     source: metrics/
     beside: push_rpc_latency_to_mean
     best: true
-  - name: rpc_served_vs_peers
-    title: number of RPCs that a node served relative to its peers
-    unit: "ratio"
-    scope: node
-    meaning: >-
-      Calls that the node handled in the window over the median of the other nodes; near 0 it is cut
-      off or frozen
-    source: metrics/
   - name: connections_after
     title: client connections at the end
     unit: "count"
@@ -673,9 +659,9 @@ signals:
   - name: connections_lost_ratio
     title: share of the client connections that were lost
     unit: "share"
-    scope: both
+    scope: node
     meaning: >-
-      connections_lost over the connections at the start; cluster: over all users
+      connections_lost over the connections at the start
     source: metrics/
   - name: name_lookups_failed
     title: failed name lookups
@@ -710,10 +696,11 @@ signals:
     meaning: >-
       sendack_errors over all sendacks; cluster: all nodes together
     source: metrics/
+    over: [sendack_errors, sendacks]
   - name: sendack_error_class
     title: most frequent error of a send in the servers
     unit: "string"
-    scope: both
+    scope: node
     meaning: Most frequent error class of sendacks, "none" without errors
     source: metrics/
   - name: append_errors_backpressured
@@ -998,12 +985,6 @@ signals:
       Failed calls between nodes in the window; cluster: sum
     source: metrics/
     from: {value: growth, family: wukongim_transport_rpc_total, without: {result: ok}}
-  - name: rpc_error_service
-    title: RPC service with the most failures
-    unit: "string"
-    scope: cluster
-    meaning: The service with the most failed calls
-    source: metrics/
 
   # delivery
   - name: push_errors
@@ -1142,8 +1123,9 @@ signals:
     title: time of a channel creation (p99)
     unit: "s"
     scope: both
-    meaning: Time of the slowest stage in the creation of a channel, p99
+    meaning: Time in which a channel is created, with all waits, p99
     source: metrics/
+    from: {value: p99, family: wukongim_channelv2_append_stage_duration_seconds, labels: {stage: meta_create_write}}
   - name: pull_hint_errors
     title: failed pull hints
     unit: "count"
@@ -1323,12 +1305,6 @@ signals:
     source: window.json, host.jsonl
 
   # logs
-  - name: log_top_template
-    title: most frequent warning or error
-    unit: "string"
-    scope: both
-    meaning: Most frequent WARN or ERROR message in the window, with its error class
-    source: logs/
   - name: send_failed_logged
     title: logged failed sends
     unit: "count"
@@ -1337,12 +1313,6 @@ signals:
       send_failed lines in the window; cluster: sum
     source: logs/
     lines: [gateway.send_failed]
-  - name: send_failed_class
-    title: most frequent error of the logged failed sends
-    unit: "string"
-    scope: both
-    meaning: Most frequent errorClass of send_failed, "none" without such lines
-    source: logs/
   - name: corrupt_state_logged
     title: logged corrupt states
     unit: "count"

@@ -466,9 +466,9 @@ def _lone_retransmits(ctx: Context, node: str) -> Found:
 @of_nodes("peer_connects", why=NOT_COUNTED)
 def _peer_connects(ctx: Context, node: str) -> Found:
     # It is not at fault if its peers report that it is another node that can't be reached.
-    others = (n for n in ctx.nodes if n != node and ctx.number("peer_reported_failures", n))
-    if any((ctx.number("peer_reported_failure_share", n) or 0) >= 0.8 for n in others):
-        return Seen(0, ctx.cites("peer_reported_failures", node))
+    share = "peer_reported_failure_share"
+    if any((ctx.number(share, other) or 0) >= 0.8 for other in ctx.nodes if other != node):
+        return Seen(0, ctx.cites(share, node))
     # Only the end that opens a connection counts it, so none of the simulator's are among them.
     return _if_most(ctx, node, "tcp_connects", 5)
 

@@ -2,13 +2,10 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Mapping
 from functools import partial
 from typing import Any
 
 from wktriage.bundle.readers.usage import SIM
-from wktriage.core.model import Citation
 from wktriage.diagnosis.signals.catalogue import catalogue
 from wktriage.diagnosis.signals.context import Context, Found, Seen, of_nodes, of_run
 
@@ -22,11 +19,6 @@ SHORTAGES = {
 
 WRITE_READINESS = "component=cluster_write_ready"
 """Marks the template of a failed start after 30 s without a writable cluster (lifecycle.go)."""
-
-
-def most_frequent(counts: Mapping[str, float]) -> str:
-    """Return the key with the highest count (of equal ones, the first by name), or "none"."""
-    return min(counts, key=lambda k: (-counts[k], k)) if counts else "none"
 
 
 def _lines(texts: list[str], ctx: Context, node: str) -> Found:
@@ -43,28 +35,6 @@ def _lines(texts: list[str], ctx: Context, node: str) -> Found:
 for _name, _entry in catalogue().items():
     if "lines" in _entry:
         of_nodes(_name, cluster="sum")(partial(_lines, _entry["lines"]))
-
-
-@of_nodes("log_top_template", "send_failed_class", why=NO_LOG)
-@of_run("log_top_template", "send_failed_class", why="no log is in the bundle")
-def _most(ctx: Context, node: str = "") -> Found:
-    """Return the most frequent template, and the most frequent error of failed sends."""
-    templates: Counter[str] = Counter()
-    failures: Counter[str] = Counter()
-    cites: list[Citation] = []
-    for logs in [ctx.logs[name] for name in ((node,) if node else ctx.nodes)]:
-        severe = [t for t in logs.templates.values() if t.in_window and t.level not in ("", "INFO")]
-        severe.sort(key=lambda t: (-t.in_window, t.key))
-        cites += ctx.cite_templates(severe[:1], window=True) or map(ctx.bundle.cite, logs.files[:1])
-        for template in severe:
-            templates[template.key] += template.in_window
-            if "gateway.send_failed" in template.key:
-                error = template.key.partition("errorClass=")[2].split(" ")[0]
-                failures[error or "unknown"] += template.in_window
-    return {
-        "log_top_template": Seen(most_frequent(templates), cites),
-        "send_failed_class": Seen(most_frequent(failures), cites),
-    }
 
 
 @of_run("sim_socket_shortage", why="neither logs nor answers of the simulator are in the bundle")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import itertools
 import re
+from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from functools import cache
 from typing import TYPE_CHECKING
@@ -299,27 +300,16 @@ class Metrics:
         return sum(rates) or None
 
     def grown(self, node: str, family: str) -> list[tuple[float, Point]]:
-        """Return how much each series of a counter grew in the window, [] if unknown.
-
-        A series that went backwards was restarted, so that its later value is its growth.
-        """
+        """Return how much each series of a counter grew in the window, [] if unknown."""
         ends = self.ends(node, family)
-        if isinstance(ends, str):
-            return []
-        old, later = (scrape.families.get(family, []) if scrape else [] for scrape in ends)
-        before = {point.series: point.value for point in old}
-        if not before.keys() <= {point.series for point in later}:
-            return []
-        grown = [(point.value - before.get(point.series, 0.0), point) for point in later]
-        return [(growth if growth >= 0 else point.value, point) for growth, point in grown]
+        return [] if isinstance(ends, str) else prom.grown(*ends, family) or []
 
-    def growth_by(self, node: str, family: str, *labels: str) -> dict[tuple[str, ...], float]:
-        """Return the growth of a counter by the values of labels, {} if unknown."""
-        grown_by: dict[tuple[str, ...], float] = {}
+    def growth_by(self, node: str, family: str, label: str) -> dict[str, float]:
+        """Return the growth of a counter by the value of a label, {} if unknown."""
+        grown_by: dict[str, float] = defaultdict(float)
         for growth, point in self.grown(node, family):
-            key = tuple(point.labels.get(label, "") for label in labels)
-            grown_by[key] = grown_by.get(key, 0.0) + growth
-        return grown_by
+            grown_by[point.labels.get(label, "")] += growth
+        return dict(grown_by)
 
     def scrapes(self, node: str, family: str) -> list[Scrape]:
         """Return every scrape in which a family is known, ordered by time."""

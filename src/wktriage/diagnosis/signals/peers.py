@@ -15,13 +15,10 @@ from wktriage.diagnosis.signals.context import (
     Found,
     Seen,
     beside,
-    of_known,
     of_nodes,
-    of_run,
     ratio,
 )
-from wktriage.diagnosis.signals.logs import most_frequent
-from wktriage.diagnosis.signals.metrics import ACTIVE, OPENED, PUSH_TIME, RPC, SENDACKS, P
+from wktriage.diagnosis.signals.metrics import ACTIVE, OPENED, PUSH_TIME, SENDACKS, P
 
 PUSHES = P + "delivery_push_rpc_total"
 
@@ -94,7 +91,6 @@ def _complaints(ctx: Context) -> tuple[dict[str, _Complaints], list[Citation]]:
 
 @of_nodes(
     "peers_reporting_failures",
-    "peer_reported_failures",
     "peer_reported_failure_share",
     "link_failure_suspected",
     "push_errors_to",
@@ -114,7 +110,6 @@ def _blamed(ctx: Context, node: str) -> Found:
     times = (mine.first, start) if mine.serious else ()
     return {
         "peers_reporting_failures": Seen(len(mine.serious), named, *times),
-        "peer_reported_failures": Seen(mine.all, named),
         "peer_reported_failure_share": Seen(ratio(mine.all, everything) or 0, named),
         "link_failure_suspected": Seen(node in _link(of), named),
         "push_errors_to": Seen(mine.pushes, pushed),
@@ -172,32 +167,6 @@ def _pushes(ctx: Context) -> dict[str, dict[str, prom.Histogram]]:
     return pushes
 
 
-@of_run("rpc_error_service", why="no scrapes of the nodes")
-def _failing_service(ctx: Context) -> Found:
-    failed: dict[str, float] = {}
-    for node in ctx.nodes:
-        calls = ctx.metrics.growth_by(node, RPC, "service", "result")
-        for (service, result), count in calls.items():
-            if result != "ok" and count > 0:
-                failed[service] = failed.get(service, 0.0) + count
-    return Seen(most_frequent(failed), ctx.cites("rpc_errors"))
-
-
-@of_nodes("rpc_served_vs_peers", why="no scrapes of this node or of its peers")
-def _served(ctx: Context, node: str) -> Found:
-    """Return how many calls a node handled compared with its peers."""
-    values, cites = ctx.bundle.once("served", lambda: _calls(ctx))
-    return Seen(values.get(node), cites)
-
-
-def _calls(ctx: Context) -> tuple[dict[str, float | None], list[Citation]]:
-    calls = {node: ctx.metrics.growth_by(node, RPC, "result") for node in ctx.nodes}
-    served = {node: exact_sum(grown.values()) for node, grown in calls.items() if grown}
-    cites = dict.fromkeys(c for node in served for c in ctx.cites("rpc_errors", node)[:1])
-    peers = beside(served)
-    return {n: ratio(served[n], peer) for n, peer in peers.items()}, list(cites)[:CITE_MAX]
-
-
 # -- connections of clients -----------------------------------------------------------------------
 
 
@@ -231,7 +200,7 @@ def _after(ctx: Context, node: str) -> Found:
     return last if last is not None and _at_start(ctx, node) else Seen(None)
 
 
-@of_nodes("connections_lost", "connections_lost_ratio", why="no scrapes at both ends")
+@of_nodes("connections_lost", cluster="sum", why="no scrapes at both ends")
 def _lost(ctx: Context, node: str) -> Found:
     if any(each.host == LOAD_TOOL for each in ctx.bundle.topology.nodes):
         return "the clients of a load tool leave before its last scrape"
@@ -252,27 +221,13 @@ def _lost(ctx: Context, node: str) -> Found:
         for template in [t for t in logged if t.first_in_window is not None][:1]:
             cites += ctx.cite_templates([template], window=True)
             since = min(since or float("inf"), template.first_in_window or 0.0)
-    return {
-        "connections_lost": Seen(lost, cites, since, not_before),
-        "connections_lost_ratio": Seen(ratio(lost, before), cites),
-    }
+    return Seen(lost, cites, since, not_before)
 
 
-@of_run(
-    "connections_lost",
-    "connections_lost_ratio",
-    why="the number of connections or of users is unknown",
-)
-def _lost_by_all(ctx: Context) -> Found:
-    total = of_known(ctx, "connections_lost", "sum")
-    users = number(ctx.asked("total_users", "users"))
-    if isinstance(total, str):
-        return total
-    share = ratio(number(total.value), users)
-    return {
-        "connections_lost": Seen(total.value, total.cites),
-        "connections_lost_ratio": Seen(share, total.cites),
-    }
+@of_nodes("connections_lost_ratio", why="no scrapes at both ends")
+def _lost_share(ctx: Context, node: str) -> Found:
+    lost, opening = ctx.seen("connections_lost", node), _at_start(ctx, node) or Seen(None)
+    return Seen(ratio(number(lost.value), number(opening.value)), lost.cites)
 
 
 @of_nodes(

@@ -8,7 +8,6 @@ from wktriage.bundle.readers.jsonl import exact_sum, number
 from wktriage.bundle.readers.prom import Histogram, Point, Scrape
 from wktriage.core.model import Citation
 from wktriage.diagnosis.signals.context import Context, Found, Seen, of_nodes, of_run, ratio
-from wktriage.diagnosis.signals.logs import most_frequent
 from wktriage.diagnosis.signals.metrics import (
     ALLOCATED,
     ANTS_CAPACITY,
@@ -50,21 +49,11 @@ def _observed(ctx: Context, node: str, family: str, labels: Labels) -> Histogram
     return prom.EMPTY if isinstance(observed, str) else observed
 
 
-@of_nodes("sendack_error_ratio", "sendack_error_class", why=NOT_SCRAPED)
-@of_run("sendack_error_ratio", "sendack_error_class", why=NOT_SCRAPED)
-def _sendacks(ctx: Context, node: str = "") -> Found:
-    """Return the share of sends that were answered with an error, and the most frequent error."""
-    answers: dict[str, float] = {}
-    for name in (node,) if node else ctx.nodes:
-        for (kind,), grown in ctx.metrics.growth_by(name, SENDACKS, "class").items():
-            answers[kind] = answers.get(kind, 0.0) + grown
-    total = exact_sum(answers.values())
-    bad = {kind: count for kind, count in answers.items() if kind != "none" and count > 0}
-    cites = ctx.cites("sendack_errors", node or None)
-    return {
-        "sendack_error_ratio": Seen(ratio(exact_sum(bad.values()), total), cites),
-        "sendack_error_class": Seen(most_frequent(bad) if total else None, cites),
-    }
+@of_nodes("sendack_error_class", why=NOT_SCRAPED)
+def _error_class(ctx: Context, node: str) -> Found:
+    answers = ctx.metrics.growth_by(node, SENDACKS, "class")
+    failed = sorted((-count, kind) for kind, count in answers.items() if count and kind != "none")
+    return Seen(failed[0][1] if failed else "none", ctx.cites("sendack_errors", node))
 
 
 # -- followers ------------------------------------------------------------------------------------
@@ -216,22 +205,6 @@ def _unacknowledged(ctx: Context, node: str) -> Found:
 
 
 # -- channels that are created --------------------------------------------------------------------
-
-
-@of_nodes(
-    "channel_metadata_create_p99",
-    cluster="max",
-    why="fewer than 100 metadata creations in the window, or no scrapes",
-)
-def _creation_p99(ctx: Context, node: str) -> Found:
-    after = ctx.metrics.after(node)
-    stages = {p.labels.get("stage", "") for p in (after.points(APPEND_STAGE) if after else ())}
-    slowest = Seen(None)
-    for stage in sorted(s for s in stages if s.startswith("meta_create_")):
-        p99 = _observed(ctx, node, APPEND_STAGE, {"stage": stage}).quantile(0.99)
-        if p99 is not None and p99 > float(slowest.value or 0):
-            slowest = Seen(p99, ctx.metrics.cite_histogram(node, APPEND_STAGE, {"stage": stage}))
-    return slowest
 
 
 @of_run("channel_metadata_created_ratio", why="creations or the number of channels are unknown")

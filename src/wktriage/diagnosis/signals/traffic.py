@@ -6,16 +6,16 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 
+from wkload.steps import MET
 from wktriage.bundle.readers.jsonl import exact_sum, number
 from wktriage.bundle.readers.status import Sample
 from wktriage.bundle.readers.usage import SIM
 from wktriage.core.durations import parse_duration, parse_rate
-from wktriage.core.errors import UsageError
 from wktriage.core.model import Citation
 from wktriage.diagnosis.signals import client
 from wktriage.diagnosis.signals.context import Context, Found, Seen, of_run, ratio, within
 from wktriage.diagnosis.text import clean
-from wktriage.request.workload import INTEGERS, KEYS, STATUS_NAMES, check
+from wktriage.request.workload import STATUS_NAMES
 
 PUBLISHED_S = 10.0
 """Interval at which the simulator publishes its counters, in seconds (devsim/runner.go)."""
@@ -25,9 +25,6 @@ COUNTERS_STALLED_S = 15.0
 
 TOO_SLOW = 0.9
 """A step with a smaller share of the offered rate is too slow (WuKongIM's own gate: 0.90-0.95)."""
-
-MET = 0.952
-"""The offer counts as met from this share on, like in the scenarios' criteria."""
 
 ROUND_TRIP_S = 0.05
 """Time of a send on an idle cluster when nothing else is in flight: 12 ms in the servers, and 40 ms
@@ -399,17 +396,7 @@ def _refusal(ctx: Context) -> Found:
     if refused := ctx.logs[SIM].matching(REFUSED):
         why = refused[0].excerpt.partition(REFUSED)[2].lstrip(": ")
         return Seen(clean(why, 160) or "it gives no reason", ctx.cite_templates(refused[:2]))
-    if ctx.answered:
-        return Seen("none", ctx.cite_status("state", ctx.answered[0]))
-    # With an invalid workload, the simulator exits before it answers, again and again.
-    workload = ctx.bundle.workload
-    complete = all(workload.get(key) is not None for key in KEYS)
-    if ctx.samples and complete and all(type(workload[key]) is int for key in INTEGERS):
-        try:
-            check(workload)
-        except UsageError as exc:
-            return Seen(clean(str(exc), 160), _cite_workload(ctx))
-    return Seen(None)
+    return Seen("none", ctx.cite_status("state", *ctx.answered[:1]))
 
 
 @of_run("workload_mismatch", why="the requested workload, or the one that ran, is not recorded")

@@ -13,9 +13,11 @@ from typing import Any, NamedTuple
 import msgspec
 
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.readers import log_entries
 from wktriage.core import commands
 from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.core.model import Citation, SignalSet, Tri
+from wktriage.core.unwrap import unwrap
 from wktriage.core.yaml_files import read_mapping
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.decision import causes
@@ -81,12 +83,6 @@ def _templates(part: str) -> Any:
 
 _CALL_SITE = re.compile(r"[\w./*()\[\]-]+(?::\d+| \([\w.-]*(?::\d+)?\))")
 _NOT_QUOTED = re.compile(r'[^\w :.,/=*()<>"…-]+')
-_LOG_TIMES = re.compile(r"^(?:[\w.-]+ +\| ?)?(?:\d{4}[-/]\d\d[-/]\d\d[T ][\d:.,]+Z?\s+)*")
-_STRUCTURED = re.compile(r"\.go:\d+ ([^{]+)(?:\{|$)")
-_COMPONENT = re.compile(r'"component": ?"([^"]+)"')
-_ERROR = re.compile(r'"error": ?"([^"]*)("?)')
-_SHORTEST_ERROR = 10
-"""A truncated error message with fewer characters is left out."""
 
 
 class Wording(NamedTuple):
@@ -337,15 +333,12 @@ def _reason(rule: str, sentences: Sequence[Sentence], more: Iterable[Citation] =
 
 
 def _unexplained(diagnosis: Diagnosis, signal_set: SignalSet) -> Reason:
-    """Without a known cause, return the slowest stage and the most frequent log message."""
+    """Without a known cause, return the slowest stage."""
     sentences = [Sentence(say("unproven"))]
     if diagnosis.stage:
         text = say("slowest_stage", stage=TITLES[diagnosis.stage])
         latency = signal_set.get("send_server_latency_mean")
         sentences.append(Sentence(text, latency.citations if latency else ()))
-    top = signal_set.get("log_top_template")
-    if top is not None and top.value not in (None, "none"):
-        sentences.append(Sentence(say("top_message", message=top.value), top.citations))
     sentences += _said(_templates("unexplained"), SentenceFormatter(signal_set))
     return _reason("unexplained", sentences)
 
@@ -368,25 +361,14 @@ def _refused_starts(signal_set: SignalSet) -> list[Reason]:
     if quoted is None:
         return []
     everybody = len(failed) == len(signal_set.nodes) > 1
-    node, words = quoted[0], _own_words(quoted[1].excerpt)
+    node, line = quoted[0], quoted[1].excerpt.encode(errors="replace")
+    error = log_entries.ERROR.search(line)
+    words = (
+        error[1].decode(errors="replace") if error else log_entries.parse(unwrap(line).text).words
+    )
     text = say("start_failed", everybody=everybody, nodes=failed, node=node, words=words)
     cited = tuple(c for s in failed.values() for c in s.citations[:1])
     return [_reason("start_failed", [Sentence(text, cited)])]
-
-
-def _own_words(excerpt: str) -> str:
-    """Return a log line's message, component and error, without time, source and other fields."""
-    line = _LOG_TIMES.sub("", clean(excerpt))
-    structured = _STRUCTURED.search(line)
-    if structured is None:
-        return clean(line, 300)
-    component, error = _COMPONENT.search(line), _ERROR.search(line)
-    words = structured.group(1).strip()
-    if component is not None:
-        words += f" (component {component.group(1)})"
-    if error is not None and len(error.group(1)) >= _SHORTEST_ERROR:
-        words += f": {error.group(1)}" + ("" if error.group(2) else "…")
-    return clean(words, 300)
 
 
 def _of_baseline(bundle: Bundle) -> list[Reason]:

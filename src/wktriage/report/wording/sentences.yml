@@ -23,13 +23,13 @@ cause: This is {{ title }}.
 missed: "{{ title | capitalize }}: {{ value }} (limit: {{ limit }})."
 unproven: No cause is proven.
 slowest_stage: "Messages spend most of their time here: {{ stage }}."
-top_message: 'The most frequent log message: "{{ message | show }}".'
 worth_a_look: "Worth a look: {{ text }}"
 growth: >-
   {{ node }}'s {{ forecast | clean }}.
   {% if holder %}Most of the new memory is held by {{ holder | clean }}.{% endif %}
 start_failed: >-
-  {{ 'No node started' if everybody else nodes | listing ~ ' did not start' }}. {{ node }} logged: "{{ words }}".
+  {{ 'No node started' if everybody else nodes | listing ~ ' did not start' }}. {{ node }} logged:
+  "{{ words | clean(300) }}".
 baseline: The baseline was the run {{ bundle | clean(80) }}.
 
 # The steps from the symptom to the cause.

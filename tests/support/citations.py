@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from wktriage.bundle import redaction
@@ -95,3 +96,16 @@ def _same(actual: Any, claimed: Any) -> bool:
     if left is not None and right is not None:
         return math.isclose(left, right, rel_tol=1e-12, abs_tol=0.0)
     return bool(actual == claimed)
+
+
+def citations(value: Any) -> Iterator[Citation]:
+    """Yield all citations in a verdict."""
+    keys = set(Citation("", "").as_dict())
+    if isinstance(value, Mapping):
+        if set(value) == keys:
+            yield Citation(**value)
+            return
+        value = list(value.values())
+    if isinstance(value, list):
+        for item in value:
+            yield from citations(item)
