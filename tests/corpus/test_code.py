@@ -239,6 +239,18 @@ def test_who_answers_for_cpu_time(
     assert [place.frame.position for place in found if place.proof] == expected[:1]
 
 
+@pytest.mark.parametrize(("seconds", "expected"), [(10, "cpu f.go:1"), (100, "")])
+def test_a_function_that_fills_one_core_is_the_cause_on_an_idle_host(
+    seconds: int, expected: str, tmp_path: Path
+) -> None:
+    file = hostileplants.make(tmp_path) / "pprof/node1-cpu.pb.gz"
+    write(file, {"f:1": 8 * 10**9, "g:1": 10**9}, 0, pprof.CPU)
+    profile = pprof.parse(gzip.decompress(file.read_bytes()))
+    profile.duration_nanos = seconds * 10**9
+    file.write_bytes(gzip.compress(profile.SerializeToString()))
+    assert accused(tmp_path, **SLOW, host_cpu_busy=0.2) == expected
+
+
 def test_a_job_that_slept_before_the_load_is_idle(tmp_path: Path) -> None:
     root = sampled(tmp_path, {FUTURE: 100, "sleep job:2": 50})
     write(root / "pprof/series/node1/idle.pb.gz", {"sleep job:2": 50}, 0, pprof.GOROUTINES)

@@ -15,7 +15,7 @@ from typing import Any, Literal, NotRequired, TypedDict
 from wktriage.bundle.files import EvidenceFiles
 from wktriage.bundle.redaction import Redactor
 from wktriage.bundle.run_record import RunRecord
-from wktriage.core.declarations import Count, checked
+from wktriage.core.declarations import Amount, Count, checked
 from wktriage.core.errors import TriageError
 from wktriage.core.topology import Topology
 from wktriage.request.workload import KEYS
@@ -67,10 +67,12 @@ class Derived(TypedDict):
 
 
 class Observed(TypedDict):
-    """What was found on the hosts."""
+    """What was found on the hosts. Only older bundles have disk_free_bytes and foreign_cpu."""
 
     data_bytes_at_start: Count | None
     data_snapshot: NotRequired[dict[str, Any]]
+    disk_free_bytes: NotRequired[Count | None]
+    foreign_cpu: NotRequired[Amount | None]
     kernel: str | None
     cpu_model: str | None
     ncpu: Count | None

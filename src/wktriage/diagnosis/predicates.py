@@ -96,14 +96,15 @@ class Predicate:
 # -- parsing ------------------------------------------------------------------------------------
 
 
-def parse(raw: Any, where: str, catalogue: Catalogue) -> Predicate:
-    """Convert ``raw`` (parsed YAML) to a predicate.
+def parse(raw: Any, where: str, catalogue: Catalogue, *, of_node: bool = False) -> Predicate:
+    """Convert ``raw`` (parsed YAML) to a predicate; ``of_node`` puts it inside ``any_node``.
 
     ``where`` (file and place) is the start of error messages. Raises UsageError for an unknown
     form, signal, operator or key, and for a node's signal outside ``any_node`` and ``all_nodes``.
     """
     scope = {name: str(entry["scope"]) for name, entry in catalogue.items()}
-    return _parse(raw, where, scope, in_node=False, depth=0)
+    inner = _parse(raw, where, scope, in_node=of_node, depth=0)
+    return Predicate("any_node", (inner,), scope=scope) if of_node else inner
 
 
 def _parse(

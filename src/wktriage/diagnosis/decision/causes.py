@@ -193,4 +193,4 @@ def states(signal_set: SignalSet) -> list[State]:
 def condition(text: str, where: str, *, of_node: bool = False) -> Predicate:
     """Parse a condition on the run, or on a node if ``of_node``. Raises UsageError."""
     tree = typed_predicates.tree(text.replace(scenarios.OFFER_MET, str(MET)), where)
-    return predicates.parse({"any_node": tree} if of_node else tree, where, signals.catalogue())
+    return predicates.parse(tree, where, signals.catalogue(), of_node=of_node)
