@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from itertools import pairwise
+from operator import itemgetter
+from statistics import linear_regression
 from typing import NamedTuple
 
 Points = Sequence[tuple[float, float]]
@@ -29,8 +31,10 @@ class Trend(NamedTuple):
         if not (size := len(points) // self.parts):
             return None
         starts = [round(n * (len(points) - size) / (self.parts - 1)) for n in range(self.parts)]
-        floors = [min(value for _, value in points[n : n + size]) for n in starts]
+        lowest = (min(points[n : n + size], key=itemgetter(1)) for n in starts)
+        times, floors = zip(*lowest, strict=True)
         steps = [later - earlier for earlier, later in pairwise(floors)]
-        mean, seconds = sum(steps) / len(steps), points[starts[-1]][0] - points[0][0]
+        mean = sum(steps) / len(steps)
         even = min(steps) >= self.every_step * mean and steps[-1] >= self.last_step * mean
-        return sum(steps) / seconds if even and min(steps) > 0 and seconds > 0 else None
+        rises = even and min(steps) > 0 and times[-1] > times[0]
+        return linear_regression(times, floors).slope if rises else None

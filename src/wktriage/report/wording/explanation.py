@@ -13,7 +13,6 @@ from typing import Any, NamedTuple
 import msgspec
 
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.readers import log_entries
 from wktriage.core import commands
 from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.core.model import Citation, SignalSet, Tri
@@ -83,6 +82,7 @@ def _templates(part: str) -> Any:
 
 _CALL_SITE = re.compile(r"[\w./*()\[\]-]+(?::\d+| \([\w.-]*(?::\d+)?\))")
 _NOT_QUOTED = re.compile(r'[^\w :.,/=*()<>"…-]+')
+_MESSAGE_OR_ERROR = re.compile(r'\.go:\d+\t([^\t…]+)|"error": ?"([^"]+)')
 
 
 class Wording(NamedTuple):
@@ -361,11 +361,9 @@ def _refused_starts(signal_set: SignalSet) -> list[Reason]:
     if quoted is None:
         return []
     everybody = len(failed) == len(signal_set.nodes) > 1
-    node, line = quoted[0], quoted[1].excerpt.encode(errors="replace")
-    error = log_entries.ERROR.search(line)
-    words = (
-        error[1].decode(errors="replace") if error else log_entries.parse(unwrap(line).text).words
-    )
+    node, line = quoted[0], quoted[1].excerpt
+    words = ": ".join(message or error for message, error in _MESSAGE_OR_ERROR.findall(line))
+    words = words or unwrap(line.encode(errors="replace")).text.decode(errors="replace")
     text = say("start_failed", everybody=everybody, nodes=failed, node=node, words=words)
     cited = tuple(c for s in failed.values() for c in s.citations[:1])
     return [_reason("start_failed", [Sentence(text, cited)])]
