@@ -21,6 +21,7 @@ labels:
     components: [client, none]
   - label: client_bottleneck
     when:
-      any: [{signal: send_error_ratio, op: ">", value: 0.001}, {signal: achieved_rate_ratio, op: "<", value: $offer_met},
+      any: [{signal: send_error_ratio, op: ">", value: 0.001},
+            {signal: achieved_rate_ratio, op: "<", value: $offer_met},
             # Receives that fail at the start only are those of any cold start.
             {all: [{signal: recv_error_ratio, op: ">", value: 0.001}, {signal: error_free_tail, op: "<", value: 15}]}]

@@ -21,4 +21,5 @@ labels:
     also_ok: [baseline_health]
   - label: client_bottleneck
     when:
-      any: [{signal: send_error_ratio, op: ">", value: 0.001}, {signal: achieved_rate_ratio, op: "<", value: $offer_met}]
+      any: [{signal: send_error_ratio, op: ">", value: 0.001},
+            {signal: achieved_rate_ratio, op: "<", value: $offer_met}]

@@ -170,6 +170,7 @@ BLAMED = {"peers_reporting_failures": 2, "peer_reported_failure_share": 1.0}
 GOOD_LINK = {"node_tcp_retransmit_ratio": 0, "push_rpc_latency_to_vs_others": 1}
 GOOD_LINK |= dict.fromkeys(("peer_connects", "push_errors", "push_errors_to"), 0)
 QUORUM = {"quorum_wait_vs_peers": 20, "storage_commit_vs_peers": 1}
+SLOWER = {"push_rpc_latency_to_vs_others": 2, "append_vs_peers": 2, "storage_commit_vs_peers": 2}
 QUOTA = {"node_cpu_limit_cores": 0.5}
 
 
@@ -193,6 +194,9 @@ QUOTA = {"node_cpu_limit_cores": 0.5}
             4,
         ),
         ("node_cpu", {"host_ncpu": 2}, QUOTA, "node_cpu_of_limit", 0.9, 0.8),
+        ("host_cpu", {"storage_commit_mean": 0.02}, {}, "push_rpc_latency_mean", 0.05, 0.016),
+        ("host_cpu", {"push_rpc_latency_mean": 0.05}, {}, "storage_commit_mean", 0.02, 0.007),
+        *(("slow_node", {}, SLOWER, signal, 2, 1.7) for signal in SLOWER),
         ("cluster_link", {}, {}, "link_failure_suspected", True, False),
         ("cluster_link", {}, {"push_error_share_to": 1.0}, "push_errors_to", 3, 1),
         ("cluster_link", {}, QUORUM, "quorum_wait_mean", 0.2, 0.02),

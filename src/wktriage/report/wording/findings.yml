@@ -53,8 +53,8 @@ Occurs: >-
 
 # detectors/leaks.py
 GoroutinesGrow: >-
-  Goroutines accumulate in {{ finding.frame | named }}: {{ added | show }} more at the end of the window, and their number
-  still grows.
+  Goroutines accumulate in {{ finding.frame | named }}: {{ added | show }} more at the end of the window, and their
+  number still grows.
 ManyGoroutines: >-
   {{ count | show }} of {{ total | show }} goroutines are in {{ finding.frame | named }}.
   {% if at_first is none %}Another dump would show whether they leak.
