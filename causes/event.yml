@@ -38,6 +38,18 @@ causes:
     incidents: [read-only]
     hypothesis: data_device
 
+  # The servers may hide it from their clients for a while: replicas on other nodes still commit.
+  - element: failing_store
+    title: a store that fails before clients notice
+    component: storage_commit
+    node: true
+    when: disk_full_logged > 0 or read_only_logged > 0 or corrupt_state_logged > 0
+    category: {no_impact: send_path}
+    message:
+      - "{nodes} logged that {its} store is full, read-only or corrupt{at}."
+    incidents: []
+    hypothesis: data_device
+
   - element: restarted
     title: a restarted node
     component: node_process

@@ -238,7 +238,7 @@ class _Recording:
         if trial.target == layout.MANIFEST:
             return bundle
         # As if the manifest had been written after the damage.
-        bundle.mismatches = []
+        bundle.mismatches = bundle.altered = []
         for file in bundle.files:
             bundle.once(f"hash of {file}", partial(whole.sha256, file))
         if trial.target in _DESCRIBING or bundle.window != whole.window:

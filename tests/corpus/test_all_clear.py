@@ -111,6 +111,7 @@ def due(verdict: Verdict) -> set[str | None]:
         ("baseline", dropped("metrics/node2-before.prom"), "sends"),
         ("healthy", dropped("metrics/series/node2/*"), "connections"),
         ("baseline", cut("status.jsonl"), "sends"),
+        ("baseline", dropped("logs/*/*"), "logs"),
     ],
 )
 def test_a_check_that_was_due_and_not_made_is_inconclusive(
@@ -126,6 +127,12 @@ def test_a_fork_gets_the_verdict_of_the_original(name: str, tmp_path: Path) -> N
     fork, original = verdict_of(damaged(name, forked, tmp_path)), incidents.verdict(name)
     assert (exit_code(fork), fork["headline"]) == (exit_code(original), original["headline"])
     assert fork["code_locations"][0]["file"] == original["code_locations"][0]["file"]
+
+
+def test_a_file_that_is_not_as_the_manifest_says_forbids_an_all_clear(tmp_path: Path) -> None:
+    bundle = copied("baseline", tmp_path / "bundle")
+    (bundle / "logs/compose/wk-node2.log").unlink()
+    assert exit_code(verdict_of(bundle)) == 4
 
 
 def test_a_bundle_of_ours_without_its_record_is_not_taken_for_another_tools(tmp_path: Path) -> None:

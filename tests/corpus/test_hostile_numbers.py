@@ -13,6 +13,7 @@ from tests.support.citations import citations, verify_citation
 from tests.support.incidents import copied, in_full
 
 from wkreplay.surfaces import parse_size
+from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import container_stats, prom, status
 from wktriage.core import json_files
@@ -35,6 +36,7 @@ def with_status(root: Path, field: str, text: str, *, rows: slice = slice(None))
 
 def judged(root: Path) -> dict[str, Any]:
     """Return a verdict that was computed, dumped and whose citations hold."""
+    manifest.reseal(root)
     opened = Bundle.open(root)
     verdict = decode(json.loads(dump(judge(opened))), "it")
     assert [w for c in citations(verdict) if (w := verify_citation(opened, c))] == []

@@ -112,8 +112,12 @@ def test_no_wrapping_changes_the_answer(
 
 @pytest.mark.parametrize(
     "form",
-    [wrappings.each_line("web.1 app[3] {}".format), lambda text: " ".join(text.split())],
-    ids=["an unknown prefix", "all in one line"],
+    [
+        wrappings.each_line("web.1 app[3] {}".format),
+        lambda text: " ".join(text.split()),
+        "\0\0{}".format,
+    ],
+    ids=["an unknown prefix", "all in one line", "after a power loss"],
 )
 def test_a_panic_is_read_in_forms_that_nobody_unwraps(form: Callable[[str], str]) -> None:
     assert of_text(form(PANIC))["headline"] == unwrapped("go/panic.log")["headline"]
@@ -296,6 +300,7 @@ def test_a_panic_may_begin_in_the_middle_of_a_line() -> None:
         "Mar 01 10:00:31 h systemd[1]: wk.service: Main process exited, code=killed, status=9/KILL",
         "Mar 01 10:00:31 host systemd[1]: wk.service: Main process exited, code=exited, status=2/X",
         "wk-1 exited with code 137",
+        "/entrypoint.sh: line 9:    12 Killed                  /home/app",
         '[GIN] 2026/03/01 - 10:00:00 | 500 |   5.002s |  10.0.0.4 | POST     "/message/send"',
     ],
 )

@@ -56,3 +56,10 @@ def test_a_simulator_that_was_running_already_keeps_its_users(runs: Path, tmp_pa
     env = Path(shutil.copytree(runs / "healthy", tmp_path / "run")) / "env.txt"
     env.write_text(env.read_text().replace("UID_PREFIX=", "UID_PREFIX=new-"))
     assert verdict_of(env.parent)["category"] == "healthy"
+
+
+def test_a_node_that_left_no_file_is_missed(runs: Path, tmp_path: Path) -> None:
+    run = Path(shutil.copytree(runs / "healthy", tmp_path / "run"))
+    for file in run.rglob("*node3*"):
+        file.unlink()
+    assert verdict_of(run)["category"] != "healthy"

@@ -114,6 +114,12 @@ class Bundle(EvidenceFiles):
         return self.sha256(layout.MANIFEST) or None
 
     @cached_property
+    def altered(self) -> list[str]:
+        """The files of the manifest that are missing or were changed. This hashes all files."""
+        listed = (rel for rel in sorted(self._listed) if rel not in self.too_large)
+        return [rel for rel in listed if self.sha256(rel) != self._listed[rel]]
+
+    @cached_property
     def mismatches(self) -> list[str]:
         """All differences between the files and the manifest. This hashes all files."""
         if self.manifest is None:
@@ -122,13 +128,8 @@ class Bundle(EvidenceFiles):
         if not self._listed:
             return ["the manifest lists no files, so none can be checked"]
         amiss = [f"{rel} is not in the manifest, so it is ignored" for rel in self.added]
-        for rel, digest in sorted(self._listed.items()):
-            if rel in self.too_large:
-                continue
-            if not self.exists(rel):
-                amiss.append(f"{rel} is missing")
-            elif self.sha256(rel) != digest:
-                amiss.append(f"{rel}: checksum mismatch, the file was changed")
+        changed = ": checksum mismatch, the file was changed"
+        amiss += [rel + (changed if self.exists(rel) else " is missing") for rel in self.altered]
         return [_short(text) for text in amiss]
 
     @cached_property

@@ -18,10 +18,13 @@ _ENV_CAP = 64 * 1024
 
 
 def nodes(evidence: EvidenceFiles) -> tuple[str, ...]:
-    """Return the nodes according to the names of metrics and log files, ordered by number."""
+    """Return the nodes according to the names of files and of containers, ordered by number."""
     metrics = {f"wk-node{match[1]}" for f in evidence.files if (match := _NODE_FILE.match(f))}
     logs = {match[1] for f in evidence.files if (match := _LOG_FILE.match(f))} - {"wk-sim"}
-    return tuple(sorted(metrics | logs, key=_by_number)[:NODES_CAP])
+    containers = re.findall(
+        r"wk-node\d{1,3}\b", evidence.read_text("docker-stats.jsonl", _ENV_CAP) or ""
+    )
+    return tuple(sorted({*metrics, *logs, *containers}, key=_by_number)[:NODES_CAP])
 
 
 def env(evidence: EvidenceFiles) -> dict[str, str]:

@@ -26,6 +26,7 @@ _PREFIX = re.compile(
             rb"(?P<day>%s) \S{1,80}+ [\w.@/-]{1,80}+(?:\[\d+\])?: ?" % _SYSLOG,
             rb"> ?",  # a quotation in Markdown or mail
             rb"\xef\xbb\xbf",  # byte order mark
+            rb"\x00++",  # what a power loss or logrotate's copytruncate leaves
         )
     )
 )

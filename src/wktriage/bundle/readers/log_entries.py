@@ -34,6 +34,7 @@ OS_ERRORS = {
     "OOMKilled": "memory",
     "code=killed, status=9": "killed",
     "exited with code 137": "killed",
+    " Killed     ": "killed",  # a shell, about its child
 }
 """Errors of Linux and Windows, each with the name of its remedy."""
 

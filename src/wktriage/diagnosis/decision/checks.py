@@ -106,7 +106,9 @@ def gaps(bundle: Bundle, signal_set: SignalSet) -> list[Gap]:
     if why := evidence.rows(bundle.expected_rows):
         found.append(Gap("samples", why, may_hide=True))
     if why := evidence.logs():
-        found.append(Gap("logs", why, may_hide=True))
+        # Without any log, a crash after the last scrape and a failing disk go unseen.
+        none = not any(file.startswith("logs/") and file.endswith(".log") for file in bundle.files)
+        found.append(Gap("logs", why, due=none, may_hide=True))
     return sorted(found, key=lambda gap: not gap.due)
 
 
@@ -134,7 +136,9 @@ class _Evidence:
         if len(references) < bundle.collected.get("references", 0):
             return Lack("reference_missing")
         files = (*_RECORD, "fingerprint.json", *(f for f in references if f.endswith(".json")))
-        return _damaged([file for file in files if bundle.read_json(file) is None])
+        return _damaged(
+            [file for file in files if bundle.read_json(file) is None] or bundle.altered
+        )
 
     def clients(self) -> Lack | None:
         """The simulator's status shows what clients saw; without one, only the probes do."""
@@ -235,6 +239,8 @@ class _Evidence:
         bundle = self.bundle
         files = [file for file in bundle.files if file.startswith("logs/")]
         collected = sum(n for name, n in bundle.collected.items() if name.startswith("logs-"))
+        if not files and any(name.startswith("logs-") for name in bundle.collected):
+            return Lack("damaged", ["logs/"])
         if len(files) < collected:
             return Lack("few_logs", have=len(files), want=collected)
         return _damaged([file for file in files if file.endswith(".log") and self._cut(file)])
