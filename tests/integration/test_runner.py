@@ -107,6 +107,22 @@ def test_a_signal_before_ansible_has_started_is_not_lost(
     assert ansible.run_playbook("triage.yml").rc == 130
 
 
+def test_ansible_is_interrupted_when_the_command_is_killed(tmp_path: Path) -> None:
+    program = tmp_path / "ansible-playbook"
+    program.write_text(
+        "#!/bin/sh\ntrap 'echo interrupted; kill $!; exit' INT\n"
+        "sleep 30 &\nkill -KILL $PPID\nwait\n"
+    )
+    program.chmod(0o755)
+    script = (
+        f"import sys; from wktriage.cli import ansible; sys.executable = '{tmp_path}/python'; "
+        "ansible.run_playbook('triage.yml')"
+    )
+    env = {**os.environ, "TMPDIR": str(tmp_path)}
+    done = subprocess.run([sys.executable, "-c", script], env=env, capture_output=True, text=True)
+    assert (done.returncode, done.stdout) == (-signal.SIGKILL, "interrupted\n")
+
+
 def test_hosts_are_connected_to_as_the_operator_has_set(tmp_path: Path) -> None:
     log, ssh = tmp_path / "log", tmp_path / "ssh"
     ssh.write_text(f'#!/bin/sh\necho "$@" >> {log}\nexit 255\n')
