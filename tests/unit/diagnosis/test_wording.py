@@ -15,7 +15,7 @@ from wktriage.diagnosis import detectors
 from wktriage.diagnosis.detectors.errors import Logged
 from wktriage.diagnosis.document import Budget, Check
 from wktriage.diagnosis.findings import comparison
-from wktriage.diagnosis.findings.finding import CostKind, Fact, Finding
+from wktriage.diagnosis.findings.finding import Fact, Finding, MeterKind
 from wktriage.profiles.stacks import Frame
 from wktriage.profiles.waiting import Activity
 from wktriage.report.wording import findings, templates
@@ -50,7 +50,7 @@ def test_no_two_files_have_the_same_template() -> None:
 
 @pytest.mark.parametrize(
     ("table", "words"),
-    [("activities", Activity), ("budgets", Budget), ("meters", CostKind), ("checks", Check)],
+    [("activities", Activity), ("budgets", Budget), ("meters", MeterKind), ("checks", Check)],
 )
 def test_a_table_of_words_is_complete(table: str, words: object) -> None:
     assert set(templates.environment().globals[table]) == set(get_args(words)) - {"statements"}

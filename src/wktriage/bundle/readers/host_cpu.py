@@ -60,8 +60,3 @@ def read(files: EvidenceFiles, span: tuple[float, float] | None) -> list[HostSam
         if row.time is not None and (span is None or span[0] <= row.time <= span[1]):
             by_host.setdefault(str(row.data.get("host", "")), []).append(row)
     return [HostSamples(name, by_host[name]) for name in sorted(by_host)]
-
-
-def foreign_cores(busy: float, stack: float, collectors: float) -> float:
-    """Return the CPU that neither the stack nor the collectors used (all in cores)."""
-    return max(0.0, busy - stack - collectors)

@@ -18,7 +18,7 @@ WAITS: tuple[Kind, ...] = ("lock", "sleep", "full_channel", "system_call", "stuc
 LEAKS: tuple[Kind, ...] = ("heap_leak", "goroutine_leak")
 GARBAGE: tuple[Kind, ...] = ("allocated_bytes", "allocations")
 
-CostKind = Literal["statements", "allocated_bytes", "cpu", "waiting", "calls", "commits", "heap"]
+MeterKind = Literal["statements", "allocated_bytes", "cpu", "waiting", "calls", "commits", "heap"]
 
 EXPLAINS = 0.3
 """From this share of a message's time or of a node's CPU on, one line can be the cause. In a
@@ -82,7 +82,7 @@ class PowerLaw(NamedTuple):
     line. ``bundles`` has the run of each of the finding's citations.
     """
 
-    kind: CostKind
+    kind: MeterKind
     exponent: float
     expected: int
     values: Sequence[float]

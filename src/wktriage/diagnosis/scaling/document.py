@@ -5,7 +5,7 @@ from __future__ import annotations
 import msgspec
 
 from wktriage.core.model import Cited
-from wktriage.diagnosis.findings.finding import CostKind
+from wktriage.diagnosis.findings.finding import MeterKind
 from wktriage.diagnosis.text import show
 from wktriage.request.dimensions import UNSEEN
 
@@ -33,7 +33,7 @@ class GrowthEntry(msgspec.Struct, frozen=True):
     commits that no function is known to make. ``label`` is their service or store.
     """
 
-    kind: CostKind
+    kind: MeterKind
     function: str
     file: str
     line: int

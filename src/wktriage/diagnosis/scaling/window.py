@@ -14,7 +14,7 @@ from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.profiles import NodeProfiles, Source
 from wktriage.core.model import Citation
-from wktriage.diagnosis.findings.finding import CostKind, Fact, Finding, PowerLaw
+from wktriage.diagnosis.findings.finding import Fact, Finding, MeterKind, PowerLaw
 from wktriage.diagnosis.scaling.fit import EXCESS, Runs, finding
 from wktriage.diagnosis.scaling.statements import Statements
 from wktriage.diagnosis.signals.metrics import RPC, Metrics, P
@@ -143,7 +143,7 @@ def _counted(
 class Meter:
     """One kind of cost, and how it is read. Its words are in ``report/wording/growth.yml``."""
 
-    kind: CostKind
+    kind: MeterKind
     unit: str
     read: Callable[[Bundle, Blame], MeasuredCost | None]
 
@@ -178,7 +178,7 @@ METERS = (
 )
 
 
-def expected_of(kind: CostKind, runs: Runs) -> int:
+def expected_of(kind: MeterKind, runs: Runs) -> int:
     """Return the exponent to expect. A message to more members needs no more calls or waits."""
     if kind == "heap":
         return runs.dimension.heap

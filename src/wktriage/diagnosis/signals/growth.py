@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime
 from typing import NamedTuple
 
 from wktriage.bundle import profiles
+from wktriage.bundle.profiles import Source
 from wktriage.bundle.readers import prom
 from wktriage.bundle.readers.jsonl import exact_sum, number
 from wktriage.bundle.readers.prom import Scrape
@@ -135,25 +136,23 @@ def room(scrape: Scrape, memory: float | None, disks: object) -> dict[Quantity, 
     return {MEMORY: memory, FILES: files, DATA: min(free, default=None)}
 
 
+def _largest_gain(ctx: Context, series: Sequence[Source], *, in_libraries: bool) -> Seen:
+    """Return the most that one function gained from the first profile to the last."""
+    if len(series) < 2:
+        return Seen(None)
+    added = consumers.by_function({"": difference(series[0].profile, series[-1].profile).stacks})
+    gains = [each.value for each in added.values() if in_libraries or not each.in_library]
+    return Seen(max([0.0, *gains]), [ctx.bundle.cite(series[n].files[0]) for n in (0, -1)])
+
+
 @of_nodes("live_heap_gain", cluster="max", why="no heap profiles from both ends of the window")
 def _live_heap_gain(ctx: Context, node: str) -> Found:
-    heaps = profiles.read(ctx.bundle)[node].heaps[:2]
-    if len(heaps) < 2:
-        return {}
-    added = consumers.by_function({node: difference(*(heap.profile for heap in heaps)).stacks})
-    gains = [consumer.value for consumer in added.values() if not consumer.in_library]
-    return Seen(max([0.0, *gains]), [ctx.bundle.cite(heap.files[0]) for heap in heaps])
+    return _largest_gain(ctx, profiles.read(ctx.bundle)[node].heaps[:2], in_libraries=False)
 
 
 @of_nodes("goroutines_gain", cluster="max", why="the goroutines were not sampled")
 def _goroutines_gain(ctx: Context, node: str) -> Found:
-    samples = profiles.read(ctx.bundle)[node].through_window
-    if len(samples) < 2:
-        return {}
-    ends = samples[0], samples[-1]
-    added = consumers.by_function({node: difference(*(end.profile for end in ends)).stacks})
-    gains = [consumer.value for consumer in added.values()]
-    return Seen(max([0.0, *gains]), [ctx.bundle.cite(end.files[0]) for end in ends])
+    return _largest_gain(ctx, profiles.read(ctx.bundle)[node].through_window, in_libraries=True)
 
 
 @of_nodes(

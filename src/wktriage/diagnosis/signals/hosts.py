@@ -8,7 +8,6 @@ from typing import Any, NamedTuple
 
 from wktriage.bundle import layout
 from wktriage.bundle.host_evidence import SILENT_SINCE
-from wktriage.bundle.readers import host_cpu
 from wktriage.bundle.readers.host_cpu import HostSamples
 from wktriage.bundle.readers.jsonl import Row, exact_sum, number
 from wktriage.bundle.readers.topology import RecordedNode
@@ -357,7 +356,7 @@ def _load(ctx: Context, host: HostSamples) -> _Load:
     if busy is not None and cpus and stack is not None and len(known) == len(entities):
         taken = host.share("cpu_steal_ticks") or 0.0
         collector = host.collector_cores() or 0.0
-        foreign = host_cpu.foreign_cores((busy - taken) * cpus, stack, collector)
+        foreign = max(0.0, (busy - taken) * cpus - stack - collector)
     cites = [*_ends(ctx, host, "cpu_idle_ticks"), *(ctx.cites("host_ncpu") if alone else ())]
     cites += [c for mean in known for c in mean.cites[:1]]
     return _Load(cpus, stack, foreign, cites)
