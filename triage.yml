@@ -1,4 +1,5 @@
 ---
-# ansible-playbook triage.yml -e scenario=mixed-highrate -e wukongim_checkout=~/src/WuKongIM
+# ansible-playbook triage.yml -e scenario=mixed-highrate
+# The first time, add -e wukongim_checkout=~/src/WuKongIM: it is remembered.
 - name: Triage a WuKongIM cluster
   ansible.builtin.import_playbook: playbooks/triage.yml

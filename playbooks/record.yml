@@ -1,6 +1,6 @@
 ---
 # Writes the finding of a case into the checkout's own list of them, once however often it runs:
-# -e case=<id> -e wukongim_checkout=<checkout>. --check --diff shows it first.
+# -e case=<id>. --check --diff shows it first.
 - name: Record
   hosts: localhost
   connection: local
@@ -8,18 +8,17 @@
   vars:
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
   tasks:
-    - name: Ask for a case and a checkout
+    - name: Ask for a case
       ansible.builtin.assert:
         that:
           - case is defined and case | length > 0
-          - wukongim_checkout is defined and wukongim_checkout | length > 0
-        fail_msg: "add -e case=<id> (wktriage case list) and -e wukongim_checkout=<checkout>"
+        fail_msg: "add -e case=<id> (wktriage case list)"
         quiet: true
 
     - name: Write the finding
       wukongim.triage.wk_experiment_record:
         case: "{{ case }}"
-        checkout: "{{ wukongim_checkout }}"
+        checkout: "{{ wukongim_checkout | default('') }}"
         cases_dir: "{{ cases_dir | default('') }}"
 
     - name: Answer

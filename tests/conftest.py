@@ -23,6 +23,7 @@ import ansible.module_utils
 import ansible.modules
 import ansible.plugins.action
 import ansible.plugins.callback
+import ansible.plugins.inventory
 import hypothesis
 import pytest
 from tests.support import costs, sshhosts
@@ -47,6 +48,8 @@ hypothesis.settings.load_profile("any_machine")
 os.environ["PYTHONPATH"] = os.pathsep.join(
     filter(None, (str(sshhosts.STARTUP.parent), os.environ.get("PYTHONPATH")))
 )
+# No test reads or changes what the developer has had remembered.
+os.environ["WKTRIAGE_SETTINGS"] = "off"
 # Ansible polls while it waits for a task, which costs 1 % of a core at 0.01.
 os.environ["ANSIBLE_INTERNAL_POLL_INTERVAL"] = "0.03"
 
@@ -56,6 +59,7 @@ for package, folder in (
     (ansible.module_utils, "module_utils"),
     (ansible.plugins.action, "action"),
     (ansible.plugins.callback, "callback"),
+    (ansible.plugins.inventory, "inventory"),
 ):
     package.__path__.append(str(Path(__file__).parents[1] / "plugins" / folder))
 

@@ -20,7 +20,7 @@ cd "$top/clone"
 
 # Without the locks: users get the newest dependencies that the wheel allows.
 cd "$top"
-export ANSIBLE_COLLECTIONS_PATH=$top/collections XDG_CACHE_HOME=$top/cache
+export ANSIBLE_COLLECTIONS_PATH=$top/collections XDG_CACHE_HOME=$top/cache WKTRIAGE_SETTINGS=off
 "$bin/python" -m venv --without-pip venv
 "$bin/python" -m pip --python venv/bin/python install --quiet --no-compile "dist/wktriage-$version"-*.whl
 venv/bin/ansible-galaxy collection install dist/*.tar.gz

@@ -16,6 +16,7 @@ ansible:
     ANSIBLE_CONFIG: ${MOLECULE_PROJECT_DIRECTORY}/ansible.cfg
     ANSIBLE_STDOUT_CALLBACK: ansible.builtin.default
     ANSIBLE_NOCOLOR: "1"
+    WKTRIAGE_SETTINGS: "off"
   playbooks:
     create: ../shared/create.yml
     destroy: ../shared/destroy.yml

@@ -32,10 +32,11 @@ class ActionModule(TriageAction):
     def act(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
         check_project_data()
         typed, values = typed_variables(self._loader), arguments["extra_vars"]
+        site = self.site(task_vars)
         if not values:
             check_names(typed)
             values = known_variables(self._templar, task_vars, typed)
-        site = self.site(task_vars)
+            values = self.with_remembered(values, site["driver"])
         driver = drivers.named(site["driver"])
         if arguments["attached"] and not driver.attached:
             raise UsageError(
@@ -62,6 +63,7 @@ class ActionModule(TriageAction):
             "needs_baseline": baseline.needed(request, arguments["purpose"]),
             "attached": driver.attached,
             "stack_options": stack_options(typed),
+            "checkout": values.get("wukongim_checkout") or "",
             "ports": driver.ports(request),
             "docker": driver.docker(request),
             "peers": driver.peers(request),

@@ -13,9 +13,9 @@ DOCUMENTATION:
       type: str
       required: true
     checkout:
-      description: The WuKongIM checkout.
+      description: The WuKongIM checkout; empty for the surrounding or the remembered one.
       type: path
-      required: true
+      default: ""
     cases_dir:
       description: The directory of cases; empty for C(cases).
       type: path

@@ -5,6 +5,7 @@ DOCUMENTATION:
   author: WuKongIM triage harness authors (@WuKongIM)
   description:
     - Checks the results of C(wk_host_probe). Reports all errors at once, with a remedy for each.
+    - Remembers inventory, checkout, binaries and build command, if none is remembered yet.
     - Role C(preflight) calls it.
   options:
     request:
@@ -15,6 +16,10 @@ DOCUMENTATION:
       description: The results of C(wk_host_probe) by host.
       type: dict
       required: true
+    only_check:
+      description: Whether no run follows. Then settings are only remembered with C(wk_remember).
+      type: bool
+      default: false
 EXAMPLES: |
   - name: Check whether the run can start
     wukongim.triage.wk_preflight:

@@ -82,6 +82,7 @@ def test_the_loop_over_runs_does_not_nest_deeper_with_each_run(tmp_path: Path) -
     done = run(
         "ansible-playbook",
         "playbooks/history.yml",
+        "--inventory=inventory/compose",
         f"--extra-vars=depths={tmp_path}/depths",
         "--extra-vars=search_turns=3",
         ANSIBLE_COLLECTIONS_PATH=str(tmp_path),

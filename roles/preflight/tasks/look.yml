@@ -19,6 +19,7 @@
 - name: Evaluate the checks
   wukongim.triage.wk_preflight:
     request: "{{ wk_request }}"
+    only_check: "{{ preflight_only_check }}"
     answers: >-
       {{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, 'preflight_host'))) }}
   register: preflight_result

@@ -24,7 +24,7 @@ argument_specs:
       report_checkout:
         description: A WuKongIM checkout, from which the reports show source lines; empty for none.
         type: path
-        default: "{{ wukongim_checkout | default('') }}"
+        default: "{{ wukongim_checkout | default(preflight_checked.checkout) | default('') }}"
       report_fail_on:
         description: Whether the task fails for every verdict but C(healthy); with C(findings), for a finding, too.
         type: str

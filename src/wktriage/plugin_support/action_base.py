@@ -13,18 +13,19 @@ from typing import Any, ClassVar
 
 from ansible import constants, context
 from ansible.errors import AnsibleActionFail
+from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins import loader
 from ansible.plugins.action import ActionBase
 
 from wktriage.bundle.redaction import redact_text
-from wktriage.core import cleanup, commands
+from wktriage.core import cleanup, commands, settings
 from wktriage.core.errors import TriageError
 from wktriage.core.garbage import collect_rarely
 from wktriage.core.json_files import write_object
 from wktriage.core.paths import do_without_account
 from wktriage.core.private_files import umask
 from wktriage.core.terminal import visible
-from wktriage.plugin_support import console, inventories
+from wktriage.plugin_support import console, inventories, remembered
 from wktriage.plugin_support.answers import published
 from wktriage.request.code import CODE, COMMAND
 from wktriage.request.request import (
@@ -39,6 +40,7 @@ from wktriage.request.request import (
 )
 from wktriage.run.preflight import is_down
 from wktriage.run.record import RunPaths
+from wktriage.stack import drivers
 
 OPTIONS = {
     "inventory": "--inventory",
@@ -141,6 +143,27 @@ class TriageAction(ActionBase):  # type: ignore[misc]
             live = console.live(text, WIDTH)
             self._display.display(live, screen_only=True, newline=False)
 
+    def with_remembered(
+        self, values: Mapping[str, Any], driver: str, *, announce: bool = True
+    ) -> dict[str, Any]:
+        """Return a run's variables with the remembered ones, and say which those are."""
+        default = inventories.is_default(context.CLIARGS.get("inventory") or ())
+        found, lines = remembered.completed(
+            values, drivers.named(driver), default_inventory=default
+        )
+        for line in lines if announce else ():
+            self.say(line)
+        return found
+
+    def remember(self, typed: Mapping[str, Any], *, only_check: bool) -> None:
+        """Remember the user's settings for this run. A check only does so if it is asked to."""
+        replace = boolean(typed.get(remembered.REPLACE, False), strict=False)
+        if not self.dry and (replace or not only_check):
+            values, driver = known_variables(self._templar, {}, typed), self.request.driver
+            sources = _values_of("inventory")
+            for line in remembered.learn(values, sources, drivers.named(driver), replace=replace):
+                self.say(line)
+
     def site(self, task_vars: Mapping[str, Any]) -> dict[str, Any]:
         """Return ``driver``, ``benchmark_host`` and ``hosts`` of the inventory's stack.
 
@@ -195,27 +218,32 @@ def finishing_command(typed: Mapping[str, Any], request: Request, variables: Pat
 def stack_options(typed: Mapping[str, Any]) -> dict[str, str]:
     """Return the options of this playbook that a later command needs for the same cluster.
 
-    They are keyed by variable, quoted for a shell, and without secrets.
+    They are keyed by variable, quoted for a shell, and without secrets or what is remembered.
     """
-    options = {}
+    options, usual = {}, inventories.actual(constants.DEFAULT_HOST_LIST)
     for name, option in OPTIONS.items():
         values = _values_of(name)
-        if name == "inventory" and values != constants.DEFAULT_HOST_LIST:
-            values = [value.removeprefix(f"{inventories.DIRECTORY}/") for value in values]
+        if name == "inventory" and values != usual:
+            option, values = "-i", list(map(inventories.short, values))
         elif name == "inventory" or values == [constants.DEFAULT_BECOME_METHOD]:
             continue
         if values:
             options[name] = " ".join(commands.line(option, value) for value in values)
     names = (*sorted(PLACES), *HOST_SETTINGS, CODE, "port_offset", "cases_dir")
-    variables = {name: typed.get(name) for name in names}
-    variables[COMMAND] = variables[COMMAND] and "YOUR_BUILD_COMMAND"
+    variables = {
+        name: "YOUR_BUILD_COMMAND" if name == COMMAND else typed[name]
+        for name in names
+        if typed.get(name)
+        and not (name in settings.NAMES and remembered.is_default(name, typed[name]))
+    }
     options |= console.variable_options(**variables)
     return {name: redact_text(o) if name in _MAY_HAVE_SECRETS else o for name, o in options.items()}
 
 
 def _values_of(option: str) -> list[str]:
     value = context.CLIARGS.get(option) or ()
-    return [value] if isinstance(value, str) else [str(one) for one in value]
+    values = [value] if isinstance(value, str) else [str(one) for one in value]
+    return inventories.actual(values) if option == "inventory" else values
 
 
 def stack_hosts(task_vars: Mapping[str, Any]) -> list[StackHost]:

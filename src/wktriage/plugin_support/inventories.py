@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from pathlib import Path
 
+from wktriage.core import settings
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import PROJECT
 from wktriage.core.suggestions import did_you_mean
@@ -32,9 +33,24 @@ def resolve(inventory: str) -> str:
     raise UsageError(f"no inventory {inventory!r}: it is neither a path nor a known name{hint}")
 
 
+def actual(sources: Iterable[str]) -> list[str]:
+    """Return Ansible's inventories, with the remembered one in place of the default."""
+    return [settings.inventory() if is_default([each]) else each for each in sources]
+
+
+def is_default(sources: Iterable[str]) -> bool:
+    """Return whether Ansible's inventories are just the one that stands for the remembered."""
+    return [Path(each).resolve() for each in sources] == [settings.DEFAULT_INVENTORY]
+
+
+def short(inventory: str) -> str:
+    """Return the short name of one of the project's inventories, and any other as it is."""
+    return inventory.removeprefix(f"{DIRECTORY}/")
+
+
 def no_hosts(group: str, inventories: Iterable[str]) -> str:
     """Return the error message for inventories without hosts in a playbook's group."""
-    places = ", ".join(inventories) or "the inventory"
+    places = ", ".join(actual(inventories)) or "the inventory"
     known = ", ".join(f"inventory/{name}" for name in names())
     return (
         f"no host of group {group} in {places}. Choose an inventory with -i: {known}, "

@@ -21,6 +21,7 @@ class StepAction(TriageAction):
         # Extra vars are not templated, since the name of a bundle may look like a template.
         extra_vars = {**known_variables(self._templar, task_vars, typed), **typed}
         bench = Bench(root=work_dir(), say=self.say, **self.site(task_vars))
+        extra_vars = self.with_remembered(extra_vars, bench.driver, announce=not arguments["last"])
         result = self.step(arguments, extra_vars, bench)
         for line in result.pop("say", ()):
             self.say(line)

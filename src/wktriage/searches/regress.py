@@ -39,7 +39,7 @@ class Options(commits.Options, frozen=True):
 class Regress(Search[Options]):
     """Check whether a revision is slower or costs more per message.
 
-    Needs --base REF, --stack-build-command and --wukongim-checkout DIR. Base and head run side by
+    Needs --base REF, and once --stack-build-command. Base and head run side by
     side until the answer is clear. Writes comparison.json, and comment.md for a pull request, into
     the case. If it is interrupted, the same command continues. With one commit as both --base and
     --head, it measures this machine's noise, so that later comparisons end sooner.

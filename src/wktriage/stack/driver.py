@@ -152,6 +152,9 @@ class Driver(ABC):
     applies_settings = True
     """Whether ``node_env`` reaches a server. A replay only compares it with its recording."""
 
+    remembers: tuple[str, ...] = ()
+    """The variables that are remembered from run to run. With any, the inventory is, too."""
+
     keeps_snapshots = False
     """Whether :meth:`snapshot` can save the data, so that several runs can start from it."""
 

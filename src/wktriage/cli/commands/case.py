@@ -11,6 +11,8 @@ import msgspec
 
 from wktriage.cli.arguments import CASES, DIRECTORY, JSON
 from wktriage.cli.output import say
+from wktriage.core import settings
+from wktriage.core.settings import CHECKOUT
 from wktriage.core.tables import aligned
 from wktriage.plugin_support import console
 
@@ -104,8 +106,7 @@ def eligible_command(
 ) -> int:
     """Check whether the evidence of a case allows a code change.
 
-    With --regression-test and --wukongim-checkout, the test runs without the fix first, in a
-    worktree, and must fail.
+    With --regression-test, the test runs without the fix first, in a worktree, and must fail.
     Exit codes: 0 eligible, 3 not.
     """
     from wktriage.case import eligibility
@@ -115,8 +116,12 @@ def eligible_command(
     from wktriage.request.request import given
 
     opened = Case.load(cases_dir, case_id)
+    asked = read(extra) | given(options)
+    if "regression_test" in asked and not asked.get(CHECKOUT) and (usual := settings.checkout()):
+        asked[CHECKOUT] = usual
+        say(f"Using the checkout {usual}", err=True)
     with opened.guarded():
-        conditions = eligibility.eligible(opened, read(extra) | given(options))
+        conditions = eligibility.eligible(opened, asked)
         case_page.write(opened)
     unmet = next((condition.text for condition in conditions if not condition.met), None)
     say(f"code change needed: {'yes' if unmet is None else f'no. {unmet}'}")

@@ -18,7 +18,7 @@ from wktriage.bundle.bundle import Bundle, is_bundle
 from wktriage.bundle.layout import MANIFEST
 from wktriage.cli.arguments import BUNDLE, DIRECTORY, JSON, RUN, directory, moment
 from wktriage.cli.output import say
-from wktriage.core import budget, git, paths
+from wktriage.core import budget, git, paths, settings
 from wktriage.core.errors import UsageError
 from wktriage.core.suggestions import did_you_mean
 from wktriage.diagnosis import verdict_files
@@ -47,7 +47,10 @@ def _evidence(name: str) -> Path:
 @click.option("--good", type=moment, help="When a good window began, for comparison.")
 @click.option("--healthy", type=run_path, metavar="RUN", help="Compare the profiles with this run.")
 @click.option(
-    "--wukongim-checkout", "checkout", type=DIRECTORY, help="Show source lines from this checkout."
+    "--wukongim-checkout",
+    "checkout",
+    type=DIRECTORY,
+    help="Show source lines from this checkout. Default: the remembered one.",
 )
 @click.option("--revision", metavar="REF", help="The code that ran. Default: what BUNDLE says.")
 @click.option(
@@ -110,10 +113,7 @@ def classify(
 
     Exit codes: 0 healthy, 3 a problem was found, 4 inconclusive, 5 the baseline failed.
     """
-    if checkout is not None:
-        git.resolve(checkout, revision or "HEAD")
-    elif revision:
-        raise UsageError("--revision needs --wukongim-checkout")
+    checkout = _checkout(checkout, revision)
     if healthy and out and is_bundle(out):
         raise UsageError(f"{out} is a run, which keeps its own verdict: choose another --out")
     if prometheus is not None:
@@ -146,6 +146,17 @@ def classify(
     if not as_json:
         say(f"Reports: {target or 'not written; add --out DIR to get them'}")
     return exit_codes.exit_code(verdict, fail_on)
+
+
+def _checkout(given: Path | None, revision: str | None) -> Path | None:
+    """Return the checkout for source lines. Never the current directory: it may be a stranger's."""
+    remembered = settings.load().get(settings.CHECKOUT)
+    checkout = given or (Path(remembered) if remembered else None)
+    if checkout is None and revision:
+        raise UsageError("--revision needs --wukongim-checkout")
+    if checkout and (given or revision):
+        git.resolve(checkout, revision or "HEAD")
+    return checkout
 
 
 def _past(

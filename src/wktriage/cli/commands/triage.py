@@ -5,6 +5,8 @@ from __future__ import annotations
 import click
 
 from wktriage.cli.playbooks import ATTACH, playbook_command, run_options, run_to_answer
+from wktriage.cli.output import say
+from wktriage.core import settings
 from wktriage.request.request import KNOWN, PLACES
 
 
@@ -16,9 +18,22 @@ def triage(collect_only: bool, **options: list[str]) -> int:
 
 
 @playbook_command(ATTACH, *run_options(["scenario", "mode", *sorted(PLACES)]))
-def check(**options: list[str]) -> int:
-    """List what is missing for a run, and how to fix it."""
-    return run_to_answer("playbooks/check.yml", options)
+@click.option("--remember", is_flag=True, help="Replace remembered settings by those given here.")
+@click.option("--forget", is_flag=True, help="Only forget all remembered settings.")
+def check(remember: bool, forget: bool, **options: list[str]) -> int:
+    """List what is missing for a run, and how to fix it.
+
+    Inventory, checkout, binaries and build command are remembered from the first run that names
+    them, in ~/.config/wktriage/settings.json. Another value counts for its own run only. To replace
+    one: wktriage check --remember --wukongim-checkout DIR
+    WKTRIAGE_SETTINGS names another file, or is "off".
+    """
+    if forget:
+        settings.forget()
+        say("No settings are remembered now.")
+        return 0
+    own = {"wk_remember": "true"} if remember else {}
+    return run_to_answer("playbooks/check.yml", options, **own)
 
 
 @playbook_command(*run_options(["stack_project", "data_root", "host_dir", "runs_dir"]))

@@ -21,6 +21,7 @@ from wktriage.core.declarations import Declared, convert
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.git import git_state
 from wktriage.core.json_files import read_object, write_object
+from wktriage.core.settings import CHECKOUT, COMMAND
 from wktriage.core.topology import Worker
 from wktriage.request.code import Code
 from wktriage.request.request import Asked, Request
@@ -54,7 +55,7 @@ from wktriage.stack.reports import Container, DockerProbe
 PROJECT = "wktriage"
 STATUS_PORT = 21000
 NO_CHECKOUT = (
-    "no WuKongIM checkout: add -e wukongim_checkout=/path/to/WuKongIM "
+    "no WuKongIM checkout: add -e wukongim_checkout=/path/to/WuKongIM once, and it is remembered "
     "(or show a recorded incident with -i inventory/replay)"
 )
 NO_SNAPSHOTS = "snapshots of data only work with Docker on this machine: use mode=clean"
@@ -78,6 +79,7 @@ class ComposeDriver(Driver):
     """Runs the stack in containers on the inventory's host."""
 
     name = "compose"
+    remembers = (CHECKOUT, COMMAND)
     keeps_snapshots = True
 
     def check_request(self, asked: Asked) -> Request:

@@ -16,6 +16,8 @@ from msgspec.structs import replace
 from wkhost import wk_supervisor
 from wktriage.core.declarations import Declared, convert
 from wktriage.core.errors import InfraError, UsageError
+from wktriage.core.settings import BINARIES, CHECKOUT, COMMAND
+from wktriage.core.settings import load as remembered
 from wktriage.core.topology import Handle, Node, Sim, Worker
 from wktriage.request.code import Code
 from wktriage.request.load import check_split
@@ -93,6 +95,7 @@ class ProcessesDriver(Driver):
     """Runs the stack as processes. Module wk_processes does the work on the hosts."""
 
     name = "processes"
+    remembers = (CHECKOUT, *BINARIES, COMMAND)
     cannot_tell = ("compose-config.yml", "docker-stats.jsonl")
 
     def check_request(self, asked: Asked) -> Request:
@@ -100,11 +103,6 @@ class ProcessesDriver(Driver):
         request = asked.live(driver=self.name, project=PROJECT, checkout=None)
         if not asked.needs_stack:
             return request
-        if "wukongim_checkout" in asked.values and request.code is None:
-            raise UsageError(
-                "wukongim_checkout is only for the compose inventory: set the binaries with "
-                "-e wukongim_binary=FILE -e wkbench_binary=FILE (or a git ref with -e code=REF)"
-            )
         places = tuple(place.moved(request.port_offset) for place in layout(asked.hosts))
         senders = tuple(place.moved(request.port_offset) for place in workers(asked.hosts))
         if request.load:
@@ -282,13 +280,14 @@ class ProcessesDriver(Driver):
 
 
 def _program(asked: Asked, name: str, code: Code | None) -> Program:
-    """Return the user's binary, or else that of a build. Raises UsageError if there is none."""
+    """Return the user's binary, or that of a build, or the remembered one. Raises UsageError."""
     variable = f"{name}_binary"
     built = "" if code is None else str(Path(code.directory) / name)
-    value = str(asked.values.get(variable, built))
+    value = str(asked.values.get(variable) or built or remembered().get(variable, ""))
     if not value:
         raise UsageError(
-            f"no {name} binary: add -e {variable}=FILE (or {ON_HOSTS}FILE if it is on the hosts)"
+            f"no {name} binary: add -e {variable}=FILE once, and it is remembered "
+            f"({ON_HOSTS}FILE if it is on the hosts)"
         )
     if value.startswith(ON_HOSTS):
         file = value.removeprefix(ON_HOSTS)

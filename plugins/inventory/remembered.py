@@ -1,0 +1,52 @@
+# Copyright (c) the WuKongIM triage harness authors
+# SPDX-License-Identifier: Apache-2.0
+"""The default inventory: the one that the user's first run had."""
+
+from __future__ import annotations
+
+DOCUMENTATION = """
+name: remembered
+short_description: The inventory that wktriage remembers
+author: WuKongIM triage harness authors (@WuKongIM)
+description:
+  - Has the hosts, groups and variables of the remembered inventory, or else of C(compose).
+  - C(wktriage check --remember -i INVENTORY) changes it.
+"""
+
+EXAMPLES = """
+plugin: wukongim.triage.remembered
+"""
+
+from typing import Any
+
+from ansible.inventory.helpers import sort_groups
+from ansible.inventory.manager import InventoryManager
+from ansible.plugins.inventory import BaseInventoryPlugin
+from ansible.utils.vars import combine_vars
+from ansible.vars.plugins import get_vars_from_inventory_sources
+
+from wktriage.core import settings
+
+
+class InventoryModule(BaseInventoryPlugin):
+    NAME = "wukongim.triage.remembered"
+
+    def parse(self, inventory: Any, loader: Any, path: str, cache: bool = True) -> None:
+        sources = [settings.inventory()]
+        theirs = InventoryManager(loader, sources)
+        for group in theirs.groups.values():
+            inventory.add_group(group.name)
+            for name, value in group.vars.items():
+                inventory.set_variable(group.name, name, value)
+        for host in theirs.hosts.values():
+            inventory.add_host(host.name)
+            # Ansible only looks for group_vars and host_vars beside its own sources.
+            of_groups, own = (
+                get_vars_from_inventory_sources(loader, sources, entities, "task")
+                for entities in (sort_groups(host.get_groups()), [host])
+            )
+            for name, value in combine_vars(combine_vars(of_groups, host.vars), own).items():
+                inventory.set_variable(host.name, name, value)
+        for group in theirs.groups.values():
+            for child in (*group.child_groups, *group.hosts):
+                inventory.add_child(group.name, child.name)
