@@ -579,7 +579,7 @@ hypotheses:
       variable: "code of {call_site}"
       from: with the wait
       to: without it
-      person: "Read {call_site}. Remove the wait in a trial build, and run that."
+      person: "Remove that wait in a trial build, and run that."
       check: run_failed == false
     expected_result: The run meets its criteria, and no goroutines are blocked at this line.
     stop_condition: Stop if the next run fails in the same way although it no longer names this call site.
@@ -592,7 +592,7 @@ hypotheses:
       variable: "code of {call_site}"
       from: with this work
       to: without it
-      person: "Read {call_site}. Skip or cache its work in a trial build, and run that."
+      person: "Skip or cache that function's work in a trial build, and run that."
       check: run_failed == false
     expected_result: The CPU time per message falls by this function's share, and the run meets its criteria.
     stop_condition: Stop if the next run fails in the same way although it no longer names this call site.
@@ -605,7 +605,7 @@ hypotheses:
       variable: "code of {call_site}"
       from: keeps the memory
       to: releases it
-      person: "Find what keeps the memory of {call_site}. Release it in a trial build, and run that."
+      person: "Find what keeps that memory. Release it in a trial build, and run that."
       check: live_heap_gain < 16000000
     expected_result: The live heap levels off.
     stop_condition: Stop if the next run fails in the same way although it no longer names this call site.
@@ -618,7 +618,7 @@ hypotheses:
       variable: "code of {call_site}"
       from: leaves goroutines behind
       to: ends them
-      person: "Read {call_site}. Let its goroutines end in a trial build, and run that."
+      person: "Let those goroutines end in a trial build, and run that."
       check: goroutines_gain < 100
     expected_result: The number of goroutines levels off.
     stop_condition: Stop if the next run fails in the same way although it no longer names this call site.

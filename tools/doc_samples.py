@@ -70,12 +70,11 @@ def main() -> int:
     done = subprocess.run(
         command, check=False, cwd=ROOT, env=environment, capture_output=True, text=True
     )
-    report = re.search(r"^report: +(\S+)", done.stdout, re.MULTILINE)
+    report = re.search(r"^report +(\S+)", done.stdout, re.MULTILINE)
     if report is None:
         print(done.stdout + done.stderr)
         return 1
-    verdict = done.stdout[done.stdout.index("Verdict:") : done.stdout.index("Command of the next")]
-    output = f"{verdict}{report[0]}".replace(f"{ROOT}/", "")
+    output = done.stdout[done.stdout.rindex("\nREPLAY of ") : done.stdout.rindex("\n[")].strip()
     replaced(ROOT / "README.md", "make triage", f"```text\n{output}\n```")
     for name, (start, height) in PICTURES.items():
         picture(ROOT / report[1], name, start, height)

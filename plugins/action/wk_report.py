@@ -44,7 +44,7 @@ class ActionModule(TriageAction):
         out = verdict_files.target(path, Path(arguments["out"]) if arguments["out"] else None, ours)
         with opened(path) as directory:
             cases = case_page.links(path, ours) if out == path else []
-            return self._write(directory, out, cases, arguments)
+            return self._write(directory, out, cases, arguments) | {"run": str(path)}
 
     def _write(
         self, directory: Path, out: Path, cases: list[report.CaseLink], arguments: dict[str, Any]

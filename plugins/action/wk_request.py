@@ -34,9 +34,7 @@ class ActionModule(TriageAction):
         typed, values = typed_variables(self._loader), arguments["extra_vars"]
         site = self.site(task_vars)
         if not values:
-            check_names(typed)
-            values = known_variables(self._templar, task_vars, typed)
-            values = self.with_remembered(values, site["driver"])
+            values = self._asked(typed, task_vars, site["driver"])
         driver = drivers.named(site["driver"])
         if arguments["attached"] and not driver.attached:
             raise UsageError(
@@ -68,6 +66,21 @@ class ActionModule(TriageAction):
             "docker": driver.docker(request),
             "peers": driver.peers(request),
         }
+
+    def _asked(
+        self, typed: dict[str, Any], task_vars: dict[str, Any], driver: str
+    ) -> dict[str, Any]:
+        """Return the variables of the run that the user has asked for."""
+        check_names(name for name in typed if name != "like")
+        values = known_variables(self._templar, task_vars, typed)
+        if earlier := typed.get("like"):
+            from wktriage.run import reproduce  # imported late: few runs need it
+
+            values, notes = reproduce.like(str(earlier), values)
+            for note in notes:
+                self.say(note)
+        values = self.with_remembered({**values, "like": earlier}, driver)
+        return {name: value for name, value in values.items() if name != "like"}
 
     def _build(self, values: dict[str, Any], driver: Driver) -> bool:
         """Build the git ref of a run, if needed; return whether it was built now."""

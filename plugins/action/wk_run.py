@@ -66,7 +66,7 @@ class ActionModule(TriageAction):
             self._open(arguments, task_vars)
             if arguments["purpose"] == "target":
                 self.say(f"This run takes about {planning.expected_time(self.request)}.")
-            return {"changed": True, "paths": places, "checkout": self.request.checkout}
+            return {"changed": True, "paths": places}
         if state == "packed":
             return self._pack(arguments["secrets_file"], arguments["interrupted"], task_vars)
         failed = record.failure(paths)

@@ -5,7 +5,7 @@ from __future__ import annotations
 DOCUMENTATION = """
 name: wktriage
 type: stdout
-short_description: Phases with elapsed time, full causes of failures, the verdict box
+short_description: Phases with elapsed time, full causes of failures, the verdict
 description:
   - Prints one heading for each phase of a run with the time since its start.
   - On a terminal, also shows the current task. Prints plain lines without a terminal, in CI, or
@@ -13,7 +13,7 @@ description:
   - For a failure, prints everything that the task returned about its cause.
   - If a play for the stack has no hosts, ends with an error and its remedy.
   - On Ctrl-C, prints where the bundle of the interrupted run will be.
-  - Ends with the verdict in a box, if a task returned RV(ignore:verdict_file).
+  - Ends with the verdict, if a task returned RV(ignore:verdict_file).
   - Under ansible-runner, writes what tasks have published to C(answer.json) among its artifacts.
   - With C(-v), prints all results like the default callback.
 extends_documentation_fragment:
@@ -44,6 +44,10 @@ from wktriage.core.json_files import write_object
 from wktriage.core.terminal import visible
 from wktriage.diagnosis import verdict_files
 from wktriage.plugin_support import answers, console, headings, inventories
+from wktriage.core.paths import shown_path
+from wktriage.incidents.run_names import name_of
+from wktriage.report import screen
+from wktriage.report.verdict_text import completed
 from wktriage.run.record import RunPaths, interrupt
 
 #: Tasks that only lead to others, and may be skipped with them.
@@ -86,8 +90,7 @@ class CallbackModule(DefaultCallback):
         self._noting = False
         self._attached = False
         self._runs: list[RunPaths] = []
-        self._checkout: str | None = None
-        self._stack: dict[str, str] | None = None
+        self._stack: dict[str, str] = {}
         self._pid = os.getpid()
         self._plain = console.is_plain(sys.stdout.isatty())
 
@@ -225,18 +228,17 @@ class CallbackModule(DefaultCallback):
         self._finish_task()
         self._default("v2_playbook_on_stats", stats)
         if self._outcome:
-            lines = console.labelled(self._outcome["outcome_lines"], self._width())
-            self._box("outcome", lines, constants.COLOR_CHANGED)
-            for line in console.extension_lines(self._outcome["outcome_lines"], self._stack or {}):
-                self._say(line)
-            self._say(f"case:     {self._outcome['case_file']!s}")
+            rows = self._outcome["outcome_lines"]
+            rows = [(k, completed(v, self._stack) if k == screen.COMMAND else v) for k, v in rows]
+            page = (screen.REPORT, shown_path(Path(str(self._outcome["case_file"]))))
+            self._show([*rows, page], constants.COLOR_CHANGED)
         elif self._report:
             self._show_verdict()
         failed = sorted(h for h in stats.processed if stats.failures.get(h) or stats.dark.get(h))
         if failed and (self._broken or not self._report):
             self._head(f"failed on {', '.join(failed)}", constants.COLOR_ERROR)
         elif failed:
-            self._head(f"done, and not healthy: {self._report['msg']}", None)
+            self._head("done, and not healthy", None)
         else:
             self._head("done", constants.COLOR_OK)
 
@@ -256,6 +258,10 @@ class CallbackModule(DefaultCallback):
         task, host = result.task, self.host_label(result)
         color = constants.COLOR_UNREACHABLE if how == "UNREACHABLE" else constants.COLOR_ERROR
         lines = console.cause_lines(result.result)
+        if result.result.get("wrong_request") and not (ignored or self._display.verbosity):
+            # Its message says what to do. Which task has noticed it helps nobody.
+            self._say(console.message(result.result), color)
+            return
         how = "failed, ignored" if ignored else how
         name = task.get_name().removeprefix("wukongim.triage.")
         self._head(f"  {how}: {name} [{host}]{item}", color)
@@ -321,7 +327,6 @@ class CallbackModule(DefaultCallback):
             bundle = Path(str(opened["bundle"]))
             unfinished = [run for run in self._runs if run.pending_file.exists()]
             self._runs = [*unfinished, RunPaths(bundle.parent, bundle.name)]
-            self._checkout = result.get("checkout")
         self._stack = result.get("stack_options", self._stack)
         self._attached = result.get("attached", self._attached)
         # Results of an experiment stay hidden until all its runs have finished.
@@ -331,30 +336,21 @@ class CallbackModule(DefaultCallback):
         if result.get("verdict_file") and not self._hidden:
             self._report = dict(result)
 
-    @staticmethod
-    def _width() -> int:
-        return max(40, min(100, shutil.get_terminal_size((100, 24)).columns - 4))
-
-    def _box(self, title: str, lines: list[str], color: str) -> None:
-        if self._plain:
-            shown = [f"{title.capitalize()}:", *(f"  {line}" for line in lines)]
-        else:
-            shown = console.box(lines, title, self._width())
-        self._say("\n".join(shown), color)
+    def _show(self, rows: list[screen.Row], color: str) -> None:
+        first, *rest = screen.lines(rows, console.width())
+        self._say(f"\n{first}", color)
+        self._say("\n".join([*rest, " "]))
 
     def _show_verdict(self) -> None:
         verdict = verdict_files.read(Path(str(self._report["verdict_file"])))
         healthy = verdict["category"] == "healthy"
-        color = constants.COLOR_OK if healthy else constants.COLOR_CHANGED
-        source = self._report.get("source", ())
-        self._box("verdict", console.verdict_lines(verdict, self._width(), source), color)
-        # The next step after a replay needs a real cluster.
-        replayed = verdict["replay_of"]
-        stack = console.checkout_options(verdict, self._checkout) if replayed else self._stack
-        if command := console.command_lines(
-            verdict, stack, self._runs[-1].bundle if self._runs else None
-        ):
-            self._say("\n".join(command))
-        for name in ("report", "summary"):
-            if file := self._report.get(f"{name}_file"):
-                self._say(f"{name + ':':<9} {file!s}")
+        page = self._report.get("report_file") or self._report.get("summary_file")
+        rows = screen.of_verdict(
+            verdict,
+            run=name_of(Path(str(self._report["run"]))) if "run" in self._report else None,
+            # The next step after a replay needs a real cluster.
+            stack={} if verdict["replay_of"] else self._stack,
+            source=self._report.get("source", ()),
+            report=shown_path(Path(str(page))) if page else "",
+        )
+        self._show(rows, constants.COLOR_OK if healthy else constants.COLOR_CHANGED)

@@ -126,7 +126,7 @@ def test_it_is_not_written_into_whatever_it_says(
     if manifest is not None:
         (bundle / "manifest.json").write_text(json.dumps(manifest))
     before = sorted(bundle.rglob("*"))
-    assert "not written" in wktriage("classify", bundle)[1]
+    assert "report.html" not in wktriage("classify", bundle)[1]
     assert sorted(bundle.rglob("*")) == before
     with pytest.raises(UsageError, match="--out"):
         target(bundle, None, tmp_path / "runs")

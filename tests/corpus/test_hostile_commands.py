@@ -15,7 +15,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible.parsing.splitter import parse_kv
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 from tests.support.incidents import copied, in_full, recorded, wktriage
@@ -26,6 +25,7 @@ from wktriage.core.errors import UsageError
 from wktriage.plugin_support import extra_vars
 from wktriage.report.verdict import verdict_of
 from wktriage.request import knobs, node_settings
+from wktriage.run import reproduce
 
 MARK = "evil"
 TEMPLATE = f' ansible_connection={{{{lookup("pipe","{MARK}")}}}} wk_a={"a" * 80}'
@@ -73,8 +73,8 @@ def instructions(bundle: Path, out: Path) -> list[str]:
     on_page = re.findall(r'<(?:p class="do"|pre [^>]*"Command[^>]*)>(.*?)</(?:p|pre)>', page)
     assert on_page
     return [
-        *re.findall(r"^do now +(.*(?:\n {11}.*)*)", screen, re.MULTILINE),
-        *re.findall(r"^  (\S*wktriage .*)", screen, re.MULTILINE),
+        *re.findall(r"^(?:next|note|more) +(.*(?:\n +.*)*)", screen, re.MULTILINE),
+        *re.findall(r"\S*wktriage .*", screen, re.MULTILINE),
         *(step[key] or "" for key in ("action", "command", "experiment")),
         *re.findall(r"What to do now.*|go tool .*", summary),
         *(html.unescape(text) for text in (*on_page, *re.findall(r"go tool [^<]*", page))),
@@ -151,7 +151,7 @@ def test_the_name_of_an_archive_is_not_a_command(name: str, tmp_path: Path) -> N
     archive = shutil.make_archive(
         str(tmp_path / name), "tar", recorded("commitwin").parent, recorded("commitwin").name
     )
-    assert "control=CONTROL" in assert_harmless(Path(archive), tmp_path / "out")
+    assert "--like RUN" in assert_harmless(Path(archive), tmp_path / "out")
     # Nor when the user puts it in.
     assert extra_vars.read([f"control={archive}"]) == {"control": archive}
 
@@ -161,29 +161,29 @@ def test_the_name_of_an_archive_is_not_a_command(name: str, tmp_path: Path) -> N
     | st.lists(st.sampled_from([*ATTACKS, "a", " ", "=", "-"])).map("".join)
 )
 def test_an_option_sets_its_variable_and_nothing_else(value: str) -> None:
-    flag, option = shlex.split(commands.options(control=value))
-    variables = json.loads(option) if option.startswith("{") else parse_kv(option)
-    assert flag == "-e"
-    assert variables in ({"control": value}, {"control": "CONTROL"})
-    assert not re.search(r"\{[{%#]|^-", variables["control"])
+    flag, given = shlex.split(commands.options(control=value))
+    assert flag == "--control"
+    assert given in (value, "CONTROL")
+    assert not re.search(r"\{[{%#]|^-", given)
 
 
 def test_the_next_command_has_the_knobs_and_names_the_other_settings(tmp_path: Path) -> None:
     bundle = copied("paused-node", tmp_path / "bundle")
     inputs = {"node_env": ACTING | {FLUSH: "400ms"}}
     edit(bundle / "fingerprint.json", lambda old: old | {"inputs": old["inputs"] | inputs})
-    assert json.dumps({"node_env": {FLUSH: "400ms"}}) in assert_harmless(bundle, tmp_path / "out")
-    note = wktriage("classify", bundle)[1].splitlines()[-2]
-    assert all(name in note for name in ACTING)
+    assert "--like" in assert_harmless(bundle, tmp_path / "out")
+    values, notes = reproduce.like(str(bundle), {})
+    assert values["node_env"] == {FLUSH: "400ms"}
+    assert all(name in notes[-1] for name in ACTING)
 
 
 def test_a_command_with_many_knobs_is_not_cut_off_inside_its_quotes(tmp_path: Path) -> None:
-    bundle = copied("paused-node", tmp_path / "bundle")
+    bundle = copied("highrate", tmp_path / "bundle")
     env = [knob.env for knob in knobs.load().values() if knob.kind == "config"]
     inputs = {"node_env": dict.fromkeys(env, "123456789")}
     edit(bundle / "fingerprint.json", lambda old: old | {"inputs": old["inputs"] | inputs})
     command = verdict_of(bundle)["next_experiment"]["command"] or ""
-    assert shlex.split(command)[-1] == "wukongim_checkout=PATH"
+    assert len(json.loads(shlex.split(command)[-1])["node_env"]) > 10
 
 
 @pytest.mark.parametrize("name", ACTING)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
 
 import pytest
@@ -16,14 +17,17 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.redaction import redact_tree
 from wktriage.core.declarations import problem
 from wktriage.core.json_files import read_object
+from wktriage.core.tables import TABLE
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import LIKELY
 from wktriage.diagnosis.verdict_files import decode, dump
 from wktriage.incidents import library
+from wktriage.report import screen
 from wktriage.report.verdict import verdict_of
 from wktriage.request import scenarios
 
 ROOT = Path(__file__).resolve().parents[2] / "incidents"
+SCREENS = ROOT.parent / "tests/fixtures/screens"
 OWN, SHARED = score.cases(ROOT), score.cases(ROOT / "shared")
 LABELS = {incident.bundle: incident for incident in library.list_incidents(ROOT)}
 CASES = {case.name: case for case in (*OWN, *SHARED)}
@@ -80,6 +84,19 @@ def test_verdict_is_right_cited_and_proposes_a_command(name: str) -> None:
     assert (verdict["next_experiment"]["command"] is None) == nothing_to_do
     if label.nodes and not label.functions and not label.error:
         assert verdict["findings"] == []
+
+
+@pytest.mark.parametrize("name", mostly_in_full(CASES, USUAL))
+def test_the_screen_is_short_and_the_one_that_was_read(
+    name: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("wktriage.core.commands._program", lambda: "wktriage")
+    rows = screen.of_verdict(incidents.verdict(name), run=name, report=f"wktriage open {name}")
+    assert len(screen.lines(row for row in rows if row[0] != TABLE)) <= screen.LINES
+    text, snapshot = "\n".join([*screen.lines(rows), ""]), SCREENS / f"{name}.txt"
+    if os.environ.get("UPDATE_SCREENS"):
+        snapshot.write_text(text, "utf-8")
+    assert text == snapshot.read_text("utf-8"), 'see "Screens" in CONTRIBUTING.md'
 
 
 @pytest.mark.parametrize("name", mostly_in_full(CASES, USUAL))

@@ -8,9 +8,11 @@ from pathlib import Path
 import pytest
 from tests.support.incidents import copied, in_full, wktriage
 
+from wktriage.case.document import Subject
+from wktriage.case.store import Case
 from wktriage.core import paths
 from wktriage.core.errors import UsageError
-from wktriage.incidents.run_names import run_path
+from wktriage.incidents.run_names import name_of, run_path
 from wktriage.trials.designs.experiment import open_bundle
 
 INCIDENT = "missing-two"  # a small one
@@ -92,3 +94,21 @@ def test_no_copy_of_a_log_and_its_secrets_is_kept(runs: Path) -> None:
         open_bundle("app.log", runs)
     kept = [file for file in runs.parent.rglob("*") if file.is_file() and file.name != "app.log"]
     assert not [file for file in kept if secret.encode() in file.read_bytes()]
+
+
+def test_the_short_form_of_an_id_is_printed_and_taken_while_it_is_unique(runs: Path) -> None:
+    assert name_of(runs / RUN) == "0001"
+    assert run_path("0001") == runs / RUN
+    assert name_of(run_path(INCIDENT)) == INCIDENT
+    copied("refused", runs / "20260101T000000Z-custom-0001")
+    assert name_of(runs / RUN) == RUN
+    with pytest.raises(UsageError, match=RUN):
+        run_path("0001")
+
+
+def test_open_takes_a_case_or_a_part_of_its_id(runs: Path) -> None:
+    first, _ = (Case.create(runs.parent / "cases", f"Is {n} slow?", Subject()) for n in ("xy", "z"))
+    for name in (first.id, "xy"):
+        assert wktriage("open", name)[1].strip() == str(first.directory / "case.html")
+    with pytest.raises(UsageError, match=first.id):
+        wktriage("open", "slow")

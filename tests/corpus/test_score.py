@@ -83,7 +83,7 @@ def test_classify_says_it_in_words_json_and_exit_code(tmp_path: Path) -> None:
     before = sorted(bundle.rglob("*"))
     code, text = wktriage("classify", bundle)
     assert code == 5
-    assert "baseline_health" in text
+    assert "wk-node2" in text
     code, text = wktriage("classify", bundle, "--json")
     assert json.loads(text)["category"] == "baseline_health"
     assert sorted(bundle.rglob("*")) == before

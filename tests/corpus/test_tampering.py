@@ -104,7 +104,7 @@ def test_the_manifests_hash_identifies_the_bundle_everywhere(bundle: Path, tmp_p
     write_all(opened, verdict, tmp_path / "out")
     for name in ("summary.md", "report.html"):
         assert digest[:16] in (tmp_path / "out" / name).read_text()
-    assert digest[:16] in wktriage("classify", bundle)[1]
+    assert digest[:16] in wktriage("explain", bundle)[1]
     code, text = wktriage("runs", "verify", bundle)
     assert code == 0
     assert digest[:16] in text

@@ -28,14 +28,15 @@ def test_a_setting_is_found_guilty_by_taking_it_away(tmp_path: Path) -> None:
     done = replay("playbooks/investigate.yml", incident="commitwin", **asked)
     assert done.returncode == 0, done.stdout[-4000:]
     assert "run 1 of 4, about" in done.stdout
-    assert "Verdict:" not in done.stdout
+    assert "report.html" not in done.stdout
     (name,) = (p.name for p in (tmp_path / "cases").iterdir() if not p.name.startswith("."))
     case = Case.load(tmp_path / "cases", name)
     first, repeated = (trial.runs[0] for trial in case.document.steps)
     assert first.category == repeated.category == "send_path"
     assert case.document.answer is not None
     assert case.document.answer.outcome == "nothing_left"
-    assert any(f"-e extend={name}" in text for text in case.document.answer.next)
+    assert case.document.answer.command.split()[-2:] == ["--extend", name]
+    assert case.document.replayed
 
     (experiment,) = case.experiments
     assert experiment.registration.variable.before == "400ms"

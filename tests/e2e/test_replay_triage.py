@@ -52,6 +52,7 @@ def test_what_was_not_recorded_is_refused_before_anything_starts(tmp_path: Path)
     done = _triage(tmp_path / "runs", *extra(incident=INCIDENT, scenario="no-such-thing"))
     assert done.returncode != 0
     assert "not recorded: scenario=no-such-thing" in " ".join(done.stdout.split())
+    assert "request.yml" not in done.stdout
     assert not list((tmp_path / "runs").glob("[!.]*"))
     assert not (tmp_path / "runs" / ".replay").exists()
 

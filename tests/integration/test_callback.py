@@ -102,7 +102,9 @@ def run(playbook: Path, **extra: str) -> str:
 
 def test_the_verdict_has_the_source_that_the_report_found(playbook: Path) -> None:
     verdict = str(playbook.with_name("verdict.json"))
-    returns(playbook.parent, verdict_file=verdict, failed=True, source=[("line", "T{{7 * 7}}")])
+    returns(
+        playbook.parent, verdict_file=verdict, failed=True, source=[("line", "a.go:1: T{{7 * 7}}")]
+    )
     assert "T{{7 * 7}}" in run(playbook)
 
 
@@ -113,8 +115,8 @@ def test_a_failure_shows_every_cause_and_a_verdict_is_none(playbook: Path) -> No
         "rc: 7",
         "\\x1b[31mlast",
         "a word",
-        "\n  category   send_path",
-        "not healthy: n2 was",
+        "It is slow.",
+        "not healthy",
     ):
         assert shown in out
     for hidden in ("\x1b", "Quiet task", "FAILED", "failed on"):
@@ -133,7 +135,7 @@ def test_a_failure_shows_every_cause_and_a_verdict_is_none(playbook: Path) -> No
         assert shown in out
 
 
-def test_a_terminal_shows_the_running_task_and_a_box(playbook: Path) -> None:
+def test_a_terminal_shows_the_running_task_and_the_verdict(playbook: Path) -> None:
     main, side = pty.openpty()
     env = environment(playbook, COLUMNS="90", ANSIBLE_NOCOLOR="1")
     with subprocess.Popen(command(playbook), env=env, stdin=side, stdout=side, stderr=side) as run:
@@ -148,7 +150,7 @@ def test_a_terminal_shows_the_running_task_and_a_box(playbook: Path) -> None:
     os.close(main)
     out = b"".join(chunks).decode()
     assert "Quiet task ..." in out
-    assert "╭─ verdict" in out
+    assert "It is slow." in out
 
 
 def test_a_stack_without_hosts_is_an_error_that_says_what_to_do(playbook: Path) -> None:

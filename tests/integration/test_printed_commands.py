@@ -15,21 +15,26 @@ from typing import Any
 import pytest
 from ansible import context
 from tests.contract.test_skill import SKILL, typed
-from tests.support.incidents import copied, recorded, wktriage
+from tests.corpus.test_incidents import CASES, USUAL
+from tests.support import incidents
+from tests.support.incidents import copied, mostly_in_full, recorded, wktriage
 from tests.support.repositories import commit, git
 from tests.support.stackfakes import make_checkout
 from tests.support.verdictfakes import verdict_with
 
 from wktriage import searches
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.comparability import fingerprint_of
 from wktriage.cli import playbooks
 from wktriage.cli.ansible import PlaybookOutcome
 from wktriage.core import paths
 from wktriage.core.commands import SEARCHES
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis.document import Verdict
-from wktriage.incidents.run_names import run_path
+from wktriage.incidents.run_names import name_of, run_path
 from wktriage.plugin_support import console, extra_vars, inventories
 from wktriage.plugin_support.action_base import stack_options
+from wktriage.report import screen, verdict_text
 from wktriage.request.request import StackHost, check_names
 from wktriage.run import reproduce
 from wktriage.run.bench import Bench
@@ -58,6 +63,9 @@ def requests(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Requests:
         if (program := Path(playbook).stem) in OPTIONS:
             values = OPTIONS[program].read(values).run
             assert program not in BUILDING or values["stack_build_command"]
+        if "like" in values:
+            given = {name: value for name, value in values.items() if name != "like"}
+            accepted[-1] = values = reproduce.like(values["like"], given)[0]
         check_names(values)
         drivers.check_request(
             values,
@@ -90,9 +98,42 @@ def run_printed(lines: list[str]) -> None:
     """Run the lines that are commands."""
     for line in lines:
         if line.startswith("  ") and line.split()[0].endswith("wktriage"):
-            program, *words = shlex.split(line)
-            assert shutil.which(program)
-            wktriage(*words)
+            for program, *words in map(shlex.split, line.split(" && ")):
+                assert shutil.which(program)
+                wktriage(*words)
+
+
+def shown(verdict: Verdict, stack: dict[str, str], run: Path | None = None) -> list[str]:
+    return screen.lines(screen.of_verdict(verdict, run=run and str(run), stack=stack))
+
+
+@pytest.mark.parametrize("name", mostly_in_full(CASES, USUAL))
+def test_the_commands_after_a_recording_can_be_pasted(
+    name: str, checkout: Path, request: pytest.FixtureRequest
+) -> None:
+    verdict, run = incidents.verdict(name), recorded(name)
+    accepted = request.getfixturevalue("requests")  # moves the cache
+    stack = console.variable_options(wukongim_checkout=checkout)
+    if verdict["scenario"]["mode"] == "attached":
+        stack = {"inventory": "--attach http://127.0.0.1:1"}
+    run_printed(shown(verdict, stack, run))
+    assert bool(accepted) == bool(verdict["next_experiment"]["command"])
+
+
+def test_a_run_like_another_has_its_inputs_but_for_the_change(checkout: Path) -> None:
+    given = {"concurrency": "7", "wukongim_checkout": str(checkout)}
+    old = Bundle.open(recorded("commitwin"))
+    (setting,) = (inputs := fingerprint_of(old)["inputs"])["node_env"]
+    bench = Bench("compose", True, checkout.parent)
+    same, unset = (
+        bench.check(reproduce.like(str(old.root), given | {"node_env": env})[0])
+        for env in ({}, {setting: "unset"})
+    )
+    assert (same.node_env, unset.node_env) == (inputs["node_env"], {})
+    assert (same.workload["users"], same.workload["concurrency"]) == (
+        inputs["workload"]["users"],
+        7,
+    )
 
 
 @pytest.mark.usefixtures("requests")
@@ -131,6 +172,10 @@ def test_the_commands_after_a_colleagues_archive(
     commit(checkout, "first")
     archive = shutil.copy(run_path("commitwin"), tmp_path / "from Li.tar.xz")
     run_printed(wktriage("classify", archive, "--wukongim-checkout", checkout)[1].splitlines())
+    step = verdict_text.next_step(
+        json.loads(wktriage("classify", archive, "--json")[1]), run=name_of(Path(archive))
+    )
+    wktriage(*shlex.split(step.experiment or "")[1:], "--wukongim-checkout", checkout)
     _triage, experiment = requests
     asked = OPTIONS["experiment"].read(experiment)
     # The control is found. This checkout is not at its commit, which the refusal names.
@@ -153,7 +198,7 @@ def test_the_next_look_is_at_the_same_cluster(
 ) -> None:
     urls = {"1": "http://127.0.0.1:1"}
     stack = options_of(monkeypatch, "attach", wk_api_urls=urls)
-    run_printed(console.command_lines(verdict("wktriage triage --attach CLUSTER"), stack))
+    run_printed(shown(verdict("wktriage triage --attach CLUSTER"), stack))
     assert requests == [{"wk_api_urls": urls}]
 
 
@@ -162,9 +207,9 @@ def test_later_runs_use_the_same_stack_but_a_clean_one_spares_the_old_data(
 ) -> None:
     places = {"wukongim_checkout": str(checkout), "runs_dir": "kept", "data_root": "old"}
     stack = options_of(monkeypatch, "compose", duration=9, **places)
-    clean = verdict("wktriage triage -e data_root=clean -e wukongim_checkout=PATH")
-    run_printed(console.command_lines(clean, stack))
-    run_printed(console.extension_lines([("next", "Try wktriage experiment -e extend=c1.")], stack))
+    clean = verdict("wktriage triage --data-root clean")
+    run_printed(shown(clean, stack))
+    run_printed(shown(verdict("wktriage experiment --extend c1"), stack))
     assert requests == [places | {"data_root": "clean"}, places | {"extend": "c1"}]
 
 

@@ -150,12 +150,16 @@ class Series:
 
 
 class Answer(msgspec.Struct, frozen=True):
-    """The result of a search: a code, the reason, possible next steps, and what else it found."""
+    """The result of a search: a code, the reason, possible next steps, and what else it found.
+
+    ``command`` does the last of the next steps. It lacks the options for the user's stack.
+    """
 
     outcome: str
     why: str
     next: tuple[str, ...] = ()
     details: tuple[str, ...] = ()
+    command: str = ""
 
 
 Direction = Literal["worse", "better", "same", "unclear"]
@@ -408,7 +412,7 @@ class CaseFile(msgspec.Struct, frozen=True):
     """The contents of case.json.
 
     ``foreign`` means that somebody else wrote it first. ``verified_with`` is the hash of the inputs
-    of the runs that verify its fix.
+    of the runs that verify its fix. ``replayed`` means that a search of it ran on recordings.
     """
 
     id: str
@@ -428,6 +432,7 @@ class CaseFile(msgspec.Struct, frozen=True):
     verified_with: str = ""
     finding: str | None = None
     foreign: bool = False
+    replayed: bool = False
 
     def series(self, name: str) -> Series:
         """Return the trials of a series; there may be none yet."""

@@ -232,7 +232,7 @@ def _foreign(document: CaseFile) -> CaseFile:
     """Return a case without its author's options and next steps: either can be any command."""
 
     def quoted(answer: Answer | None) -> Answer | None:
-        return replace(answer, next=()) if answer else None
+        return replace(answer, next=(), command="") if answer else None
 
     return replace(
         document,

@@ -13,6 +13,7 @@ import click
 
 from wktriage.cli.ansible import INTERRUPTED, PlaybookOutcome, run_playbook
 from wktriage.cli.output import say
+from wktriage.core.commands import option as option_of
 from wktriage.core.commands import runnable
 from wktriage.core.errors import InfraError, TriageError, UsageError
 from wktriage.plugin_support import extra_vars, inventories
@@ -109,6 +110,7 @@ _EXTRA = click.option(
 )
 _RUN_HELP = {
     "scenario": "Which load to run; wktriage scenarios lists them.",
+    "like": "Take the load and node settings of this run; other options change them.",
     "duration": "Length of the measured window in seconds.",
     "mode": "clean starts with empty data, accumulated keeps the existing data.",
     "incident": "Which recorded incident to replay, with -i replay.",
@@ -184,7 +186,7 @@ def _variable(_context: click.Context, option: click.Parameter, value: object) -
 
 def variable_option(name: str, **attributes: Any) -> click.Option:
     """Return the option ``--some-name``, which does the same as ``-e some_name=``."""
-    return click.Option([f"--{name.replace('_', '-')}"], callback=_variable, **attributes)
+    return click.Option([option_of(name)], callback=_variable, **attributes)
 
 
 def run_options(names: Iterable[str]) -> list[click.Option]:

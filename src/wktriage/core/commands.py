@@ -62,19 +62,31 @@ def line(*words: str, **variables: object) -> str:
 
 
 def options(**variables: object) -> str:
-    """Return one ``-e`` for each variable that is not None, which sets it and nothing else.
+    """Return one option for each variable that is not None, which sets it and nothing else.
 
-    An unsafe value becomes the variable's name in capitals.
+    An unsafe value becomes the variable's name in capitals. Mappings and the variables of an
+    inventory have no option of their own, and get ``-e``.
     """
     words = []
     for variable, given in variables.items():
         if given is not None:
             value = _safe(given, variable.upper())
-            # Ansible splits name=value at spaces, but not JSON.
-            whole = isinstance(value, dict) or " " in str(value)
-            as_json = json.dumps({variable: value}, ensure_ascii=False, sort_keys=True)
-            words += ["-e", as_json if whole else f"{variable}={value}"]
+            if isinstance(value, dict) or variable.startswith("wk_"):
+                # Ansible splits name=value at spaces, but not JSON.
+                words += ["-e", json.dumps({variable: value}, ensure_ascii=False, sort_keys=True)]
+            else:
+                words += [option(variable), str(value)]
     return shlex.join(words)
+
+
+def option(variable: str) -> str:
+    """Return the option of our commands that sets a variable."""
+    return f"--{variable.replace('_', '-')}"
+
+
+def argument(text: str, placeholder: str) -> str:
+    """Return a name or path of any origin as an argument of :func:`line`, or the placeholder."""
+    return str(_safe(text, placeholder))
 
 
 def _safe(value: object, placeholder: str) -> Any:

@@ -61,6 +61,13 @@ def note_runs_dir(path: Path) -> None:
                 file.write(f"{path}\n")
 
 
+def shown_path(path: Path) -> str:
+    """Return a path for the screen: from the current directory, if it lies below that."""
+    whole = path.absolute()
+    below = whole.is_relative_to(Path.cwd()) and str(whole.relative_to(Path.cwd()))
+    return below if below and below[0] not in "-~" else str(whole)
+
+
 def cache_dir() -> Path:
     """Return the cache directory. It may not exist yet."""
     if not INSTALLED and _writable(PROJECT / ".cache"):

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 from pathlib import Path
 
 from wktriage.bundle.archive import unpack_cached
+from wktriage.core import commands
 from wktriage.core.errors import UsageError
-from wktriage.core.paths import PROJECT, cache_dir, runs_dirs
+from wktriage.core.paths import PROJECT, cache_dir, runs_dir, runs_dirs, shown_path
 from wktriage.core.suggestions import did_you_mean
 from wktriage.incidents import library
 
@@ -17,7 +19,8 @@ LATEST = "latest"
 def run_path(name: str, runs_dir: Path | None = None) -> Path:
     """Return the directory or archive for a path, ``latest``, a run's id or an incident's name.
 
-    They are tried in this order. Searches only ``runs_dir`` if given, else all known directories
+    They are tried in this order, and last the short form of an id: its last four characters.
+    Searches only ``runs_dir`` if given, else all known directories
     of runs. Raises UsageError if there is no such run.
     """
     path = Path(name).expanduser()
@@ -27,6 +30,10 @@ def run_path(name: str, runs_dir: Path | None = None) -> Path:
     known = by_name(places)
     if name in known:
         return known[name]
+    if len(fitting := [each for each in known if _short(each) == name]) == 1:
+        return known[fitting[0]]
+    if fitting:
+        raise UsageError(f"{name} is the end of several runs: name one of {', '.join(fitting)}")
     if name == LATEST:
         raise UsageError(f"no run yet in {', '.join(map(str, places))}")
     if path.name != name:
@@ -35,6 +42,23 @@ def run_path(name: str, runs_dir: Path | None = None) -> Path:
         f"no directory, archive, run or incident {name!r} "
         f"(wktriage runs and wktriage incidents list them){did_you_mean(name, known)}"
     )
+
+
+def name_of(run: Path) -> str:
+    """Return the shortest name by which a command finds a run, without ``runs_dir``, too."""
+    known, whole = by_name(runs_dirs()), run.resolve()
+    ours = whole.parent == runs_dir().resolve() or whole.is_file()
+    for name in (each for each in known if ours and known[each].resolve() == whole):
+        unique = [each for each in known if _short(name) in (each, _short(each))] == [name]
+        short = (unique and _short(name)) or name
+        if name != LATEST and not Path(short).exists():
+            return commands.argument(short, "RUN")
+    return commands.argument(shown_path(run), "RUN")
+
+
+def _short(name: str) -> str | None:
+    found = re.fullmatch(r"\d{8}T\d{6}Z-.*-([0-9a-f]{4})", name)
+    return found[1] if found else None
 
 
 def lasting_directory(run: Path) -> Path:

@@ -19,7 +19,7 @@ from ansible.plugins.action import ActionBase
 
 from wktriage.bundle.redaction import redact_text
 from wktriage.core import cleanup, commands, settings
-from wktriage.core.errors import TriageError
+from wktriage.core.errors import TriageError, UsageError
 from wktriage.core.garbage import collect_rarely
 from wktriage.core.json_files import write_object
 from wktriage.core.paths import do_without_account
@@ -121,7 +121,8 @@ class TriageAction(ActionBase):  # type: ignore[misc]
             with umask(0o077):
                 return self.act(arguments, dict(task_vars or {}))
         except TriageError as exc:
-            raise AnsibleActionFail(str(exc), result=published(exit_code=exc.exit_code)) from None
+            result = published(exit_code=exc.exit_code) | {"wrong_request": isinstance(exc, UsageError)}
+            raise AnsibleActionFail(str(exc), result=result) from None
 
     @abstractmethod
     def act(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:

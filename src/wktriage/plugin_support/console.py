@@ -3,23 +3,14 @@
 from __future__ import annotations
 
 import os
-import re
-import textwrap
-from collections.abc import Iterable, Mapping, Sequence
-from pathlib import Path
+import shutil
+from collections.abc import Mapping
 from typing import Any
 
 from wktriage.bundle.redaction import redact_text
 from wktriage.core.commands import options, runnable
-from wktriage.core.paths import runs_dir
-from wktriage.core.tables import TABLE
 from wktriage.core.terminal import visible
-from wktriage.diagnosis.document import Verdict
-from wktriage.report import verdict_text
-
-LABEL_WIDTH = 11
-_NEXT = "Command of the next step:"
-_EXTEND = re.compile(r"wktriage experiment (?:-e extend=|--extend )[\w.-]*\w")
+from wktriage.report import screen
 
 #: Keys of a task's result that may explain a failure, in the order to show them.
 CAUSE_KEYS = (
@@ -75,82 +66,19 @@ def cause_lines(result: Mapping[str, Any]) -> list[str]:
     return lines or ["the task gave no reason: run it again with -vvv"]
 
 
-def verdict_lines(
-    verdict: Verdict, width: int = 100, source: Sequence[tuple[str, str]] = ()
-) -> list[str]:
-    """Return a verdict as labelled lines of at most ``width`` columns (at least 40).
-
-    Control characters are made visible, since texts in verdict.json may come from evidence.
-    """
-    return labelled(verdict_text.rows(verdict, source), width)
-
-
-def labelled(rows: Iterable[Sequence[str | None]], width: int = 100) -> list[str]:
-    """Return pairs of label and text as lines of at most ``width`` columns (at least 40).
-
-    A text without a label is not indented.
-    """
-    lines: list[str] = []
-    for label, text in rows:
-        if label == TABLE:
-            lines.append("  " + visible(text or "").replace("\n", " "))
-            continue
-        lines += textwrap.wrap(
-            visible(runnable(text or "")).replace("\n", " "),
-            max(40, width),
-            initial_indent="" if label is None else f"{label:<{LABEL_WIDTH}}",
-            subsequent_indent="" if label is None else " " * LABEL_WIDTH,
-            break_on_hyphens=False,
-            break_long_words=label != "comment",  # a path, to be copied
-        )
-    return lines
-
-
 def variable_options(**variables: object) -> dict[str, str]:
     """Return the ``-e`` option of each variable that has a value, quoted for a shell."""
     return {name: options(**{name: value}) for name, value in variables.items() if value}
 
 
-def checkout_options(verdict: Verdict, checkout: Path | str | None) -> dict[str, str] | None:
-    """Return the options to repeat a recorded run on a checkout; None if that is not enough."""
-    command = verdict["next_experiment"]["command"] or ""
-    enough = checkout and "wukongim_checkout=" in command
-    return variable_options(wukongim_checkout=checkout) if enough else None
+def message(result: Mapping[str, Any]) -> str:
+    """Return only the message of a task's result, without secrets."""
+    return runnable(redact_text(str(result.get("msg"))))
 
 
-def command_lines(
-    verdict: Verdict, stack: Mapping[str, str] | None = None, run: Path | None = None
-) -> list[str]:
-    """Return the commands of the next step, each on its own line for copying; empty without one.
-
-    ``stack`` has the options for the user's cluster by variable, if they are known. ``run`` is the
-    directory or archive that was judged.
-    """
-    elsewhere = run is not None and run.absolute() != runs_dir() / verdict["bundle"]
-    step = verdict_text.next_step(verdict, stack, run if elsewhere else None)
-    if step.command is None:
-        return []
-    lines = [_NEXT, _to_copy(step.command)]
-    if step.experiment:
-        lines += ["To test it with repeated runs:", _to_copy(step.experiment)]
-    return [*lines, step.note] if step.note else lines
-
-
-def extension_lines(rows: Iterable[Sequence[str]], stack: Mapping[str, str]) -> list[str]:
-    """Return the whole command for more runs, if the outcome of an experiment proposes them."""
-    proposed = _EXTEND.search(" ".join(text for _, text in rows))
-    kept = [option for name, option in stack.items() if name != "code"]
-    return [_NEXT, _to_copy(" ".join([proposed[0], *kept]))] if proposed else []
-
-
-def _to_copy(command: str) -> str:
-    return "  " + visible(runnable(command)).replace("\n", " ")
-
-
-def box(lines: Iterable[str], title: str, width: int = 100) -> list[str]:
-    """Draw a frame of ``width`` inner columns around the lines."""
-    top = f"╭─ {title} " + "─" * max(0, width - len(title) - 1) + "╮"
-    return [top, *(f"│ {line:<{width}} │" for line in lines), "╰" + "─" * (width + 2) + "╯"]
+def width() -> int:
+    """Return the columns to which text is wrapped."""
+    return min(screen.WIDTH, shutil.get_terminal_size((screen.WIDTH, 24)).columns)
 
 
 def live(text: str, width: int) -> str:

@@ -15,6 +15,7 @@ from wktriage.plugin_support.exit_codes import INCONCLUSIVE
 from wktriage.report import case_page
 from wktriage.run.bench import Bench
 from wktriage.run.verdicts import judged_bundle
+from wktriage.stack import drivers
 from wktriage.trials import engine, flaws
 from wktriage.trials.search import Search
 
@@ -33,6 +34,8 @@ def take(
     case = Case.load(search.options.cases, last["case"]) if last else search.begin(dry=dry)
     if dry or case is None:
         return {"changed": True, "run": {}}
+    if drivers.named(bench.driver).replays and not case.document.replayed:
+        case.save(replayed=True)
     with case.guarded():
         return _step(search, case, last, began)
 
@@ -56,7 +59,8 @@ def _step(search: Search[Any], case: Case, last: Mapping[str, Any], began: float
     result = {"changed": True, "run": {}, "hides_verdicts": True, "say": say}
     if isinstance(found, Answer):
         code = INCONCLUSIVE if (known := search.exit_code(found)) is None else known
-        answer = {"case": case.id, "page": str(page), **msgspec.to_builtins(found)}
+        answer = {"case": case.id, "page": str(page), "replay": case.document.replayed}
+        answer |= msgspec.to_builtins(found)
         answer |= msgspec.to_builtins(search.figures(case))
         return result | {
             "outcome": found.outcome,

@@ -6,7 +6,7 @@ from abc import abstractmethod
 from typing import Any
 
 from wktriage.core.paths import work_dir
-from wktriage.plugin_support.action_base import TriageAction, known_variables
+from wktriage.plugin_support.action_base import TriageAction, known_variables, stack_options
 from wktriage.plugin_support.answers import published
 from wktriage.plugin_support.extra_vars import typed_variables
 from wktriage.run.bench import Bench
@@ -26,7 +26,7 @@ class StepAction(TriageAction):
         for line in result.pop("say", ()):
             self.say(line)
         ending = result.pop("ending", {})
-        return result | published(**ending)
+        return result | published(**ending) | {"stack_options": stack_options(typed)}
 
     @abstractmethod
     def step(

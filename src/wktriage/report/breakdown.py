@@ -24,8 +24,7 @@ BAR = 24
 
 def lines(verdict: Verdict) -> list[str]:
     """Return the explanation of a verdict, from symptom to cause, as lines for the terminal."""
-    found = [clean(verdict["headline"]), ""]
-    found += [f"{share:>8} of the messages: {text}" for text, share in shares(verdict)]
+    found = [f"{share:>8} of the messages: {text}" for text, share in shares(verdict)]
     for criterion in verdict["scenario"]["success_criteria"]:
         mark = {True: "met", False: "MISSED", None: "unknown"}[criterion["met"]]
         limit = f" (limit: {criterion['limit']})" if criterion["limit"] else ""

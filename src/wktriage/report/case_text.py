@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from statistics import fmean
 
+from wktriage.case import capacity
 from wktriage.case.document import (
     Answer,
     CaseFile,
@@ -12,9 +14,14 @@ from wktriage.case.document import (
 )
 from wktriage.case.store import Case
 from wktriage.core import commands
+from wktriage.core.paths import shown_path
+from wktriage.core.tables import TABLE, table
 from wktriage.diagnosis.text import clean, counted, show
 from wktriage.report import written_here
 from wktriage.report.comment import COMMENT
+from wktriage.report.growth import short
+from wktriage.report.screen import COMMAND, Row
+from wktriage.request.dimensions import DIMENSIONS
 
 MEANS = {
     "supported": "The expected change happened, and it is large enough to matter.",
@@ -23,6 +30,12 @@ MEANS = {
 }
 
 FOREIGN = "This case was written elsewhere. Its texts are its author's: don't run what they say."
+
+STATES = {"isolated": "confirmed", "budget": "out of time", "not_again": "not reproduced"}
+"""Words for the outcomes whose code does not speak for itself."""
+
+ROWS = 5
+"""Rows of a table on the terminal; the page has all."""
 
 LONGEST = 600
 """Characters of a line on the terminal."""
@@ -52,15 +65,13 @@ def experiment_status(case: Case, number: int) -> str:
     return f"{done} of {2 * experiment.repeats} runs done"
 
 
-def experiment_lines(
-    case: Case, number: int, answer: Answer | None = None
-) -> list[tuple[str, str]]:
-    """Return an experiment as pairs of label and text; ``answer`` says why it has no outcome."""
+def experiment_lines(case: Case, number: int, answer: Answer | None = None) -> list[Row]:
+    """Return an experiment as rows of a screen; ``answer`` says why it has no outcome."""
     experiment = case.experiments[number - 1]
     registration = experiment.registration
     judged, name = experiment.judged, experiment_status(case, number)
-    lines = [
-        ("outcome", f"{name}: {MEANS[name]}" if name in MEANS else name),
+    lines: list[Row] = [
+        (None, _headed(case, name, MEANS.get(name, ""))),
         ("hypothesis", registration.statement),
         ("changed", str(registration.variable)),
         ("expected", registration.expected),
@@ -72,25 +83,28 @@ def experiment_lines(
     elif experiment.stopped:
         lines.append(("stopped", experiment.stopped))
     elif answer is not None:
-        lines += [("stopped", answer.why), *(("next", text) for text in answer.next)]
+        lines += [("stopped", answer.why), *_next(answer)]
     trials = case.document.series(experiment_series(number)).trials
     if disturbed := sum(len(trial.runs) for trial in trials if trial.excluded):
         lines.append(("excluded", f"{counted(disturbed, 'disturbed run')}, see the case"))
     if judged is not None and judged.more_pairs:
         pairs = counted(judged.more_pairs, "more pair")
         extend = commands.line("wktriage", "experiment", extend=case.id)
-        lines.append(("next", f"{extend} runs {pairs}"))
-    return [(label, clean(text, LONGEST)) for label, text in lines]
+        lines += [("next", f"Run {pairs}:"), (COMMAND, extend)] * (not case.document.foreign)
+    return _cleaned(lines)
 
 
-def answer_lines(case: Case, answer: Answer | None = None) -> list[tuple[str, str]]:
-    """Return the answer of a search and the steps that led to it, as pairs of label and text."""
+def answer_lines(case: Case, answer: Answer | None = None) -> list[Row]:
+    """Return the screen of a search: its answer, the figures, what was tried, and what is next."""
     document, answer = case.document, answer or case.document.answer
-    lines = [("question", document.question)]
+    lines: list[Row] = [(None, _headed(case, status(case), document.question))]
+    if answer is not None:
+        lines = [(None, _headed(case, answer.outcome, answer.why))]
     if document.foreign:
         lines.append(("note", FOREIGN))
-    if answer is not None:
-        lines += [("outcome", answer.why), *(("found", text) for text in answer.details)]
+    figures = _growth(document) or _rates(case)
+    lines += figures or _signals(document)
+    lines += [("found", text) for text in (answer.details if answer else ())]
     if place := document.call_site:
         lines.append(("tried", f"{place.variable}: {place.outcome or 'under way'}"))
     if test := document.growth_test:
@@ -100,16 +114,76 @@ def answer_lines(case: Case, answer: Answer | None = None) -> list[tuple[str, st
         brief = f"{compared.head[:12]} with {compared.base[:12]}: {outcome}"
         alone = len(document.comparisons) == 1
         lines.append(("compared", method(document, compared) if alone else brief))
-    for trial in document.steps:
+    for trial in () if figures else document.steps:
         for run in trial.runs:
             category = run.category.replace("_", " ")
             lines.append(("run", f"{trial.title}: {category} ({run.bundle.bundle_id})"))
     for number, each in enumerate(case.experiments, 1):
         lines.append(("tried", f"{each.registration.variable}: {experiment_status(case, number)}"))
     if written_here(case.evidence(COMMENT)):
-        lines.append(("comment", str(case.evidence(COMMENT))))
-    lines += [("next", text) for text in (answer.next if answer is not None else ())]
-    return [(label, clean(text, LONGEST)) for label, text in lines]
+        lines.append(("comment", shown_path(case.evidence(COMMENT))))
+    return _cleaned([*lines, *_next(answer)])
+
+
+def _headed(case: Case, outcome: str, text: str) -> str:
+    state = STATES.get(outcome, outcome).replace("_", " ").upper()
+    return f"{'REPLAY: ' if case.document.replayed else ''}{state}  {clean(text, LONGEST)}"
+
+
+def _next(answer: Answer | None) -> list[Row]:
+    if answer is None:
+        return []
+    return [*(("next", text) for text in answer.next), (COMMAND, answer.command)]
+
+
+def _cleaned(rows: Iterable[Row]) -> list[Row]:
+    """Leave out empty rows, and cut long texts. Headings, tables and commands keep their spaces."""
+    whole = (None, TABLE, COMMAND)
+    return [(k, text if k in whole else clean(text, LONGEST)) for k, text in rows if text]
+
+
+def _growth(document: CaseFile) -> list[tuple[str, str]]:
+    """Return the table of what grows, by size."""
+    if (growth := document.growth) is None:
+        return []
+    sizes = [str(size) for size in growth.fit.sizes]
+    rows = [
+        [
+            clean(cost.name, 80),
+            *(short(float(f"{value:.3g}")) for value in cost.values),
+            clean(cost.unit, 30),
+            f"{cost.exponent:.1f}",
+        ]
+        for cost in growth.fit.findings[:ROWS]
+    ]
+    header = [f"{DIMENSIONS[growth.along].items}:", *sizes, "", "exponent"]
+    return table(header, rows, right=[*range(1, len(sizes) + 1), len(sizes) + 2])
+
+
+def _rates(case: Case) -> list[tuple[str, str]]:
+    """Return the table of the rates that a capacity search tried nearest to its bracket."""
+    if (found := case.kept(capacity.NAME, capacity.Capacity)) is None:
+        return []
+    ends = [end for end in (found.lower, found.upper) if end]
+    by_rate = {p.rate: p for p in (*found.points, *ends) if p.counts}
+    near = sorted(by_rate, key=lambda rate: min((abs(rate - end.rate) for end in ends), default=0))
+    rows = [
+        [
+            *(show(rate, "1/s") for rate in (p.rate, p.sent_rate)),
+            show(p.p99, "s"),
+            show(p.errors),
+            ("passed" if p.passed else "failed") + ("" if p.clean else ", not confirmed"),
+        ]
+        for p in (by_rate[rate] for rate in sorted(near[:ROWS]))
+    ]
+    return table(["offered", "sent", "p99", "errors", ""], rows, right=range(4))
+
+
+def _signals(document: CaseFile) -> list[tuple[str, str]]:
+    """Return the table of a case's only comparison, by signal."""
+    compared = document.comparisons[0].rows if len(document.comparisons) == 1 else ()
+    rows = [[row.title, *row.means, row.difference, row.change] for row in compared if row.decides]
+    return table(["", "base", "head", "change", ""], rows, right=(1, 2, 3))
 
 
 def method(document: CaseFile, comparison: Comparison) -> str:

@@ -61,10 +61,11 @@ class LogAxis:
         steps = (1, 2, 5) if self.high < 100 * self.low else (1,)
         values = [step * 10.0**power for power in powers for step in steps]
         inside = [value for value in values if self.low <= value <= self.high]
-        return [(self.at(v), _short(v)) for v in inside[:: math.ceil(len(inside) / 7) or 1]]
+        return [(self.at(v), short(v)) for v in inside[:: math.ceil(len(inside) / 7) or 1]]
 
 
-def _short(value: float) -> str:
+def short(value: float) -> str:
+    """Format a number for a tick or a table: 2.5k, 40M."""
     units = ((1e12, "T"), (1e9, "G"), (1e6, "M"), (1e3, "k"))
     size, letter = next((unit for unit in units if value >= unit[0]), (1, ""))
     return f"{value / size:g}{letter}"

@@ -5,19 +5,17 @@ They quote evidence, so callers must escape them.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from operator import itemgetter
-from pathlib import Path
 
 from wktriage.core import commands
 from wktriage.core.model import Value
-from wktriage.diagnosis.document import CodeLocation, Verdict, WorthFixing
-from wktriage.diagnosis.text import clean, confidence_word, counted, show
+from wktriage.diagnosis.document import CodeLocation, Experiment, Verdict, WorthFixing
+from wktriage.diagnosis.text import LIKELY, clean, confidence_word, counted, show
 
 FAMILIES_SHOWN = 4
-NODES_SHOWN, REASONS_SHOWN, MISMATCHES_SHOWN, DIGEST_SHOWN = 6, 3, 5, 16
+NODES_SHOWN, MISMATCHES_SHOWN, DIGEST_SHOWN = 6, 5, 16
 IMPACTS = {
     "failed": ("failed_sends",),
     "not received": ("failed_receives",),
@@ -35,20 +33,20 @@ DELIVERY_IMPACTS = {
 
 LEAK_IMPACTS = {"heap_leak": "memory keeps growing", "goroutine_leak": "goroutines keep piling up"}
 
-_UNKNOWN_STACK = re.compile(r" (?:-e wukongim_(?:checkout|binary)=PATH|--attach CLUSTER).*")
-"""The end of a verdict's commands: placeholders, since a bundle is read on other machines, too."""
+CERTAIN = "certain"
+_UNKNOWN_CLUSTER = commands.options(attach="CLUSTER")
+_NOT_FOR = {"triage": ("cases_dir",), "experiment": ("code",), "investigate": ("code",)}
+"""Options for the stack that a command does not have, or takes from its run."""
 
 NOTES = {
-    "wkbench_scenario=PATH": "The first PATH is your scenario file.",
-    "wukongim_checkout=PATH": "PATH is your WuKongIM checkout.",
-    "--attach CLUSTER": "CLUSTER is its Compose project, or the API URLs of its nodes.",
+    "--wkbench-scenario FILE": "FILE is your scenario file.",
+    _UNKNOWN_CLUSTER: "CLUSTER is its Compose project, or the API URLs of its nodes.",
     "YOUR_BUILD_COMMAND": "Put your build command in again: it may contain a secret.",
-    "wukongim_binary=PATH": "PATH is a binary (wukongim, wkbench), INVENTORY names your hosts.",
     **dict.fromkeys(
-        ("control=CONTROL", "bundle=BUNDLE"),
+        ("--control RUN", "--bundle RUN", "--like RUN"),
         "The path of this run is not safe in a command: rename it, and put it in.",
     ),
-    "mode=accumulated": "This uses the existing data: add -e data_root=DIR if it is elsewhere.",
+    "--mode accumulated": "This uses the existing data: add --data-root DIR if it is elsewhere.",
 }
 """Explanations for parts of a command."""
 
@@ -159,7 +157,7 @@ def where(verdict: Verdict) -> str:
         logged = "logged at " if place["kind"] == "error" else ""
         component = f"{logged}{place['file']}:{place['line']}"
     parts = [nodes(verdict), component]
-    nowhere = "nowhere" if verdict["category"] == "healthy" else "unknown"
+    nowhere = "" if verdict["category"] == "healthy" else "unknown"
     if verdict["category"] == "healthy" and verdict["findings"]:
         return "{file}:{line}".format_map(verdict["findings"][0])
     return ", ".join(filter(None, parts)) or nowhere
@@ -174,55 +172,89 @@ def since(verdict: Verdict) -> str:
     return f"{day} {time} UTC{'' if earliest else ' or earlier'}" if first else ""
 
 
+def how_sure(verdict: Verdict) -> str:
+    """Return the word for a verdict's confidence. An event that was recorded is certain."""
+    kinds = [each["kind"] for each in verdict["causes"] if each["result"] == "cause"]
+    word = confidence_word(verdict["confidence"])
+    return CERTAIN if kinds == ["event"] and verdict["confidence"] >= LIKELY else word
+
+
 def next_step(
-    verdict: Verdict, stack: Mapping[str, str] | None = None, run: Path | None = None
+    verdict: Verdict, stack: Mapping[str, str] | None = None, run: str | None = None
 ) -> NextStep:
     """Return the next step; none for a healthy run without findings.
 
-    ``stack`` has the options that say where the cluster runs, by variable; without it, commands
-    keep their placeholders. ``run`` is the path of a run that its id would not find.
+    ``stack`` has the options that say where the cluster runs, by variable. ``run`` is the name by
+    which commands find the run here, if that is not its id.
     """
     step = verdict["next_experiment"]
     if verdict["category"] == "healthy" and not verdict["findings"]:
         return NextStep("Nothing")
+    command, experiment = (
+        completed(_naming(text or "", verdict["bundle"], run), stack or {})
+        for text in (step["command"], step["experiment"])
+    )
+    other = experiment if experiment != command else ""
+    return NextStep(_change(step), command or None, note(verdict, command), other or None)
+
+
+def _change(step: Experiment) -> str:
     variable, before, after = step["variable"], str(step["from"]), str(step["to"])
-    change = f"Change {variable} from {before} to {after}"
-    if step["action"] or before == after:
-        change = step["action"] or variable
-    elif after == "not set":
-        change = f"Remove the setting {variable} (now {before})"
-    command = _completed(step["command"] or "", stack, without="cases_dir")
-    # An experiment takes the code from its control.
-    experiment = _completed(step["experiment"] or "", stack, without="code")
-    for option in ("control", "bundle") if run else ():
-        by_id = commands.options(**{option: verdict["bundle"]})
-        experiment = experiment.replace(by_id, commands.options(**{option: run}))
-    if step["command"] == step["experiment"]:
-        command, experiment = experiment, ""
-    notes = [note for word, note in NOTES.items() if word in f"{command} {experiment}"]
-    if step["command"] != step["experiment"] and (left_out := _left_out(verdict, command)):
-        notes.append(
-            f"The run also had {left_out}. Only known knobs are taken from a bundle: "
-            "add the settings that you trust to node_env."
-        )
-    return NextStep(change, command or None, " ".join(notes), experiment or None)
+    if step["action"]:
+        return step["action"]
+    if step["kind"] == "recur":
+        return "Repeat the run"
+    if step["kind"] == "isolate":
+        return f"Run {after}"
+    if before == after:
+        return variable
+    if after == "not set":
+        return f"Remove the setting {variable} (now {before})"
+    return f"Change {variable} {'' if step['kind'] == 'state' else f'from {before} '}to {after}"
 
 
-def _left_out(verdict: Verdict, command: str) -> str:
-    """Name the run's node settings that the command neither has nor removes on purpose."""
+def _naming(command: str, bundle: str, run: str | None) -> str:
+    for option in ("control", "bundle", "like") if run else ():
+        by_id, here = (commands.options(**{option: name}) for name in (bundle, run))
+        command = command.replace(by_id, here)
+    return command
+
+
+def note(verdict: Verdict, command: str) -> str:
+    """Return what must be said about a command: its placeholders, and settings that it lacks."""
+    notes = [text for word, text in NOTES.items() if word in command]
     tested = verdict["next_experiment"]["variable"]
     names = [s["name"] for s in verdict["settings"] if s["kind"] == "config"]
     missing = [name for name in names if name != tested and f'"{name}' not in command]
-    return ", ".join(_first(missing, NODES_SHOWN, "more setting")) if command else ""
+    if missing and "--scenario" in command:
+        notes.append(
+            f"The run also had {', '.join(_first(missing, NODES_SHOWN, 'more setting'))}. Only "
+            "known knobs are taken from a bundle: add the settings that you trust to node_env."
+        )
+    return " ".join(notes)
 
 
-def _completed(command: str, stack: Mapping[str, str] | None, *, without: str) -> str:
-    """Replace the placeholders of a command. What it sets itself, such as data_root, is kept."""
-    if stack is None or not command:
+def completed(command: str, stack: Mapping[str, str]) -> str:
+    """Add the options for the stack to a command. What it sets itself, like data_root, is kept."""
+    if " && " in command:
+        return " && ".join(completed(each, stack) for each in command.split(" && "))
+    if not command or not stack:
         return command
-    command = _UNKNOWN_STACK.sub("", command)
-    missing = [name for name in stack if name != without and f" {name}=" not in command]
-    return " ".join([command, *(stack[name] for name in missing)])
+    command = command.removesuffix(f" {_UNKNOWN_CLUSTER}")
+    name = command.split()[1]
+    given = {"case": ("cases_dir", "wukongim_checkout")}.get(name, stack)
+    return " ".join(
+        [
+            command,
+            *(
+                stack[variable]
+                for variable in given
+                if variable in stack
+                and variable not in _NOT_FOR.get(name, ())
+                and commands.option(variable) not in command.split()
+            ),
+        ]
+    )
 
 
 def profile_command(verdict: Verdict) -> str:
@@ -256,12 +288,8 @@ def settings(verdict: Verdict) -> str:
     )
 
 
-def rows(verdict: Verdict, source: Sequence[tuple[str, str]] = ()) -> list[tuple[str | None, str]]:
-    """Return the verdict as (label, text) rows for the terminal; a label may be None.
-
-    The command of the next step is left out: it is printed on its own line, to be copied.
-    ``source`` are the rows of :meth:`wktriage.report.source.Source.rows`.
-    """
+def details(verdict: Verdict) -> list[tuple[str | None, str]]:
+    """Return all that a verdict says as rows of a screen, for ``wktriage explain``."""
     step = verdict["next_experiment"]
     check, fix = step["check"] or step["expect"], verdict["fix_eligibility"]
     other = verdict["alternatives"][0]
@@ -275,14 +303,13 @@ def rows(verdict: Verdict, source: Sequence[tuple[str, str]] = ()) -> list[tuple
         (None, verdict["headline"]),
         ("impact", impact(verdict)),
         ("where", where(verdict)),
-        *source,
         ("since", since(verdict)),
         ("read", verdict["evidence"].get("read")),
-        ("how sure", confidence_word(verdict["confidence"])),
+        ("how sure", how_sure(verdict)),
         ("do now", next_step(verdict).change),
-        ("checked by", f"{_condition(check)}, in the next run" if check else None),
+        ("expected", f"in the next run: {_condition(check)}" if check else None),
         *(("finding", text) for text in findings(verdict)),
-        *(("because", text) for text in _first(reasons, REASONS_SHOWN, "more reason")),
+        *(("because", text) for text in reasons if text != verdict["headline"]),
         *((stop, each["text"]) for each in verdict["hard_stops"]),
         ("changed", settings(verdict)),
         ("category", verdict["category"]),

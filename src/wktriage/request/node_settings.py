@@ -26,6 +26,8 @@ _OF_GO = {
     "GOMEMLIMIT": r"\d{1,19}(B|[KMGT]iB)?|off",
     "GODEBUG": r"[a-z0-9]{1,40}=\d{1,12}(,[a-z0-9]{1,40}=\d{1,12}){0,20}",
 }
+UNSET = "unset"
+"""The value in ``node_env`` that leaves out a setting of the run that ``like`` names."""
 _SHOWN, _LONGEST = 20, 200
 """Settings that an error lists, and characters of each."""
 

@@ -3,23 +3,32 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
 import msgspec
 
+from wktriage.bundle import fingerprint
 from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.comparability import fingerprint_of
 from wktriage.core import private_files
 from wktriage.core.errors import UsageError
+from wktriage.core.paths import runs_dir, work_dir
 from wktriage.diagnosis import verdict_files
 from wktriage.incidents.run_names import LATEST, run_path
 from wktriage.request import code as codes
+from wktriage.request import node_settings
+from wktriage.request.load import P99
 from wktriage.request.options import RECORDED, RunOptions
+from wktriage.request.request import Asked
 from wktriage.request.workload import KEYS
 from wktriage.run import differences
 from wktriage.run.bench import Bench, window_of
+from wktriage.run.bench import request_of as recorded
+
+_NOT_TAKEN = (codes.CODE, "counters", "quiet_window", "steps_up_to", "steps_confirm", P99)
 
 
 class Options(RunOptions, frozen=True):
@@ -74,10 +83,7 @@ def request_of(old: Bundle, bench: Bench) -> dict[str, Any]:
 
     Raises UsageError when the bundle lacks some, or when the user must give node settings.
     """
-    inputs = dict(fingerprint_of(old)["inputs"])
-    workload = inputs.get("workload")
-    if not isinstance(workload, Mapping) or all(workload.get(key) is None for key in KEYS):
-        raise UsageError("the bundle's fingerprint does not say which workload ran")
+    inputs = _inputs(old)
     if codes.built(inputs) is not None and codes.COMMAND not in bench.stack:
         # There is no command to build the ref, so run the stack's own code, which may differ.
         inputs["image"] = None
@@ -85,3 +91,42 @@ def request_of(old: Bundle, bench: Bench) -> dict[str, Any]:
     # The bundle may come from somebody else, so its values are checked like user input.
     bench.check(values)
     return values
+
+
+def like(name: str, given: Mapping[str, Any]) -> tuple[dict[str, Any], list[str]]:
+    """Return the extra vars of a run like an earlier one, but for those ``given``, and notes.
+
+    The code is not that of the earlier run: this is how a change is tried. Raises UsageError.
+    """
+    if "scenario" in given:
+        raise UsageError("--like and --scenario both choose the load: leave one out")
+    place = runs_dir(given["runs_dir"]) if given.get("runs_dir") else None
+    with opened(run_path(name, place)) as directory:
+        old = Bundle.open(directory)
+        inputs = _inputs(old)
+        inputs["workload"] = {**inputs["workload"], **{k: given[k] for k in KEYS if k in given}}
+        values = {k: v for k, v in recorded(inputs).items() if k not in _NOT_TAKEN}
+        with suppress(UsageError):  # it may have failed before its window
+            values["duration"] = window_of(old)
+    if (profiled := fingerprint.profiled(inputs.get("profiled"))) is not None:
+        values["profile"] = profiled
+    had = values.get("node_env")
+    had = had if isinstance(had, Mapping) else {}
+    own = Asked(given, work_dir(), benchmark_host=False).node_env()
+    env = {k: v for k, v in had.items() if node_settings.is_known(k, v)} | own
+    notes = [f"Load and node settings are those of {name}."]
+    if left_out := [setting for setting in had if setting not in env]:
+        notes.append(
+            f"Left out, since only known knobs are taken from a bundle: {ascii(left_out)[:400]}. "
+            "Add those that you trust to node_env."
+        )
+    env = {k: v for k, v in env.items() if v != node_settings.UNSET}
+    return {**values, **given, "node_env": env}, notes
+
+
+def _inputs(old: Bundle) -> dict[str, Any]:
+    inputs = dict(fingerprint_of(old)["inputs"])
+    workload = inputs.get("workload")
+    if not isinstance(workload, Mapping) or all(workload.get(key) is None for key in KEYS):
+        raise UsageError("the bundle's fingerprint does not say which workload ran")
+    return inputs

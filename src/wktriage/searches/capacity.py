@@ -22,7 +22,6 @@ from wktriage.diagnosis.findings.finding import GARBAGE
 from wktriage.diagnosis.reading import is_lighter
 from wktriage.diagnosis.text import clean, join, show
 from wktriage.report import comment, page
-from wktriage.report.case_text import LONGEST
 from wktriage.report.verdict import judge
 from wktriage.request.load import P99
 from wktriage.request.options import LOAD, described
@@ -84,11 +83,6 @@ class FindCapacity(search.Search[Options]):
     def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
         return rates.supporting(case.document.counted.runs)
 
-    def lines(self, case: Case, answer: Answer) -> list[tuple[str, str]]:
-        lines = [("outcome", answer.why), *(("found", text) for text in answer.details)]
-        lines += [("next", text) for text in answer.next]
-        return [(label, clean(text, LONGEST)) for label, text in lines]
-
     def figures(self, case: Case) -> dict[str, Any]:
         found = case.kept(NAME, Capacity) or Capacity(**self._search.asked)
         verdict = case.verdict if case.evidence(VERDICT).is_file() else None
@@ -131,17 +125,13 @@ def _answer(case: Case, result: rates.Measurements) -> Answer:
     if lower is None:
         why = f"Does not carry even {upper.rate:g} messages/s {within}. {headline}"
         return Answer("nothing_carried", why, action, details)
-    why = f"Carries {lower.rate:g} to {upper.rate:g} messages/s {within}."
+    why = f"Carries {lower.rate:g} messages/s {within}; {upper.rate:g} failed."
     return Answer("limit_found", f"{why} Bottleneck: {headline}", action, details)
 
 
-def _bottleneck(
-    bundle: Bundle, verdict: Verdict, lower: RatePoint | None, upper: RatePoint
-) -> list[str]:
-    """Say how the failing side failed, where its time went, and who used the CPU."""
-    sent, p99 = show(upper.sent_rate, "1/s"), show(upper.p99, "s")
-    errors = f" and {upper.errors:g} errors" if upper.errors else ""
-    texts = [f"Of {upper.rate:g} messages/s, {sent} were sent, with a p99 of {p99}{errors}."]
+def _bottleneck(bundle: Bundle, verdict: Verdict, lower: RatePoint | None, upper: RatePoint) -> list[str]:
+    """Say where the time of the failing side went, and who used the CPU."""
+    texts = []
     if lower and lower.stages and upper.stages:
         grown = {name: s - lower.stages.get(name, 0.0) for name, s in upper.stages.items()}
         stage = max(grown, key=lambda name: grown[name])

@@ -8,6 +8,7 @@ from wktriage.case.document import Answer, Run, experiment_series
 from wktriage.case.store import Case
 from wktriage.core.errors import UsageError
 from wktriage.report import case_page, case_text
+from wktriage.report.screen import Row
 from wktriage.trials.designs import experiment
 from wktriage.trials.designs.hypothesis import Options
 from wktriage.trials.engine import Plan
@@ -53,7 +54,7 @@ class ExperimentSearch(Search[Options]):
             control = case.experiments[self._current(case) - 1].registration.control
             case_page.link(case, control.open(self.bench.runs_dir).root, self.bench.runs_dir)
 
-    def lines(self, case: Case, answer: Answer) -> list[tuple[str, str]]:
+    def lines(self, case: Case, answer: Answer) -> list[Row]:
         return case_text.experiment_lines(case, self._current(case), answer)
 
     def _current(self, case: Case) -> int:

@@ -193,7 +193,7 @@ class Investigate(Search[Options]):
         if control and not repeat and (in_code := self._in_code(case, control, first)):
             return self._in_time(case, control, in_code)
         if first.category == HEALTHY:
-            hint = "To make one of its largest functions cheaper, add -e function=<name>."
+            hint = "To make one of its largest functions cheaper, add --function NAME."
             return Answer(
                 "healthy", "The run is healthy: there is nothing to investigate.", (hint,)
             )
@@ -287,7 +287,7 @@ class Investigate(Search[Options]):
         extend = commands.line("wktriage", "experiment", extend=case.id)
         undecided = [
             f"{counted(each.judged.more_pairs, 'more pair')} of runs would decide experiment "
-            f"{number}: {extend}"
+            f"{number}."
             for number, each in enumerate(case.experiments, 1)
             if each.judged and each.judged.more_pairs
         ]
@@ -299,7 +299,7 @@ class Investigate(Search[Options]):
             change = f"{found.name} alone" if isinstance(found, Part) else _change(found)
             if kind not in self._may_change:
                 allowed = ",".join(n for n in MAY_CHANGE if n in self._may_change or n == kind)
-                left_out.append(f"{change}, with -e may_change={allowed}" if kind else change)
+                left_out.append(f"{change}, with --may-change {allowed}" if kind else change)
                 continue
             try:
                 if isinstance(found, Part):
@@ -319,16 +319,19 @@ class Investigate(Search[Options]):
             if isinstance(plan := experiment.step(changed, number, self.bench), Plan):
                 return plan
         why = "More runs are needed to decide." if undecided else "Nothing is left to try."
-        return Answer("nothing_left", why, (*undecided, *left_out))
+        return Answer(
+            "nothing_left", why, (*left_out, *undecided), command=extend if undecided else ""
+        )
 
 
 def _isolated(case: Case, test: CallSiteTest | GrowthTest) -> Answer:
-    eligible = commands.line("wktriage", "case", "eligible", case.id)
-    then = (
-        f"Write a Go test or benchmark that fails because of {test.name}.",
-        f"{eligible} says what a code change still needs.",
+    command = commands.line(
+        *("wktriage", "case", "eligible", case.id),
+        regression_test="go test ./PACKAGE -run TEST",
+        semantics="HOW_THE_FIX_KEEPS_THEM",
     )
-    return Answer("isolated", test.why, then)
+    then = f"Write a Go test or benchmark that fails because of {test.name}. Then put it in here:"
+    return Answer("isolated", test.why, (then,), command=command)
 
 
 def _name(options: Options) -> str:

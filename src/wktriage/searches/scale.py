@@ -16,7 +16,6 @@ from wktriage.case.registration import BundleRef
 from wktriage.case.store import Case
 from wktriage.core import commands, git
 from wktriage.core.errors import UsageError
-from wktriage.diagnosis.text import counted
 from wktriage.report import growth as growth_page
 from wktriage.report.wording import growth as growth_words
 from wktriage.request import code as codes
@@ -31,8 +30,6 @@ from wktriage.trials.search import Search
 
 DEFAULT = "users"
 GROWS, AS_EXPECTED = "grows", "as_expected"
-SHOWN = 4
-"""Findings that the answer lists after the first."""
 FAR = 25
 """By default, findings are extrapolated to so many times the largest size: 100 000 users."""
 HOW_TO_COUNT = (
@@ -188,17 +185,13 @@ class Scale(Search[Options]):
                 )
             return Answer(AS_EXPECTED, f"Nothing grows faster than it should {span}.")
         first, *others = fit.findings
-        details = [growth.extrapolation(first), *(cost.text for cost in others[:SHOWN])]
-        if more := others[SHOWN:]:
-            details.append(f"{counted(len(more), 'smaller finding')}: see the page.")
-        if not drivers.named(self.bench.driver).applies_settings:
-            return Answer(GROWS, first.text, then, (*details, *limits))
-        again = {name: name.upper() for name in self.options.run if name == codes.COMMAND}
-        local = all(host.local for host in self.bench.hosts)
-        words = "wktriage", "investigate", "-i", self.bench.driver if local else "INVENTORY"
-        test = commands.line(*words, case=case.id, cases_dir=self.options.cases_dir, **again)
-        then = (f"{test} tests the first finding at a larger size.", *then)
-        return Answer(GROWS, first.text, then, (*details, *limits))
+        why = f"{first.name} grows faster with the {items} than it should"
+        why += f", and so {'do' if others[1:] else 'does'} {len(others)} more." if others else "."
+        details = (growth.extrapolation(first), *limits)
+        if drivers.named(self.bench.driver).replays:
+            return Answer(GROWS, why, then, details)
+        test = commands.line("wktriage", "investigate", case=case.id)
+        return Answer(GROWS, why, (*then, "Test it at a larger size:"), details, test)
 
     def exit_code(self, answer: Answer) -> int | None:
         if answer.outcome == GROWS and self.options.run.get("fail_on") == "findings":

@@ -146,9 +146,6 @@ class VerifyFix(Search[Options]):
         """The case keeps the answer of its investigation, too."""
         case.save(verification=answer)
 
-    def lines(self, case: Case, answer: Answer) -> list[tuple[str, str]]:
-        return [("fix", answer.outcome.replace("_", " ")), *super().lines(case, answer)[1:]]
-
     def _refs(self, case: Case) -> tuple[TestRun, str, str]:
         """Return the regression test on the base, and the commits of base and fix."""
         before = case.kept(BASE_TEST, TestRun)

@@ -146,6 +146,9 @@ class Driver(ABC):
     attached = False
     """Whether the cluster runs already. Then it can be watched, and full disks are no error."""
 
+    replays = False
+    """Whether it serves recordings, which every answer must say."""
+
     runs_baselines = True
     """Whether a missing baseline can be run. A replay uses the recorded one, if any."""
 

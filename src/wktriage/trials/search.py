@@ -16,6 +16,7 @@ from wktriage.case.registration import FOREIGN_LOAD
 from wktriage.case.store import Case
 from wktriage.core.paths import work_dir
 from wktriage.report import case_text
+from wktriage.report.screen import Row
 from wktriage.request import code as codes
 from wktriage.request.options import LOAD, RunOptions, described
 from wktriage.run.bench import Bench
@@ -128,8 +129,8 @@ class Search(ABC, Generic[OptionsT]):
         """Return the exit code of an answer; None if it is inconclusive."""
         return self.EXIT_CODES.get(answer.outcome)
 
-    def lines(self, case: Case, answer: Answer) -> list[tuple[str, str]]:
-        """Return the result for the terminal, as pairs of label and text."""
+    def lines(self, case: Case, answer: Answer) -> list[Row]:
+        """Return the result as rows of a screen."""
         return case_text.answer_lines(case, answer)
 
     def figures(self, case: Case) -> dict[str, Any]:

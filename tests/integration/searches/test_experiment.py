@@ -271,11 +271,11 @@ def test_an_experiment_on_code_runs_the_two_registered_builds(lab: Lab) -> None:
     stack = {"wukongim_checkout": str(lab.root / "checkout"), "stack_build_command": "make"}
     asked = {**ASKED, **stack, "variable": "code", "value": "new", "code_only": "true", "seed": 0}
     lab.control("not-built")
-    with pytest.raises(UsageError, match="-e code="):
+    with pytest.raises(UsageError, match="--code "):
         lab.step("experiment", {}, **{**asked, "control": "not-built"})
     lab.inputs |= code.of(stack, lab.root, "old").inputs()
     lab.control()
-    with pytest.raises(UsageError, match="-e code="):
+    with pytest.raises(UsageError, match="--code "):
         lab.step("experiment", {}, **{**asked, "stack_build_command": "make faster"})
     lab.monkeypatch.setattr(StandIn, "unbuildable", (other,))
     with pytest.raises(BuildError):

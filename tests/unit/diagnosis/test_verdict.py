@@ -74,7 +74,7 @@ def proposed(name: str, *, isolate: bool = False, **changes: Any) -> dict[str, A
 def test_mixed_load_proposes_the_isolated_scenarios_and_nothing_else() -> None:
     experiment = proposed("more_cpu", isolate=True)
     assert experiment["kind"] == "isolate"
-    assert "scenario=person-hotpath" in experiment["command"]
+    assert "--scenario person-hotpath" in experiment["command"]
     run = RunInputs("mixed-highrate", WORKLOAD, "clean", 60)
     assert next_experiment.must_isolate(run)
     assert not next_experiment.must_isolate(replace(run, scenario="smoke-default"))
@@ -101,18 +101,17 @@ def test_command_keeps_what_the_run_was_and_nothing_that_ansible_would_template(
     env = {"WK_CLUSTER_MAX_CHANNELS": "40", "WK_X": "{{ lookup('pipe', 'id') }}", "HOME": "x"}
     run = RunInputs("person-hotpath", WORKLOAD | {"group_channels": 0}, "clean", 60, env, 100)
     _, experiment = propose("data_device", run, FORMATTER)
-    assert "-e connect_rate=100 " in experiment["command"]
+    assert "--connect-rate 100 " in experiment["command"]
     assert '{"node_env": {"WK_CLUSTER_MAX_CHANNELS": "40"}}' in experiment["command"]
-    assert "profile_seconds" not in experiment["command"]
-    assert "-e wukongim_checkout=PATH" in experiment["command"]
+    assert "--profile-seconds" not in experiment["command"]
     # Seen on a real cluster: the command of a run without profiles took some, a second change.
     bare = replace(run, profiled="none", mode="accumulated")
     _, experiment = propose("data_device", bare, FORMATTER)
-    assert "-e profile_seconds=0 " in experiment["command"]
+    assert "--profile-seconds 0 " in experiment["command"]
     # The old data is evidence.
     _, experiment = propose("accumulated_data", bare, FORMATTER)
-    assert "mode=clean" in experiment["command"]
-    assert "data_root=.data-clean" in experiment["command"]
+    assert "--mode clean" in experiment["command"]
+    assert "--data-root .data-clean" in experiment["command"]
     hostile = {"rate": "{{ lookup('pipe', 'id') }}/s", "group_channels": 0}
     assert "{{" not in proposed("node_back", scenario="{{ x }}", **hostile)["command"]
 
@@ -273,8 +272,8 @@ def test_what_differs_from_the_shipped_configuration_is_listed() -> None:
 def test_proposed_clean_run_leaves_the_old_data_alone() -> None:
     run = RunInputs("accumulated-data", {}, "accumulated", 60)
     _, experiment = propose("accumulated_data", run, SentenceFormatter(RUN))
-    assert "mode=clean" in experiment["command"]
-    assert "data_root=.data-clean" in experiment["command"]
+    assert "--mode clean" in experiment["command"]
+    assert "--data-root .data-clean" in experiment["command"]
 
 
 def test_empty_bundle_abstains_and_is_written_alike_anywhere(tmp_path: Path) -> None:

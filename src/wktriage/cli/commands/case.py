@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import shutil
 from pathlib import Path
 
 import click
@@ -11,7 +10,8 @@ import msgspec
 
 from wktriage.cli.arguments import CASES, DIRECTORY, JSON
 from wktriage.cli.output import say
-from wktriage.core import settings
+from wktriage.core import commands, settings
+from wktriage.core.paths import shown_path, work_dir
 from wktriage.core.settings import CHECKOUT
 from wktriage.core.tables import aligned
 from wktriage.plugin_support import console
@@ -64,7 +64,7 @@ def show_command(case_id: str, cases_dir: Path, as_json: bool) -> None:
     """Show a case, and update its case.html and case.md."""
     from wktriage.case.store import Case
     from wktriage.diagnosis.text import clean
-    from wktriage.report import case_page, case_text
+    from wktriage.report import case_page, case_text, screen
 
     opened = Case.load(cases_dir, case_id)
     document = opened.document
@@ -75,9 +75,8 @@ def show_command(case_id: str, cases_dir: Path, as_json: bool) -> None:
         page = case_page.write(opened)
         parts = [case_text.answer_lines(opened)]
         parts += [case_text.experiment_lines(opened, n + 1) for n in range(len(opened.experiments))]
-    width = shutil.get_terminal_size((100, 24)).columns
     for lines in parts:
-        say("\n".join(console.labelled(lines, width)) + "\n")
+        say("\n".join(screen.lines(lines, console.width())) + "\n")
     for condition in document.eligibility:
         say(f"code change, {'met' if condition.met else 'not met'}: {clean(condition.text)}")
     if document.verification:
@@ -87,7 +86,7 @@ def show_command(case_id: str, cases_dir: Path, as_json: bool) -> None:
                 case_text.LONGEST,
             )
         )
-    say(f"page: {page}")
+    say("\n".join(screen.lines([(screen.REPORT, shown_path(page))])))
 
 
 @case.command("eligible")
@@ -112,7 +111,7 @@ def eligible_command(
     from wktriage.case import eligibility
     from wktriage.case.store import Case
     from wktriage.plugin_support.extra_vars import read
-    from wktriage.report import case_page
+    from wktriage.report import case_page, screen
     from wktriage.request.request import given
 
     opened = Case.load(cases_dir, case_id)
@@ -128,4 +127,11 @@ def eligible_command(
     for condition in conditions:
         where = f" ({condition.file})" if condition.file else ""
         say(f"  {'yes' if condition.met else 'no ':<3}  {condition.text}{where}")
+    if unmet is None:
+        elsewhere = cases_dir if cases_dir != work_dir() / "cases" else None
+        other = asked.get(CHECKOUT) if asked.get(CHECKOUT) != settings.checkout() else None
+        verify = commands.line(
+            "wktriage", "verify-fix", case=opened.id, cases_dir=elsewhere, wukongim_checkout=other
+        )
+        say("\n".join(screen.lines([("next", "Fix the code. Then:"), (screen.COMMAND, verify)])))
     return 0 if unmet is None else 3

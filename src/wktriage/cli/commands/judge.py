@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import os
-import shutil
 import time
 from collections.abc import Sequence
 from contextlib import nullcontext
@@ -18,15 +17,15 @@ from wktriage.bundle.bundle import Bundle, is_bundle
 from wktriage.bundle.layout import MANIFEST
 from wktriage.cli.arguments import BUNDLE, DIRECTORY, JSON, RUN, directory, moment
 from wktriage.cli.output import say
-from wktriage.core import budget, git, paths, settings
+from wktriage.core import budget, commands, git, paths, settings
 from wktriage.core.errors import UsageError
 from wktriage.core.suggestions import did_you_mean
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import CheckedCause, Verdict
 from wktriage.diagnosis.text import clean, counted, show
-from wktriage.incidents.run_names import LATEST, run_path
+from wktriage.incidents.run_names import LATEST, name_of, run_path
 from wktriage.plugin_support import console, exit_codes
-from wktriage.report import breakdown, source
+from wktriage.report import breakdown, screen, source, verdict_text
 from wktriage.report.verdict import judge, verdict_of
 
 MARKS = {"cause": "+", "holds": "+", "no": "-", "unknown": "?"}
@@ -130,22 +129,39 @@ def classify(
         usual = Bundle.open(other, budget.Budget(budget_seconds, budget_mb)) if other else None
         verdict = judge(evidence, usual)
         code = source.read(evidence, verdict, checkout, revision)
+        ours = usual is None and verdict_files.is_ours(run, runs_dir)
+        target = out or (run if folder == run and ours else None)
         # First, so that a report that can't be written does not cost the answer.
         if as_json:
             say(verdict_files.dump(verdict).decode("utf-8"), nl=False)
         else:
-            width = shutil.get_terminal_size((100, 24)).columns
-            say("\n".join(console.verdict_lines(verdict, width, code.rows(verdict))))
-            options = console.checkout_options(verdict, checkout)
-            for line in console.command_lines(verdict, options, run):
-                say(line)
-        ours = usual is None and verdict_files.is_ours(run, runs_dir)
-        target = out or (run if folder == run and ours else None)
+            # Other commands take only one run, and judge it by itself.
+            name = None if more or run == STDIN else name_of(run)
+            _show(verdict, name, code, checkout, target, alone=usual is None)
         if target is not None:
             _write(evidence, verdict, target, runs_dir, code, usual)
-    if not as_json:
-        say(f"Reports: {target or 'not written; add --out DIR to get them'}")
     return exit_codes.exit_code(verdict, fail_on)
+
+
+def _show(
+    verdict: Verdict,
+    name: str | None,
+    code: source.Source,
+    checkout: Path | None,
+    out: Path | None,
+    *,
+    alone: bool,
+) -> None:
+    page = "not written: add --out DIR"
+    if out is not None:
+        page = paths.shown_path(out / "report.html")
+    elif name and alone:
+        page = commands.line("wktriage", "open", name)
+    other = checkout and str(checkout.absolute()) != settings.checkout()
+    attached = verdict["scenario"]["mode"] == "attached"
+    stack = console.variable_options(wukongim_checkout=other and not attached and checkout)
+    rows = screen.of_verdict(verdict, run=name, stack=stack, source=code.rows(verdict), report=page)
+    say("\n".join(screen.lines((r for r in rows if alone or r[0] != "more"), console.width())))
 
 
 def _checkout(given: Path | None, revision: str | None) -> Path | None:
@@ -217,8 +233,8 @@ def _write(
 def explain(bundle: Path, everything: bool, element: str | None, as_json: bool) -> int:
     """Show how the verdict on BUNDLE was found.
 
-    It lists the success criteria, the latency breakdown, and each step to the cause. Then come the
-    causes that hold, with values, limits and evidence: + holds, - does not, ? unknown.
+    It lists reasons, hard stops, criteria, the latency breakdown, and each step to the cause. Then
+    come the causes that hold, with values, limits and evidence: + holds, - does not, ? unknown.
     BUNDLE is a directory, a tar archive, a run's id, an incident's name or "latest" (the default).
     """
     with opened(bundle) as folder:
@@ -228,6 +244,7 @@ def explain(bundle: Path, everything: bool, element: str | None, as_json: bool) 
         say(json.dumps(causes, indent=2, sort_keys=True, ensure_ascii=False))
         return 0
     if element is None:
+        say("\n".join(screen.lines(verdict_text.details(verdict), console.width())) + "\n")
         say("\n".join(breakdown.lines(verdict)) + "\n")
     say("\n".join(compared(causes)))
     if left := len(verdict["causes"]) - len(causes):

@@ -10,32 +10,56 @@ import click
 from wktriage.bundle import openmetrics
 from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
-from wktriage.cli.arguments import BUNDLE
+from wktriage.cli.arguments import BUNDLE, CASES, DIRECTORY, RUN
 from wktriage.cli.output import say
 from wktriage.core import private_files
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import cache_dir, runs_dir, runs_dirs
 from wktriage.core.tables import aligned
+from wktriage.incidents.run_names import LATEST, run_path
 from wktriage.request import scenarios
 
 
 @click.command("open")
-@BUNDLE
-def open_command(bundle: Path) -> None:
-    """Open a report in your browser.
+@RUN(metavar="[BUNDLE | CASE]", default=LATEST, type=str)
+@CASES(type=DIRECTORY)
+def open_command(bundle: str, cases_dir: Path) -> None:
+    """Open the report of a run or a case in your browser.
 
     A page that was not written on this machine is never opened: it is made anew from the evidence.
 
-    BUNDLE is a directory, a tar archive, a run's id, an incident's name or "latest" (the default).
+    BUNDLE is a directory, a tar archive, a run's id or its last four characters, an incident's name
+    or "latest" (the default). CASE is the id of a case, or a part that only this id has.
     """
     # Imported late: the other commands need no reports.
     from wktriage import report
 
-    page = bundle.absolute() / report.PAGE
-    if not report.written_here(page):
-        page = _write_reports(bundle) / page.name
+    try:
+        run = run_path(bundle)
+    except UsageError:
+        if (page := _case_page(bundle, cases_dir)) is None:
+            raise
+    else:
+        page = run.absolute() / report.PAGE
+        if not report.written_here(page):
+            page = _write_reports(run) / page.name
     say(str(page))
     click.launch(str(page))
+
+
+def _case_page(name: str, cases_dir: Path) -> Path | None:
+    """Write the page of the case that the user means; None if there is none. Raises UsageError."""
+    from wktriage.case.store import NAME, Case
+    from wktriage.report import case_page
+
+    ids = sorted(file.parent.name for file in cases_dir.glob(f"*/{NAME}"))
+    fitting = [name] if name in ids else [each for each in ids if name and name in each]
+    if fitting[1:]:
+        raise UsageError(f"{name} is part of several cases: name one of {', '.join(fitting)}")
+    for case in (Case.load(cases_dir, each) for each in fitting):
+        with case.guarded():
+            return case_page.write(case)
+    return None
 
 
 def _write_reports(run: Path) -> Path:

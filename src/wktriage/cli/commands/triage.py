@@ -10,7 +10,7 @@ from wktriage.core import settings
 from wktriage.request.request import KNOWN, PLACES
 
 
-@playbook_command(ATTACH, *run_options(KNOWN))
+@playbook_command(ATTACH, *run_options([*KNOWN, "like"]))
 @click.option("--collect-only", is_flag=True, help="Collect the evidence, but don't judge it.")
 def triage(collect_only: bool, **options: list[str]) -> int:
     """Run a scenario, or look at a running cluster."""

@@ -17,6 +17,7 @@ from wktriage.diagnosis import predicates, signals
 from wktriage.diagnosis.signals import start
 from wktriage.diagnosis.text import clean
 from wktriage.request import scenarios
+from wktriage.request import workload as workloads
 from wktriage.request.request import NODE_ENV
 
 ATTACHED = "attached"
@@ -51,8 +52,8 @@ class RunInputs:
     bundle: str = ""
     """The run's bundle, which an experiment can use as its control."""
     replayed: bool = False
-    from_checkout: bool = True
-    """Whether the stack runs from a checkout, not from two binaries."""
+    has_fingerprint: bool = False
+    """Whether ``bundle`` says how it was run, so that a command can refer to it."""
     carried: scenarios.Scenario | None = None
     """The scenario in the bundle; None uses the installation's scenario with that name."""
 
@@ -92,7 +93,7 @@ def of(bundle: Bundle, signal_set: SignalSet, *, attached: bool = False) -> RunI
     duration = round(seconds) if isinstance(seconds, (int, float)) else scenario.duration
     inputs = (bundle.shown_json("fingerprint.json") or {}).get("inputs")
     inputs = inputs if isinstance(inputs, dict) else {}
-    env, rate = inputs.get("node_env"), inputs.get("connect_rate")
+    env, rate, load = map(inputs.get, ("node_env", "connect_rate", "workload"))
     env = env if isinstance(env, dict) else {}
     attached |= inputs.get("mode") == ATTACHED
     mode = "accumulated" if accumulated is True else "clean"
@@ -109,9 +110,8 @@ def of(bundle: Bundle, signal_set: SignalSet, *, attached: bool = False) -> RunI
         bundle="" if attached else bundle.bundle_id,
         connect_rate=rate if type(rate) is int and rate > 0 else None,
         profiled=fingerprint.profiled(inputs.get("profiled")) or "after",
-        # Binaries have no revision.
         replayed=bundle.replay_of is not None,
-        from_checkout=inputs.get("git_revision") != "not_applicable",
+        has_fingerprint=isinstance(load, dict) and bool(workloads.valid(load)),
         carried=scenario if scenario.name == bundle.scenario else None,
     )
 

@@ -18,6 +18,7 @@ from wktriage.diagnosis.advice.inputs import ATTACHED, RunInputs
 from wktriage.diagnosis.advice.settings import Setting
 from wktriage.request import knobs, node_settings, scenario_file, scenarios
 from wktriage.request import workload as workloads
+from wktriage.request.request import DEFAULT_CONNECT_RATE
 from wktriage.request.workload import INTEGERS
 
 UNEXPLAINED = "unexplained"
@@ -41,8 +42,6 @@ BASELINES = frozenset({"smoke-default", "accumulated-data"})
 """Scenarios with mixed traffic that are never split: no other scenario may run before them."""
 
 CLEAN_DATA_ROOT = ".data-clean"
-CHECKOUT = "PATH"
-"""Placeholder for the WuKongIM checkout in commands."""
 
 
 class Variation(NamedTuple):
@@ -61,7 +60,7 @@ class ProposedStep:
 
     ``by`` says who does it. What a person does shows in the next run by the condition ``check``.
     Otherwise, ``experiment`` is a command that runs all of it, turns the ``knob``, and tests the
-    condition ``expect``. ``isolated_run`` is the command of a part of mixed traffic to run first.
+    condition ``expect``. ``isolated_run`` runs the parts of mixed traffic, which come first.
     """
 
     hypothesis: str
@@ -99,9 +98,11 @@ def propose(
     step = step_of(name, run, suspect, seen, function)
     if not isolate or suspect is not None:
         return step
-    scenario = next(iter(run.isolates), None)
-    first = _command(run, scenario=scenario, change=None if scenario else {"group_channels": 0})
-    return ProposedStep(name, run, step.setting, step.change, isolated_run=first)
+    parts = [_command(run, scenario=scenario) for scenario in run.isolates] or [
+        _command(run, change={kind: 0}) for kind in ("group_channels", "person_channels")
+    ]
+    # A run that fails ends the line, as the stop condition asks.
+    return ProposedStep(name, run, step.setting, step.change, isolated_run=" && ".join(parts))
 
 
 def step_of(
@@ -129,7 +130,7 @@ def step_of(
         return step
     if run.bundle and run.mode != ATTACHED:
         step = replace(
-            step, experiment=_on_stack(run, "experiment", control=run.bundle, proposal=1)
+            step, experiment=commands.line("wktriage", "experiment", control=run.bundle, proposal=1)
         )
     return replace(step, expect=expect, knob=getattr(plan, "knob", step.change.variable))
 
@@ -141,7 +142,7 @@ def must_isolate(run: RunInputs) -> bool:
 
 def investigation(run: RunInputs, function: str | None = None) -> str:
     """Return the command that tests a run's cause in the code, or else ``function``."""
-    return _on_stack(run, "investigate", bundle=run.bundle, function=function)
+    return commands.line("wktriage", "investigate", bundle=run.bundle, function=function)
 
 
 def _check(check: str, seen: SignalSet | None) -> str:
@@ -154,14 +155,6 @@ def _check(check: str, seen: SignalSet | None) -> str:
 def _holds(text: str, seen: SignalSet) -> Tri:
     predicate = typed_predicates.parse(text, "expected observation", signals.catalogue())
     return predicate.evaluate(seen).tri
-
-
-def _on_stack(run: RunInputs, command: str, /, **variables: object) -> str:
-    """Return a command that ends with what the user must complete: the path of the code."""
-    if run.from_checkout:
-        return commands.line("wktriage", command, **variables, wukongim_checkout=CHECKOUT)
-    binaries = {"wukongim_binary": CHECKOUT, "wkbench_binary": CHECKOUT}
-    return commands.line("wktriage", command, **variables, **binaries) + " -i INVENTORY"
 
 
 def unmet(expect: str | None, seen: SignalSet | None) -> str | None:
@@ -242,9 +235,24 @@ def _command(
     unset: str | None = None,
 ) -> str:
     """Return the command that repeats a run with the given changes, and its known settings."""
-    duration = duration or run.duration
     if run.mode == ATTACHED:
-        return commands.line("wktriage", "triage", duration=duration) + " --attach CLUSTER"
+        return commands.line(
+            "wktriage", "triage", duration=duration or run.duration, attach="CLUSTER"
+        )
+    # A clean run deletes the data in its data root, and the old data is evidence.
+    data_root = CLEAN_DATA_ROOT if mode == "clean" != run.mode else None
+    if scenario is None and run.has_fingerprint:
+        settings = {**({unset: node_settings.UNSET} if unset else {}), **(node_env or {})}
+        return commands.line(
+            "wktriage",
+            "triage",
+            like=run.bundle,
+            **(change or {}),
+            mode=mode,
+            duration=duration,
+            data_root=data_root,
+            node_env=settings or None,
+        )
     name = scenario or run.scenario
     workload: dict[str, Any] = {}
     adjustable = scenarios.adjustable(name)
@@ -252,17 +260,17 @@ def _command(
         # Only such a scenario can have another workload, and it needs all values.
         name, workload = adjustable, workloads.valid({**run.workload, **(change or {})})
     kept = {k: v for k, v in run.node_env.items() if k != unset and node_settings.is_known(k, v)}
-    return _on_stack(
-        run,
+    usual = scenarios.load(name if name in scenarios.names() else scenarios.CUSTOM)
+    return commands.line(
+        "wktriage",
         "triage",
         scenario=name,
-        wkbench_scenario=CHECKOUT if name == scenario_file.SCENARIO else None,
+        wkbench_scenario="FILE" if name == scenario_file.SCENARIO else None,
         **workload,
-        mode=mode or run.mode,
-        duration=duration,
-        # A clean run deletes the data in its data root, and the old data is evidence.
-        data_root=CLEAN_DATA_ROOT if mode == "clean" != run.mode else None,
-        connect_rate=run.connect_rate,
+        mode=mode or (None if run.mode == usual.mode else run.mode),
+        duration=duration or (None if run.duration == usual.duration else run.duration),
+        data_root=data_root,
+        connect_rate=None if run.connect_rate == DEFAULT_CONNECT_RATE else run.connect_rate,
         profile_seconds=0 if run.profiled == "none" else None,
         profile=run.profiled if run.profiled == "during" else None,
         node_env={**kept, **(node_env or {})} or None,

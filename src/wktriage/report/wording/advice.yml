@@ -3,7 +3,7 @@
 
 # Hard stops, by their names.
 baseline_failed: Start no high-rate run before smoke-default is healthy on this stack.
-classify_before_optimisation: Messages failed. Fix that before you optimise anything.
+classify_before_optimisation: Messages failed. Remove their cause before anything else.
 evidence_class: >-
   This run used existing data. Compare only pass or fail with a clean run.
   {% if no_clean_run %}There is none yet: {{ no_clean_run }}.{% endif %}

@@ -16,7 +16,7 @@ StatementsGrow: >-
   {% if finding.law.seconds %}Work that goes on all the time grows
   {% elif dimension.is_time %}The work of all messages together grows
   {% elif of_messages %}The work of a message grows
-  {% else %}{{ dimension.coming_and_going }} takes time{% endif %}
+  {% else %}{{ dimension.coming_and_going }} takes work{% endif %}
   {% include 'in_proportion' %} {{ finding.frame | named }} runs {% include 'times_as_much' %}
   {% if finding.frames[1:] %}With {{ finding.frames[1:] | length | counted('helper') }}, it{% else %}It{% endif %}
   has {{ finding.share | show('share') }} of all statements.

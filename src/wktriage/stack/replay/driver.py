@@ -47,6 +47,7 @@ class ReplayDriver(Driver):
     """Serves a recording. Requests must match what was recorded."""
 
     name = "replay"
+    replays = True
     runs_baselines = False
     applies_settings = False
 
