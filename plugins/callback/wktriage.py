@@ -41,11 +41,11 @@ from ansible.plugins.callback.default import CallbackModule as DefaultCallback
 from wktriage.core import topology
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.json_files import write_object
+from wktriage.core.paths import shown_path
 from wktriage.core.terminal import visible
 from wktriage.diagnosis import verdict_files
-from wktriage.plugin_support import answers, console, headings, inventories
-from wktriage.core.paths import shown_path
 from wktriage.incidents.run_names import name_of
+from wktriage.plugin_support import answers, console, headings, inventories
 from wktriage.report import screen
 from wktriage.report.verdict_text import completed
 from wktriage.run.record import RunPaths, interrupt

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import shlex
+from itertools import pairwise
 from pathlib import Path
 
 import click
@@ -11,6 +12,7 @@ import pytest
 import yaml
 
 from wktriage.cli.main import group
+from wktriage.core import commands
 
 ROOT = Path(__file__).resolve().parents[2]
 SKILL = ROOT / "skills/wukongim-perf-triage/SKILL.md"
@@ -40,6 +42,9 @@ def check_command(words: list[str]) -> None:
     for word in words:
         if re.fullmatch(r"--?[a-z][a-z-]*", word):
             assert word in known, f"{command.name} has no {word}"
+    for flag, value in pairwise(words):
+        option = commands.option(value.partition("=")[0])
+        assert flag != "-e" or option not in known, f"one style: write {option}"
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda p: p.name)

@@ -121,7 +121,9 @@ class TriageAction(ActionBase):  # type: ignore[misc]
             with umask(0o077):
                 return self.act(arguments, dict(task_vars or {}))
         except TriageError as exc:
-            result = published(exit_code=exc.exit_code) | {"wrong_request": isinstance(exc, UsageError)}
+            result = published(exit_code=exc.exit_code) | {
+                "wrong_request": isinstance(exc, UsageError)
+            }
             raise AnsibleActionFail(str(exc), result=result) from None
 
     @abstractmethod

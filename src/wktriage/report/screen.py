@@ -181,7 +181,7 @@ def _stops(verdict: Verdict) -> list[Row]:
         "baseline_failed": category == "baseline_health",
         "evidence_class": category not in (HEALTHY, "history_sensitive"),
     }
-    return [("stop", text) for name, text in stops.items() if matters.get(name)][:1]
+    return _first("stop", [text for name, text in stops.items() if matters.get(name)][:1])
 
 
 def _next(verdict: Verdict, step: verdict_text.NextStep) -> list[Row]:

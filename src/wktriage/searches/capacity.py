@@ -129,7 +129,9 @@ def _answer(case: Case, result: rates.Measurements) -> Answer:
     return Answer("limit_found", f"{why} Bottleneck: {headline}", action, details)
 
 
-def _bottleneck(bundle: Bundle, verdict: Verdict, lower: RatePoint | None, upper: RatePoint) -> list[str]:
+def _bottleneck(
+    bundle: Bundle, verdict: Verdict, lower: RatePoint | None, upper: RatePoint
+) -> list[str]:
     """Say where the time of the failing side went, and who used the CPU."""
     texts = []
     if lower and lower.stages and upper.stages:

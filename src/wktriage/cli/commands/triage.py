@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import click
 
-from wktriage.cli.playbooks import ATTACH, playbook_command, run_options, run_to_answer
 from wktriage.cli.output import say
+from wktriage.cli.playbooks import ATTACH, playbook_command, run_options, run_to_answer
 from wktriage.core import settings
 from wktriage.request.request import KNOWN, PLACES
 
