@@ -187,7 +187,7 @@ def test_the_setting_is_taken_away_before_anything_else_is_tried() -> None:
     assert (hypothesis["variable"], step["from"], step["to"]) == (FLUSH, "400ms", "not set")
     assert (step["expect"], step["by"]) == ("send_error_ratio <= 0.001", "harness")
     assert FLUSH not in step["command"]
-    assert "control=b-1" in step["experiment"]
+    assert "--control b-1" in step["experiment"]
 
 
 def test_what_a_person_must_do_says_how_it_is_checked() -> None:
