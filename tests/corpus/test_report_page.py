@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from tests.support import incidents
 from tests.support.incidents import recorded
 from tests.support.recorded import Scenario, at
 
@@ -201,3 +202,20 @@ def test_a_cited_series_shows_its_line_and_a_profile_its_stack(p01: Path) -> Non
     cited.add([Citation("pprof/node1-cpu.pb.gz", "", excerpt="runtime.mallocgc").as_dict()])
     marked = [passage.lines[passage.line or 0].split()[0] for passage in cited.read()]
     assert marked == ["go_goroutines", "runtime.mallocgc"]
+
+
+def test_a_dead_node_shows_its_exit_code_and_last_line() -> None:
+    bundle = Bundle.open(recorded("kill-node1"))
+    (dead,) = node_timeline.ended(bundle, bundle.nodes)
+    last = (bundle.root / "logs/compose/wk-node1.log").read_text().splitlines()[-1]
+    assert (dead["node"], dead["exit_code"]) == ("wk-node1", 0)
+    assert last.split()[0] in dead["lines"][-1]
+
+
+def test_for_a_cause_in_the_code_the_flame_graph_comes_before_the_timeline(shown: str) -> None:
+    in_code = page.render(Bundle.open(recorded("mutex")), incidents.verdict("mutex"))
+    first = [
+        text.index('<section id="profile"') < text.index('<section id="timeline"')
+        for text in (in_code, shown)
+    ]
+    assert first == [True, False]

@@ -6,6 +6,7 @@ import itertools
 import statistics
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
+from typing import Any
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import health, usage
@@ -23,6 +24,9 @@ EVENTS = {
     "restart": "container restarted",
 }
 """Events of the container engine after which a node is down."""
+
+ENDED, LAST_LINES = 3, 6
+"""Dead nodes that are shown, and lines of each one's log."""
 
 SLOTS = 300
 """Maximum number of stretches per node, limited by the width of the page."""
@@ -59,6 +63,18 @@ def read(bundle: Bundle, start: float, end: float) -> dict[str, list[Stretch]]:
         )
         for node in bundle.nodes
     }
+
+
+def ended(bundle: Bundle, nodes: Sequence[str]) -> list[dict[str, Any]]:
+    """Return the first nodes that were dead at the end, with exit code and last lines."""
+    used, found = usage.read(bundle, bundle.nodes), []
+    for node in nodes[:ENDED]:
+        last = used[node].samples[-1] if node in used else None
+        if last is not None and last.state in ("exited", "dead"):
+            tail = (bundle.tail(f"logs/compose/{node}.log") or b"").splitlines()[-LAST_LINES:]
+            lines = [clean(bundle.shown(line.decode("utf-8", "replace")), 300) for line in tail]
+            found.append({"node": node, "exit_code": last.exit_code, "lines": lines})
+    return found
 
 
 def _containers(samples: Sequence[usage.UsageSample]) -> Iterable[Stretch]:

@@ -108,6 +108,7 @@ def render(
         left=(bundle.manifest or {}).get(LEFT),
         pseudonyms=pseudonyms.NOTE if bundle.exists(pseudonyms.NOTE_FILE) else "",
         part=parts.render,
+        ended=lambda: node_timeline.ended(bundle, verdict["nodes"]),
         **parts.variables(lambda: _over_time(bundle, verdict)),
         **parts.variables(lambda: flames.read(bundle, verdict, healthy)),
         **parts.variables(lambda: evidence.read(bundle, verdict)),

@@ -41,6 +41,7 @@ class UsageSample:
     started_at: str | None = None
     oom_killed: bool | None = None
     restart_count: int | None = None
+    exit_code: int | None = None
     counters: Mapping[str, float] = field(default_factory=dict)
 
 
@@ -184,6 +185,7 @@ def _sample(row: Row, cores: float | None) -> UsageSample:
         started_at=_of(str, row, "started_at"),
         oom_killed=_of(bool, row, "oom_killed"),
         restart_count=_of(int, row, "restart_count"),
+        exit_code=_of(int, row, "exit_code"),
         counters=_counters(row),
     )
 
