@@ -365,3 +365,15 @@ def test_a_zip_of_a_bundle_is_that_bundle(tmp_path: Path) -> None:
         for file in root.rglob("*"):
             archive.write(file, file.relative_to(root.parent))
     assert json.loads(wktriage("classify", tmp_path / "run.zip", "--json")[1]) == verdict_of(root)
+
+
+def test_the_advice_follows_the_message() -> None:
+    scores = list(pasted_score.scores(FIXTURES / "pasted-advice"))
+    assert len(scores) > 10
+    assert [row for row in scores if row[1] != "right"] == []
+
+
+def test_a_heap_profile_in_text_says_what_its_binary_form_says() -> None:
+    text, binary = (of_files(FIXTURES / "go-heap" / name) for name in ("heap.txt", "heap.pb.gz"))
+    assert text["headline"] == binary["headline"]
+    assert text["code_locations"][0]["function"] == "main.remember"

@@ -86,7 +86,9 @@ class Repeats:
         shared = {
             written: f"{name} {value}"
             for name, value, written in log_entries.fields(entry.fields)
-            if _NAMES_A_PART.search(name) and 0 < len(value) <= 80
+            if _NAMES_A_PART.search(name)
+            and not name.lower().endswith(("type", "kind"))
+            and 0 < len(value) <= 80
         }
         shared |= {a: _text(a) for a in _ADDRESS.findall(entry.message + b" " + entry.error)}
         return cls(entry, stamp, stamp, dict(islice(shared.items(), 10)))

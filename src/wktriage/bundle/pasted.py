@@ -55,11 +55,13 @@ def to_bundle(given: Sequence[Path], target: Path) -> Path:
         try:
             if len(files) > 1 and _NO_EVIDENCE.search(file.name):
                 unread.append(f"{file.name} is no log")
-            elif _is_text(start := next(_blocks(file), b"")[:4096]):
+            elif _is_text(start := next(_blocks(file), b"")[:4096]) and not pprof.TEXT_HEAP.match(
+                start
+            ):
                 name = _name(file.name, position if len(files) > 1 else None)
                 room -= _copy(_as_utf8(_blocks(file), start), target / layout.PASTED / name, room)
             elif decoded < DECODED_CAP:
-                data = b"".join(islice(_blocks(file), pprof.CAP // _BLOCK + 1))
+                data = _profile(file)
                 decoded, found = decoded + len(data), pprof.decode(data, _PROFILES)
                 for kind, profile in found.items():
                     profiles[kind].append((profile.time, position, file))
@@ -75,13 +77,19 @@ def to_bundle(given: Sequence[Path], target: Path) -> Path:
         names, taken = _PROFILES[kind], sorted(taken)
         unread += [f"{file.name} is older than the others" for *_, file in taken[: -len(names)]]
         for name, (*_, file) in zip(reversed(names), reversed(taken), strict=False):
-            packed = gzip.compress(b"".join(_blocks(file)), 1, mtime=0)
+            packed = gzip.compress(_profile(file), 1, mtime=0)
             private_files.write(target / name, packed, synced=False)
     if not any(size for _, size in layout.walk(target)):
         raise UsageError(f"{unread[0] if unread else 'there is no file'}: give {KINDS}")
     topology = {"pasted": True, "unread": unread, "nodes": [{"name": NODE, "id": 1}]}
     write_object(target / "topology.json", topology)
     return target
+
+
+def _profile(file: Path) -> bytes:
+    """Return what may be a profile in its binary form. One that is too large stays so."""
+    data = b"".join(islice(_blocks(file), pprof.CAP // _BLOCK + 1))
+    return (len(data) <= pprof.CAP and pprof.of_text(data)) or data
 
 
 def _files(given: Sequence[Path]) -> list[Path]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
@@ -12,6 +13,10 @@ from wktriage.profiles.stacks import Frames
 
 IN_FULL = 10_000
 """Lines of a pasted text that are read one by one. The rest is searched, which is much faster."""
+
+_NOT_THE_MESSAGE = re.compile(r'(?:","\w{1,40}":|(?<=[a-z\]])\d{4}[-/]\d\d[-/]\d\d[ T]\d\d:).*')
+"""The other fields of an entry whose start was cut off, or a log line that another goroutine wrote
+before Go had ended its own."""
 
 
 class Crash(NamedTuple):
@@ -63,7 +68,7 @@ def _crashes(bundle: Bundle, node: str) -> Iterator[Crash]:
                 entry = log_entries.parse(message.encode(errors="replace"))
                 message = entry.words.partition("\n")[0]
                 kind = "exit" if entry.level == "FATAL" and not stacks.in_panic(frames) else kind
-            message = message.removeprefix("panic: ")
+            message = _NOT_THE_MESSAGE.sub("", message.removeprefix("panic: "))
             blamed, earlier = stacks.blamed(frames, message), stacks.blamed(other, message)
             yield Crash(kind, message, blamed, earlier, frames, file, line)
         # The compose log repeats the error log.

@@ -141,7 +141,7 @@ class Reader:
             if not is_stack:
                 text, source, _ = unwrap(line)
                 if source not in self._streams and len(self._streams) < SOURCES_CAP:
-                    self._streams[source] = _Stream(self._traces, self._counted)
+                    self._streams[source] = _Stream(self._traces, self._counted, self._streams[b""])
                 stream = self._streams.get(source) or self._streams[b""]
                 is_stack = stream.repeats(number, text) or stream.feed(number, text)
             if is_stack and number <= self._counted:
@@ -173,7 +173,8 @@ class _Entry:
 class _Stream:
     """Reads what one process wrote. Lines up to number ``until`` may belong to its last stack."""
 
-    def __init__(self, traces: Traces, counted: int) -> None:
+    def __init__(self, traces: Traces, counted: int, unnamed: _Stream | None = None) -> None:
+        self._unnamed = unnamed  # has the lines that lost their container's name in a paste
         self.dumps: list[Profile] = []
         self.until = 0
         self._traces, self._counted = traces, counted
@@ -383,12 +384,10 @@ class _Stream:
             return alarm._replace(frames=frames)
         if not stacks.panics(frames):
             return None
-        near = line and entry.line - line <= 2
-        return (
-            PrintedCrash("log", text, line, frames)
-            if near
-            else PrintedCrash("log", b"", entry.line, frames)
-        )
+        if self._unnamed and not line and _alarms(self._unnamed._text[1]):
+            line, text = self._unnamed._text
+        near = line and 0 <= entry.line - line <= 2
+        return PrintedCrash("log", text, line, frames) if near else PrintedCrash("log", b"", entry.line, frames)
 
     def _count(self, entry: _Entry, frames: Frames) -> None:
         if entry.state == "running" and any(f.function == _DUMPS_ITSELF for f in frames[:3]):

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import math
+import re
 from collections.abc import Collection
 from functools import cache, lru_cache
 from itertools import chain, islice
@@ -29,6 +31,11 @@ _INLINED_CAP = 16
 
 _USUAL_LENGTH = 1000
 """Longer names of a function with its file are not cached, which bounds the memory."""
+
+TEXT_HEAP = re.compile(rb"\s*heap profile: [\d: \[\]]{1,100}@ heap/(\d{1,12})")
+"""How a heap profile in text begins."""
+_TEXT_SAMPLE = re.compile(rb"(\d{1,15}): (\d{1,15}) \[(\d{1,15}): (\d{1,15})\] @")
+_TEXT_FRAME = re.compile(rb"#\s+0x\w+\s+(\S{1,500})\+0x\w+\s+(\S.{0,500}):(\d{1,9})\s*$")
 
 _MESSAGES = {
     "Profile": (
@@ -88,6 +95,42 @@ def parse(data: bytes) -> Any:
     ):
         raise ValueError("more entries than any real profile has")
     return message
+
+
+def of_text(text: bytes) -> bytes | None:
+    """Return the binary form of a heap profile in text (``?debug=1``); None if it is none.
+
+    Text has the samples as they were counted. They are scaled as pprof does it.
+    """
+    if not (head := TEXT_HEAP.match(text)):
+        return None
+    period = int(head[1]) // 2  # the text has twice the rate
+    message, strings = _profile_class()(period=period), {b"": 0}
+
+    def index(word: bytes) -> int:
+        return strings.setdefault(word, len(strings))
+
+    for kind in ("inuse_objects", LIVE, ALLOCATIONS, ALLOCATED):
+        message.sample_type.add(type=index(kind.encode()))
+    places: dict[tuple[bytes, ...], int] = {}
+    for line in text.splitlines():
+        if counts := _TEXT_SAMPLE.match(line):
+            live, allocated = (_scaled(*map(int, counts.group(n, n + 1)), period) for n in (1, 3))
+            message.sample.add(value=[*live, *allocated])
+        elif message.sample and (place := _TEXT_FRAME.match(line)):
+            if place.groups() not in places:
+                number = places[place.groups()] = len(places) + 1
+                message.function.add(id=number, name=index(place[1]), filename=index(place[2]))
+                message.location.add(id=number).line.add(function_id=number, line=int(place[3]))
+            message.sample[-1].location_id.append(places[place.groups()])
+    message.string_table.extend(strings)
+    return bytes(message.SerializeToString())
+
+
+def _scaled(objects: int, size: int, period: int) -> tuple[int, int]:
+    """Return all objects and bytes, given those that were sampled once in ``period`` bytes."""
+    chance = -math.expm1(-size / objects / period) if objects and size and period > 1 else 1.0
+    return min(round(objects / chance), 1 << 62), min(round(size / chance), 1 << 62)
 
 
 def decode(data: bytes, wanted: Collection[str]) -> dict[str, Profile]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter, defaultdict
 from collections.abc import Iterator
 from itertools import takewhile
@@ -22,6 +23,7 @@ MOST_CRASH_SITES = 20
 RACE = "data race"
 """The ``error`` of the two findings of a race."""
 
+_UNREACHABLE = re.compile(r"\bdial (?:tcp|udp|unix)|connection refused|no such host")
 _NOWHERE = Frame("", "", 0, False)
 
 
@@ -86,8 +88,18 @@ def find(evidence: Evidence) -> Iterator[Finding]:
                 frames=frames,
                 error=message or None,
                 gain=Gain("failures", 1.0),
-                remedy=log_entries.os_error(message.encode(errors="replace")) or "gave_up" * exited,
+                remedy=_remedy(firsts[0], message),
             )
+
+
+def _remedy(crash: Crash, message: str) -> str:
+    """Name what to do about a crash that is no defect in the code; "" if it is one."""
+    starting = any(frame.function == "main.main" or ".init." in frame.name for frame in crash.stack)
+    if remedy := log_entries.os_error(message.encode(errors="replace")):
+        return remedy
+    if starting and _UNREACHABLE.search(message):
+        return "unreachable"
+    return "gave_up" if crash.origin == "exit" else ""
 
 
 def _what(crash: Crash, message: str, nodes: tuple[str, ...]) -> Fact:

@@ -53,8 +53,9 @@ class Logged(Fact, frozen=True):
 class Occurs(Fact, frozen=True):
     """A pasted log has ``count`` such entries, from the time ``first`` to ``last``.
 
-    ``words`` are those of the first entry, and ``shared`` the values that all have. With
-    ``has_error``, they are grouped by a field for the error, and their messages may differ.
+    ``words`` are those of the first entry, ``shared`` the values that all have, and ``only_first``
+    its others. With ``has_error``, they are grouped by a field for the error, and their messages
+    may differ.
     """
 
     level: str
@@ -64,6 +65,7 @@ class Occurs(Fact, frozen=True):
     first: str
     last: str
     shared: tuple[str, ...]
+    only_first: tuple[str, ...]
 
 
 def find(evidence: Evidence) -> Iterator[Finding]:
@@ -177,4 +179,5 @@ def _occurs(template: Template, repeats: Repeats) -> Occurs:
     first, last = (stamp[:19].decode(errors="replace") for stamp in (repeats.first, repeats.last))
     words, has_error = clean(repeats.entry.words, 300), bool(repeats.entry.error)
     shared = tuple(dict.fromkeys(repeats.shared.values()))
-    return Occurs(template.level, template.count, words, has_error, first, last, shared)
+    own = tuple(v for v in Repeats.of(repeats.entry, b"").shared.values() if v not in shared)
+    return Occurs(template.level, template.count, words, has_error, first, last, shared, own)

@@ -9,6 +9,7 @@ from __future__ import annotations
 import math
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import takewhile
 
 from wktriage.bundle import profiles
 from wktriage.bundle.profiles import Source
@@ -50,11 +51,15 @@ class GoroutinesGrow(Fact, frozen=True):
 
 
 class ManyGoroutines(Fact, frozen=True):
-    """``count`` of a dump's ``total`` goroutines are here; ``at_first`` in an earlier dump."""
+    """``count`` of a dump's ``total`` goroutines are here; ``at_first`` in an earlier dump.
+
+    ``inside`` is the function of a dependency that they have called.
+    """
 
     count: float
     total: float
     at_first: float | None
+    inside: Frame | None
 
 
 class HeapGrows(Fact, frozen=True):
@@ -147,11 +152,13 @@ def _crowds(evidence: Evidence) -> Iterator[Finding]:
         crowd, more = now.get(name, Consumer()), grown.get(name, 0)
         at_first = crowd.value - more if of.samples[1:] else None
         if more >= GOROUTINES or crowd.value >= max(_least(CROWD, evidence), dump.total / 2):
+            called = takewhile(lambda frame: not frame.own, crowd.heaviest.frames)
+            inside = next((frame for frame in called if frame.third_party), None)
             yield Finding(
                 "goroutine_leak",
                 crowd.frame,
                 crowd.value / dump.total,
-                (ManyGoroutines(crowd.value, dump.total, at_first),),
+                (ManyGoroutines(crowd.value, dump.total, at_first, inside),),
                 cite_function(evidence.bundle, files, crowd.frame),
                 nodes=evidence.affected(crowd.nodes),
                 frames=crowd.heaviest.frames,

@@ -12,8 +12,9 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
-from itertools import pairwise, takewhile
+from itertools import islice, pairwise, takewhile
 
+from wktriage.bundle import profiles
 from wktriage.diagnosis.document import Budget, Kind
 from wktriage.diagnosis.findings.evidence import (
     CITED,
@@ -103,6 +104,12 @@ class MayBeStuck(Fact, frozen=True):
     """A single dump has one goroutine at a lock, and no holder."""
 
 
+class MayHoldItself(Fact, frozen=True):
+    """The goroutine came through ``frame``, a method of the same type, which may hold the lock."""
+
+    frame: Frame
+
+
 class Unserved(Fact, frozen=True):
     """No goroutine works for those who wait here."""
 
@@ -154,6 +161,9 @@ class _Waits:
 
     def _may_have_holder(self, site: CallSite) -> bool:
         return _seen(site) >= STUCK_SAMPLES
+
+    def _holder_of(self, site: CallSite) -> CallSite | None:
+        return next((holder for waiters, holder in self.holders if waiters is site), None)
 
     def behind(self, site: CallSite) -> list[CallSite]:
         """Return those who wait for a lock that is held at a call site."""
@@ -250,7 +260,7 @@ class _Waits:
 
     def measure(self, site: CallSite) -> Finding:
         """Measure the goroutines at a call site, together with those at the same lock."""
-        holder = next((holder for waiters, holder in self.holders if waiters is site), None)
+        holder = self._holder_of(site)
         finding = self._measure(site, holder)
         if holder is None:
             return finding
@@ -371,11 +381,27 @@ class _Dumps(_Waits):
     def measure(self, site: CallSite) -> Finding:
         """Let a lock or channel stand out at which several goroutines are, or one for minutes."""
         finding = super().measure(site)
+        if Unserved() in finding.facts and self._may_idle(site):
+            facts = tuple(fact for fact in finding.facts if fact != Unserved())
+            return replace(finding, facts=facts, proof=Proof.NONE, gain=None)
+        if site.activity == "lock" and site.for_minutes and not self._holder_of(site):
+            same = (f for f in site.frames if f.receiver == site.frame.receiver)
+            for outer in islice((f for f in same if f.declaration != site.frame.declaration), 1):
+                facts = tuple(fact for fact in finding.facts if fact != MayBeStuck())
+                finding = replace(finding, facts=(*facts, MayHoldItself(outer)))
         held_up = site.for_minutes or any(counts[-1] > 1 for counts in site.counts.values())
         jam = Gain("worker_time", JAM + LEAST_GAIN * finding.share)
         larger = finding.gain and finding.gain.sure > jam.sure
         jammed = site.activity in ("lock", "full_channel") and held_up and not larger
         return replace(finding, gain=jam) if jammed else finding
+
+    def _may_idle(self, site: CallSite) -> bool:
+        """Return whether they wait at the top of their loop, and are not the largest group."""
+        samples = (
+            of.samples[-1] for of in profiles.read(self.evidence.bundle).values() if of.samples
+        )
+        groups = (stack.value for sample in samples for stack in sample.profile.stacks)
+        return site.depth < waiting.LOOP_DEPTH and any(size > site.goroutines for size in groups)
 
     def _may_have_holder(self, site: CallSite) -> bool:
         return site.activity == "lock" or super()._may_have_holder(site)

@@ -38,25 +38,28 @@ Repeated: That happened {{ 'at least' if capped }} {{ times | counted('time') }}
 
 # detectors/errors.py
 Logged: >-
-  The error "{{ finding.error }}" was logged {{ count | counted('time') }}
+  {# N stands for words that differ from line to line. #}
+  The error "{{ (' ' ~ finding.error ~ ' ') | replace(' N ', ' … ') | replace(' N: ', ' …: ') | trim }}" was logged {{ count | counted('time') }}
   {%- if finding.frame.file %} at {{ finding.frame.file }}:{{ finding.frame.line }}{% endif %}
   {%- if failures %}, while {{ failures | counted('message') }} failed{% endif %}.
 Occurs: >-
-  {% set grouped = count > 1 and has_error and finding.error != words %}
+  {% set grouped = count > 1 and has_error and finding.error != words and finding.error in words %}
   The {{ {'WARN': 'warning', 'FATAL': 'fatal error', 'PANIC': 'fatal error'}.get(level, 'error') }}
   "{{ finding.error if grouped else words }}" occurs {{ count | counted('time') if count > 1 else 'once' }}
   {%- if finding.frame.file %} at {{ finding.frame.position }}{% endif %}
   {%- if first != last %}, from {{ first }} to {{ last.removeprefix(first.rpartition(' ')[0] ~ ' ') }}
   {%- elif first %}, on {{ first }}{% endif %}.
   {% if count > 1 and shared %}All are about {{ shared[:3] | listing }}.{% endif %}
-  {% if grouped %}It began with "{{ words }}".{% endif %}
+  {% if grouped %}It began with "{{ words }}"{% if only_first %} ({{ only_first[:3] | listing }}){% endif %}.
+  {% endif %}
 
 # detectors/leaks.py
 GoroutinesGrow: >-
   Goroutines accumulate in {{ finding.frame | named }}: {{ added | show }} more at the end of the window, and their
   number still grows.
 ManyGoroutines: >-
-  {{ count | show }} of {{ total | show }} goroutines are in {{ finding.frame | named }}.
+  {{ count | show }} of {{ total | show }} goroutines are in {{ finding.frame | named }}
+  {%- if inside %}, inside the dependency {{ inside | named }}{% endif %}.
   {% if at_first is none %}Another dump would show whether they leak.
   {% else %}The first dump had {{ at_first | show }}.{% endif %}
 HeapGrows: >-
@@ -77,7 +80,7 @@ Waited: >-
   {% endif %}
 WaitedInDumps: >-
   {{ counts[-1] | goroutines }} waited {{ activities[activity].waiter }} in {{ finding.frame | named }}
-  {%- if for_minutes %}, some of them for minutes{% endif %}
+  {%- if for_minutes %}, {{ 'some of them ' if counts[-1] > 1 }}for minutes{% endif %}
   {%- if counts[1:] %}, in the last of {{ counts | length }} dumps. Their number
   {% if counts[-1] == counts[0] %}was {{ counts[0] | show }} in the first, too
   {%- else %}{{ 'grew' if counts[-1] > counts[0] else 'fell' }} from {{ counts[0] | show }} to {{ counts[-1] | show }}
@@ -88,6 +91,7 @@ WorkersWait: >-
 Stuck: "{{ goroutines | goroutines }} got stuck on a lock in {{ finding.frame | named }}. No holder is in sight."
 StuckOnChannel: A worker never gets past a full channel in {{ finding.frame | named }}.
 MayBeStuck: Another dump would show whether it is stuck.
+MayHoldItself: If its caller {{ frame | named }} holds that lock, it is a deadlock.
 Unserved: No goroutine works for them meanwhile.
 BlocksOthers: That includes waiting in {{ frame | named }} for a lock that is held there.
 Holder: >-

@@ -9,6 +9,9 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import Citation
 from wktriage.diagnosis.decision.result import Decision
 from wktriage.diagnosis.detectors import crashes
+from wktriage.diagnosis.detectors.errors import Occurs
+from wktriage.diagnosis.detectors.leaks import CROWD
+from wktriage.diagnosis.detectors.waits import MayHoldItself
 from wktriage.diagnosis.document import NextExperiment, Reason
 from wktriage.diagnosis.findings.finding import WAITS, Finding, named
 from wktriage.diagnosis.findings.ranking import LISTED, stands_out
@@ -33,6 +36,12 @@ real log is its banner."""
 
 EXCERPT = 10
 """A dump with no more different stacks than this is a part that somebody has picked."""
+
+_CONSUMERS = {
+    "heap": "holder",
+    **dict.fromkeys(("cpu", "allocated_bytes", "allocations"), "consumer"),
+}
+"""The step for what a profile shows: whoever gave one is not asked for it."""
 
 
 def answer(decision: Decision, proposed: NextExperiment) -> explanation.Wording:
@@ -69,7 +78,11 @@ def _headline(bundle: Bundle, listed: Sequence[Finding]) -> str:
     goroutines = sum(stack.value for stack in seen)
     if listed:
         first = listed[0]
-        minor = first.kind in WAITS and not stands_out(first) and len(seen) > EXCERPT
+        minor = (
+            first.kind in WAITS
+            and not stands_out(first)
+            and (len(seen) > EXCERPT or goroutines > CROWD)
+        )
         return say("pasted_finding", minor=minor, goroutines=goroutines, text=findings.text(first))
     logged = [
         frames for file in bundle.texts for frames in traces.read(bundle, file).logged.values()
@@ -123,6 +136,13 @@ def _next_step(
         name = first.remedy
     elif first and first.kind == "panic":
         name = "race" if first.error == crashes.RACE else "panic" if first.frames else "no_stack"
+        name = "shared_map" if "concurrent map" in (first.error or "") else name
+    elif first and first.kind in _CONSUMERS:
+        name = _CONSUMERS[first.kind]
+    elif first and any(isinstance(fact, MayHoldItself) for fact in first.facts):
+        name = "locks_twice"
+    elif first is None and _lone_running(bundle):
+        name = "no_message"
     else:
         name = f"profiles_{program}"
     words = explanation.step_words(bundle, (), named(first.frame) if first else "", "")
@@ -132,9 +152,16 @@ def _next_step(
     if first is None and lines_read(bundle)[LOG]:
         action = f"{say('stderr')} {action}"
     elif first and first.kind == "error" and not first.remedy:
-        action = f"{say('error')} {action}"
+        warns = any(isinstance(fact, Occurs) and fact.level == "WARN" for fact in first.facts)
+        action = f"{say('warning' if warns else 'error')} {action}"
     elif name == "panic" and program == "v2":
         action += f" {say('report_v2')}"
     if attach:
         return {**proposed, "action": action}
     return {**proposed, "action": action, "command": None, "check": None, "experiment": None}
+
+
+def _lone_running(bundle: Bundle) -> bool:
+    """Return whether the only dump is one running goroutine, as Go prints it below a panic."""
+    samples = profiles.read(bundle)[bundle.nodes[0]].samples
+    return [stack.state for sample in samples for stack in sample.profile.stacks] == ["running"]

@@ -47,6 +47,9 @@ killed: >-
   It was killed from outside, mostly for using too much memory, or for not stopping in time. Look for "out of memory" in
   "journalctl -k", or for OOMKilled in "docker inspect" or "kubectl describe pod".
 
+unreachable: >-
+  It can't reach something that it needs to start. Check that this runs, and that its address is right from where the
+  process is: in a container, localhost is the container itself.
 gave_up: The process ended itself with this error. Correct the setting, file or peer that it names, and start it again.
 panic: >-
   Read {{ line }} in the version that ran. Write a test that repeats the crash, then fix it, or send this log and
@@ -54,6 +57,16 @@ panic: >-
 race: >-
   Read {{ line }} and the other line in the version that ran. Guard both with the same lock, and repeat the run with
   -race.
+shared_map: >-
+  Two goroutines used one map at once. Guard every use of the map in {{ line }} with one lock; a run with -race shows the
+  other use.
+locks_twice: Check whether the caller still holds the lock there. If so, release it first, or don't take it again.
+holder: Read {{ line }}, and find what keeps its memory. A second heap profile, minutes later, shows whether it grows.
+consumer: Read {{ line }}, and check whether it is called too often or does too much in one call.
+no_message: That is most likely a panic without its first line. Get the lines above it, and classify them with it.
+warning: >-
+  A warning ends no process. If it exited, get its stderr, and look for a kill in "journalctl -k". If it runs, find out
+  what it is doing.
 no_stack: Get the lines that follow this message on stderr, such as with "docker logs NAME 2>&1", and classify them.
 error: If it exits or does not start, correct what this error names. If it runs, find out what it is doing.
 report_v2: A later release may have the fix already.
