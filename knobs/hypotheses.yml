@@ -349,7 +349,7 @@ hypotheses:
       variable: free disk space of {nodes}
       from: none
       to: a tenth of the disk or more
-      person: Free a tenth of the disk, or put the data on another one (-e data_root=DIR). Find out what filled it.
+      person: Free a tenth of the disk, or put the data on another one (--data-root DIR). Find out what filled it.
       check: disk_free_ratio >= 0.1 and disk_full_logged == 0
     expected_result: No commit and no send fails.
     stop_condition: Stop when free space falls below a tenth again.
@@ -361,7 +361,7 @@ hypotheses:
       variable: disk of {nodes}
       from: too slow
       to: a fast one
-      person: Put the data on a fast disk with free space (-e data_root=DIR), and remove any I/O limits.
+      person: Put the data on a fast disk with free space (--data-root DIR), and remove any I/O limits.
       check: storage_commit_mean <= 0.005 and storage_errors == 0
     expected_result: A commit takes less than 5 ms, and the run is healthy.
     stop_condition: Stop when less than a tenth of the disk is free, since disks slow down then.

@@ -24,6 +24,7 @@ Row = tuple[str | None, str]
 COMMAND, REPORT = "$", "report"
 """Labels of rows to copy, which are never wrapped. That of a command is not shown."""
 _UNWRAPPED = (COMMAND, REPORT, "comment")
+_BEFORE_UNIT = re.compile(r"(?<=\d) (?=%|(?:m?s|[kMG]B)\b)")
 
 LINES, WIDTH = 8, 100
 """A verdict has so many lines of so many columns. Only tables, and what can't be left out without
@@ -56,14 +57,15 @@ def lines(rows: Iterable[Sequence[str | None]], width: int = WIDTH) -> list[str]
         if label in (*_UNWRAPPED, TABLE):
             found.append(lead + shown)
             continue
-        found += textwrap.wrap(
-            shown,
+        wrapped = textwrap.wrap(
+            _BEFORE_UNIT.sub("\0", shown),
             max(40, width),
             initial_indent=lead,
             subsequent_indent=" " * len(lead),
             break_on_hyphens=False,
             break_long_words=len(shown.partition(" ")[0]) > WIDTH or "/" not in shown,
         )
+        found += [line.replace("\0", " ") for line in wrapped]
     return found
 
 
@@ -196,7 +198,7 @@ def _next(verdict: Verdict, step: verdict_text.NextStep) -> list[Row]:
         command = step.experiment
     elif command:
         unproven = "Not proven yet. " if place and place["kind"] != "panic" else ""
-        then = ". Then check:" if proposed["by"] == "person" else ":"
+        then = ". Then:" if proposed["by"] == "person" else ":"
         text = f"{unproven}{text.removesuffix('.')}{then}"
     note = verdict_text.note(verdict, command or "")
     return [("next", text), (COMMAND, command or ""), ("note", note)]

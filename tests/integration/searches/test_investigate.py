@@ -71,7 +71,7 @@ def test_nothing_is_changed_that_may_not_be(lab: Lab) -> None:
     assert (ended["outcome"], ended["ending"]["exit_code"]) == ("nothing_left", 3)
     assert "gateway_workers" not in str(story(lab))
     shown = str(ended["outcome_lines"])
-    assert "may_change=settings,workload,configuration" in shown
+    assert "--may-change settings,workload,configuration" in shown
     assert "Keep wk-node2 running." in shown
     case = lab.case().document.id
     asked = {"budget": "5h", "may_change": "workload,configuration", "case": case}
