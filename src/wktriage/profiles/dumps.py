@@ -387,7 +387,11 @@ class _Stream:
         if self._unnamed and not line and _alarms(self._unnamed._text[1]):
             line, text = self._unnamed._text
         near = line and 0 <= entry.line - line <= 2
-        return PrintedCrash("log", text, line, frames) if near else PrintedCrash("log", b"", entry.line, frames)
+        return (
+            PrintedCrash("log", text, line, frames)
+            if near
+            else PrintedCrash("log", b"", entry.line, frames)
+        )
 
     def _count(self, entry: _Entry, frames: Frames) -> None:
         if entry.state == "running" and any(f.function == _DUMPS_ITSELF for f in frames[:3]):

@@ -115,7 +115,7 @@ def of_text(text: bytes) -> bytes | None:
     places: dict[tuple[bytes, ...], int] = {}
     for line in text.splitlines():
         if counts := _TEXT_SAMPLE.match(line):
-            live, allocated = (_scaled(*map(int, counts.group(n, n + 1)), period) for n in (1, 3))
+            live, allocated = (_scaled(int(counts[n]), int(counts[n + 1]), period) for n in (1, 3))
             message.sample.add(value=[*live, *allocated])
         elif message.sample and (place := _TEXT_FRAME.match(line)):
             if place.groups() not in places:

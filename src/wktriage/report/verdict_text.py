@@ -11,7 +11,7 @@ from operator import itemgetter
 
 from wktriage.core import commands
 from wktriage.core.model import Value
-from wktriage.diagnosis.document import CodeLocation, Experiment, Verdict, WorthFixing
+from wktriage.diagnosis.document import CodeLocation, NextExperiment, Verdict, WorthFixing
 from wktriage.diagnosis.text import LIKELY, clean, confidence_word, counted, show
 
 FAMILIES_SHOWN = 4
@@ -198,7 +198,7 @@ def next_step(
     return NextStep(_change(step), command or None, note(verdict, command), other or None)
 
 
-def _change(step: Experiment) -> str:
+def _change(step: NextExperiment) -> str:
     variable, before, after = step["variable"], str(step["from"]), str(step["to"])
     if step["action"]:
         return step["action"]

@@ -146,7 +146,7 @@ def classify(
 def _show(
     verdict: Verdict,
     name: str | None,
-    code: source.Source,
+    code: source.SourceCode,
     checkout: Path | None,
     out: Path | None,
     *,
