@@ -467,9 +467,9 @@ def test_the_first_finding_of_a_healthy_run_is_what_to_test_next() -> None:
     assert first["gain"]["text"] in summary.render(verdict)
     assert verdict_text.next_step(verdict).command == first["command"]
     words = shlex.split(first["command"] or "")
-    given = dict(word.split("=", 1) for word in words if "=" in word)
-    assert (words[1], given["bundle"]) == ("investigate", verdict["bundle"])
-    tested = suspect(verdict, given["function"])
+    given = dict(zip(words[2::2], words[3::2], strict=True))
+    assert (words[1], given["--bundle"]) == ("investigate", verdict["bundle"])
+    tested = suspect(verdict, given["--function"])
     assert tested is not None
     assert (tested["kind"], tested["line"]) == (first["kind"], first["line"])
 

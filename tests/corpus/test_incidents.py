@@ -139,7 +139,7 @@ def test_refused_setting_is_quoted_first_and_taken_away() -> None:
     assert "unknown config env: WK_CLUSTER_COMMIT_WINDOW" in first["text"]
     assert first["citations"][0]["file"].startswith("logs/")
     assert (experiment["variable"], experiment["to"]) == ("WK_CLUSTER_COMMIT_WINDOW", "not set")
-    assert "WK_CLUSTER_COMMIT_WINDOW" not in experiment["command"]
+    assert '{"WK_CLUSTER_COMMIT_WINDOW": "unset"}' in (experiment["command"] or "")
 
 
 def test_client_limit_gates_the_servers() -> None:
