@@ -564,6 +564,14 @@ hypotheses:
       action: "Test whether {call_site} is worth a fix: run the same build at a light load."
     expected_result: It keeps its share in both runs.
     stop_condition: Stop if it loses its share, and go on with the next finding.
+  changed:
+    statement: "This build costs a message more than that of the reference, in {call_site}."
+    falsification_test: Run both builds side by side, pair after pair. They cost the same.
+    experiment:
+      kind: regress
+      action: One run is a lead, not a proof. Compare both builds side by side.
+    expected_result: This build is worse, and the same function is named.
+    stop_condition: Stop when the comparison has decided.
   finding_recurs:
     statement: "{call_site} costs every message, not only in this window."
     falsification_test: "Repeat the run unchanged. {call_site} is no finding any more."

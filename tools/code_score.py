@@ -1,7 +1,6 @@
 """Measures how often a verdict names the right function.
 
     python -m tools.code_score FOLDER    # with labels.jsonl, and BUNDLE.tar.xz for each label
-    python -m tools.code_score FOLDER --healthy RUN    # as classify --healthy
 
 measurements/code_score.md has its results, and says how to get those recordings from git.
 
@@ -10,14 +9,22 @@ accuse code. "place" is their position in ``code_locations``, "finding" that amo
 findings, which must be at most the label's ``within``, if it has one: else the exit code is 1. For
 comparison, the table has what ``go tool pprof -top`` puts first: the function with most CPU time of
 its own.
+
+If the labels name a ``reference``, each run is judged beside that one, as by ``classify
+--reference``. Its first finding must then be a change of one of the ``functions``; without any, no
+function may have changed. For comparison, the table has what a plain two-proportion test finds in
+CPU time and bytes. Runs may also be folders, and be named by their paths from FOLDER.
 """
 
 from __future__ import annotations
 
+import math
 import time
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Sequence
+from itertools import chain
 from pathlib import Path
+from statistics import NormalDist, median
 
 import click
 import msgspec
@@ -25,11 +32,14 @@ import msgspec
 from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
 from wktriage.diagnosis.document import CodeLocation, Verdict
-from wktriage.diagnosis.findings.evidence import usage
+from wktriage.diagnosis.findings import summary
+from wktriage.diagnosis.findings.evidence import ProfileKind, usage
 from wktriage.diagnosis.text import LIKELY, confidence_word
 from wktriage.incidents import labels
+from wktriage.profiles.changes import ALPHA, Sampled
 from wktriage.profiles.stacks import frame
 from wktriage.report import verdict_text
+from wktriage.report.changes import short
 from wktriage.report.verdict import judge
 
 
@@ -44,6 +54,7 @@ class Answer(msgspec.Struct, frozen=True):
     functions: tuple[str, ...] = ()
     error: str | None = None
     within: int | None = None
+    reference: str | None = None
 
 
 def answered(verdict: Verdict) -> list[CodeLocation]:
@@ -72,21 +83,79 @@ def pprof_top(bundle: Bundle) -> str:
     return next((name for name, _ in flat.most_common(1)), "-")
 
 
+def plain_test(before: Bundle, now: Bundle) -> list[str]:
+    """Return the functions whose share of the samples differs, with Bonferroni's correction.
+
+    The largest z comes first, and of equal ones the deepest function.
+    """
+    found: list[tuple[float, int, str]] = []
+    kinds: tuple[ProfileKind, ...] = ("cpu", "allocated_bytes")
+    for kind in kinds:
+        sides = [summary.of(run).profiles.get(kind, Sampled((), 1)).costs for run in (before, now)]
+        if not all(sides):
+            continue
+        unit = median(cost.variance / cost.value for cost in chain(*sides) if cost.value)
+        counts: dict[str, list[float]] = defaultdict(lambda: [0.0, 0.0])
+        depths: dict[str, int] = {}
+        for side, costs in enumerate(sides):
+            for cost in costs:
+                for depth, function in enumerate(cost.calls[:-1]):
+                    counts[function][side] += cost.value / unit
+                    depths[function] = depth
+        one, other = (sum(cost.value for cost in costs) / unit for costs in sides)
+        least = NormalDist().inv_cdf(1 - ALPHA / 2 / len(counts))
+        for function, (a, b) in counts.items():
+            share = (a + b) / (one + other)
+            error = math.sqrt(share * (1 - share) * (1 / one + 1 / other))
+            if error and (z := abs(b / other - a / one) / error) > least:
+                found.append((z, depths[function], function))
+    return list(dict.fromkeys(function for _, _, function in sorted(found, reverse=True)))
+
+
+def score_pairs(directory: Path, answers: Sequence[Answer]) -> bool:
+    """Print a row for each run beside its reference; return whether all got their answers."""
+    right: Counter[str] = Counter()
+    print("| run | reference | what | ours: first | place | plain test: first | place |")
+    print("| --- " * 7 + "|")
+    for label in answers:
+        runs = (_run(directory, name) for name in (label.reference or "", label.bundle))
+        with opened(next(runs)) as one, opened(next(runs)) as other:
+            before, now = Bundle.open(one), Bundle.open(other)
+            verdict, plain = judge(now, before), plain_test(before, now)
+        changed = [each["function"] for each in verdict["changes"]["functions"]]
+        findings = (frame(place["function"], "", 0).declaration for place in answered(verdict))
+        # A gain is no finding, and neither is a change between equal builds.
+        ours = list(dict.fromkeys([*(f for f in findings if f in changed), *changed]))
+        wanted = {frame(name, "", 0).declaration for name in label.functions}
+        cells = [label.bundle, label.reference or "", label.defect or "equal builds"]
+        for method, named in (("ours", ours), ("the plain test", plain)):
+            place = next((n for n, name in enumerate(named, 1) if name in wanted), None)
+            right[method] += place == 1 if wanted else not named
+            cells += [f"`{short(named[0])}`" if named else "-", f"{place or '-'} of {len(named)}"]
+        print(f"| {' | '.join(cells)} |")
+    print(f"\nRight, of {len(answers)}: " + "; ".join(f"{who} {n}" for who, n in right.items()))
+    return right["ours"] == len(answers)
+
+
+def _run(directory: Path, name: str) -> Path:
+    return directory / (name if (directory / name).exists() else f"{name}.tar.xz")
+
+
 @click.command(help=__doc__)
 @click.argument("directory", type=click.Path(exists=True, file_okay=False, path_type=Path))
-@click.option("--healthy", type=click.Path(exists=True, file_okay=False, path_type=Path))
-def main(directory: Path, healthy: Path | None) -> None:
+def main(directory: Path) -> None:
     """Print a row for each run, and the totals."""
+    answers = msgspec.json.Decoder(Answer).decode_lines((directory / labels.LABELS).read_bytes())
+    if any(label.reference for label in answers):
+        raise click.exceptions.Exit(0 if score_pairs(directory, answers) else 1)
     totals: Counter[str] = Counter()
     slowest = 0.0
     print("| run | what | host CPU | verdict | named | place | finding | pprof -top |")
     print("| --- " * 8 + "|")
-    for label in msgspec.json.Decoder(Answer).decode_lines(
-        (directory / labels.LABELS).read_bytes()
-    ):
-        with opened(directory / f"{label.bundle}.tar.xz") as folder:
+    for label in answers:
+        with opened(_run(directory, label.bundle)) as folder:
             began, bundle = time.process_time(), Bundle.open(folder)
-            verdict = judge(bundle, Bundle.open(healthy) if healthy else None)
+            verdict = judge(bundle)
             slowest, top = max(slowest, time.process_time() - began), pprof_top(bundle)
         places, busy = verdict["code_locations"], verdict["signals"]["host_cpu_busy"]["value"]
         position, accused = rank(places, label), any(place["is_cause"] for place in places)

@@ -10,6 +10,7 @@ from typing import Any, Final
 from wktriage import report
 from wktriage.bundle.archive import opened
 from wktriage.core import private_files
+from wktriage.core.categories import HEALTHY
 from wktriage.core.errors import TriageError
 from wktriage.core.paths import runs_dir
 from wktriage.diagnosis import verdict_files
@@ -18,7 +19,7 @@ from wktriage.plugin_support.action_base import TriageAction
 from wktriage.plugin_support.exit_codes import exit_code
 from wktriage.report import case_page, source
 from wktriage.report.verdict_text import headline
-from wktriage.run.verdicts import cached_verdict, judged_bundle
+from wktriage.run.verdicts import cached_summary, cached_verdict, judged_bundle
 
 NAMES = ("verdict.json", "summary.md", "report.html")
 PUBLISHED: Final = ("category", "component", "nodes", "confidence", "headline")
@@ -82,6 +83,8 @@ class ActionModule(TriageAction):
                 "msg": f"{headline(verdict)}: see {out / NAMES[2]}",
                 "failed": fail_on != "never" and status != 0,
             }
+        if out == directory and verdict["category"] == HEALTHY:
+            cached_summary(directory)  # for the next run, while the profiles are in memory
         files = {key: value for key, value in result.items() if key.endswith("_file")}
         # Role report publishes it: Ansible takes no stats from a task that fails.
         return result | {"exit_code": status, "answer": {**answer, **files}}

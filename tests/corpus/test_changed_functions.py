@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 import gzip
+import json
+import re
+import shutil
 from pathlib import Path
 
 import pytest
@@ -10,13 +13,22 @@ from msgspec.structs import replace
 from tests.support import incidents
 from tests.support.incidents import copied, recorded
 
-from wktriage.bundle import manifest
+from wktriage import report
+from wktriage.bundle import layout, manifest, redaction
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.profiles import NodeProfiles
 from wktriage.case.document import LATENCY, Answer, Run, Subject
 from wktriage.case.registration import Side
 from wktriage.case.store import Case
+from wktriage.core.tables import TABLE
+from wktriage.diagnosis.findings import comparison, summary
 from wktriage.diagnosis.signals.metrics import Metrics
-from wktriage.report import comment
+from wktriage.diagnosis.text import show
+from wktriage.profiles import pprof
+from wktriage.profiles.stacks import MODULE
+from wktriage.report import comment, screen
+from wktriage.report.verdict import judge, verdict_of
+from wktriage.run.verdicts import cached_summary
 from wktriage.trials import changes, engine
 from wktriage.trials.decisions import costs
 from wktriage.trials.designs import call_site
@@ -35,8 +47,10 @@ def pair_of(case: Case, base: str, head: str) -> list[tuple[Run, Run]]:
     [("mutex", LATENCY, "submitSendBatchLane"), ("regexp", "cost_cpu", "mapper.go:48")],
 )
 def test_the_function_behind_a_real_change_is_named(
-    tmp_path: Path, incident: str, signal: str, line: str
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, incident: str, signal: str, line: str
 ) -> None:
+    # These recordings have one dump of each node, where runs now have 30 samples like it.
+    monkeypatch.setattr(NodeProfiles, "samples", property(lambda node: [node.dump] * 30))
     healthy, broken = (Bundle.open(recorded(name)) for name in ("healthy", incident))
     verdict = incidents.verdict(incident)
     case = Case.create(tmp_path, "Worse?", Subject())
@@ -52,17 +66,82 @@ def test_the_function_behind_a_real_change_is_named(
     assert shares[0] < call_site.REMAINS * location["share"] < shares[1]
 
 
-@pytest.mark.parametrize(("change", "count"), [(0.001, 1), (100, changes.FUNCTIONS)])
-def test_no_more_functions_are_named_than_it_takes_to_explain_a_change(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, change: float, count: int
-) -> None:
-    monkeypatch.setattr(changes, "MINOR", 0.0)  # the planted function dwarfs all others
+def test_a_function_explains_no_more_than_the_signal_changed(tmp_path: Path) -> None:
     case = Case.create(tmp_path, "Worse?", Subject())
-    pairs = pair_of(case, "healthy", "regexp")
-    (row,) = (row for row in costs.rows(pairs, {}) if row.signal == "cost_cpu")
-    row = replace(row, change="worse", effect=replace(row.effect, shift=change))
-    (row,) = changes.publish(case, Answer("worse", ""), "", pairs, [row], tmp_path)
-    assert len(row.functions) == count
+    ((base, _),) = pairs = pair_of(case, "healthy", "regexp")
+    rows = [
+        replace(row, change="worse", effect=replace(row.effect, shift=0.1))
+        for row in costs.rows(pairs, {})
+        if row.decides
+    ]
+    rows = list(changes.publish(case, Answer("worse", ""), "", pairs, rows, tmp_path))
+    assert all("mapper.go:48" in row.functions[0] for row in rows)
+    for row in (row for row in rows if row.signal in (LATENCY, "cost_cpu")):
+        assert row.functions[0].endswith(show(0.1 * base.values[row.signal], "s"))
+    assert "mapper.go:48" in changes.lead(pairs, tmp_path)[0]
+
+
+def planted(root: Path) -> Path:
+    """Copy the healthy recording as other code, with a new function that has 10 % of the CPU."""
+    copied("healthy", root)
+    for file in root.glob("pprof/*-cpu.pb.gz"):
+        profile = pprof.parse(gzip.decompress(file.read_bytes()))
+        names = len(profile.string_table)
+        profile.string_table.extend([f"{MODULE}pkg/p.derive".encode(), b"pkg/p/key.go"])
+        profile.function.add(id=10**6, name=names, filename=names + 1)
+        profile.location.add(id=10**6).line.add(function_id=10**6, line=24)
+        tenth = [sum(sample.value[n] for sample in profile.sample) // 9 for n in (0, 1)]
+        profile.sample.add(location_id=[10**6], value=tenth)
+        file.write_bytes(gzip.compress(profile.SerializeToString()))
+    prints = json.loads((root / "fingerprint.json").read_text())
+    prints["derived"]["image_digest"] = "sha256:other"
+    (root / "fingerprint.json").write_text(json.dumps(prints))
+    return root
+
+
+def test_a_run_carries_its_reference_and_shows_what_changed(tmp_path: Path) -> None:
+    before, run = copied("healthy", tmp_path / "before"), planted(tmp_path / "run")
+    (run / summary.REFERENCE).write_bytes(cached_summary(before))
+    assert not redaction.redact_tree(run / "references")["redactions"]
+    manifest.reseal(run)
+    shutil.rmtree(before)
+    verdict, alone = verdict_of(run), incidents.verdict("healthy")
+    assert (verdict["category"], verdict["confidence"]) == ("healthy", alone["confidence"])
+    assert [f["line"] for f in verdict["findings"][:1]] == [24]
+    shown = "\n".join(screen.lines(screen.of_verdict(verdict)))
+    assert re.search(r"p\.derive +0 +[\d.]+ ms +key\.go:24", shown)
+    assert shown.count(f"regress --base {verdict['changes']['commit'][:12]}") == 1
+    report.write_all(Bundle.open(run), verdict, run)
+    assert all("p.derive" in (run / name).read_text() for name in (report.SUMMARY, report.PAGE))
+    fixed = judge(Bundle.open(recorded("healthy")), Bundle.open(run))
+    assert [f["change"] < 0 for f in fixed["changes"]["functions"]] == [True]
+    assert fixed["findings"] == alone["findings"]
+
+
+def test_the_summary_of_a_run_is_kept_but_a_foreign_one_is_not_trusted(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    run = copied("healthy", tmp_path / "run")
+    (run / layout.COSTS).write_text("{}")
+    first = cached_summary(run)
+    assert summary.decoded(first)
+    monkeypatch.delattr(summary, "of")
+    assert cached_summary(run) == first
+
+
+def test_a_run_without_a_reference_shows_its_largest_consumers() -> None:
+    verdict = incidents.verdict("healthy")
+    largest = [site for site in verdict["code_locations"] if site["kind"] == "cpu"]
+    rows = [text for label, text in screen.of_verdict(verdict) if label == TABLE]
+    assert len(rows[1:]) == len(largest) == 3
+    assert all(f".go:{site['line']}" in str(rows) for site in largest)
+
+
+def test_real_runs_of_one_build_have_no_changed_function() -> None:
+    one, other = (Bundle.open(recorded(f"users-4000-for-{n}s")) for n in (20, 5))
+    compared = comparison.compare([summary.of(one)], [summary.of(other)])
+    assert {total.kind for total in compared.totals} >= {"cpu", "allocations", "heap"}
+    assert compared.changes == []
 
 
 def test_a_run_without_cpu_profiles_does_not_clear_a_function(tmp_path: Path) -> None:

@@ -19,11 +19,9 @@ from tests.support.signalfakes import NODES, descent, diagnose, element, run
 from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.logs import innermost_error
-from wktriage.core.errors import UsageError
 from wktriage.core.model import Tri
 from wktriage.diagnosis import detectors
 from wktriage.diagnosis.decision import causes, worth_fixing
-from wktriage.diagnosis.findings import comparison
 from wktriage.diagnosis.findings.finding import LEAKS, Finding, Gain, Proof
 from wktriage.diagnosis.findings.ranking import ranked, stands_out
 from wktriage.diagnosis.reading import read
@@ -585,13 +583,6 @@ def test_sendacks_alone_make_no_run_healthy(deliveries: dict[str, Any]) -> None:
     assert diagnose(run(**deliveries)).category == "delivery_path"
 
 
-def test_beside_a_healthy_run_what_was_added_comes_first() -> None:
-    usual = replace(BLOCKED, per_message=0.5, gain=Gain("send_time", 0.9))
-    added = replace(usual, frame=Frame("p.g", "p/g.go", 1, True), gain=Gain("send_time", 0.07))
-    first, second = comparison.beside([usual, added], [usual])
-    assert (first, second.proof) == (added, Proof.NONE)
-
-
 def test_a_lighter_run_of_the_same_build_excuses_no_function(tmp_path: Path) -> None:
     lighter = copied("regexp", tmp_path / "lighter")
     file = lighter / "config/workload.json"
@@ -602,10 +593,11 @@ def test_a_lighter_run_of_the_same_build_excuses_no_function(tmp_path: Path) -> 
     assert cause == read(failing).diagnosis.code
 
 
-@pytest.mark.parametrize("incident", ["heapleak", "regexp"])
-def test_a_broken_run_is_refused_as_the_healthy_one(incident: str) -> None:
-    with pytest.raises(UsageError):
-        judge(Bundle.open(recorded(incident)), Bundle.open(recorded(incident)))
+def test_a_reference_with_the_same_defect_does_not_hide_it() -> None:
+    run, same = (Bundle.open(recorded("regexp")) for _ in range(2))
+    verdict = judge(run, same)
+    assert verdict.pop("changes")["functions"] == []
+    assert verdict == incidents.verdict("regexp")
 
 
 def test_path_hypothesis_and_test_speak_of_the_line_even_behind_a_failed_baseline(

@@ -5,17 +5,16 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from tests.support.incidents import recorded, wktriage
-from tests.support.recorded import Scenario
+from tests.support.incidents import copied, recorded, wktriage
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.errors import UsageError
 
 
 def test_a_comparison_never_replaces_the_verdict_of_a_run(tmp_path: Path) -> None:
-    run, out, healthy = tmp_path / "runs" / "one", tmp_path / "out", recorded("baseline")
-    Scenario(run).build()
-    command = "classify", run, "--runs-dir", run.parent, "--healthy", healthy
+    run, out, healthy = tmp_path / "runs" / "one", tmp_path / "out", recorded("healthy")
+    copied("regexp", run)
+    command = "classify", run, "--runs-dir", run.parent, "--reference", healthy
     wktriage(*command)
     with pytest.raises(UsageError):
         wktriage(*command, "--out", run)

@@ -64,7 +64,7 @@ def page(tmp_path_factory: pytest.TempPathFactory) -> Path:
     verdict = judge(bundle)
     # Those after the third are folded on the screen, and not on paper.
     verdict["reasons"] = (verdict["reasons"] * 4)[:4]
-    report.write_all(bundle, verdict, out, healthy=Bundle.open(recorded("baseline")))
+    report.write_all(bundle, verdict, out, reference=Bundle.open(recorded("baseline")))
     return out / "report.html"
 
 

@@ -14,6 +14,7 @@ from wktriage import report
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.git import git_state
 from wktriage.diagnosis.document import Verdict
+from wktriage.profiles.stacks import MODULE
 from wktriage.report import screen, source, verdict_text
 from wktriage.report.verdict import judge
 
@@ -184,3 +185,38 @@ def test_reports_keep_their_source_while_the_places_are_the_same(checkout: Path)
     saved = bundle.root / "source.json"
     saved.write_text(saved.read_text().replace('"line":5', '"line":500'))
     assert not source.load(bundle.root, bundle, verdict).lookups
+
+
+WAY = """package app
+func (a *App) Send() {
+\t%s
+}
+func (b *Batch) Send() {}
+func pay() {
+\twork()
+}
+"""
+
+
+@pytest.mark.parametrize("committed", [True, False])
+def test_the_diff_from_the_reference_is_traced_to_the_function_that_pays(
+    checkout: Path, committed: bool
+) -> None:
+    base = commit(checkout, "base", **{"pkg/app/way_go": WAY % "pay()"})
+    (checkout / "pkg/app/way.go").write_text(WAY % "pay(); pay()")
+    (checkout / "pkg/app/new.go").write_text("package app\nfunc added() {}\n")
+    head = commit(checkout, "twice") if committed else base
+    git(checkout, "remote", "add", "origin", "https://user:secret@github.com/a/b.git")
+    git(checkout, "update-ref", "refs/remotes/origin/main", head)
+    ways = [("pay", "(*App).Send"), ("added",), ("(*Batch).Send", "../../x.y", "pay")]
+    functions = [
+        {"function": names[0], "callee": "", "callers": names[1:]}
+        for names in ([f"{MODULE}pkg/app.{name}" for name in way] for way in ways)
+    ]
+    changes = {"reference": "r", "commit": base, "edited": False, "functions": functions}
+    verdict: Any = {**accusing(), "changes": changes}
+    paid, added, innocent = source.read(run_of(checkout, head), verdict, checkout).edits
+    assert "app.(*App).Send > app.pay" in paid.text
+    assert (head[:12] in paid.text) is (head[:12] in added.text) is committed
+    assert paid.link == added.link == f"https://github.com/a/b/commit/{head}" * committed
+    assert ("neither" in added.text, "neither" in innocent.text) == (False, True)

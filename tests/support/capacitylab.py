@@ -110,5 +110,5 @@ def cluster_in(lab: experimentlab.Lab) -> Cluster:
     cluster = Cluster(lab.root, real, lab.monkeypatch)
     lab.monkeypatch.setattr(capacity, "judge", cluster.judge)
     lab.monkeypatch.setattr(rates, "cached_verdict", lambda path: cluster.judge(Bundle.open(path)))
-    lab.monkeypatch.setattr(capacity.page, "render", lambda *_, healthy: f"beside {healthy}")
+    lab.monkeypatch.setattr(capacity.page, "render", lambda *_, reference: f"beside {reference}")
     return cluster

@@ -2,14 +2,37 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Mapping
-from typing import Any
+from typing import Annotated, Any
+
+import msgspec
 
 from wktriage.bundle import fingerprint
 from wktriage.bundle.bundle import Bundle
+from wktriage.core.durations import parse_rate
 from wktriage.core.errors import UsageError
 
 CODE = frozenset({"image", "git_revision", "git_diff_sha256", "binaries"})
+
+
+class CodeVersion(msgspec.Struct, frozen=True):
+    """The code that ran: the digest of its image, and its commit, perhaps ``edited``."""
+
+    digest: Annotated[str, msgspec.Meta(max_length=100)] | None = None
+    commit: Annotated[str, msgspec.Meta(pattern=r"^[0-9a-f]{40}\Z")] | None = None
+    edited: bool = False
+
+
+def build_of(bundle: Bundle) -> CodeVersion:
+    """Return what a bundle says of its code."""
+    digest = at(bundle.read_json("fingerprint.json") or {}, "derived.image_digest")
+    state = bundle.read_text("git.txt") or ""
+    commit = re.search(r"^[0-9a-f]{40}$", state, re.MULTILINE)
+    edited = any(word.endswith(".go") for word in state.split())
+    return CodeVersion(
+        digest[:100] if isinstance(digest, str) else None, commit and commit[0], edited
+    )
 
 
 def fingerprint_of(bundle: Bundle) -> Mapping[str, Any]:
@@ -74,6 +97,29 @@ def other_class(one: Mapping[str, Any], other: Mapping[str, Any]) -> dict[str, s
             "both with this version of wktriage, and with the same memprofilerate in GODEBUG."
         )
     return found
+
+
+def refusals(one: Bundle, other: Bundle) -> list[str]:
+    """Return why the numbers of two runs can't be compared, each with the remedy.
+
+    Raises UsageError if one has no fingerprint.
+    """
+    found = list(other_class(fingerprint_of(one), fingerprint_of(other)).values())
+    if (one.replay_of is None) != (other.replay_of is None):
+        found.append("One is a replay, the other a live run: compare the recording itself.")
+    unmeasured = (bundle.bundle_id for bundle in (one, other) if bundle.window is None)
+    return found + [f"{name} has no measured window: record it again." for name in unmeasured]
+
+
+def is_lighter(one: Bundle, other: Bundle) -> bool:
+    """Return whether a run is like the other in everything but its lower message rate."""
+    prints = [each.read_json("fingerprint.json") or {} for each in (one, other)]
+    if not all(isinstance(each.get("inputs"), dict) for each in prints):
+        return False
+    low, high = (parse_rate(each.workload.get("rate")) for each in (one, other))
+    if fingerprint.same_binaries(*prints) is False or not (low and high and low < high):
+        return False
+    return set(fingerprint.compare(*prints)) <= set(fingerprint.RATE)
 
 
 def differing(

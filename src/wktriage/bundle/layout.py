@@ -15,11 +15,12 @@ from wktriage.bundle import collected
 from wktriage.core import private_files
 
 MANIFEST = "manifest.json"
-SOURCE = "source.json"
+SOURCE, COSTS = "source.json", "costs.json"
 COMPOSE_CONFIG = "compose-config.yml"
 
 DERIVED = frozenset(
-    {"verdict.json", "summary.md", "report.html", "explain.txt", "reproduction.json", SOURCE}
+    {"verdict.json", "summary.md", "report.html", "explain.txt", "reproduction.json"}
+    | {SOURCE, COSTS}
 )
 """Files that are generated from the evidence, and are not evidence themselves."""
 

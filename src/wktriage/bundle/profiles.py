@@ -12,7 +12,7 @@ from typing import NamedTuple
 from wktriage.bundle import traces
 from wktriage.bundle.bundle import Bundle
 from wktriage.profiles import dumps, pprof, stacks, top
-from wktriage.profiles.stacks import Profile
+from wktriage.profiles.stacks import Frames, Profile, Stack
 
 SAMPLES_MAX = 40
 """Most samples of goroutines that are read of a node; of more, they are evenly spaced."""
@@ -86,12 +86,26 @@ class NodeProfiles:
         """Live bytes at the start of the window, at its end, and after the CPU profile."""
         return [heap[pprof.LIVE] for heap in self._heaps]
 
+    @cached_property
+    def object_sizes(self) -> dict[Frames, float]:
+        """The mean bytes of the objects that each stack has allocated since the start."""
+        sizes, counts = (
+            stacks.summed(s for heap in self._heaps[-1:] for s in heap[kind].profile.stacks)
+            for kind in (pprof.ALLOCATED, pprof.ALLOCATIONS)
+        )
+        return {frames: sizes.get(frames, 0) / n for frames, n in counts.items() if n > 0}
+
     def allocated(self, kind: str) -> Source | None:
         """Return the bytes or objects (a sample type of ``pprof``) allocated in the window.
 
         With a single heap profile, they are those since the process started, and the duration is 0.
         """
         return self._bundle.once(f"allocated/{self._node}/{kind}", lambda: self._allocated(kind))
+
+    def allocated_later(self, kind: str) -> Sequence[Stack]:
+        """Like :meth:`allocated`, for the seconds after the window; empty if that is unknown."""
+        totals = [heap[kind].profile for heap in self._heaps]
+        return stacks.difference(*totals[1:]).stacks if len(totals) == 3 else ()
 
     def _allocated(self, kind: str) -> Source | None:
         totals = [heap[kind] for heap in self._heaps]

@@ -145,12 +145,13 @@ def code_differs(checkout: Path, one: str, other: str) -> bool:
     return run(checkout, "diff", "--quiet", one, other, *CODE).returncode != 0
 
 
-def commits(checkout: Path, first: str, last: str) -> list[Commit]:
+def commits(checkout: Path, first: str, last: str, file: str = "") -> list[Commit]:
     """Return the commits after ``first`` up to ``last`` along first parents, oldest first.
 
-    Those that change nothing but documentation are left out.
+    Those that change nothing but documentation are left out, or with a ``file``, all others.
     """
-    return _log(checkout, "--reverse", "--first-parent", f"{first}..{last}", *CODE)
+    paths = ("--", file) if file else CODE
+    return _log(checkout, "--reverse", "--first-parent", f"{first}..{last}", *paths)
 
 
 def in_order(checkout: Path, hashes: Iterable[str]) -> list[Commit]:

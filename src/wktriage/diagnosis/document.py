@@ -22,6 +22,13 @@ Budget = Literal[
     "failures",
     "work",
 ]
+CostName = Annotated[
+    str,
+    Meta(
+        pattern="^(sent_rate|send_server_latency_mean|delivery_delay|live_heap"
+        "|cost_(cpu|allocated|allocations|calls))$"
+    ),
+]
 Level = Literal["symptom", "stage", "resource", "code"]
 Kind = Literal[
     "lock",
@@ -109,10 +116,54 @@ class WorthFixing(MeasuredLine):
     """Something worth fixing, which a healthy run can have, too.
 
     Share and per_message are as in its entry of code_locations. The command tests it; there is
-    none if the run can't be repeated by this tool, if a hard stop comes first, or for an error.
+    none if the run can't be repeated by this tool, if a hard stop comes first, for an error, or for
+    one of the changes, which have theirs.
     """
 
     gain: MostGain
+    command: Text | None
+
+
+class ChangedCost(TypedDict):
+    """What a message costs in the reference and in this run: a signal, or the whole live_heap.
+
+    If profiles were compared by_function, a new one is seen from the cost in resolution on.
+    """
+
+    name: CostName
+    before: float
+    now: float
+    by_function: bool
+    resolution: float | None
+
+
+class ChangedFunction(TypedDict):
+    """A function's part of a cost, with its callees, but without the other changed functions.
+
+    The change leaves out what all functions drifted, and the error is its standard deviation. Most
+    of it is in the callee, if one is named. Callers begin with the nearest. A gain has no file.
+    """
+
+    cost: CostName
+    function: str
+    file: str
+    line: int
+    callee: str
+    callers: list[str]
+    before: float
+    now: float
+    change: float
+    error: float
+
+
+class Changes(TypedDict):
+    """The run beside its reference, whose commit may have been edited. The command proves it."""
+
+    reference: str
+    commit: Annotated[str, Meta(pattern="^[0-9a-f]{40}$")] | None
+    edited: bool
+    costs: list[ChangedCost]
+    functions: list[ChangedFunction]
     command: Text | None
 
 
@@ -335,6 +386,7 @@ class Verdict(TypedDict):
     since: Time | None
     since_not_before: Time | None
     findings: list[WorthFixing]
+    changes: NotRequired[Changes]
     code_locations: list[CodeLocation]
     reasons: Annotated[list[Reason], Meta(min_length=1)]
     alternatives: Annotated[list[Alternative], Meta(min_length=1)]

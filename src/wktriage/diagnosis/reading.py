@@ -2,15 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 
-from wktriage.bundle import fingerprint
 from wktriage.bundle.bundle import Bundle, PastedFiles
 from wktriage.core.categories import ABSTAIN, HEALTHY
-from wktriage.core.durations import parse_rate
-from wktriage.core.errors import UsageError
 from wktriage.core.model import Tri
 from wktriage.diagnosis import detectors, pasted, signals
 from wktriage.diagnosis.advice import hard_stops, inputs, next_experiment, settings
@@ -22,8 +18,9 @@ from wktriage.diagnosis.decision import (
     symptom,
 )
 from wktriage.diagnosis.decision.result import BASELINE, Decision
-from wktriage.diagnosis.findings import comparison
-from wktriage.diagnosis.findings.finding import WAITS, Finding
+from wktriage.diagnosis.findings import comparison, summary
+from wktriage.diagnosis.findings.evidence import Compared
+from wktriage.diagnosis.findings.finding import WAITS
 
 PART = 0.1
 """From this share of the latency on, a stage is part of the symptom."""
@@ -34,6 +31,7 @@ class Reading(Decision):
     """The decision about a run, and the advice that follows from it."""
 
     run: inputs.RunInputs
+    compared: Compared | None = None
 
     @property
     def hypothesis(self) -> str:
@@ -44,6 +42,8 @@ class Reading(Decision):
         if diagnosis.cause is not None:
             return diagnosis.cause.cause.entry.hypothesis
         if diagnosis.category == HEALTHY and self.worth_fixing:
+            if self.worth_fixing[0].changed:
+                return "changed"
             return "finding" if self.run.repeatable else "finding_recurs"
         if diagnosis.category == HEALTHY:
             return "still_healthy"
@@ -130,54 +130,34 @@ _KNOWN = ("run", "event", "link")
 """Kinds of causes that are never due to a setting."""
 
 
-def read(bundle: Bundle, healthy: Bundle | None = None) -> Reading:
-    """Run all steps of the diagnosis. With a ``healthy`` run, code counts by what it adds to it.
+def read(bundle: Bundle, reference: Bundle | None = None) -> Reading:
+    """Run all steps of the diagnosis. A ``reference`` replaces the one that the bundle has.
 
-    Raises UsageError if that run has a problem itself, or no pasted line is understood.
+    Raises UsageError if no pasted line is understood.
     """
     signal_set = signals.compute(bundle)
     success = inputs.scenario_of(bundle).success
-    findings = detectors.find(bundle, signal_set)
+    before = summary.of(reference) if reference else summary.carried(bundle)
+    compared = before and comparison.compare([before], [summary.of(bundle, signal_set.number)])
+    found = detectors.find(bundle, signal_set, compared)
+    findings = [finding for finding in found if not finding.changed]
     kind, gaps = Reading, list[checks.Gap]()
     if isinstance(bundle, PastedFiles):
         kind, findings = PastedReading, pasted.understood(bundle, findings)
         run = inputs.of(bundle, signal_set, attached=True)
     else:
         gaps, run = checks.gaps(bundle, signal_set), inputs.of(bundle, signal_set)
-    if healthy is not None:
-        findings = _compared(findings, bundle, healthy)
     impact, states = symptom.of(signal_set, success), causes.states(signal_set)
     stages = (bundle.read_json(BASELINE) or {}).get("stages")
     times = breakdown.of(signal_set, stages if isinstance(stages, dict) else {})
+    if compared and compared.other_code:
+        run = replace(run, builds=(compared.base, compared.head))
     all_checked = not any(gap.due for gap in gaps)
     return kind(
-        impact, times, signal_set, states, findings, all_checked, bundle=bundle, gaps=gaps, run=run
+        *(impact, times, signal_set, states, findings, all_checked),
+        bundle=bundle,
+        gaps=gaps,
+        changes=[finding for finding in found if finding.changed],
+        run=run,
+        compared=compared,
     )
-
-
-def is_lighter(one: Bundle, other: Bundle) -> bool:
-    """Return whether a run is like the other in everything but its lower message rate."""
-    prints = [each.read_json("fingerprint.json") or {} for each in (one, other)]
-    if not all(isinstance(each.get("inputs"), dict) for each in prints):
-        return False
-    low, high = (parse_rate(each.workload.get("rate")) for each in (one, other))
-    if fingerprint.same_binaries(*prints) is False or not (low and high and low < high):
-        return False
-    return set(fingerprint.compare(*prints)) <= set(fingerprint.RATE)
-
-
-def _compared(findings: Sequence[Finding], bundle: Bundle, healthy: Bundle) -> list[Finding]:
-    """Compare findings with those of a healthy run. A defect that it shares would cancel out."""
-    usual = detectors.find(healthy, signals.compute(healthy))
-    if is_lighter(healthy, bundle):
-        bundle.inferred.append(f"code: compared with {healthy.bundle_id}, at a lower rate")
-        return comparison.beside_lighter(findings, usual)
-    diagnosis = read(healthy).diagnosis
-    if diagnosis.category not in (HEALTHY, ABSTAIN) or diagnosis.code:
-        verdict = diagnosis.category.replace("_", " ")
-        raise UsageError(
-            f"{healthy.bundle_id} is not healthy ({verdict}), so it could hide the cause: "
-            "compare with another run, or leave --healthy out"
-        )
-    bundle.inferred.append(f"code: compared with the healthy run {healthy.bundle_id}")
-    return comparison.beside(findings, usual)

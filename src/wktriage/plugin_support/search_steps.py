@@ -78,5 +78,5 @@ def _step(search: Search[Any], case: Case, last: Mapping[str, Any], began: float
         "reported": found.reported,
         "run": runs[0],
         "beside": runs[1] if runs[1:] else {},
-        "say": [*say, *introduction, progress],
+        "say": [*say, *found.news, *introduction, progress],
     }

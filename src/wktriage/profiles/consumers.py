@@ -98,10 +98,14 @@ def with_helpers(stacks: Mapping[str, Iterable[Stack]]) -> dict[str, Consumer]:
     return dict(consumers)
 
 
+def forced(cpu: Iterable[Stack]) -> list[Stack]:
+    """Return the stacks that are inside ``runtime.GC``."""
+    return [s for s in cpu if any(f.function == FORCED_COLLECTION for f in s.frames)]
+
+
 def forcing_collections(cpu: Iterable[Stack]) -> str | None:
     """Return the function that spends most time in ``runtime.GC``, if any calls it."""
-    forced = (s for s in cpu if any(f.function == FORCED_COLLECTION for f in s.frames))
-    return next(iter(by_function({"": forced})), None)
+    return next(iter(by_function({"": forced(cpu)})), None)
 
 
 def observes(frames: Frames) -> bool:

@@ -244,12 +244,17 @@ def size_of(frames: Frames) -> int:
     return 200 + 16 * len(frames)
 
 
-def merged(stacks: Iterable[Stack]) -> list[Stack]:
-    """Add up stacks with equal frames, and leave out those that cancel each other out."""
+def summed(stacks: Iterable[Stack]) -> dict[Frames, float]:
+    """Add up the values of stacks with equal frames."""
     values: dict[Frames, float] = {}
     for stack in stacks:
         values[stack.frames] = values.get(stack.frames, 0) + stack.value
-    return [Stack(frames, value) for frames, value in values.items() if value]
+    return values
+
+
+def merged(stacks: Iterable[Stack]) -> list[Stack]:
+    """Add up stacks with equal frames, and leave out those that cancel each other out."""
+    return [Stack(frames, value) for frames, value in summed(stacks).items() if value]
 
 
 def scaled(stacks: Iterable[Stack], factor: float) -> list[Stack]:

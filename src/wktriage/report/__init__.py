@@ -37,11 +37,11 @@ def write_all(
     cases: Sequence[CaseLink] = (),
     *,
     source: SourceCode = NO_SOURCE,
-    healthy: Bundle | None = None,
+    reference: Bundle | None = None,
 ) -> None:
     """Do :func:`write_summary`, then :func:`write_page`."""
     write_summary(bundle, verdict, out, cases, source=source)
-    write_page(bundle, verdict, out, cases, source=source, healthy=healthy)
+    write_page(bundle, verdict, out, cases, source=source, reference=reference)
 
 
 def write_summary(
@@ -73,11 +73,11 @@ def write_page(
     cases: Sequence[CaseLink] = (),
     *,
     source: SourceCode = NO_SOURCE,
-    healthy: Bundle | None = None,
+    reference: Bundle | None = None,
 ) -> None:
-    """Write report.html like :func:`write_summary`. Profiles are compared with ``healthy``."""
+    """Write report.html like :func:`write_summary`. Profiles are compared with ``reference``."""
     source = _or_saved(source, out, bundle, verdict)
-    _write(out / PAGE, _page(bundle, verdict, cases, source, healthy))
+    _write(out / PAGE, _page(bundle, verdict, cases, source, reference))
 
 
 def written_here(report: Path) -> bool:
@@ -131,12 +131,12 @@ def _page(
     verdict: Verdict,
     cases: Sequence[CaseLink],
     source: SourceCode,
-    healthy: Bundle | None = None,
+    reference: Bundle | None = None,
 ) -> str:
     # Imported late: nothing else needs plots and flame graphs.
     from wktriage.report import page
 
-    return page.render(bundle, verdict, cases, source, healthy)
+    return page.render(bundle, verdict, cases, source, reference)
 
 
 def _encoded(text: str) -> bytes:

@@ -30,7 +30,7 @@ def write(
     if last_pair is not None:
         base, head, verdict = last_pair
         if any(file.startswith("pprof/") for file in head.files):
-            text = page.render(head, verdict, healthy=base)
+            text = page.render(head, verdict, reference=base)
             case.keep(PAGE, text.encode("utf-8", "backslashreplace"))
     document = {
         "schema_version": 2,

@@ -77,15 +77,15 @@ class Measured:
         return sum(stack.value for stack in self.stacks)
 
 
-def read(bundle: Bundle, verdict: Verdict, healthy: Bundle | None) -> dict[str, Any]:
-    """Return the template variables of the profiles, compared with a ``healthy`` run if given."""
+def read(bundle: Bundle, verdict: Verdict, reference: Bundle | None) -> dict[str, Any]:
+    """Return the template variables of the profiles, compared with a ``reference`` if given."""
 
     @cache
     def name(text: str) -> str:
-        text = bundle.shown(healthy.shown(text) if healthy else text)
+        text = bundle.shown(reference.shown(text) if reference else text)
         return _NOT_IN_NAMES.sub("?", text[:NAME_CAP])
 
-    measured, usual = _measure(bundle), _measure(healthy) if healthy else {}
+    measured, usual = _measure(bundle), _measure(reference) if reference else {}
     failures = {n: bundle.error(f"pprof/{bundle.metrics_key(n)}-cpu.pb.gz") for n in bundle.nodes}
     accused = site["kind"] if (site := cause(verdict)) else ""
     preferred = _GRAPH_OF.get(accused, accused), "cpu", *measured
@@ -94,7 +94,7 @@ def read(bundle: Bundle, verdict: Verdict, healthy: Bundle | None) -> dict[str, 
         "graphs": [graph(kind, run, usual.get(kind), name) for kind, run in measured.items()],
         "no_graphs": [title for kind, (title, _) in GRAPHS.items() if kind not in measured],
         "no_profiles": [(node, why) for node, why in failures.items() if why][:NODES_SHOWN],
-        "compared_with": healthy.bundle_id if healthy else None,
+        "compared_with": reference.bundle_id if reference else None,
         "groups": [
             _group(bundle, site, name) for site in evidence.call_sites(bundle)[:GROUPS_SHOWN]
         ],
@@ -118,13 +118,15 @@ def _measure(bundle: Bundle) -> dict[GraphKind, Measured]:
     return {kind: run for kind, run in measured.items() if run.stacks}
 
 
-def graph(kind: GraphKind, run: Measured, healthy: Measured | None, name: Namer) -> dict[str, Any]:
+def graph(
+    kind: GraphKind, run: Measured, reference: Measured | None, name: Namer
+) -> dict[str, Any]:
     """Return a flame graph with its table; ``name`` makes a text from evidence safe to show.
 
     Values are shares unless both runs have amounts, and from equally many nodes.
     """
     title, unit = GRAPHS[kind]
-    runs = [run, healthy] if healthy else [run]
+    runs = [run, reference] if reference else [run]
     factors = [each.factor for each in runs if each.factor and each.nodes == run.nodes]
     per = "" if kind == "heap" else " per message"
     if len(factors) < len(runs):
@@ -135,9 +137,6 @@ def graph(kind: GraphKind, run: Measured, healthy: Measured | None, name: Namer)
         used = (of[function].value if function in of else 0.0 for of in functions)
         return [value * factor for value, factor in zip(used, factors, strict=True)]
 
-    largest = heapq.nlargest(
-        FUNCTIONS_SHOWN, functions[0], key=lambda f: amounts(f)[0] - sum(amounts(f)[1:])
-    )
     return {
         "kind": kind,
         "title": title,
@@ -151,7 +150,7 @@ def graph(kind: GraphKind, run: Measured, healthy: Measured | None, name: Namer)
                 "share": percent(functions[0][function].value / run.total),
                 "amounts": [show(amount, unit) for amount in amounts(function)],
             }
-            for function in largest
+            for function in list(functions[0])[:FUNCTIONS_SHOWN]
         ],
         "flame": {"unit": unit, "per": per, **_boxes(runs, factors, name)},
     }

@@ -20,6 +20,7 @@ from wktriage.core.times import iso
 from wktriage.diagnosis.document import Verdict
 from wktriage.report import (
     breakdown,
+    changes,
     evidence,
     flames,
     node_timeline,
@@ -80,11 +81,11 @@ def render(
     verdict: Verdict,
     cases: Sequence[Any] = (),
     source: SourceCode = NO_SOURCE,
-    healthy: Bundle | None = None,
+    reference: Bundle | None = None,
 ) -> str:
     """Return report.html for a bundle and its verdict. Deterministic; needs no network.
 
-    ``cases`` are :class:`wktriage.report.CaseLink`. Profiles are compared with ``healthy``.
+    ``cases`` are :class:`wktriage.report.CaseLink`. Profiles are compared with ``reference``.
     A part that fails says so on the page, and warns with :class:`PartFailed`.
     """
     parts = _Parts()
@@ -95,6 +96,7 @@ def render(
         v=verdict,
         cited=CitedLines(bundle),
         text=verdict_text,
+        changes=changes,
         meaning=categories.MEANINGS.get(verdict["category"], ""),
         cases=cases,
         source=source,
@@ -110,7 +112,7 @@ def render(
         part=parts.render,
         ended=lambda: node_timeline.ended(bundle, verdict["nodes"]),
         **parts.variables(lambda: _over_time(bundle, verdict)),
-        **parts.variables(lambda: flames.read(bundle, verdict, healthy)),
+        **parts.variables(lambda: flames.read(bundle, verdict, reference)),
         **parts.variables(lambda: evidence.read(bundle, verdict)),
     )
 

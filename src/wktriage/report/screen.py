@@ -16,7 +16,8 @@ from wktriage.core.tables import TABLE
 from wktriage.core.terminal import visible
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import show
-from wktriage.report import verdict_text
+from wktriage.report import changes, verdict_text
+from wktriage.report.source import DIFF
 
 Row = tuple[str | None, str]
 """A text without a label starts at the margin."""
@@ -36,6 +37,7 @@ _SYMPTOMS = {
     **dict.fromkeys(("capacity", "deliveries"), "SLOW"),
 }
 _IN_CODE = {"panic": "CRASH", "heap_leak": "LEAK", "goroutine_leak": "LEAK"}
+_LEAD = "One run is a lead, not a proof. This proves it:"
 _LATENCIES = {
     "send_server_latency_mean": "a send takes",
     "client_latency_p99": "p99",
@@ -85,8 +87,10 @@ def of_verdict(
     findings = [
         finding["text"]
         for position, finding in verdict_text.by_position(verdict).items()
-        if not verdict["code_locations"][position]["is_cause"]
+        if not verdict["code_locations"][position]["is_cause"] and not changes.has(verdict, finding)
     ]
+    compared = changes.rows(*changes.shown(verdict))
+    changed = verdict["hypothesis"]["id"] == "changed"
     blind = verdict["category"] in (HEALTHY, ABSTAIN)
     step = verdict_text.next_step(verdict, stack, run)
     explain = commands.line("wktriage", "explain", run) if run else ""
@@ -95,12 +99,16 @@ def of_verdict(
         (0, [("TAMPERED", "; ".join(verdict_text.tampered(verdict)))]),
         (0, _answer(verdict)),
         (2, _source(source)),
-        (0 if verdict["category"] == HEALTHY else 4, _first("finding", findings)),
+        (0, compared if "changes" in verdict else []),
+        (0, [(label, text) for label, text in source if label == DIFF][:1]),
+        (0 if verdict["category"] == HEALTHY and not changed else 4, _first("finding", findings)),
+        (2, [] if "changes" in verdict else compared),
         (0, _first("unknown", verdict_text.unchecked(verdict))),
         (0 if blind else 5, [("unknown", verdict_text.missing_metrics(verdict))]),
         (0, [("read", verdict["evidence"].get("read", ""))]),
         (1, _stops(verdict)),
         (0, _next(verdict, step)),
+        (3, _proof(verdict, stack or {})),
         (3, _capacity(verdict, stack or {})),
         (0, [(REPORT, report)]),
         (6, [("more", explain)]),
@@ -191,7 +199,9 @@ def _next(verdict: Verdict, step: verdict_text.NextStep) -> list[Row]:
         return []
     proposed, place = verdict["next_experiment"], verdict_text.cause(verdict)
     text, command = step.change, step.command
-    if verdict["category"] == HEALTHY and proposed["command"] == proposed["experiment"]:
+    if verdict["hypothesis"]["id"] == "changed":
+        text = _LEAD
+    elif verdict["category"] == HEALTHY and proposed["command"] == proposed["experiment"]:
         text = "Test at a light load whether it is worth a fix:"
     elif place and proposed["by"] == "person" and step.experiment:
         text = "Not proven yet. Before you change code, test it at a light load:"
@@ -202,6 +212,11 @@ def _next(verdict: Verdict, step: verdict_text.NextStep) -> list[Row]:
         text = f"{unproven}{text.removesuffix('.')}{then}"
     note = verdict_text.note(verdict, command or "")
     return [("next", text), (COMMAND, command or ""), ("note", note)]
+
+
+def _proof(verdict: Verdict, stack: Mapping[str, str]) -> list[Row]:
+    command = changes.proof(verdict)
+    return [("proof", _LEAD), (COMMAND, verdict_text.completed(command, stack))] if command else []
 
 
 def _capacity(verdict: Verdict, stack: Mapping[str, str]) -> list[Row]:

@@ -8,14 +8,15 @@ from __future__ import annotations
 
 import hashlib
 import re
-from collections.abc import Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
 from functools import cached_property
 from pathlib import Path
 from textwrap import dedent
-from typing import NamedTuple
+from typing import Annotated, NamedTuple
 
 import msgspec
 
@@ -24,17 +25,38 @@ from wktriage.bundle.layout import SOURCE
 from wktriage.bundle.logs import innermost_error
 from wktriage.core import git, private_files
 from wktriage.core.errors import TriageError, UsageError
-from wktriage.diagnosis.document import Verdict
+from wktriage.diagnosis.document import Changes, Verdict
 from wktriage.diagnosis.text import clean
+from wktriage.profiles.stacks import MODULE, frame
+from wktriage.report.changes import first_of, short
+from wktriage.report.wording.templates import say
 
 CALL_SITES, ORIGINS, CONTEXT = 3, 3, 4
 """Findings that are looked up, lines listed that create one error, and lines on each side."""
+
+DIFF = "diff"
+"""The label of rows about what was edited since the reference."""
 
 _FILE_CAP, _LINE_CAP, _SAVED_CAP = 4_000_000, 160, 100_000
 _CREATES = r"(errors\.New|Errorf)\("
 _ERROR_TEXT = re.compile(_CREATES + r'["`](?P<text>(?:[^"`\\]|\\.)+)')
 _VERB = re.compile(r"%[-+#\d.]*[a-zA-Z]")
 _DECLARATION = re.compile(r"func (?:\([^)]*\) )?(\w+)|var ")
+_FUNCTION = re.compile(
+    r"^func (?:\((?:\w+ )?\*?(\w+)[^)\n]*\) )?(\w+)(?:[^\n]*\}$|.*?^\}$)", re.MULTILINE | re.DOTALL
+)
+"""Receiver and name of a whole function, as gofmt writes it."""
+_GITHUB = re.compile(r"github\.com[:/]([\w.-]+/[\w.-]+?)(?:\.git)?/?$", re.ASCII)
+
+
+_Name = tuple[str, ...]
+"""The folder of a function, its receiver if it has one, and its name."""
+
+
+class _Declared(NamedTuple):
+    file: str = ""
+    line: int = 0
+    lines: Sequence[str] = ()
 
 
 class WantedLine(NamedTuple):
@@ -76,17 +98,26 @@ class Lookup:
 
 
 @dataclass(frozen=True)
+class Edit:
+    """What the diff from the reference has to do with a changed function, and its commit's URL."""
+
+    text: str
+    link: Annotated[str, msgspec.Meta(pattern=r"^(https://github\.com/[\w./-]+)?\Z")] = ""
+
+
+@dataclass(frozen=True)
 class SourceCode:
     """What a checkout shows for the first call sites of a verdict; ``note`` names the revision."""
 
     note: str = ""
     lookups: Sequence[Lookup] = ()
+    edits: Sequence[Edit] = ()
 
     def rows(self, verdict: Verdict) -> list[tuple[str, str]]:
-        """Return labels and texts about the cause, for the terminal and the summary."""
+        """Return labels and texts about the diff and the cause, for terminal and summary."""
+        rows = [(DIFF, f"{edit.text} {edit.link}".strip()) for edit in self.edits]
         if not any(site["is_cause"] for site in verdict["code_locations"][:1]):
-            return []
-        rows = []
+            return rows
         for cause in self.lookups[:1]:
             labelled = [("created at", origin) for origin in cause.origins]
             if cause.excerpt and not labelled:
@@ -113,17 +144,22 @@ def read(
         )
         for p in verdict["code_locations"][:CALL_SITES]
     ]
-    return look_up(bundle, sites, checkout, revision) if checkout else NO_SOURCE
+    changes = verdict.get("changes")
+    return look_up(bundle, sites, checkout, revision, changes) if checkout else NO_SOURCE
 
 
 def look_up(
-    bundle: Bundle, sites: Sequence[WantedLine], checkout: Path, revision: str | None = None
+    bundle: Bundle,
+    sites: Sequence[WantedLine],
+    checkout: Path,
+    revision: str | None = None,
+    changes: Changes | None = None,
 ) -> SourceCode:
     """Like :func:`read`, for any call sites."""
     if not sites:
         return NO_SOURCE
     try:
-        return _read(bundle, sites, checkout, revision)
+        return _read(bundle, sites, checkout, revision, changes)
     except (TriageError, OSError) as error:
         return SourceCode(f"The checkout could not be read: {clean(error)}")
 
@@ -144,11 +180,16 @@ def load(directory: Path, bundle: Bundle, verdict: Verdict) -> SourceCode:
 
 def _identity(bundle: Bundle, verdict: Verdict) -> str:
     sites = [(p["file"], p["line"], p["error"]) for p in verdict["code_locations"][:CALL_SITES]]
-    return hashlib.sha256(ascii((bundle.bundle_id, sites)).encode()).hexdigest()
+    reference = verdict["changes"]["reference"] if "changes" in verdict else None
+    return hashlib.sha256(ascii((bundle.bundle_id, sites, reference)).encode()).hexdigest()
 
 
 def _read(
-    bundle: Bundle, sites: Sequence[WantedLine], checkout: Path, revision: str | None
+    bundle: Bundle,
+    sites: Sequence[WantedLine],
+    checkout: Path,
+    revision: str | None,
+    changes: Changes | None,
 ) -> SourceCode:
     state = bundle.read_text("git.txt") or ""
     recorded = re.search(r"^[0-9a-f]{40}$", state, re.MULTILINE)
@@ -171,7 +212,45 @@ def _read(
     note = f"Read at {commit[:12]}, the revision that {'you named' if revision else 'ran'}."
     if tree.uncommitted:
         note += " The run also had uncommitted changes."
-    return SourceCode(note, [tree.look_up(site) for site in sites])
+    return SourceCode(note, [tree.look_up(site) for site in sites], _edits(tree, changes))
+
+
+def _edits(now: _Tree, changes: Changes | None) -> list[Edit]:
+    """Say of each changed function whether the diff touches it, or else a function on its way."""
+    if not (changes and changes["functions"] and (commit := changes["commit"])):
+        return []
+    try:
+        before = _Tree(now.checkout, git.resolve(now.checkout, commit), {})
+    except UsageError:
+        return [Edit(f"The checkout does not have {commit[:12]}, which the reference ran.")]
+    shown = first_of(changes["functions"])[:CALL_SITES]
+    # In the order in which an edit explains a change best.
+    suspects = [[each["function"], each["callee"], *each["callers"]] for each in shown]
+    folders = {_name_of(function)[0] for functions in suspects for function in functions}
+    files = sorted(f for f in now.changed_files(before) if f.rpartition("/")[0] in folders)
+    old, new = (defaultdict(_Declared, tree.functions(files)) for tree in (before, now))
+    edits = []
+    for each, functions in zip(shown, suspects, strict=True):
+        name = next((f for f in functions if old[_name_of(f)].lines != new[_name_of(f)].lines), "")
+        way = [each["function"], *each["callers"]]
+        path = way[: way.index(name) + 1][::-1] if name in way else [way[0], name]
+        last = now.last_edit(before, old[_name_of(name)], new[_name_of(name)]) if name else None
+        text = say(
+            "edited",
+            function=short(way[0]),
+            edited=short(name),
+            path=[short(step) for step in path],
+            commit=last and clean(f"{last} ({last.day})"),
+            since=changes["edited"] and commit[:7],
+            unread=not name and not now.is_known,
+        )
+        edits.append(Edit(text, now.link(last) if last else ""))
+    return edits
+
+
+def _name_of(function: str) -> _Name:
+    whole = frame(function, "", 0)
+    return whole.package.removeprefix(MODULE), *re.findall(r"\w+", whole.name)[1:]
 
 
 def _uncommitted(bundle: Bundle, state: str) -> dict[str, object]:
@@ -223,6 +302,59 @@ class _Tree:
             _excerpt(file, line, self._committed(file), self._changed(file, line))
             for file, line in found
         ]
+
+    @property
+    def is_known(self) -> bool:
+        """Whether the checkout still has all the uncommitted changes that ran."""
+        return all(self._working_copy(file) for file in self._files if file in self.uncommitted)
+
+    def changed_files(self, before: _Tree) -> set[str]:
+        """Return the Go files that differ from another tree, without tests."""
+        options = "--name-only", "-z", "--no-renames", "--relative"
+        files = self._git("diff", *options, before.commit, self.commit).split("\0")
+        return {
+            file
+            for file in (*files, *self.uncommitted)
+            if file.endswith(".go") and not file.endswith("_test.go")
+        }
+
+    def functions(self, files: Iterable[str]) -> dict[_Name, _Declared]:
+        """Return the functions that these files declare."""
+        found = {}
+        for file in files:
+            text = "\n".join(self._as_it_ran(file))
+            for each in _FUNCTION.finditer(text):
+                name = file.rpartition("/")[0], *filter(None, each.groups())
+                first = text.count("\n", 0, each.start()) + 1
+                found[name] = _Declared(file, first, each[0].split("\n"))
+        return found
+
+    def last_edit(self, before: _Tree, old: _Declared, new: _Declared) -> git.Commit | None:
+        """Return the commit of the first line that is new in a function, or else of its file."""
+        file = new.file or old.file
+        if file in self.uncommitted:
+            return None
+        added = (number for number, line in enumerate(new.lines, new.line) if line not in old.lines)
+        if line := next(added, None):
+            return git.last_change(self.checkout, self.commit, file, line)
+        return next(reversed(git.commits(self.checkout, before.commit, self.commit, file)), None)
+
+    def link(self, commit: git.Commit) -> str:
+        """Return the page of a commit that was pushed to GitHub; "" for any other."""
+        remote = _GITHUB.search(self._git("remote", "get-url", "origin").strip())
+        pushed = remote and self._git("branch", "--remotes", "--contains", commit.hash, "origin/*")
+        return f"https://github.com/{remote[1]}/commit/{commit.hash}" if remote and pushed else ""
+
+    def _as_it_ran(self, file: str) -> list[str]:
+        """Return the lines of a file as it ran; as committed if the checkout has changed since."""
+        if file in self._files:
+            return (file in self.uncommitted and self._working_copy(file)) or self._committed(file)
+        if file not in self.uncommitted:
+            return []
+        # A run records no hash of a new file. Its name must still be one that git lists.
+        listed = self._git("ls-files", "-z", "--cached", "--others", "--", "*.go").split("\0")
+        data = private_files.read(self.checkout / file, _FILE_CAP) if file in listed else None
+        return (data or b"").decode("utf-8", "replace").split("\n")
 
     @cached_property
     def _files(self) -> list[str]:

@@ -20,6 +20,7 @@ from wktriage.diagnosis.decision import checks, symptom
 from wktriage.diagnosis.document import HardStop, Measurement, Verdict, WorthFixing
 from wktriage.diagnosis.reading import PastedReading, Reading, read
 from wktriage.diagnosis.text import clean
+from wktriage.report import changes
 from wktriage.report.wording import advice, explanation, findings, pasted
 from wktriage.report.wording.sentences import criteria
 
@@ -29,9 +30,9 @@ MISMATCHES = 20
 """Most differences from the manifest that a verdict lists."""
 
 
-def judge(bundle: Bundle, healthy: Bundle | None = None) -> Verdict:
-    """Return the verdict of a bundle, sharpened by the profiles of a ``healthy`` run if given."""
-    reading = read(bundle, healthy)
+def judge(bundle: Bundle, reference: Bundle | None = None) -> Verdict:
+    """Return the verdict of a bundle. A ``reference`` replaces the one that the bundle has."""
+    reading = read(bundle, reference)
     signal_set, diagnosis, run = reading.signals, reading.diagnosis, reading.run
     hypothesis, proposed = advice.next_step(reading.next_step, explanation.step_formatter(reading))
     since, not_before = reading.since
@@ -99,6 +100,10 @@ def judge(bundle: Bundle, healthy: Bundle | None = None) -> Verdict:
     plain["next_experiment"]["command"] = answer.next_step["command"]
     plain["next_experiment"]["experiment"] = answer.next_step["experiment"]
     plain["findings"] = _worth_fixing(reading, verdict["hard_stops"])
+    if compared := reading.compared:
+        plain["changes"] = _plain(changes.document(compared))
+        if compared.other_code and compared.changes:
+            plain["changes"]["command"] = next_experiment.regression(run)
     return plain
 
 
@@ -117,7 +122,7 @@ def _worth_fixing(reading: Reading, stops: Sequence[HardStop]) -> list[WorthFixi
         [findings.worth_fixing(f, f.gain) for f in reading.worth_fixing if f.gain]
     )
     for entry, finding in zip(entries, reading.worth_fixing, strict=True):
-        if testable and finding.kind not in ("error", "panic"):
+        if testable and not finding.changed and finding.kind not in ("error", "panic"):
             entry["command"] = next_experiment.investigation(reading.run, finding.frame.name)
     return entries
 

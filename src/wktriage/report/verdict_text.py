@@ -35,10 +35,16 @@ LEAK_IMPACTS = {"heap_leak": "memory keeps growing", "goroutine_leak": "goroutin
 
 CERTAIN = "certain"
 _UNKNOWN_CLUSTER = commands.options(attach="CLUSTER")
-_NOT_FOR = {"triage": ("cases_dir",), "experiment": ("code",), "investigate": ("code",)}
+_NOT_FOR = {
+    "triage": ("cases_dir",),
+    "experiment": ("code",),
+    "investigate": ("code",),
+    "regress": ("code",),
+}
 """Options for the stack that a command does not have, or takes from its run."""
 
 NOTES = {
+    "--base REVISION": "REVISION is the commit that the reference ran.",
     "--wkbench-scenario FILE": "FILE is your scenario file.",
     _UNKNOWN_CLUSTER: "CLUSTER is its Compose project, or the API URLs of its nodes.",
     "YOUR_BUILD_COMMAND": "Put your build command in again: it may contain a secret.",

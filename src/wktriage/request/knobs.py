@@ -85,6 +85,12 @@ class LightLoad(Declared, frozen=True, tag_field="kind", tag="light_load"):
     action: str
 
 
+class TwoBuilds(Declared, frozen=True, tag_field="kind", tag="regress"):
+    """The experiment of ``regress``. ``action`` says it to the user."""
+
+    action: str
+
+
 class Recur(Declared, frozen=True, tag_field="kind", tag="recur"):
     """No experiment: the run is repeated unchanged, to see whether the problem comes back."""
 
@@ -141,6 +147,7 @@ class HypothesisEntry(Declared, frozen=True):
     experiment: (
         StateChange
         | LightLoad
+        | TwoBuilds
         | Recur
         | NoChange
         | Unset

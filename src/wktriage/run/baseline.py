@@ -1,7 +1,8 @@
-"""Finds earlier bundles for a run: its healthy baseline and its clean twin.
+"""Finds earlier bundles for a run: its healthy baseline, its clean twin and its reference.
 
 Scenarios only run after a recent, healthy smoke-default on the same stack, the baseline. A clean
-twin has the same inputs as a run on accumulated data, except for the mode.
+twin has the same inputs as a run on accumulated data, except for the mode. A reference has
+the same inputs except for the code.
 """
 
 from __future__ import annotations
@@ -10,11 +11,13 @@ import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
+from itertools import islice
 from pathlib import Path
 from typing import Any
 
 from wkload.steps import MET
 from wktriage.bundle import fingerprint
+from wktriage.bundle.comparability import CODE
 from wktriage.bundle.layout import MANIFEST
 from wktriage.bundle.manifest import sha256
 from wktriage.bundle.redaction import Redactor
@@ -47,6 +50,9 @@ SHARED = ("driver", "hosts", "image_digest", "node_config_sha256", "node_env", "
 
 FIGURES = ("node_cpu_cores", "node_cpu_max_cores", "node_healthz_p99_ms", "send_server_latency_p99")
 """Signals of the baseline that the report's plots show as a band."""
+
+CANDIDATES = 20
+"""Most runs that are tried as a reference: after an upgrade, each must be judged again."""
 
 Found = tuple[Path, Verdict]
 """A bundle and its verdict."""
@@ -170,6 +176,27 @@ def find_twin(runs_dir: Path, inputs: Mapping[str, Any], image_digest: str | Non
         failed = run.category != ABSTAIN and run.manifest.get("purpose") != "lab"
         if run.verdict and (run.category == HEALTHY or failed):
             return run.bundle, run.verdict
+    return None
+
+
+def find_reference(
+    runs_dir: Path, inputs: Mapping[str, Any], image_digest: str | None, seconds: float | None
+) -> Path | None:
+    """Return the newest healthy run with the same inputs and window, but other code; or None.
+
+    ``inputs`` are as in fingerprint.json. Runs of the lab and of searches don't count.
+    """
+
+    def fits(manifest: Mapping[str, Any], prints: Mapping[str, Any]) -> bool:
+        digests = {image_digest, prints["derived"]["image_digest"]}
+        same = set(fingerprint.compare({"inputs": inputs}, prints)) <= CODE
+        ours = manifest.get("purpose") in ACCEPTED_PURPOSES and not manifest.get("replay_of")
+        return same and ours and len(digests - {None}) == 2
+
+    for run in islice(earlier_runs(runs_dir, fits), CANDIDATES):
+        window = read_object(run.bundle / "window.json") or {}
+        if run.category == HEALTHY and window.get("asked_seconds") == seconds:
+            return run.bundle
     return None
 
 

@@ -1,4 +1,4 @@
-"""Compares two bundles: their verdicts, settings and numbers.
+"""Compares two bundles: their verdicts, settings, and what a message costs in each function.
 
 Runs that can't be compared are refused. One run on each side is not enough to conclude anything.
 """
@@ -6,7 +6,6 @@ Runs that can't be compared are refused. One run on each side is not enough to c
 from __future__ import annotations
 
 import json
-import math
 from collections.abc import Iterator, Mapping
 from typing import Any
 
@@ -14,23 +13,13 @@ import msgspec
 
 from wktriage.bundle import fingerprint
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.comparability import at, fingerprint_of, other_class
-from wktriage.bundle.readers.jsonl import number
+from wktriage.bundle.comparability import at, fingerprint_of, refusals
 from wktriage.core.tables import aligned
-from wktriage.diagnosis import signals
-from wktriage.diagnosis.document import Verdict
+from wktriage.diagnosis.document import Changes, Verdict
+from wktriage.diagnosis.findings import comparison, summary
 from wktriage.diagnosis.text import show
+from wktriage.report import changes
 from wktriage.report.verdict import judge
-
-FIRST = (
-    "achieved_rate_ratio",
-    "send_server_latency_mean",
-    "sim_cpu_cores",
-    "foreign_cpu_cores",
-)
-"""Shown first if they differ: rate, latency, and CPU used by other programs."""
-SHOWN = 10
-"""How many numbers the terminal shows: those of FIRST, then those that differ most."""
 
 
 class Difference(msgspec.Struct, frozen=True):
@@ -41,16 +30,6 @@ class Difference(msgspec.Struct, frozen=True):
     other: Any
 
 
-class Number(msgspec.Struct, frozen=True):
-    """A signal of both bundles; ``ratio`` is ``other / one``, None if ``one`` is 0."""
-
-    signal: str
-    unit: str
-    one: Any
-    other: Any
-    ratio: float | None
-
-
 class Differences(msgspec.Struct, frozen=True):
     """The differences of two bundles. ``refused`` says why their numbers can't be compared."""
 
@@ -59,7 +38,7 @@ class Differences(msgspec.Struct, frozen=True):
     verdicts: tuple[Difference, ...]
     inputs: tuple[Difference, ...]
     refused: tuple[str, ...]
-    numbers: tuple[Number, ...]
+    changes: Changes | None
     remarks: tuple[str, ...]
 
     @property
@@ -75,11 +54,13 @@ def compare(one: Bundle, other: Bundle) -> Differences:
         Difference(path, at(left["inputs"], path), at(right["inputs"], path))
         for path in fingerprint.compare(left, right)
     )
-    refused = tuple(_incomparable(one, other, left, right))
-    numbers = () if refused else tuple(_numbers(one, other))
+    refused = tuple(refusals(one, other))
+    changed = None
+    if not refused:
+        changed = changes.document(comparison.compare([summary.of(one)], [summary.of(other)]))
     verdicts = tuple(_verdicts(judge(one), judge(other)))
     remarks = tuple(_remarks(left, right, inputs))
-    return Differences(one.bundle_id, other.bundle_id, verdicts, inputs, refused, numbers, remarks)
+    return Differences(one.bundle_id, other.bundle_id, verdicts, inputs, refused, changed, remarks)
 
 
 def lines(differences: Differences) -> list[str]:
@@ -88,33 +69,11 @@ def lines(differences: Differences) -> list[str]:
     rows += [[d.path, _text(d.one), _text(d.other)] for d in differences.inputs]
     shown = [f"A  {differences.one}", f"B  {differences.other}", ""]
     shown += aligned([["", "A", "B"], *rows])
-    if differences.numbers:
-        numbers = [
-            [
-                n.signal,
-                _text(n.one),
-                _text(n.other),
-                n.unit,
-                "" if n.ratio is None else f"{n.ratio - 1:+.0%}",
-            ]
-            for n in differences.numbers[:SHOWN]
-        ]
-        table = [["differs most", "A", "B", "unit", "from A to B"], *numbers]
-        shown += ["", *aligned(table, right=(1, 2, 4))]
+    if differences.changes:
+        shown += ["", changes.heading(differences.changes)]
+        shown += aligned(changes.cells(differences.changes), right=(1, 2))
     shown += [f"not compared: {reason}" for reason in differences.refused]
     return ["", *shown, "", *differences.remarks][1:]
-
-
-def _incomparable(
-    one: Bundle, other: Bundle, left: Mapping[str, Any], right: Mapping[str, Any]
-) -> Iterator[str]:
-    """Yield why two runs can't be compared, each with the remedy."""
-    yield from other_class(left, right).values()
-    if (one.replay_of is None) != (other.replay_of is None):
-        yield "One is a replay, the other a live run: compare the recording itself."
-    for bundle in (one, other):
-        if bundle.window is None:
-            yield f"{bundle.bundle_id} has no measured window: record it again."
 
 
 def _verdicts(old: Verdict, new: Verdict) -> Iterator[Difference]:
@@ -122,24 +81,6 @@ def _verdicts(old: Verdict, new: Verdict) -> Iterator[Difference]:
     yield Difference("hypothesis", old["hypothesis"]["id"], new["hypothesis"]["id"])
     yield Difference("component", old["component"], new["component"])
     yield Difference("nodes", sorted(old["nodes"]), sorted(new["nodes"]))
-
-
-def _numbers(one: Bundle, other: Bundle) -> list[Number]:
-    """Return the numbers of both runs that differ: FIRST, then those that differ most."""
-    left, right = signals.compute(one), signals.compute(other)
-    numbers = []
-    for name, entry in signals.catalogue().items():
-        before, after = number(left.value(name)), number(right.value(name))
-        if before is not None and after is not None and before != after:
-            ratio = round(after / before, 4) if before else None
-            values = left.value(name), right.value(name)
-            numbers.append(Number(name, entry["unit"], *values, ratio))
-
-    def order(each: Number) -> tuple[bool, float]:
-        ratio = each.ratio or 0.0
-        return each.signal not in FIRST, -abs(math.log(ratio)) if ratio > 0 else 0.0
-
-    return sorted(numbers, key=order)
 
 
 def _remarks(

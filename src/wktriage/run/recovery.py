@@ -38,12 +38,13 @@ from wktriage.core.errors import TriageError
 from wktriage.core.json_files import read_object, write_object
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
+from wktriage.diagnosis.findings import summary
 from wktriage.report.verdict import verdict_of
 from wktriage.run import record
-from wktriage.run.baseline import find_twin, in_short, reference
+from wktriage.run.baseline import ACCEPTED_PURPOSES, find_reference, find_twin, in_short, reference
 from wktriage.run.collector import directory_in
 from wktriage.run.record import CONTROLLER_GONE, RunPaths, process_start
-from wktriage.run.verdicts import cached_verdict
+from wktriage.run.verdicts import cached_summary, cached_verdict
 from wktriage.stack import drivers
 
 WATCH_SECONDS = 1.0
@@ -75,7 +76,7 @@ def make_bundle(
         tars,
         paths.run_file,
         paths.topology_file,
-        references={**({"baseline": baseline} if baseline.is_file() else {}), **_twin(paths)},
+        references={**({"baseline": baseline} if baseline.is_file() else {}), **_others(paths)},
         clocks=paths.packed,
         secrets=secrets,
         interrupted=interrupted,
@@ -128,23 +129,24 @@ def close(paths: RunPaths) -> None:
     record.end(paths, waits=bool(left_on_hosts(paths)))
 
 
-def _twin(paths: RunPaths) -> dict[str, Path]:
-    """Write the reference to the clean twin of a run on accumulated data, if there is one.
+def _others(paths: RunPaths) -> dict[str, Path]:
+    """Write what a bundle takes along of its reference, and of its clean twin if it needs one.
 
-    A replay uses the reference from its recording.
+    A replay uses the twin of its recording.
     """
     run, topology = record.facts(paths), topologies.load(paths.topology_file)
     if topology.replay_of or run.refused:
         return {}
     inputs = fingerprint.inputs_of(run, topology.driver, [node.host for node in topology.nodes])
-    if inputs["mode"] != "accumulated":
-        return {}
-    twin = find_twin(paths.runs_dir, inputs, run.image_digest)
-    if twin is None:
-        return {}
-    file = paths.work / "clean-twin.json"
-    write_object(file, in_short(*twin))
-    return {"clean-twin": file}
+    known, files = (paths.runs_dir, inputs, run.image_digest), list[Path]()
+    if inputs["mode"] == "accumulated" and (twin := find_twin(*known)):
+        files.append(paths.work / "clean-twin.json")
+        write_object(files[-1], in_short(*twin))
+    by_user = (run.purpose or "target") in ACCEPTED_PURPOSES
+    if by_user and (other := find_reference(*known, run.duration)):
+        files.append(paths.work / Path(summary.REFERENCE).name)
+        private_files.write(files[-1], cached_summary(other))
+    return {file.stem: file for file in files}
 
 
 def refer(paths: RunPaths, baseline: Path, verdict: Verdict) -> None:

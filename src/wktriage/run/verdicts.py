@@ -19,6 +19,7 @@ from wktriage.core.json_files import parse_object
 from wktriage.core.paths import PROJECT
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
+from wktriage.diagnosis.findings import summary
 from wktriage.report import verdict
 
 RULES = (Path(__file__).parents[1], *(PROJECT / name for name in ("causes", "knobs", "scenarios")))
@@ -41,6 +42,24 @@ def cached_verdict(bundle: Path) -> Verdict:
     fresh = (_judged if file.exists() else _judged_once)(bundle, state)
     receipts.keep(file, state + fresh)
     return verdict_files.decode(parse_object(fresh), verdict_files.NAME)
+
+
+def cached_summary(bundle: Path) -> bytes:
+    """Return what a message costs in a run of the user's, as its successors take it along.
+
+    It is kept in the run, so that they need not read its profiles. Raises UsageError if the
+    directory is not a bundle.
+    """
+    state, file = _inputs(bundle), bundle / layout.COSTS
+    with suppress(OSError, TriageError):
+        stored = private_files.read(file, summary.CAP)
+        if stored and receipts.exists(file, state + stored):
+            return stored
+    fresh = summary.encoded(summary.of(_opened(bundle, state)))
+    with suppress(OSError, TriageError):
+        private_files.write(file, fresh, synced=False)
+        receipts.keep(file, state + fresh)
+    return fresh
 
 
 def _inputs(bundle: Path) -> bytes:

@@ -11,6 +11,7 @@ import msgspec
 from msgspec import Meta
 
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.comparability import is_lighter
 from wktriage.case.capacity import NAME, Capacity, RatePoint
 from wktriage.case.document import Answer, Run, Subject
 from wktriage.case.registration import FOREIGN_LOAD
@@ -19,7 +20,6 @@ from wktriage.diagnosis.decision.breakdown import STAGES
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.findings.evidence import usage
 from wktriage.diagnosis.findings.finding import GARBAGE
-from wktriage.diagnosis.reading import is_lighter
 from wktriage.diagnosis.text import clean, join, show
 from wktriage.report import comment, page
 from wktriage.report.verdict import judge
@@ -113,7 +113,7 @@ def _answer(case: Case, result: rates.Measurements) -> Answer:
     passing = result.passing if result.passing and is_lighter(result.passing, failing) else None
     verdict = judge(failing, passing)
     case.keep_verdict(verdict)
-    text = page.render(failing, verdict, healthy=passing)
+    text = page.render(failing, verdict, reference=passing)
     case.keep(comment.PAGE, text.encode("utf-8", "backslashreplace"))
     headline = verdict["headline"]
     action = tuple(filter(None, [verdict["next_experiment"]["action"]]))

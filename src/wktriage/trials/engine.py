@@ -67,6 +67,7 @@ class Plan:
     ``left`` is how many trials its series still needs, at least and at most. ``purpose`` tells the
     baseline gate who chose the load. ``introduction`` is printed when the series begins. Runs that
     are not ``reported`` are judged for the case, and get their page when ``wktriage open`` asks.
+    ``news`` is what the trials so far have shown.
     """
 
     series: str
@@ -77,6 +78,7 @@ class Plan:
     purpose: str = "target"
     introduction: Sequence[str] = ()
     reported: bool = True
+    news: Sequence[str] = ()
 
     @classmethod
     def single(cls, series: str, title: str, run: Mapping[str, Any]) -> Plan:

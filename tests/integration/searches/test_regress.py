@@ -28,7 +28,7 @@ from wktriage.run import baseline
 from wktriage.run.bench import Bench
 from wktriage.searches.regress import Regress
 from wktriage.stack.builds import BuildError
-from wktriage.trials import duet
+from wktriage.trials import changes, duet
 from wktriage.trials.decisions import costs, noise
 from wktriage.trials.decisions.sequential import Variance
 from wktriage.trials.designs import commits
@@ -91,6 +91,20 @@ def test_a_change_shows_within_pairs(lab: Lab, factors: dict[str, Any], outcome:
     assert regress(lab, lambda run: factors) == outcome
     assert json.loads(lab.case().evidence(comment.JSON).read_text())["outcome"] == outcome
     assert (len(lab.ran) == 2 * commits.MOST_PAIRS) is (outcome == "unclear")
+
+
+def test_the_lead_is_shown_once_after_the_first_pair(lab: Lab) -> None:
+    take, said = search_steps.take, []
+
+    def recording(*arguments: Any, **options: Any) -> dict[str, Any]:
+        result = take(*arguments, **options)
+        said.append("the lead" in result.get("say", ()))
+        return result
+
+    lab.monkeypatch.setattr(changes, "lead", lambda *_: ("the lead",))
+    lab.monkeypatch.setattr(search_steps, "take", recording)
+    regress(lab, known=False)
+    assert said == [False, True] + [False] * (len(said) - 2)
 
 
 def test_the_sides_have_their_own_stacks_and_swap_them(lab: Lab) -> None:

@@ -88,7 +88,7 @@ def not_compared(lab: Lab, data: Sequence[int | None], mode: str | None = "clean
         bundle(lab.root, str(n), inputs, data_bytes_at_start=size) for n, size in enumerate(data)
     )
     compared = differences.compare(*runs)
-    assert bool(compared.refused) != bool(compared.numbers)
+    assert bool(compared.refused) != bool(compared.changes)
     return bool(compared.refused)
 
 

@@ -41,7 +41,7 @@ def test_runs_are_compared_per_message() -> None:
     run, healthy = measured({"same": 80, "new": 20}, 0.1), measured({"same": 8, "gone": 1})
     graph = flames.graph("cpu", run, healthy, str)
     assert by_path(graph) == {"": [10, 9], "same": [8, 8], "new": [2, 0], "gone": [0, 1]}
-    assert graph["functions"][0]["name"] == "new"
+    assert [row["amounts"] for row in graph["functions"]] == [["8 s", "8 s"], ["2 s", "0 ms"]]
 
 
 @pytest.mark.parametrize("healthy", [measured({"a": 9}, None), measured({"a": 9}, nodes=2)])

@@ -158,3 +158,30 @@ def test_a_baseline_that_was_only_a_little_slow_runs_once_more(
         assert (answer.run_next, answer.refused) == (again, not again)
         assert answer.found is not None
         assert answer.found[0] == max(directory.glob("2*"))
+
+
+@pytest.mark.parametrize(
+    "newer",
+    [
+        {"image_digest": "sha256:now"},
+        {"image_digest": None},
+        {"workload": {"users": 10}},
+        {"mode": "accumulated"},
+        {"purpose": "lab"},
+        {"complete": False},
+        {"category": "send_path"},
+        {"seconds": 60},
+    ],
+)
+def test_the_reference_is_the_newest_healthy_run_that_differs_only_in_its_code(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, newer: dict[str, Any]
+) -> None:
+    facts = {name: value for name, value in newer.items() if name not in ("category", "seconds")}
+    runs = [bundle(tmp_path, "09"), bundle(tmp_path, "10"), bundle(tmp_path, "11", **facts)]
+    odd = {runs[-1]: newer}
+    for run in runs:
+        seconds = odd.get(run, {}).get("seconds", 30)
+        (run / "window.json").write_text(f'{{"asked_seconds": {seconds}.0}}')
+    monkeypatch.setattr(baseline, "cached_verdict", lambda run: {**HEALTHY, **odd.get(run, {})})
+    inputs = {**INPUTS, "scenario": "smoke-default", "mode": "clean", "git_revision": "next"}
+    assert baseline.find_reference(tmp_path, inputs, "sha256:now", 30) == runs[1]

@@ -12,6 +12,7 @@ from pathlib import Path
 import click
 import msgspec
 
+from wktriage.bundle import comparability
 from wktriage.bundle.archive import STDIN, gathered, opened
 from wktriage.bundle.bundle import Bundle, is_bundle
 from wktriage.bundle.layout import MANIFEST
@@ -44,7 +45,7 @@ def _evidence(name: str) -> Path:
 @click.option("--from", "start", type=moment, help="When it began: a time (UTC), or 20m ago.")
 @click.option("--to", "end", type=moment, help="When it ended. Default: now.")
 @click.option("--good", type=moment, help="When a good window began, for comparison.")
-@click.option("--healthy", type=run_path, metavar="RUN", help="Compare the profiles with this run.")
+@click.option("--reference", type=run_path, metavar="RUN", help="Show what changed since this run.")
 @click.option(
     "--wukongim-checkout",
     "checkout",
@@ -82,7 +83,7 @@ def classify(
     start: float | None,
     end: float | None,
     good: float | None,
-    healthy: Path | None,
+    reference: Path | None,
     checkout: Path | None,
     revision: str | None,
     fail_on: str,
@@ -103,8 +104,8 @@ def classify(
     WuKongIM or of another Go program. Give several, a folder or a zip of them, or - for a pipe:
     docker logs NAME 2>&1 | wktriage classify -
 
-    With --healthy, code counts by what it costs per message above that run. Such reports are only
-    written with --out, because a run's own verdict depends on its evidence alone.
+    A run is compared with the last healthy one of other code by itself. With --reference, reports
+    are only written with --out, because a run's own verdict depends on its evidence alone.
 
     Data from Prometheus, and folders written by WuKongIM's bench-wukongim-*.sh or chat-lifecycle
     scripts, are first converted to a new bundle in your runs directory. For credentials, set
@@ -113,7 +114,7 @@ def classify(
     Exit codes: 0 healthy, 3 a problem was found, 4 inconclusive, 5 the baseline failed.
     """
     checkout = _checkout(checkout, revision)
-    if healthy and out and is_bundle(out):
+    if reference and out and is_bundle(out):
         raise UsageError(f"{out} is a run, which keeps its own verdict: choose another --out")
     if prometheus is not None:
         bundle = [_past(prometheus, selector, start, end, good, runs_dir)]
@@ -124,9 +125,14 @@ def classify(
         from wktriage.run import load_tools
 
         run = load_tools.bundle_of(run, runs_dir, lambda text: say(text, err=True)) or run
-    with gathered([run, *more]) as folder, opened(healthy) if healthy else nullcontext() as other:
+    with (
+        gathered([run, *more]) as folder,
+        opened(reference) if reference else nullcontext() as other,
+    ):
         evidence = Bundle.open(folder, budget.Budget(budget_seconds, budget_mb))
         usual = Bundle.open(other, budget.Budget(budget_seconds, budget_mb)) if other else None
+        if usual and (refused := comparability.refusals(usual, evidence)):
+            raise UsageError(f"{usual.bundle_id} can't be the reference. {refused[0]}")
         verdict = judge(evidence, usual)
         code = source.read(evidence, verdict, checkout, revision)
         ours = usual is None and verdict_files.is_ours(run, runs_dir)
@@ -210,7 +216,7 @@ def _write(
     where: Path,
     runs_dir: Path,
     code: source.SourceCode,
-    healthy: Bundle | None,
+    reference: Bundle | None,
 ) -> None:
     # Imported late: without reports, templates and plots are not needed.
     from wktriage import report
@@ -218,7 +224,7 @@ def _write(
 
     verdict_files.write(where, verdict)
     cases = case_page.links(where, runs_dir) if where.resolve() == bundle.root.resolve() else []
-    report.write_all(bundle, verdict, where, cases, source=code, healthy=healthy)
+    report.write_all(bundle, verdict, where, cases, source=code, reference=reference)
 
 
 @click.command()

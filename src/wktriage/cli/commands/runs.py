@@ -141,7 +141,7 @@ def fetch(runs_dir: Path | None) -> None:
 @_RUNS
 @JSON
 def compare(one: str, other: str, runs_dir: Path | None, as_json: bool) -> int:
-    """Compare two runs: verdicts, settings and numbers.
+    """Compare two runs: verdicts, settings, and what a message costs.
 
     A and B are a directory, a tar archive, a run's id, an incident's name or "latest" (the default
     for B). Runs that can't be compared are refused with exit code 2, for example one on empty and

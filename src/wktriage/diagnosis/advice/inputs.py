@@ -9,6 +9,7 @@ from typing import Any
 
 from wktriage.bundle import fingerprint
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.comparability import CodeVersion
 from wktriage.bundle.files import EXCERPT_CAP
 from wktriage.core.declarations import convert
 from wktriage.core.errors import UsageError
@@ -54,6 +55,8 @@ class RunInputs:
     replayed: bool = False
     has_fingerprint: bool = False
     """Whether ``bundle`` says how it was run, so that a command can refer to it."""
+    builds: tuple[CodeVersion, CodeVersion] = (CodeVersion(), CodeVersion())
+    """The code of its reference, and its own."""
     carried: scenarios.Scenario | None = None
     """The scenario in the bundle; None uses the installation's scenario with that name."""
 

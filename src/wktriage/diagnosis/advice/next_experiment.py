@@ -124,7 +124,7 @@ def step_of(
         return replace(
             step, experiment=investigation(run) if plan.in_code and run.repeatable else None
         )
-    if isinstance(plan, knobs.LightLoad):
+    if isinstance(plan, knobs.LightLoad | knobs.TwoBuilds):
         return replace(step, experiment=step.change.command)
     if isinstance(plan, knobs.Recur) or (expect := unmet(entry.expect, seen)) is None:
         return step
@@ -143,6 +143,21 @@ def must_isolate(run: RunInputs) -> bool:
 def investigation(run: RunInputs, function: str | None = None) -> str:
     """Return the command that tests a run's cause in the code, or else ``function``."""
     return commands.line("wktriage", "investigate", bundle=run.bundle, function=function)
+
+
+def regression(run: RunInputs) -> str:
+    """Return the command that compares the code of a run with that of its reference."""
+    (base, head), known = run.builds, run.scenario in scenarios.names()
+    name = run.scenario if known else scenarios.CUSTOM
+    return commands.line(
+        "wktriage",
+        "regress",
+        base=base.commit[:12] if base.commit else "REVISION",
+        # Otherwise it takes the working tree.
+        head=head.commit[:12] if head.commit and not head.edited else None,
+        scenario=None if name == "smoke-default" else name,
+        **(workloads.valid(run.workload) if name == scenarios.adjustable(name) else {}),
+    )
 
 
 def _check(check: str, seen: SignalSet | None) -> str:
@@ -187,6 +202,10 @@ def _change(
             command = investigation(run, function)
             return Variation(
                 "workload", "rate", workload.get("rate"), "at most half of it", command
+            )
+        case knobs.TwoBuilds():
+            return Variation(
+                "state", "code", "that of the reference", "this run's", regression(run)
             )
         case knobs.Unset():
             before = commands.name(run.node_env.get(name), "set")

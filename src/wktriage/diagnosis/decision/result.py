@@ -34,10 +34,14 @@ CONFIDENCE_IF_HIDDEN = 0.7
 
 @dataclass(frozen=True, kw_only=True)
 class Decision(Descent):
-    """What is decided about a bundle, whose ``gaps`` are the checks that could not be made."""
+    """What is decided about a bundle, whose ``gaps`` are the checks that could not be made.
+
+    The ``changes`` since its reference are worth fixing, but one pair of runs decides nothing.
+    """
 
     bundle: Bundle
     gaps: Sequence[Gap]
+    changes: Sequence[Finding] = ()
 
     @cached_property
     def diagnosis(self) -> Diagnosis:
@@ -47,7 +51,7 @@ class Decision(Descent):
     @cached_property
     def worth_fixing(self) -> list[Finding]:
         """The findings that are worth fixing, the cause first."""
-        return worth_fixing.of(self.diagnosis, self.findings)
+        return worth_fixing.of(self.diagnosis, [*self.changes, *self.findings])
 
     @property
     def lead(self) -> Finding | None:
@@ -58,6 +62,8 @@ class Decision(Descent):
     def listed(self) -> list[Finding]:
         """The findings that a verdict shows. Those that are worth fixing are among them."""
         first = ranking.listed(self.findings, self.diagnosis.code)
+        after_cause = 1 if self.diagnosis.code else 0
+        first[after_cause:after_cause] = (f for f in self.worth_fixing if f.changed)
         return first + [finding for finding in self.worth_fixing if finding not in first]
 
     @property
@@ -158,11 +164,12 @@ class Decision(Descent):
         That is only unlikely if the load itself fills the host, no send fails, and the CPU was
         profiled and no function stands out. Beside other programs, every wait is long anyway.
         """
+        listed = [finding for finding in self.listed if not finding.changed]
         return (
             not self.diagnosis.by_load
             or self.symptom.missed[FAILED_SENDS] is Tri.YES
-            or not any(finding.kind == "cpu" for finding in self.listed)
-            or any(map(ranking.stands_out, self.listed))
+            or not any(finding.kind == "cpu" for finding in listed)
+            or any(map(ranking.stands_out, listed))
         )
 
     @property

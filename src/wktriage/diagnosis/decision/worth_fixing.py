@@ -36,7 +36,7 @@ def of(diagnosis: Diagnosis, findings: Sequence[Finding]) -> list[Finding]:
 
 def _despite_crowd(finding: Finding) -> bool:
     """Return whether a finding is more than a lack of CPU explains, which slows all waits."""
-    if finding.proof or finding.kind == "sleep":
+    if finding.proof or finding.changed or finding.kind == "sleep":
         return True
     if finding.kind in WAITS:
         of_messages = finding.gain is not None and finding.gain.budget != "worker_time"

@@ -10,7 +10,7 @@ import pkgutil
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import SignalSet
-from wktriage.diagnosis.findings.evidence import Evidence
+from wktriage.diagnosis.findings.evidence import Compared, Evidence
 from wktriage.diagnosis.findings.finding import Finding
 from wktriage.diagnosis.findings.ranking import ranked
 
@@ -20,7 +20,7 @@ DETECTORS = [
 ]
 
 
-def find(bundle: Bundle, signals: SignalSet) -> list[Finding]:
+def find(bundle: Bundle, signals: SignalSet, compared: Compared | None = None) -> list[Finding]:
     """Return the findings of all detectors that cite evidence, the largest gain first."""
-    evidence = Evidence(bundle, signals)
+    evidence = Evidence(bundle, signals, compared)
     return ranked(f for detector in DETECTORS for f in detector.find(evidence) if f.citations)

@@ -1,68 +1,83 @@
-"""Compares findings with those of a reference run, by what they cost per message."""
+"""Compares runs by function, for a verdict, for ``runs compare`` and for ``regress`` alike."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from dataclasses import replace
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from statistics import fmean
 
-from wktriage.diagnosis.findings.finding import Fact, Finding, Proof
-from wktriage.diagnosis.findings.ranking import ranked
+from wktriage.diagnosis.findings.evidence import Compared, ProfileKind, Total
+from wktriage.diagnosis.findings.summary import (
+    COSTS,
+    LATENCIES,
+    PARKED,
+    RATE,
+    TOTALS,
+    Summary,
+)
+from wktriage.profiles.changes import SMALL, FunctionChange, ProfileDiff, Tolerance, pooled
 
-DIFFERENT = 2
-"""From this ratio on, a cost differs from that in another run. CPU time per message moves by up
-to half between runs of one build."""
+TOLERANCES: Mapping[ProfileKind, Tolerance] = {
+    # CPU time per message moves by up to half between runs, and system calls more than the rest.
+    "cpu": Tolerance(1.25, drift=2.0),
+    # Other programs make every wait up to twice as long.
+    "wait": Tolerance(2.0),
+    # What is in flight at that moment is live, too.
+    "heap": Tolerance(1.25, least=SMALL),
+    # Totals of equal builds differ by up to 3 %, as batches grow on a busy host.
+    "allocated_bytes": Tolerance(1.1),
+    "allocations": Tolerance(1.1),
+}
 
 
-class ComparedWithHealthy(Fact, frozen=True):
-    """The cost per message, as a multiple of that in a healthy run."""
-
-    times: float
-
-
-class ComparedWithLighter(Fact, frozen=True):
-    """The cost per message, as a multiple of that at a lower rate."""
-
-    times: float
-
-
-def beside(findings: Sequence[Finding], healthy: Sequence[Finding]) -> list[Finding]:
-    """Rank findings by what they cost above a healthy run; the usual ones prove nothing."""
-    compared = []
-    for finding, times in _times(findings, healthy):
-        if times is not None:
-            gain = finding.gain if times >= DIFFERENT else None
-            finding = replace(
-                finding.noting(ComparedWithHealthy(times)),
-                proof=finding.proof if times >= DIFFERENT else Proof.NONE,
-                gain=gain and gain._replace(share=gain.share * (1 - 1 / times)),
+def compare(before: Sequence[Summary], now: Sequence[Summary]) -> Compared:
+    """Compare one or more runs of each side, in what all of them have measured."""
+    runs = [*before, *now]
+    totals = {
+        name: Total(name, fmean(r.totals[name] for r in before), fmean(r.totals[name] for r in now))
+        for name in TOTALS
+        if all(name in run.totals for run in runs)
+    }
+    # At another rate, background work costs a message more or less without any change.
+    rates = totals[RATE][1:3] if RATE in totals else (1.0,)
+    for kind, tolerance in TOLERANCES.items():
+        if not all(kind in run.profiles for run in runs):
+            continue
+        one, other = (pooled([run.profiles[kind] for run in side]) for side in (before, now))
+        margin = tolerance.margin * max(rates) / min(rates)
+        difference = ProfileDiff(one, other, tolerance._replace(margin=margin))
+        wholes = [
+            totals[n] for n in (LATENCIES if kind == "wait" else [COSTS[kind]]) if n in totals
+        ]
+        for total in wholes:
+            own = (
+                _delays(total, wholes, difference.changes) if kind == "wait" else difference.changes
             )
-        compared.append(finding)
-    return ranked(compared)
+            totals[total.name] = Total(*total[:3], kind, own, difference.resolution)
+    return Compared(before[-1].run, before[-1].build, now[-1].build, list(totals.values()))
 
 
-def beside_lighter(findings: Sequence[Finding], lighter: Sequence[Finding]) -> list[Finding]:
-    """Note which findings cost a message more than in the same build at a lower rate.
+def _delays(
+    latency: Total, latencies: Sequence[Total], waits: Iterable[FunctionChange]
+) -> list[FunctionChange]:
+    """Return the waits that fit the change of this latency best, as far as they can explain it.
 
-    None is discounted: what limits the rate costs a message just as much below that limit.
+    Goroutines also wait beside each other, and where no message waits for them. Who waits longer
+    for a result is a victim, so such a wait only counts if it has come or gone.
     """
-    return [
-        finding.noting(ComparedWithLighter(times)) if times and times >= DIFFERENT else finding
-        for finding, times in _times(findings, lighter)
-    ]
+    own = (
+        wait
+        for wait in waits
+        if wait.callee != PARKED or not (wait.before and wait.now)
+        if latency is min(latencies, key=lambda each: abs(each.now - each.before - wait.amount))
+    )
+    cut = within(own, latency.now - latency.before)
+    return [wait._replace(now=wait.before + wait.amount) for wait in cut]
 
 
-def _times(
-    findings: Sequence[Finding], others: Sequence[Finding]
-) -> Iterator[tuple[Finding, float | None]]:
-    """Yield each finding with its cost as a multiple of that in another run; None if it is new."""
-    usual: dict[tuple[str, str], float] = {}
-    for finding in others:
-        key = finding.kind, finding.frame.declaration
-        usual[key] = max(usual.get(key, 0.0), _amount(finding))
-    for finding in findings:
-        before = usual.get((finding.kind, finding.frame.declaration))
-        yield finding, _amount(finding) / before if before else None
-
-
-def _amount(finding: Finding) -> float:
-    return finding.share if finding.kind == "heap" else finding.per_message or 0.0
+def within(changes: Iterable[FunctionChange], whole: float) -> Iterator[FunctionChange]:
+    """Yield the changes in the direction of the ``whole``, cut so that they add up to no more."""
+    for change in changes:
+        if change.amount * whole > 0:
+            amount = min(change.amount, whole, key=abs)
+            whole -= amount
+            yield change._replace(amount=amount)

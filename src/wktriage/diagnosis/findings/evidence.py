@@ -2,34 +2,77 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from typing import Literal, get_args
+from typing import Literal, NamedTuple, get_args
 
 from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.comparability import CodeVersion
 from wktriage.bundle.profiles import Source
 from wktriage.core.model import Citation, SignalSet
 from wktriage.diagnosis.signals.hosts import BUSY
 from wktriage.diagnosis.signals.plain import SLOW_S
 from wktriage.profiles import consumers, pprof, waiting
+from wktriage.profiles.changes import FunctionChange
 from wktriage.profiles.consumers import Consumer
 from wktriage.profiles.stacks import Frame, Stack, owner, scaled
 from wktriage.profiles.waiting import CallSite
 
 CostKind = Literal["cpu", "allocated_bytes", "allocations", "heap"]
+ProfileKind = Literal["cpu", "wait", "heap", "allocated_bytes", "allocations"]
+"""In the order in which the changes of one function are listed: time before memory."""
 
 CITED = 4
 """Most citations of a finding."""
 
 
+class Total(NamedTuple):
+    """What a message costs in two runs, and the ``changes`` that a ``kind`` of profile shows of it.
+
+    ``resolution`` is the least that a new function must cost to be seen; None if it is unknown.
+    """
+
+    name: str
+    before: float
+    now: float
+    kind: ProfileKind | None = None
+    changes: Sequence[FunctionChange] = ()
+    resolution: float | None = None
+
+
+class Compared(NamedTuple):
+    """A run beside its ``reference``, with the builds of both."""
+
+    reference: str
+    base: CodeVersion
+    head: CodeVersion
+    totals: Sequence[Total]
+
+    @property
+    def other_code(self) -> bool:
+        """Whether the code differs, or may differ."""
+        return self.base.digest is None or self.base.digest != self.head.digest
+
+    @property
+    def changes(self) -> list[tuple[Total, FunctionChange]]:
+        """All changes: first the function with the strongest evidence."""
+        found = [(total, change) for total in self.totals for change in total.changes]
+        best: dict[str, float] = {}
+        for _, change in found:
+            best[change.function] = max(best.get(change.function, 0.0), change.evidence)
+        kinds: list[ProfileKind | None] = [*get_args(ProfileKind)]
+        return sorted(found, key=lambda f: (-best[f[1].function], kinds.index(f[0].kind)))
+
+
 @dataclass(frozen=True)
 class Evidence:
-    """A bundle with its signals. A figure that is None is unknown."""
+    """A bundle with its signals, ``compared`` with its reference. A figure of None is unknown."""
 
     bundle: Bundle
     signals: SignalSet
+    compared: Compared | None = None
 
     @property
     def rate(self) -> float | None:

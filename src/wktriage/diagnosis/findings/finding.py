@@ -108,6 +108,7 @@ class Finding:
     consequences of another one, or if removing it saves nothing per message. ``remedy`` names what
     to do about an error that is no defect in the code (``report/wording/pasted.yml``).
     ``law`` says how a finding of the kind "growth" grows; its ``frames`` end with its helpers.
+    ``changed`` is its place among the changes since the reference, from 1; 0 if it is none.
     """
 
     kind: Kind
@@ -123,6 +124,7 @@ class Finding:
     gain: Gain | None = None
     remedy: str = ""
     law: PowerLaw | None = None
+    changed: int = 0
 
     @property
     def component(self) -> str:

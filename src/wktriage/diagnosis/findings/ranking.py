@@ -27,8 +27,8 @@ LEAST_GAIN = 0.15
 """In runs of unchanged code, no function has more than 10 % of the CPU time, and the waits for
 the disk and for a batch to fill have about as much of a send."""
 
-MINOR = 3
-"""The tier of all findings that are not worth fixing."""
+CHANGED, MINOR = 1, 3
+"""The tier at whose end the changes are, and that of all findings that are not worth fixing."""
 
 TABLE: Mapping[Kind, Rank] = {
     "panic": Rank(0, 0.0),
@@ -47,9 +47,14 @@ LISTED, WORTH_A_LOOK = 3, 0.01
 
 
 def ranked(findings: Iterable[Finding], lead: Finding | None = None) -> list[Finding]:
-    """Return the findings by tier, then the largest gain first. ``lead`` is first in its tier."""
+    """Return the findings by tier, then the largest gain first. ``lead`` is first in its tier.
+
+    What changed since the reference comes before all that the reference may have had, too.
+    """
 
     def order(finding: Finding) -> tuple[int, bool, float, bool]:
+        if finding.changed:
+            return CHANGED, True, finding.changed, False
         rank = TABLE[finding.kind]
         # A wait or an error without a gain is only a consequence.
         share = finding.gain.sure if finding.gain else finding.share * (finding.kind in GARBAGE)
@@ -63,11 +68,12 @@ def ranked(findings: Iterable[Finding], lead: Finding | None = None) -> list[Fin
 def merged(findings: Iterable[Finding], cause: Finding | None = None) -> list[list[Finding]]:
     """Group the ranked findings that are worth fixing by the work that they measure.
 
-    The first of a group stands for it: the cause, a measurement in time before one in allocations,
-    and an exact count before samples of the same function. The cause's group comes first.
+    The first of a group stands for it: the cause, a change, a measurement in time before one in
+    allocations, and an exact count before samples of the same function. The cause's group is first.
     """
     groups = [[cause]] if cause else []
-    for finding in sorted(filter(is_worth_fixing, findings), key=lambda f: f.kind in GARBAGE):
+    worth = filter(is_worth_fixing, findings)
+    for finding in sorted(worth, key=lambda f: (not f.changed, f.changed, f.kind in GARBAGE)):
         if group := next((group for group in groups if _same_work(finding, group[0])), None):
             group.append(finding)
         else:
@@ -100,7 +106,9 @@ def first_of(findings: Sequence[Finding], *groups: Sequence[Kind]) -> list[Findi
 
 
 def is_worth_fixing(finding: Finding) -> bool:
-    """Return whether a finding's gain is above the least for its kind."""
+    """Return whether a finding's gain is above the least for its kind, or it is a change."""
+    if finding.changed:
+        return True
     return finding.gain is not None and finding.gain.sure > TABLE[finding.kind].least
 
 

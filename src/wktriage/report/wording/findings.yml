@@ -2,6 +2,20 @@
 # The sentence for each fact of a finding, by the name of its class (Jinja). A template has the fields of its fact, and
 # the finding as `finding`. The filters are in templates.py. A finding's sentences are joined in the order of its facts.
 
+# detectors/changes.py
+Grew: >-
+  {% set unit = {'cpu': 's', 'wait': 's', 'allocations': 'count'}.get(finding.kind, 'bytes') %}
+  {{ finding.frame | named }}
+  {{ {
+  'cpu': 'uses %s of CPU time per message',
+  'wait': 'waits %s per message',
+  'allocated_bytes': 'allocates %s per message',
+  'allocations': 'makes %s allocations per message',
+  'heap': 'holds %s of the live heap',
+  }[finding.kind] | format(now | show(unit)) }}
+  {%- if callee %}, in {{ callee.rpartition('/')[2].replace('[...]', '') }}{% endif %}.
+  {{ 'In the reference, it was %s.' | format(before | show(unit)) if before else 'That is new.' }}
+
 # detectors/costs.py
 Consumes: >-
   {% set unit = {'cpu': 's', 'allocations': 'count'}.get(finding.kind, 'bytes') %}
@@ -98,14 +112,10 @@ Holder: >-
   Its holder {{ activities[activity].holder }}
   {{ 'at ' ~ frame.position if same_function else 'in ' ~ frame | named }}.
 
-# findings/comparison.py
-ComparedWithHealthy: That is {{ times | show('ratio') }} times the healthy run.
-ComparedWithLighter: That is {{ times | show('ratio') }} times the lower rate's.
-
 # findings/finding.py: what fixing it could gain.
 Gain: >-
   {% set whole, unit = budgets[budget] %}
-  {% if budget in ('memory', 'goroutines') %}
+  {% if budget in ('memory', 'goroutines') and not changed %}
   Removing it saves {{ share | show('share') }} of {{ whole }} so far, and more with every message.
   {% else %}
   Removing it saves at most {{ share | show('share') }} of {{ whole }}

@@ -43,3 +43,24 @@ stage: >-
 # Why it is not another category.
 also_seen: "Also seen: {{ title }}. That is a consequence of the cause, or minor compared with it."
 not_healthy: A success criterion was missed or not measured.
+
+# What changed since the reference (report/changes.py).
+changes: >-
+  With run {{ reference }}{% if commit %} ({{ commit[:7] }}{{ ', edited' if edited }}){% endif %}:
+  {% set more_cost = (more | length | counted('function costs', 'functions cost')) ~ ' more' %}
+  {% if not compared %}functions can't be compared, since the runs have no profiles of all nodes in common.
+  {% elif more and less %}{{ more_cost }}, {{ less | length }} less.
+  {% elif more %}{{ more_cost }}.
+  {% elif less %}{% set function, amount, title, unit = removed[0] %}
+  your change removed {{ amount | show(unit) }} ({{ title }}) in {{ function }}.
+  {% else %}no function changed.
+  {% set seen = [cpu and cpu | show('s') ~ ' of CPU time', allocated and allocated | show('bytes')] | select | list %}
+  {% if seen %}A new one would show from {{ seen | join(' or ') }} per message.{% endif %}{% endif %}
+  {% if others %}verdict.json has {{ others }} more.{% endif %}
+no_reference: With no run so far. The next one with other code will be compared with this one.
+edited: >-
+  {% set diff = 'The diff from ' ~ since ~ ', without the edits of the reference,' if since else 'The diff' %}
+  {% if unread %}It is unknown whether the diff touches {{ function }}: the checkout has changed since.
+  {% elif not edited %}{{ diff }} touches neither {{ function }} nor its callers in this goroutine.
+  {% else %}{{ diff }} touches {{ edited }}{% if edited != function %} ({{ path | join(' > ') }}){% endif %}:
+  {{ commit or 'not committed yet' }}.{% endif %}

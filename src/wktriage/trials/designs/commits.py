@@ -203,6 +203,7 @@ def _plan(
         left=(min(least, at_most), at_most),
         purpose=baseline.COMPARISON,
         reported=False,
+        news=changes.lead(series.pairs, bench.runs_dir) if len(series.runs) == 2 else (),
     )
 
 

@@ -1,0 +1,54 @@
+"""Finds the functions that cost a message more than in the reference, a run of other code."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from wktriage.bundle import profiles
+from wktriage.diagnosis.document import Budget
+from wktriage.diagnosis.findings.evidence import Evidence, cite_function, usage
+from wktriage.diagnosis.findings.finding import Fact, Finding, Gain
+
+_BUDGETS: Mapping[str, Budget] = {
+    "cost_cpu": "cpu_time",
+    "cost_allocated": "allocated_bytes",
+    "cost_allocations": "allocations",
+    "live_heap": "memory",
+    "send_server_latency_mean": "send_time",
+    "delivery_delay": "delivery_time",
+}
+
+
+class Grew(Fact, frozen=True):
+    """What a function cost ``before`` and ``now``; most of the change is in ``callee``, if any."""
+
+    before: float
+    now: float
+    callee: str
+
+
+def find(evidence: Evidence) -> Iterator[Finding]:
+    """Yield each function that grew, once. One pair of runs proves no cause."""
+    compared = evidence.compared
+    if compared is None or not compared.other_code:
+        return
+    bundle, seen = evidence.bundle, set[str]()
+    for position, (total, change) in enumerate(compared.changes, 1):
+        if total.kind and change.frame and change.function not in seen:
+            seen.add(change.function)
+            if total.kind == "wait":
+                sources = [s for of in profiles.read(bundle).values() for s in of.samples[-1:]]
+            else:
+                sources = list(usage(bundle)[total.kind].sources.values())
+            per_message = None if total.kind == "heap" else change.amount
+            yield Finding(
+                total.kind,
+                change.frame,
+                min(1.0, change.now / total.now),
+                (Grew(change.before, change.now, change.callee),),
+                cite_function(bundle, (s.files[-1] for s in sources), change.frame),
+                per_message=per_message and change.now,
+                frames=change.frames,
+                gain=Gain(_BUDGETS[total.name], min(1.0, change.amount / total.now), per_message),
+                changed=position,
+            )

@@ -1,0 +1,216 @@
+"""What a message costs in a run, by function: all that a comparison needs of that run.
+
+That of its reference goes into a bundle, so that the verdict can be made again anywhere.
+"""
+
+from __future__ import annotations
+
+import math
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterator, Mapping
+from functools import cache
+from typing import Annotated, Literal, NamedTuple
+
+import msgspec
+from msgspec import Meta
+
+from wktriage.bundle import profiles
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.comparability import CodeVersion, build_of
+from wktriage.diagnosis import signals
+from wktriage.diagnosis.findings.evidence import (
+    ClusterProfile,
+    CostKind,
+    ProfileKind,
+    call_sites,
+    usage,
+)
+from wktriage.profiles import changes, consumers, pprof
+from wktriage.profiles.changes import PathCost, Sampled, calls_of, folded
+from wktriage.profiles.stacks import NAME_CAP, Frames
+from wktriage.profiles.waiting import PASSIVE
+
+REFERENCE = "references/other-code.json"
+CAP = 2_000_000
+"""Largest summary that is read, in bytes; a real one has about 300 kB."""
+
+RATE, HEAP = "sent_rate", "live_heap"
+LATENCIES = ("send_server_latency_mean", "delivery_delay")
+COSTS: Mapping[CostKind, str] = {
+    "cpu": "cost_cpu",
+    "allocated_bytes": "cost_allocated",
+    "allocations": "cost_allocations",
+    "heap": HEAP,
+}
+"""The total that each kind of profile divides among functions."""
+PARKED = "runtime.gopark"
+"""The callee of a function that waits for another goroutine, a timer or the network."""
+TOTALS = (RATE, *LATENCIES, *COSTS.values(), "cost_calls")
+"""All but the live heap are signals."""
+
+
+class Summary(NamedTuple):
+    """The ``totals`` of a run that are known, and the profiles that all its nodes have."""
+
+    run: str
+    build: CodeVersion
+    totals: Mapping[str, float]
+    profiles: Mapping[ProfileKind, Sampled]
+
+
+def of(bundle: Bundle, signal: Callable[[str], float | None] | None = None) -> Summary:
+    """Return the summary of a run. ``signal`` has the values of its signals, if at hand."""
+    return bundle.once(
+        "summary", lambda: _summary(bundle, signal or signals.compute(bundle).number)
+    )
+
+
+def _summary(bundle: Bundle, signal: Callable[[str], float | None]) -> Summary:
+    known = {name: signal(name) for name in TOTALS if name != HEAP}
+    # A cluster with its own load has no simulator that counts.
+    known[RATE] = known[RATE] or signal("sendack_rate")
+    totals = {name: value for name, value in known.items() if value and _LEAST < value < _MOST}
+    rate, found = totals.get(RATE), dict[ProfileKind, Sampled]()
+
+    @cache
+    def calls(frames: Frames) -> tuple[str, ...]:
+        return () if consumers.observes(frames) else calls_of(frames)
+
+    for kind, cost in usage(bundle).items():
+        total = sum(cost.totals.values())
+        whole = total if kind == "heap" else cost.per_message(total, rate)
+        # Without a node, or with the start in it, a profile would differ from any other.
+        if whole and len(cost.sources) == len(bundle.nodes):
+            totals.setdefault(COSTS[kind], whole)
+            samples = _cpu(cost, calls) if kind == "cpu" else _memory(bundle, cost, calls)
+            found[kind] = Sampled(folded(samples), whole / total)
+    if rate and (waiting := _waiting(bundle, rate)):
+        found["wait"] = waiting
+    return Summary(bundle.bundle_id, build_of(bundle), totals, found)
+
+
+Calls = Callable[[Frames], tuple[str, ...]]
+
+
+def _cpu(cost: ClusterProfile, calls: Calls) -> Iterator[PathCost]:
+    """The garbage collector's time counts for the function that forces collections, if one does."""
+    for source in cost.sources.values():
+        stacks = [stack for stack in source.profile.stacks if stack.value > 0]
+        forced = max(consumers.forced(stacks), key=lambda stack: stack.value, default=None)
+        for stack in stacks:
+            frames = (forced if forced and consumers.collecting([stack]) else stack).frames
+            yield PathCost(calls(frames), stack.value, stack.value * pprof.CPU_PERIOD, 0.0, frames)
+
+
+def _memory(bundle: Bundle, cost: ClusterProfile, calls: Calls) -> Iterator[PathCost]:
+    """Go samples by bytes, so what a sample stands for depends on the size of its object."""
+    counts = cost.kind == "allocations"
+    for node, source in cost.sources.items():
+        of_node, period = profiles.read(bundle)[node], source.profile.period or pprof.DEFAULT_PERIOD
+        for frames, value, *_ in source.profile.stacks:
+            size = max(1.0, of_node.object_sizes.get(frames, 0.0))
+            weight = (1 if counts else size) / -math.expm1(-size / period)
+            if cost.kind == "heap" and any(frame.third_party for frame in frames[:1]):
+                weight = value  # a storage engine fills and frees its tables all at once
+            if value > 0:
+                yield PathCost(calls(frames), value, value * weight, 0.0, frames)
+        if cost.kind != "heap":
+            later = of_node.allocated_later(pprof.ALLOCATIONS if counts else pprof.ALLOCATED)
+            yield from (PathCost(calls(s.frames), 0.0, 0.0, s.value) for s in later if s.value > 0)
+
+
+def _waiting(bundle: Bundle, rate: float) -> Sampled | None:
+    """Return the seconds that a message waits in each function, by Little's law.
+
+    The goroutines of one snapshot are not independent, so it counts as one sample. Those from
+    before the window show the set-up. How a library waits is not its caller's doing.
+    """
+    taken = {
+        node: [n for n, sample in enumerate(of.samples) if "/before-" not in sample.files[0]]
+        for node, of in profiles.read(bundle).items()
+    }
+    most = max(map(len, taken.values()), default=0)
+    if most < 2 or not all(taken.values()):
+        return None
+    seen: dict[tuple[str, ...], Counter[tuple[str, int]]] = defaultdict(Counter)
+    frames: dict[tuple[str, ...], Frames] = {}
+    for site in call_sites(bundle):
+        passive = site.activity in PASSIVE
+        if site.activity != "running" and not (passive and site.in_library):
+            calls = site.frame.declaration, PARKED if passive else calls_of(site.frames)[-1]
+            frames.setdefault(calls, site.frames)
+            for node, counts in site.counts.items():
+                weight = most / len(taken[node])
+                seen[calls].update({(node, n): round(counts[n] * weight) for n in taken[node]})
+    costs = (
+        PathCost(calls, each.total(), sum(n * n for n in each.values()), 0.0, frames[calls])
+        for calls, each in seen.items()
+    )
+    return Sampled(folded(costs), 1 / (most * rate))
+
+
+# -- as a file ------------------------------------------------------------------------------------
+
+_LEAST, _MOST = 1e-30, 1e40
+_Amount = Annotated[float, Meta(ge=_LEAST, le=_MOST)]
+_Name = Annotated[str, Meta(max_length=NAME_CAP)]
+_Calls = Annotated[list[Annotated[int, Meta(ge=0)]], Meta(max_length=changes.CALLS)]
+_Row = tuple[_Calls, _Amount, _Amount, Annotated[float, Meta(ge=0, le=_MOST)]]
+
+
+class _Stored(msgspec.Struct):
+    """A profile is its scale and its costs, whose calls are positions in ``functions``.
+
+    Each name is in a list of its own: after a word like "key", redaction would take it for a value.
+    """
+
+    schema_version: Literal[1]
+    run: _Name
+    build: CodeVersion
+    totals: dict[_Name, _Amount]
+    functions: list[tuple[_Name]]
+    profiles: dict[
+        ProfileKind, tuple[_Amount, Annotated[list[_Row], Meta(max_length=changes.WAYS)]]
+    ]
+
+
+def encoded(summary: Summary) -> bytes:
+    """Return a summary as JSON, without lines and files."""
+    numbers: dict[str, int] = {}
+
+    def row(cost: PathCost) -> _Row:
+        calls = [numbers.setdefault(name, len(numbers)) for name in cost.calls]
+        return calls, round(cost.value), float(f"{cost.variance:.4g}"), round(cost.later)
+
+    stored = {
+        kind: (profile.scale, [row(cost) for cost in profile.costs if cost.value >= 1])
+        for kind, profile in summary.profiles.items()
+    }
+    head = summary.run, summary.build, dict(summary.totals)
+    return msgspec.json.encode(_Stored(1, *head, [(name,) for name in numbers], stored))
+
+
+def decoded(data: bytes) -> Summary | None:
+    """Return the summary in hostile JSON; None if it is none."""
+    try:
+        stored = msgspec.json.decode(data[:CAP], type=_Stored)
+        found = {
+            kind: Sampled(
+                [PathCost(tuple(stored.functions[n][0] for n in row[0]), *row[1:]) for row in rows],
+                scale,
+            )
+            for kind, (scale, rows) in stored.profiles.items()
+        }
+    except (msgspec.MsgspecError, ValueError, IndexError, RecursionError):
+        return None
+    return Summary(stored.run, stored.build, stored.totals, found)
+
+
+def carried(bundle: Bundle) -> Summary | None:
+    """Return the summary of the reference that a bundle has in it, if any."""
+    if not bundle.exists(REFERENCE):
+        return None
+    summary = decoded(bundle.read_bytes(REFERENCE, CAP) or b"")
+    if summary is None:
+        bundle.inferred.append(f"code: not compared, since {REFERENCE} can't be read")
+    return summary

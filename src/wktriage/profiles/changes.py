@@ -1,0 +1,268 @@
+"""Finds the functions that cost more or less in one profile than in another.
+
+Samples are counts, so their error is known. Each function is counted with its callees, and so is
+each call from one function to another. The one with the strongest evidence is taken, or its callee
+if it only inherits the change. Its stacks are set aside, and the search goes on in the others: no
+sample explains two changes.
+"""
+
+from __future__ import annotations
+
+import math
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import islice, pairwise
+from typing import NamedTuple
+
+from wktriage.profiles.consumers import MOST
+from wktriage.profiles.stacks import Frame, Frames
+
+ALPHA = 0.01
+"""The chance that equal builds differ in any function of one kind of profile; five make 5 %."""
+
+THREE_SIGMA = 4.5
+"""The evidence of a difference of three standard deviations."""
+
+SMALL = 0.02
+"""Below this share of a profile, a change must go on after the window. How much of the warm-up's
+work reaches into the window is chance: between equal builds, up to 0.6 % of the bytes."""
+
+WAYS, CALLS, EXAMINED, FOUND = 4000, 40, 100, 12
+"""Most ways through the program, calls kept of each, candidates examined and changes found. They
+bound the time for hostile input; a real profile has about 1000 ways of up to 30 calls."""
+
+
+class PathCost(NamedTuple):
+    """The samples of one way through the program: their sum, and the variance of that sum.
+
+    ``calls`` are the program's own functions from the outermost on, then the function of a library
+    that the last one calls, or "". ``later`` is the sum in the seconds after the window, if they
+    were sampled. ``frames`` is the heaviest of these stacks, if it is at hand.
+    """
+
+    calls: tuple[str, ...]
+    value: float
+    variance: float
+    later: float = 0.0
+    frames: Frames = ()
+
+
+class Sampled(NamedTuple):
+    """One kind of profile of a run. ``scale`` converts its values to those of one message."""
+
+    costs: Sequence[PathCost]
+    scale: float
+
+
+class Tolerance(NamedTuple):
+    """How equal builds differ beyond the error of their samples.
+
+    All functions may ``drift`` together by this factor, and each may differ from the others by the
+    factor ``margin``, or by the share ``least`` of the whole.
+    """
+
+    margin: float
+    drift: float = 1.0
+    least: float = 0.0
+
+
+class FunctionChange(NamedTuple):
+    """What a function cost a message ``before`` and ``now``.
+
+    ``amount`` is the difference without the drift, negative for a gain, and ``error`` its standard
+    deviation. Chance gives it with a probability of at most e ** -``evidence``. If most of it is in
+    one ``callee``, that is named. ``frames`` is a stack of the later run, unless it is a gain.
+    """
+
+    function: str
+    callee: str
+    before: float
+    now: float
+    amount: float
+    error: float
+    evidence: float
+    callers: tuple[str, ...]
+    frames: Frames
+
+    @property
+    def frame(self) -> Frame | None:
+        """The function's line in the later run; None for a gain."""
+        return next((frame for frame in self.frames if frame.declaration == self.function), None)
+
+
+def calls_of(frames: Frames) -> tuple[str, ...]:
+    """Return the ``calls`` of a :class:`PathCost`; none if no frame is the program's own."""
+    own = [n for n, frame in enumerate(frames) if frame.own][: CALLS - 1]
+    if not own:
+        return ()
+    library = frames[own[0] - 1].declaration if own[0] else ""
+    # Go's compiler makes these calls: they are the function's own work.
+    library = "" if library.startswith("runtime.") and library[8:9].islower() else library
+    return (*dict.fromkeys(frames[n].declaration for n in reversed(own)), library)
+
+
+def folded(samples: Iterable[PathCost]) -> list[PathCost]:
+    """Add up samples with equal calls, the largest sum first. Lines differ between builds."""
+    costs: dict[tuple[str, ...], PathCost] = {}
+    for cost in sorted(samples, key=lambda cost: -cost.value):
+        if old := costs.get(cost.calls):
+            sums = old.value + cost.value, old.variance + cost.variance, old.later + cost.later
+            cost = PathCost(cost.calls, *sums, old.frames)
+        costs[cost.calls] = cost
+    return sorted(costs.values(), key=lambda cost: -cost.value)[:WAYS]
+
+
+def pooled(profiles: Sequence[Sampled]) -> Sampled:
+    """Return the profiles of several runs as that of one long run."""
+    costs = folded(cost for profile in profiles for cost in profile.costs)
+    return Sampled(costs, 1 / sum(1 / profile.scale for profile in profiles))
+
+
+Key = tuple[str, ...]
+"""A function, or a function and its callee."""
+
+
+class ProfileDiff:
+    """Two profiles of one kind. ``changes`` has the strongest evidence first."""
+
+    def __init__(self, before: Sampled, now: Sampled, tolerance: Tolerance) -> None:
+        self._before, self._now, self._tolerance = before, now, tolerance
+        self._costs = [*before.costs, *now.costs]
+        self._stacks: dict[Key, set[int]] = defaultdict(set)
+        for number, cost in enumerate(self._costs):
+            for caller, callee in pairwise(cost.calls):
+                self._stacks[caller,].add(number)
+                self._stacks[caller, callee].add(number)
+        # Bonferroni, for both directions.
+        self._needed = math.log(2 * max(1, len(self._stacks)) / ALPHA)
+        self._left = set(range(len(self._costs)))
+        self._ratio, self._total = self._usual_ratio(), sum(cost.value for cost in now.costs)
+        found = list(islice(self._search(), FOUND))
+        self.changes = sorted((self._change(*each) for each in found), key=lambda c: -c.evidence)
+
+    @property
+    def resolution(self) -> float | None:
+        """What a new function must cost a message to be seen; None without any sample."""
+        weights = sorted(cost.variance / cost.value for cost in self._costs if cost.value)
+        if not weights:
+            return None
+        samples = self._needed / math.log1p(1 / (self._ratio * self._tolerance.margin))
+        least = self._tolerance.least * self._total
+        return max(least, samples * weights[len(weights) // 2]) * self._now.scale
+
+    def _search(self) -> Iterator[tuple[Key, set[int]]]:
+        queue = self._candidates(self._stacks)
+        for _ in range(EXAMINED):
+            if not queue:
+                return
+            first = queue.pop(0)
+            if self._only_moved(first):
+                continue
+            key = self._deepest(first)
+            stacks = self._of(key)
+            if self._goes_on(stacks):
+                yield key, stacks
+            self._left -= stacks
+            ratio, self._ratio = self._ratio, self._usual_ratio()
+            drifted = abs(self._ratio / ratio - 1) > SMALL
+            queue = self._candidates(self._stacks if drifted else [first, *queue])
+
+    def _candidates(self, keys: Iterable[Key]) -> list[Key]:
+        """Return the keys whose change is no chance, the strongest evidence first."""
+        scored = sorted((-self._evidence(self._of(key)), len(key), key) for key in keys)
+        return [key for evidence, _, key in scored if -evidence > self._needed]
+
+    def _deepest(self, key: Key) -> Key:
+        """Follow a change down to the last function that has most of it, and of its evidence."""
+        stacks = self._of(key)
+        whole, least = self._excess(stacks), max(self._needed, MOST * self._evidence(stacks))
+        calls = self._heaviest(stacks).calls
+        for call in reversed(list(pairwise(calls[calls.index(key[0]) :]))):
+            # The whole function, unless one of its calls shows the change more clearly.
+            evidence, deeper = max((self._evidence(self._of(k)), k) for k in (call, call[:1]))
+            if evidence >= least and self._excess(self._of(deeper) & stacks) / whole >= MOST:
+                return deeper
+        return key
+
+    def _only_moved(self, key: Key) -> bool:
+        """Return whether a caller has the opposite change elsewhere, as after a renaming."""
+        stacks = self._of(key)
+        calls, excess = self._heaviest(stacks).calls, self._excess(stacks)
+        others = (self._of((name,)) - stacks for name in calls[: calls.index(key[0]) + 1])
+        return any(
+            self._excess(rest) / excess < -0.5 and self._evidence(rest) > THREE_SIGMA
+            for rest in others
+        )
+
+    def _goes_on(self, stacks: set[int]) -> bool:
+        """Return False for small work that has ended when the window ends."""
+        excess = self._excess(stacks)
+        first, run = len(self._before.costs), self._now if excess > 0 else self._before
+        costs = [self._costs[n] for n in stacks if (n >= first) == (excess > 0)]
+        value, later = sum(c.value for c in costs), sum(c.later for c in costs)
+        share = sum(c.later for c in run.costs) / sum(c.value for c in run.costs)
+        expected_samples = share * value**2 / sum(c.variance for c in costs)
+        stopped = expected_samples >= 2 and later < share * value / 10
+        return not stopped or abs(excess) >= SMALL * self._total
+
+    def _change(self, key: Key, stacks: set[int]) -> FunctionChange:
+        before, now, variance = self._sums(stacks)
+        cost, scale, excess = self._heaviest(stacks), self._now.scale, self._excess(stacks)
+        depth = cost.calls.index(key[0])
+        in_callee = self._excess(self._stacks[cost.calls[depth : depth + 2]] & stacks)
+        return FunctionChange(
+            key[0],
+            cost.calls[depth + 1] if abs(in_callee) >= MOST * abs(excess) else "",
+            before * self._before.scale,
+            now * scale,
+            excess * scale,
+            math.sqrt(variance) * scale,
+            self._evidence(stacks),
+            cost.calls[:depth],
+            cost.frames if excess > 0 else (),
+        )
+
+    def _of(self, key: Key) -> set[int]:
+        return self._stacks[key] & self._left
+
+    def _sums(self, stacks: Iterable[int]) -> tuple[float, float, float]:
+        """Return the sum of each run, and the variance of both."""
+        sums, variance, first = [0.0, 0.0], 0.0, len(self._before.costs)
+        for number in stacks:
+            cost = self._costs[number]
+            sums[number >= first] += cost.value
+            variance += cost.variance
+        return sums[0], sums[1], variance
+
+    def _excess(self, stacks: Iterable[int]) -> float:
+        before, now, _ = self._sums(stacks)
+        return now - self._ratio * before
+
+    def _heaviest(self, stacks: set[int]) -> PathCost:
+        """Return the one of these ways that changed most in the direction of their sum."""
+        ways = defaultdict(list)
+        for number in sorted(stacks):
+            ways[self._costs[number].calls].append(number)
+        sign = math.copysign(1, self._excess(stacks))
+        return self._costs[max(ways.values(), key=lambda way: sign * self._excess(way))[-1]]
+
+    def _usual_ratio(self) -> float:
+        """Return by what the values of an unchanged function are multiplied in the later run."""
+        same, drift = self._before.scale / self._now.scale, self._tolerance.drift
+        before, now, _ = self._sums(self._left)
+        return min(max(now / before, same / drift), same * drift) if before else same
+
+    def _evidence(self, stacks: Iterable[int]) -> float:
+        """Return -ln of Chernoff's bound on the chance of such a split between the two runs.
+
+        It holds for small counts, too. Samples of unequal weight count as fewer equal ones.
+        """
+        before, now, variance = self._sums(stacks)
+        excess = now - self._ratio * before
+        more, less = (now, before) if excess > 0 else (before, now)
+        odds = self._tolerance.margin * (self._ratio if excess > 0 else 1 / self._ratio)
+        if not variance or more <= odds * less or abs(excess) < self._tolerance.least * self._total:
+            return 0.0
+        both = more + less
+        parts = (more, odds / (1 + odds)), (less, 1 / (1 + odds))
+        return both / variance * sum(x * math.log(x / (both * p)) for x, p in parts if x)
