@@ -47,7 +47,6 @@
           ansible.builtin.include_role:
             name: wukongim.triage.evidence
             tasks_from: follow
-            rolespec_validate: false
           vars:
             evidence_request: "{{ pair_request }}"
           loop: "{{ pair_requests }}"
@@ -66,7 +65,6 @@
           ansible.builtin.include_role:
             name: wukongim.triage.run
             tasks_from: halt
-            rolespec_validate: false
           vars:
             run_requests: "{{ pair_requests }}"
   rescue:
@@ -83,7 +81,6 @@
       ansible.builtin.include_role:
         name: wukongim.triage.run
         tasks_from: stop
-        rolespec_validate: false
       vars:
         run_request: "{{ pair_request }}"
       loop: "{{ pair_requests }}"
@@ -93,7 +90,6 @@
       ansible.builtin.include_role:
         name: wukongim.triage.run
         tasks_from: pack
-        rolespec_validate: false
       vars:
         run_request: "{{ pair_request }}"
       loop: "{{ pair_requests }}"

@@ -1,5 +1,4 @@
 ---
-# A role's arguments are validated when it is first used: under load, each task takes 0.2 s.
 - name: Open the run
   wukongim.triage.wk_run:
     state: opened
@@ -37,7 +36,6 @@
           ansible.builtin.import_role:
             name: wukongim.triage.stack
             public: false
-            rolespec_validate: false
           vars:
             stack_state: started
             stack_request: "{{ run_request }}"
@@ -54,7 +52,6 @@
             name: wukongim.triage.evidence
             tasks_from: follow
             public: false
-            rolespec_validate: false
           vars:
             evidence_request: "{{ run_request }}"
 

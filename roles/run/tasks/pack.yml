@@ -7,7 +7,6 @@
         name: wukongim.triage.evidence
         tasks_from: pack
         public: false
-        rolespec_validate: false
       vars:
         evidence_request: "{{ run_request }}"
   rescue:

@@ -14,7 +14,6 @@
             name: wukongim.triage.evidence
             tasks_from: hand_in
             public: false
-            rolespec_validate: false
           vars:
             evidence_request: "{{ run_request }}"
             evidence_interrupted: >-
@@ -26,7 +25,6 @@
           ansible.builtin.import_role:
             name: wukongim.triage.stack
             public: false
-            rolespec_validate: false
           vars:
             stack_state: absent
             stack_request: "{{ run_request }}"
