@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 import shlex
 import sys
@@ -308,7 +309,9 @@ def with_sample(found: re.Match[str]) -> str:
 
     command, _, count = command.partition(" | head -")
     names = [str(ROOT / w) if (ROOT / w).exists() else w for w in shlex.split(command)[1:]]
-    lines = CliRunner().invoke(group, names).output.strip().splitlines()
+    # Or advice would name the command by its path on this machine.
+    on_path = {"PATH": f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"}
+    lines = CliRunner().invoke(group, names, env=on_path).output.strip().splitlines()
     return "\n".join([f"{begin}```text", *lines[: int(count or len(lines))], "```", end])
 
 

@@ -24,13 +24,13 @@ from wktriage.request import scenarios
 
 HALF = {"achieved_rate_ratio": 0.5, "worst_achieved_rate_ratio": 0.5}
 SLOW = {"send_server_latency_mean": 0.6, "send_server_latency_p99": 2.0, "sends_slow_share": 0.7}
-NEVER_RECORDED: dict[str, dict[str, bool]] = {
+NEVER_RECORDED: dict[str, dict[str, float]] = {
     "already_down": {"node_down_throughout": True},
     "host_unreachable": {"node_host_silent": True},
     "silent": {"node_unreachable": True, "node_unreachable_at_end": True},
     "restarted_before": {"node_restarted_before": True},
 }
-"""Signals of a node that show a cause. These need a cluster that was not started for the run."""
+"""Signals of a node that show a cause."""
 
 
 def test_every_cause_is_shown_by_a_recorded_run() -> None:

@@ -23,7 +23,7 @@ INFERRED = "success criteria: those of scenario"
 def healthy(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """Return a healthy run, without what takes long to read and decides nothing here."""
     copy = tmp_path_factory.mktemp("healthy") / "run"
-    without = shutil.ignore_patterns("series", "logs", "pprof")
+    without = shutil.ignore_patterns("series", "pprof")
     shutil.copytree(recorded("baseline"), copy, ignore=without)
     manifest.reseal(copy)
     return copy

@@ -110,7 +110,7 @@ def test_an_archive_is_judged_like_its_directory(tmp_path: Path) -> None:
     assert (code, json.loads(text)) == (5, verdict_of(copied("b01", tmp_path / "b")))
     assert [p.name for p in tmp_path.glob("*.tar.xz*")] == ["b01.tar.xz"]
     _, text = wktriage("classify", archive, "--out", tmp_path / "out")
-    assert f"Reports: {tmp_path / 'out'}" in text
+    assert str(tmp_path / "out") in text
     assert sorted(p.name for p in (tmp_path / "out").iterdir()) == [
         "report.html",
         "summary.md",

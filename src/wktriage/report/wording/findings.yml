@@ -53,7 +53,8 @@ Repeated: That happened {{ 'at least' if capped }} {{ times | counted('time') }}
 # detectors/errors.py
 Logged: >-
   {# N stands for words that differ from line to line. #}
-  The error "{{ (' ' ~ finding.error ~ ' ') | replace(' N ', ' … ') | replace(' N: ', ' …: ') | trim }}" was logged {{ count | counted('time') }}
+  The error "{{ (' ' ~ finding.error ~ ' ') | replace(' N ', ' … ') | replace(' N: ', ' …: ') | trim }}"
+  was logged {{ count | counted('time') }}
   {%- if finding.frame.file %} at {{ finding.frame.file }}:{{ finding.frame.line }}{% endif %}
   {%- if failures %}, while {{ failures | counted('message') }} failed{% endif %}.
 Occurs: >-

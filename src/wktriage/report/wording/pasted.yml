@@ -58,8 +58,8 @@ race: >-
   Read {{ line }} and the other line in the version that ran. Guard both with the same lock, and repeat the run with
   -race.
 shared_map: >-
-  Two goroutines used one map at once. Guard every use of the map in {{ line }} with one lock; a run with -race shows the
-  other use.
+  Two goroutines used one map at once. Guard every use of the map in {{ line }} with one lock; a run with -race shows
+  the other use.
 locks_twice: Check whether the caller still holds the lock there. If so, release it first, or don't take it again.
 holder: Read {{ line }}, and find what keeps its memory. A second heap profile, minutes later, shows whether it grows.
 consumer: Read {{ line }}, and check whether it is called too often or does too much in one call.
