@@ -309,9 +309,14 @@ def with_sample(found: re.Match[str]) -> str:
 
     command, _, count = command.partition(" | head -")
     names = [str(ROOT / w) if (ROOT / w).exists() else w for w in shlex.split(command)[1:]]
-    # Or advice would name the command by its path on this machine.
-    on_path = {"PATH": f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"}
-    lines = CliRunner().invoke(group, names, env=on_path).output.strip().splitlines()
+    # The same in any terminal, and without the path of the command on this machine.
+    path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
+    lines = (
+        CliRunner(env={"PATH": path, "COLUMNS": "100"})
+        .invoke(group, names)
+        .output.strip()
+        .splitlines()
+    )
     return "\n".join([f"{begin}```text", *lines[: int(count or len(lines))], "```", end])
 
 
