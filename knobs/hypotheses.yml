@@ -28,6 +28,18 @@ hypotheses:
       check: window_seconds >= 20
     expected_result: A verdict on the cluster.
     stop_condition: Stop when one window has the problem in it.
+  pasted_crash:
+    statement: This crash is what users noticed.
+    falsification_test: Remove its cause, and start the process again. The problem stays.
+    experiment:
+      kind: state
+      variable: the crash
+      from: occurs
+      to: does not
+      person: Remove the cause of the crash.
+      check: run_failed == false
+    expected_result: The process keeps running.
+    stop_condition: Stop if the problem stays although the crash is gone.
   measure_servers:
     statement: The servers are slow under this load, and not the load generator.
     falsification_test: Collect the servers' metrics under the same load. They answer in time.

@@ -5,6 +5,7 @@ from __future__ import annotations
 import functools
 import json
 import os
+import re
 import tempfile
 import zipfile
 from collections.abc import Callable
@@ -29,7 +30,9 @@ from wktriage.core.budget import Budget
 from wktriage.core.errors import UsageError
 from wktriage.core.model import Citation
 from wktriage.diagnosis.document import Verdict
+from wktriage.plugin_support.exit_codes import exit_code
 from wktriage.report.verdict import judge, verdict_of
+from wktriage.report.wording.templates import say
 
 PANIC = real("go/panic.log")
 
@@ -377,3 +380,95 @@ def test_a_heap_profile_in_text_says_what_its_binary_form_says() -> None:
     text, binary = (of_files(FIXTURES / "go-heap" / name) for name in ("heap.txt", "heap.pb.gz"))
     assert text["headline"] == binary["headline"]
     assert text["code_locations"][0]["function"] == "main.remember"
+
+
+def stack(head: str, *functions: str) -> str:
+    """Return a stack with these functions; those with a version are in a dependency."""
+    frames = (
+        f"{re.sub('@v1', '', function)}(0x1)\n\t/src/{function.partition('.(')[0]}/a.go:7 +0x1d\n"
+        for function in functions
+    )
+    return f"{head}\n{''.join(frames)}"
+
+
+RUNNING, NIL = "\n\ngoroutine 1 [running]:", "runtime error: nil pointer dereference"
+OURS = "github.com/WuKongIM/WuKongIM/internal/"
+
+
+@pytest.mark.parametrize(
+    ("function", "category"),
+    [
+        ("example.org/acme/db.(*Watcher).sendEvent", "insufficient_evidence"),
+        (f"{OURS}plugin.(*Watcher).reload", "insufficient_evidence"),
+        (f"{OURS}usecase/message.(*App).Send", "send_path"),
+        (f"{OURS}runtime/delivery.(*Worker).run", "delivery_path"),
+    ],
+)
+def test_a_crash_only_gets_the_category_that_its_stack_shows(function: str, category: str) -> None:
+    verdict = of_text(stack(f"panic: {NIL}{RUNNING}", function))
+    assert (verdict["category"], exit_code(verdict)) == (category, 3)
+    assert function.startswith(OURS) or verdict["component"] == "none"
+
+
+@pytest.mark.parametrize(
+    ("text", "named", "step"),
+    [
+        (
+            stack(f"panic: toml: errors:\n  line 9: no value{RUNNING}", "main.main"),
+            "line 9",
+            "gave_up",
+        ),
+        (stack(f"panic: not reached{RUNNING}", "main.main"), "not reached", "panic"),
+        (
+            stack(f"panic: page 4 is free{RUNNING}", "go.etcd.io/bbolt@v1.(*Tx).free", "main.main"),
+            "page 4",
+            "damaged_data",
+        ),
+        (stack(f"panic: concurrent write to it{RUNNING}", "main.main"), "a.go:7", "unguarded"),
+        (stack(f"panic: send on closed channel{RUNNING}", "main.main"), "a.go:7", "closed_channel"),
+        (stack(f"E | cannot open the queue\npanic: {NIL}{RUNNING}", "main.main"), "queue", "panic"),
+        (stack(f"[PANIC RECOVER] {NIL} goroutine 9 [running]:", "main.main"), NIL, "panic"),
+        (
+            stack(
+                "goroutine 9 [semacquire, 8 minutes]:",
+                *("sync.runtime_Semacquire", "sync.(*RWMutex).RLock", "main.main"),
+            ),
+            "a.go:7",
+            "find_holder",
+        ),
+        (entries(3, "debug", msg="handshake error: tls: bad record"), "bad record", "certificate"),
+        (entries(1, msg="dial tcp 10.0.0.4:6379: i/o timeout"), "6379", "unreachable"),
+        (
+            entries(1, msg="no config") + entries(1, msg="exiting", error="a.yml is empty"),
+            "a.yml",
+            "gave_up",
+        ),
+        ("flat flat%\n 5ms 50% 50% 5ms 50% main.main /src/a.go\n", "main.main", "consumer"),
+    ],
+    ids=lambda value: value[:20],
+)
+def test_each_kind_of_message_gets_its_step(text: str, named: str, step: str) -> None:
+    verdict = of_text(text)
+    line = "main.main" if step == "consumer" else "main.main (a.go:7)"
+    assert named in verdict["headline"]
+    assert str(verdict["next_experiment"]["action"]).startswith(say(step, line=line))
+
+
+def test_a_small_dump_without_a_jam_gets_its_largest_group() -> None:
+    idle = (stack(f"goroutine {n} [select]:", "main.(*Hub).run") for n in range(1, 18))
+    assert all(text in of_text("\n".join(idle))["headline"] for text in ("17", "(*Hub).run"))
+
+
+def test_a_table_that_is_not_judged_is_no_all_clear() -> None:
+    table = "Type: goroutine\nflat flat%\n 24 90% 90% 24 90% runtime.gopark\n"
+    assert of_text(table)["headline"] == say("pasted_table", kind="goroutine")
+
+
+def test_nothing_is_said_about_a_run(tmp_path: Path) -> None:
+    (tmp_path / "a.log").write_text(PANIC)
+    shown = wktriage("classify", tmp_path / "a.log", "--out", tmp_path / "out")[1]
+    shown += wktriage("explain", tmp_path / "a.log")[1]
+    shown += (tmp_path / "out/summary.md").read_text()
+    page = (tmp_path / "out/report.html").read_text()
+    assert re.findall(r'<section id="(\w+)"', page) == ["code"]
+    assert not re.search(r"(?i)impact|attached|simulator|breakdown", shown)

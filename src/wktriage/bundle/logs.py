@@ -71,7 +71,7 @@ class Repeats:
     """What the entries of one error have in common, and when they were logged (as written).
 
     ``shared`` has words such as "slot 4" by the text that all entries have. ``last_words``: the
-    text ends with it, and it is what a program prints past its logger when it exits.
+    text ends with it, and it is what a program prints when it exits.
     """
 
     entry: Entry
@@ -197,6 +197,8 @@ def errors_in_texts(bundle: Bundle) -> list[Template]:
             if number in in_stacks or hash(text) in earlier:
                 continue
             entry = log_entries.parse(text)
+            if entry.level in ("DEBUG", "INFO") and log_entries.WRAPPED.search(entry.message):
+                entry = entry._replace(level=GUESSED)
             if entry.level not in (*SEVERE, GUESSED):
                 continue
             # Beyond the counted lines, one without a level may be a part of a stack.
@@ -222,11 +224,13 @@ def errors_in_texts(bundle: Bundle) -> list[Template]:
 
 
 def _last_words(tail: bytes) -> list[bytes]:
-    """Return the last line of a text, if it is a wrapped error that no logger gave a level."""
+    """Return the last line of a text, if it is a wrapped error without a level, or says so."""
     for line in reversed(tail.splitlines()[-10:]):
         text = unwrap(line).text.strip(b" \t`")
         if text and not log_entries.SUPERVISOR.match(text):
             entry = log_entries.parse(text)
+            if entry.level == "ERROR" and log_entries.ENDS.search(entry.message):
+                return [line]
             bare = entry.level == GUESSED or (entry.level == "ERROR" and not entry.stamp)
             return [line] if bare and b": " in text and not entry.structured else []
     return []

@@ -14,11 +14,14 @@ from wktriage.bundle import profiles, traces
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.pasted import KINDS
 from wktriage.bundle.readers import log_entries
+from wktriage.core.categories import ABSTAIN
 from wktriage.core.errors import UsageError
 from wktriage.core.unwrap import unwrap
+from wktriage.diagnosis.decision.drilldown import Diagnosis
 from wktriage.diagnosis.findings.finding import Finding, Proof
 from wktriage.diagnosis.findings.ranking import ranked
 from wktriage.diagnosis.text import counted
+from wktriage.profiles.stacks import MODULE
 
 LOG, STACK, TABLE, UNKNOWN = "as log", "as stacks", "as pprof's table", "not understood"
 _START = 256 * 1024
@@ -34,6 +37,22 @@ _PROGRAMS = {
     ),
 }
 """What only the logs and packages of WuKongIM's main branch have, and those of its releases."""
+
+_PATHS = {
+    "delivery_path": re.compile(r"(?i)deliver|push|recv"),
+    "send_path": re.compile(r"(?i)send|append"),
+}
+"""Words in the names of WuKongIM's functions that put them on a message's way."""
+
+
+def classified(diagnosis: Diagnosis) -> Diagnosis:
+    """Give a crash only the category and component that its stack shows: there is no symptom."""
+    if diagnosis.code is None:
+        return diagnosis
+    ours = [frame.function for frame in diagnosis.code.frames if frame.function.startswith(MODULE)]
+    shown = (name for function in ours for name, words in _PATHS.items() if words.search(function))
+    component = diagnosis.component if ours else "none"
+    return replace(diagnosis, category=next(shown, ABSTAIN), component=component)
 
 
 def understood(bundle: Bundle, findings: Sequence[Finding]) -> list[Finding]:

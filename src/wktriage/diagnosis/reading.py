@@ -15,6 +15,7 @@ from wktriage.diagnosis.decision import (
     causes,
     checks,
     drilldown,
+    rules,
     symptom,
 )
 from wktriage.diagnosis.decision.result import BASELINE, Decision
@@ -113,10 +114,15 @@ class Reading(Decision):
 class PastedReading(Reading):
     """The decision about pasted files, which come from no run that could be repeated."""
 
+    @cached_property
+    def diagnosis(self) -> drilldown.Diagnosis:
+        """The line that crashed, if one did."""
+        return pasted.classified(rules.decide(self))
+
     @property
     def hypothesis(self) -> str:
-        """The name of the hypothesis about the code that is the cause, or that asks for more."""
-        return super().hypothesis if self.diagnosis.code else "collect_more"
+        """The name of the hypothesis about a crash, or of the one that asks for more."""
+        return "pasted_crash" if self.listed and self.listed[0].kind == "panic" else "collect_more"
 
 
 _OF_OPEN_STAGES = {

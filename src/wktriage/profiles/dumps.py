@@ -54,7 +54,7 @@ _ONE = re.compile(rb"\bgoroutine (\d{1,18}) [^\[]{0,80}\[([^,\]]{1,60})(?:, \d+(
 _MANY = re.compile(rb"\s*+(\d{1,12}) @ 0x")
 _NEW_DUMP = re.compile(rb"goroutine profile: total \d|SIGQUIT: quit")
 _CRASH = re.compile(
-    rb"[\s`]*+(?:\S+\.exe : )?"  # PowerShell names the program in its first line of stderr
+    rb"[\s`$]*+(?:\S+\.exe : )?"  # PowerShell names the program in its first line of stderr
     rb"((?:panic|fatal error|SIG(?:SEGV|BUS|ILL|FPE|ABRT)): .*)"
 )
 _RACE = b"WARNING: DATA RACE"
@@ -276,6 +276,9 @@ class _Stream:
             self._end_stack()
             self._entry = _Entry(number, ignored=bool(access[1]))
         elif b"goroutine " in text and (one := _ONE.search(text)):
+            # Middleware that recovers a panic may print its value in the same line.
+            if not self._crash and _alarms(before := text[: one.start()].rstrip()):
+                self._other(number, before)
             self._goroutine(number, int(one[1]), _decoded(one[2] + (one[3] or b"")))
         elif call := _CALL.match(text):
             self._call, self._call_line = b"" if call[2] else call[1] or call[3], number
@@ -341,6 +344,10 @@ class _Stream:
     def _other(self, number: int, text: bytes) -> None:
         self._end_stack()
         self._text = number, text[:4000]
+        crash = self._crash
+        if crash and crash.heading.endswith(b":") and number == crash.line + 1:
+            # The message goes on, as that of a parser does with its first complaint.
+            self._crash = crash._replace(heading=b"%s %s" % (crash.heading, text[:400].strip()))
         if _alarms(text):
             self._alarm, self.until = PrintedCrash("log", text[:4000], number), number + NEARBY
 

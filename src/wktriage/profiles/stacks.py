@@ -30,7 +30,7 @@ _STANDARD = (
     "archive|bufio|bytes|cmp|compress|container|context|crypto|database|debug|embed|encoding|errors"
     "|expvar|flag|fmt|go|hash|html|image|index|internal|io|iter|log|maps|math|mime|net|os|path"
     "|plugin|reflect|regexp|runtime|slices|sort|strconv|strings|structs|sync|syscall|testing|text"
-    "|time|unicode|unique|unsafe|vendor|weak"
+    "|time|unicode|unique|unsafe|vendor/golang\\.org|weak"
 )
 """The top folders of Go's standard library. A module's name may lack a dot, too."""
 

@@ -12,8 +12,8 @@ from wktriage.profiles.stacks import MODULE, Frame, frame
 
 _VALUE = rb"(-?[\d.]{1,20}[^\s\d]{0,5}) +(-?\d{1,3}(?:\.\d{1,9})?(?:e-\d\d)?)%"
 _ROW = re.compile(
-    rb"\s*%s +\S{1,20}%% +%s +(\S.*?)(?: (\S+\.\w+):(\d{1,9}))?(?: \((?:partial-)?inline\))?$"
-    % (_VALUE, _VALUE)
+    rb"\s*%s +\S{1,20}%% +%s +(\S.*?)(?: (\S+\.\w+)(?::(\d{1,9}))?)?"
+    rb"(?: \((?:partial-)?inline\))?$" % (_VALUE, _VALUE)
 )
 _HEAD = re.compile(
     rb"\s*(?:Type: (\w{1,30})$|(?:File|Build ID|Time|Duration): |Showing |Dropped |flat +flat%)"
@@ -60,7 +60,9 @@ def parse(lines: Iterable[tuple[int, bytes]]) -> Table:
         elif b"%" in text and (row := _ROW.match(text)):
             function, file = (part.decode("utf-8", "replace") for part in (row[5], row[6] or b""))
             flat, cum = (min(1.0, max(0.0, float(row[n]) / 100)) for n in (2, 4))
-            rows.append(TopRow(frame(function, file, int(row[7] or 0)), flat, cum, number))
+            rows.append(
+                TopRow(frame(function, file if row[7] else "", int(row[7] or 0)), flat, cum, number)
+            )
             if not kind and row[3].endswith((b"s", b"B")):
                 kind = "cpu" if row[3].endswith(b"s") else "inuse_space"
         else:

@@ -9,7 +9,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property, lru_cache
-from itertools import takewhile
+from itertools import pairwise, takewhile
 from typing import Literal
 
 from wktriage.profiles.consumers import FORCED_COLLECTION, observes
@@ -104,6 +104,9 @@ def activity(frames: Frames, state: str) -> Activity:
     """Return what a goroutine does at its innermost line of the server's code."""
     called = list(takewhile(lambda f: not f.own, frames))
     names = [state, *(frame.function for frame in called)]
+    # Old versions of Go have one semaphore for all waits: only its caller shows that it is a lock.
+    if any(a == "sync.runtime_Semacquire" and "Mutex)." in b for a, b in pairwise(names)):
+        names.append("sync.runtime_SemacquireMutex")
     for found, signs in _SIGNS:
         if any(name.startswith(signs) for name in names):
             # How a library waits for its disk or its workers is not the caller's doing.

@@ -146,6 +146,8 @@ def _answer(verdict: Verdict) -> list[Row]:
     if place and place["file"]:
         short, whole = (f"{f}:{place['line']}" for f in (Path(place["file"]).name, place["file"]))
         headline = re.sub(rf"(?<=\(){re.escape(short)}\b", lambda _: whole, headline, count=1)
+    if verdict_text.pasted_crash(verdict):
+        return [(None, f"{_IN_CODE['panic']}  {headline}")]
     if category in (HEALTHY, ABSTAIN):
         return [(None, f"{state}  {headline}")]
     unexplained = verdict["decided_by"] == "unexplained"

@@ -41,11 +41,12 @@ def judge(bundle: Bundle, reference: Bundle | None = None) -> Verdict:
     if run.mode == inputs.ATTACHED and (parse_time(not_before) or 0.0) <= began:
         not_before = None
     success = {"all": [inputs.scenario_of(bundle).success, symptom.delivery_criteria(signal_set)]}
-    asked = criteria(success, signal_set, signals.catalogue())
     locations = explanation.code_locations(reading)
     if isinstance(reading, PastedReading):
-        answer = pasted.answer(reading, proposed)
+        asked, unknown, answer = [], [], pasted.answer(reading, proposed)
     else:
+        asked = criteria(success, signal_set, signals.catalogue())
+        unknown = explanation.unknowns(reading)
         answer = explanation.answer(reading, proposed, asked)
     verdict: Verdict = {
         "schema_version": SCHEMA_VERSION,
@@ -65,7 +66,7 @@ def judge(bundle: Bundle, reference: Bundle | None = None) -> Verdict:
         "code_locations": locations,
         "reasons": answer.reasons,
         "alternatives": explanation.alternatives(reading),
-        "unknown": explanation.unknowns(reading),
+        "unknown": unknown,
         "missing_metrics": checks.missing_metrics(bundle),
         "hard_stops": [advice.hard_stop(stop) for stop in reading.hard_stops],
         "hypothesis": hypothesis,

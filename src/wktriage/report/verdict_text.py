@@ -34,6 +34,7 @@ DELIVERY_IMPACTS = {
 LEAK_IMPACTS = {"heap_leak": "memory keeps growing", "goroutine_leak": "goroutines keep piling up"}
 
 CERTAIN = "certain"
+_OF_RUNS = ("impact", "where", "how sure", "expected", "category", "why not", "code", "bundle")
 _UNKNOWN_CLUSTER = commands.options(attach="CLUSTER")
 _NOT_FOR = {
     "triage": ("cases_dir",),
@@ -131,6 +132,16 @@ def headline(verdict: Verdict) -> str:
     """Return category and nodes as one phrase."""
     named = nodes(verdict)
     return verdict["category"] + (f" on {named}" if named else "")
+
+
+def is_pasted(verdict: Verdict) -> bool:
+    """Return whether a verdict is about loose files, of which nothing about a run is said."""
+    return "read" in verdict["evidence"]
+
+
+def pasted_crash(verdict: Verdict) -> bool:
+    """Return whether loose files show a crash. That is a problem, even without a category."""
+    return is_pasted(verdict) and any(p["kind"] == "panic" for p in verdict["code_locations"][:1])
 
 
 def cause(verdict: Verdict) -> CodeLocation | None:
@@ -329,7 +340,8 @@ def details(verdict: Verdict) -> list[tuple[str | None, str]]:
         ("unknown", f"{counted(missing, 'thing')}, listed in the report" if missing else None),
         ("bundle", identity(verdict)),
     ]
-    return [(label, text) for label, text in lines if text]
+    left_out = _OF_RUNS if is_pasted(verdict) else ()
+    return [(label, text) for label, text in lines if text and label not in left_out]
 
 
 def unchecked(verdict: Verdict) -> list[str]:

@@ -38,6 +38,18 @@ OS_ERRORS = {
 }
 """Errors of Linux and Windows, each with the name of its remedy."""
 
+_OUTSIDE_THE_CODE = {
+    "certificate": re.compile(r"\b(?:x509|tls): "),
+    "damaged_data": re.compile(r"(?i)corrupt|(?:checksum|crc) (?:mismatch|error)|bad magic"),
+}
+"""Errors of Go's libraries and of storage engines, by the name of their remedy."""
+
+ENDS = re.compile(rb"(?i)\b(?:exit(?:ed|ing)|abort(?:ed|ing)|(?:failed|unable) to start)\b")
+"""How a program says that it gives up, if it logs that as an ordinary error."""
+
+WRAPPED = re.compile(rb"\berror\b[^:]{0,40}(?::\d+)?: \w")
+"""An error inside a message. Libraries such as net/http log theirs at any level."""
+
 EXITED = re.compile(rb"code=(?:exited, status=[1-9]|killed|dumped)|exited with code [1-9]")
 """How systemd and Compose say that a process failed. They don't know why."""
 
@@ -162,6 +174,17 @@ def os_error(text: bytes) -> str:
     name = _REMEDIES[found[0]] if found else ""
     # Servers deny their users things in the same words, but name no path or port.
     return "" if name == "permission" and not re.search(rb"[/\\]|bind|listen", text) else name
+
+
+def remedy(text: str) -> str:
+    """Return the remedy's name for an error whose cause is outside the code, or ""."""
+    known = (name for name, signs in _OUTSIDE_THE_CODE.items() if signs.search(text))
+    return os_error(text.encode(errors="replace")) or next(known, "")
+
+
+def reads_like_an_error(text: str) -> bool:
+    """Return whether a message has one of the words that errors usually have."""
+    return bool(_TROUBLE.search(text.encode(errors="replace")))
 
 
 def fields(text: bytes) -> list[tuple[str, str, bytes]]:

@@ -251,6 +251,8 @@ def explain(bundle: Path, everything: bool, element: str | None, as_json: bool) 
         return 0
     if element is None:
         say("\n".join(screen.lines(verdict_text.details(verdict), console.width())) + "\n")
+        if verdict_text.is_pasted(verdict):
+            return 0
         say("\n".join(breakdown.lines(verdict)) + "\n")
     say("\n".join(compared(causes)))
     if left := len(verdict["causes"]) - len(causes):

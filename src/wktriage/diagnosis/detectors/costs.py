@@ -30,7 +30,7 @@ ONE_CORE = 0.6
 SIBLINGS = 3
 """Fewest methods of one type that are added up, if none of them has half of their sum."""
 
-_SAMPLE_TYPES: dict[str, CostKind] = {
+SAMPLE_TYPES: dict[str, CostKind] = {
     pprof.CPU: "cpu",
     pprof.LIVE: "heap",
     pprof.ALLOCATED: "allocated_bytes",
@@ -76,7 +76,7 @@ def find(evidence: Evidence) -> Iterator[Finding]:
 def _of_table(bundle: Bundle, file: str) -> Iterator[Finding]:
     """Yield the largest functions in the text of ``pprof -top``, the program's own first."""
     table = profiles.table(bundle, file)
-    kind = _SAMPLE_TYPES.get(table.kind)
+    kind = SAMPLE_TYPES.get(table.kind)
     if kind is None or not bundle.sha256(file):
         return
     largest = sorted(table.rows, key=lambda row: -row.flat)[:LISTED]

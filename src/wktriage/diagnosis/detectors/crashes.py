@@ -23,7 +23,11 @@ MOST_CRASH_SITES = 20
 RACE = "data race"
 """The ``error`` of the two findings of a race."""
 
-_UNREACHABLE = re.compile(r"\bdial (?:tcp|udp|unix)|connection refused|no such host")
+UNREACHABLE = re.compile(r"\bdial (?:tcp|udp|unix)|connection refused|no such host")
+_STORAGE = re.compile(r"/(?:b?bolt|pebble|badger|goleveldb|wal)\b")
+_OF_A_DEFECT = re.compile(r"runtime error|^fatal error|^SIG|concurrent|\bnil\b|channel|reflect")
+"""Messages of Go's runtime, and of libraries that are used wrongly."""
+
 _NOWHERE = Frame("", "", 0, False)
 
 
@@ -95,18 +99,31 @@ def find(evidence: Evidence) -> Iterator[Finding]:
 def _remedy(crash: Crash, message: str) -> str:
     """Name what to do about a crash that is no defect in the code; "" if it is one."""
     starting = any(frame.function == "main.main" or ".init." in frame.name for frame in crash.stack)
-    if remedy := log_entries.os_error(message.encode(errors="replace")):
+    if remedy := log_entries.remedy(message):
         return remedy
-    if starting and _UNREACHABLE.search(message):
+    if starting and UNREACHABLE.search(message):
         return "unreachable"
-    return "gave_up" if crash.origin == "exit" else ""
+    if crash.origin == "exit":
+        return "gave_up"
+    if crash.origin == "race" or _OF_A_DEFECT.search(message):
+        return ""
+    # A storage engine panics when its files contradict each other.
+    raised = stacks.blamed(_called(crash), message) or crash.frames
+    if raised and not raised[0].own and _STORAGE.search(raised[0].package):
+        return "damaged_data"
+    # panic(err) is how many programs end if they can't start.
+    return "gave_up" if starting and log_entries.reads_like_an_error(message) else ""
+
+
+def _called(crash: Crash) -> Frames:
+    """Return the frames inside the line to blame."""
+    return tuple(takewhile(lambda frame: frame not in crash.frames[:1], crash.stack))
 
 
 def _what(crash: Crash, message: str, nodes: tuple[str, ...]) -> Fact:
     if crash.origin == "race":
         return Raced(nodes, crash.frames[:1] + crash.other[:1])
-    called = takewhile(lambda frame: frame not in crash.frames[:1], crash.stack)
-    inside = stacks.blamed(tuple(called), message)[:1]
+    inside = stacks.blamed(_called(crash), message)[:1]
     raised = inside and not inside[0].own and not stacks.panics(inside) and not _logs(inside[0])
     return Crashed(nodes, crash.origin == "exit", bool(crash.stack), inside[0] if raised else None)
 

@@ -152,7 +152,7 @@ def _by_gravity(bundle: Bundle) -> Iterator[Finding]:
             frames=frames,
             error=error,
             gain=Gain("failures", min(1.0, weight)),
-            remedy=remedy,
+            remedy=log_entries.remedy(repeats.entry.words) or remedy,
         )
 
 
@@ -163,7 +163,8 @@ def _weigh(template: Template, repeats: Repeats, logged: int) -> tuple[float, st
     """
     share, words = template.count / logged, repeats.entry.words
     remedy = log_entries.os_error(words.encode(errors="replace"))
-    if template.level in ("PANIC", "FATAL"):
+    ended = repeats.last_words and log_entries.ENDS.search(repeats.entry.message)
+    if template.level in ("PANIC", "FATAL") or ended:
         return 1.5 + share / 4, remedy or "gave_up"
     if repeats.last_words:
         return 0.75 + share / 2, remedy

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 
 from wktriage.bundle import layout, profiles, traces
@@ -9,6 +10,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import Citation
 from wktriage.diagnosis.decision.result import Decision
 from wktriage.diagnosis.detectors import crashes
+from wktriage.diagnosis.detectors.costs import SAMPLE_TYPES
 from wktriage.diagnosis.detectors.errors import Occurs
 from wktriage.diagnosis.detectors.leaks import CROWD
 from wktriage.diagnosis.detectors.waits import MayHoldItself
@@ -25,7 +27,8 @@ from wktriage.diagnosis.pasted import (
     program_of,
 )
 from wktriage.diagnosis.text import clean, counted, show
-from wktriage.profiles import stacks
+from wktriage.profiles import stacks, waiting
+from wktriage.profiles.stacks import Stack
 from wktriage.report.wording import explanation, findings
 from wktriage.report.wording.evidence_summary import evidence_lines
 from wktriage.report.wording.templates import say
@@ -37,6 +40,22 @@ real log is its banner."""
 EXCERPT = 10
 """A dump with no more different stacks than this is a part that somebody has picked."""
 
+JUST_BEFORE = 2
+"""Most lines from an error to a crash that may follow from it: the next, or after a blank one."""
+
+_BLOCKED = {
+    **dict.fromkeys(("lock", "stuck"), "find_holder"),
+    "full_channel": "find_receiver",
+    "goroutine_leak": "find_leak",
+}
+"""What to look for at a line where goroutines are, before more evidence is collected."""
+
+_MISUSE = {
+    "unguarded": re.compile(r"concurrent (?:map|read|write|use|access)"),
+    "closed_channel": re.compile(r"(?:send on|close of) closed channel"),
+}
+"""Panics for which the line that crashed is only one of two that are involved."""
+
 _CONSUMERS = {
     "heap": "holder",
     **dict.fromkeys(("cpu", "allocated_bytes", "allocations"), "consumer"),
@@ -46,12 +65,14 @@ _CONSUMERS = {
 
 def answer(decision: Decision, proposed: NextExperiment) -> explanation.Wording:
     """Return what is said about pasted files."""
-    bundle, listed = decision.bundle, decision.listed
+    bundle, listed, read = decision.bundle, decision.listed, _how_read(decision.bundle)
+    of_runs = evidence_lines(bundle, decision.signals, listed)
     return explanation.Wording(
         _headline(bundle, listed),
         _reasons(bundle, listed),
         _next_step(bundle, listed, proposed),
-        evidence_lines(bundle, decision.signals, listed) | {"read": _how_read(bundle)},
+        dict.fromkeys(of_runs, "none")
+        | {"read": read, "app_logs" if bundle.texts else "pprof": read},
     )
 
 
@@ -83,14 +104,22 @@ def _headline(bundle: Bundle, listed: Sequence[Finding]) -> str:
             and not stands_out(first)
             and (len(seen) > EXCERPT or goroutines > CROWD)
         )
-        return say("pasted_finding", minor=minor, goroutines=goroutines, text=findings.text(first))
+        text, before = findings.text(first), _error_before(first, listed[1:])
+        return say("pasted_finding", minor=minor, goroutines=goroutines, text=text, before=before)
     logged = [
         frames for file in bundle.texts for frames in traces.read(bundle, file).logged.values()
     ]
     picked = sorted(seen, key=lambda stack: -stack.value) if len(seen) <= EXCERPT else []
-    for frames in [stack.frames for stack in picked] if seen else logged:
-        for frame in stacks.blamed(frames, "")[:1]:
-            return say("pasted_stack", frame=frame)
+    groups = [
+        (stack.value, frame, waiting.activity(stack.frames, stack.state))
+        for stack in (picked if seen else [Stack(frames, 1) for frames in logged[:EXCERPT]])
+        for frame in stacks.blamed(stack.frames, "")[:1]
+    ]
+    if groups:
+        return say("pasted_stack", groups=groups[:2], goroutines=goroutines)
+    tables = (profiles.table(bundle, file) for file in bundle.texts)
+    if other := [table.kind for table in tables if table.rows and table.kind not in SAMPLE_TYPES]:
+        return say("pasted_table", kind=other[0])
     if bundle.budget.left_out or bundle.topology.unread:
         return say("pasted_unread")
     if lines[UNKNOWN] > (1 - UNDERSTOOD) * lines.total():
@@ -134,9 +163,12 @@ def _next_step(
     program, first = program_of(bundle, listed), next(iter(listed), None)
     if first and first.remedy:
         name = first.remedy
+    elif first and first.kind == "error" and program == "other" and _cannot_connect(first):
+        name = "unreachable"
     elif first and first.kind == "panic":
         name = "race" if first.error == crashes.RACE else "panic" if first.frames else "no_stack"
-        name = "shared_map" if "concurrent map" in (first.error or "") else name
+        misuse = (step for step, words in _MISUSE.items() if words.search(first.error or ""))
+        name = next(misuse, name) if first.frames else name
     elif first and first.kind in _CONSUMERS:
         name = _CONSUMERS[first.kind]
     elif first and any(isinstance(fact, MayHoldItself) for fact in first.facts):
@@ -151,14 +183,31 @@ def _next_step(
     action = (proposed["action"] or "") if attach else say(name, line=words["call_site"])
     if first is None and lines_read(bundle)[LOG]:
         action = f"{say('stderr')} {action}"
-    elif first and first.kind == "error" and not first.remedy:
+    elif first and first.kind == "error" and name.startswith("profiles_"):
         warns = any(isinstance(fact, Occurs) and fact.level == "WARN" for fact in first.facts)
         action = f"{say('warning' if warns else 'error')} {action}"
+    elif first and first.kind in _BLOCKED and name.startswith("profiles_"):
+        action = f"{say(_BLOCKED[first.kind], line=words['call_site'])} {action}"
     elif name == "panic" and program == "v2":
         action += f" {say('report_v2')}"
     if attach:
         return {**proposed, "action": action}
     return {**proposed, "action": action, "command": None, "check": None, "experiment": None}
+
+
+def _cannot_connect(error: Finding) -> bool:
+    return bool(crashes.UNREACHABLE.search(error.error or ""))
+
+
+def _error_before(crash: Finding, others: Sequence[Finding]) -> str | None:
+    """Return the error that was logged just before a crash: code often goes on after one."""
+    at = crash.citations[0]
+    for other in others if crash.kind == "panic" and not crash.remedy else ():
+        cited = other.citations[0]
+        near = cited.file == at.file and 0 < (at.line or 0) - (cited.line or 0) <= JUST_BEFORE
+        if near and other.kind == "error":
+            return other.error
+    return None
 
 
 def _lone_running(bundle: Bundle) -> bool:

@@ -4,7 +4,17 @@
 # The headline.
 pasted_finding: >-
   {% if minor %}No large group is blocked among {{ goroutines | counted('goroutine') }}.{% endif %} {{ text }}
-pasted_stack: There is a stack in {{ frame | named }}, but no message, and no lock is waited for.
+  {% if before %}Just before, it logged "{{ before }}".{% endif %}
+pasted_stack: >-
+  {% set count, frame, activity = groups[0] %}
+  {% if count > 1 %}
+  Of {{ goroutines | counted('goroutine') }}, {{ count | show }} are in {{ frame | named }}
+  {%- for more, other, _ in groups[1:] if more > 1 %}, and {{ more | show }} in {{ other | named }}{% endfor %}.
+  One dump can't tell whether they idle or pile up.
+  {% else %}
+  There is a stack in {{ frame | named }}{{ ' that waits for a lock' if activity == 'lock' }}, but no message.
+  {% endif %}
+pasted_table: A table of {{ kind or 'unknown' }} samples has no stacks, so it can't be judged.
 pasted_unread: Not all of it could be read, so a problem may have been missed.
 pasted_unknown: >-
   {{ unknown | show }} of {{ lines | counted('line') }} were not understood, so a problem may have been missed.
@@ -47,8 +57,15 @@ killed: >-
   It was killed from outside, mostly for using too much memory, or for not stopping in time. Look for "out of memory" in
   "journalctl -k", or for OOMKilled in "docker inspect" or "kubectl describe pod".
 
+# For other errors whose cause is outside the code.
+certificate: >-
+  A TLS connection or its certificate is refused; with "remote error", by the other side. Check chain, name and expiry
+  with "openssl s_client -connect HOST:PORT", and that the client trusts the issuer.
+damaged_data: >-
+  That points to damaged data, as after a power loss or a full disk. Copy the data directory, and look in "dmesg". Then
+  restore it from a backup or a healthy replica.
 unreachable: >-
-  It can't reach something that it needs to start. Check that this runs, and that its address is right from where the
+  It can't reach something that it needs. Check that this runs, and that its address is right from where the
   process is: in a container, localhost is the container itself.
 gave_up: The process ended itself with this error. Correct the setting, file or peer that it names, and start it again.
 panic: >-
@@ -57,9 +74,15 @@ panic: >-
 race: >-
   Read {{ line }} and the other line in the version that ran. Guard both with the same lock, and repeat the run with
   -race.
-shared_map: >-
-  Two goroutines used one map at once. Guard every use of the map in {{ line }} with one lock; a run with -race shows
-  the other use.
+unguarded: >-
+  Two goroutines used one map or connection at once. Guard every use of the one in {{ line }} with one lock; a run with
+  -race shows the other use.
+closed_channel: >-
+  Another goroutine had closed the channel of {{ line }}. Let only its sender close it, and only once; a run with -race
+  shows who else does.
+find_holder: Find out who holds the lock of {{ line }}, and why for so long.
+find_receiver: Find out why the receiver of the channel in {{ line }} is slow or gone.
+find_leak: Check what ends the wait in {{ line }}, such as a timeout or a cancelled context.
 locks_twice: Check whether the caller still holds the lock there. If so, release it first, or don't take it again.
 holder: Read {{ line }}, and find what keeps its memory. A second heap profile, minutes later, shows whether it grows.
 consumer: Read {{ line }}, and check whether it is called too often or does too much in one call.
