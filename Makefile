@@ -28,7 +28,7 @@ help: ## Show this list
 setup: $(VENV)/.dev ## Make .venv with the locked dependencies
 
 triage: $(VENV)/.run ## Triage a recorded incident, no Docker needed: make triage [INCIDENT=kill-node1]
-	@$(BIN)/wktriage triage -i replay -e fail_on=never $(if $(INCIDENT),-e incident=$(INCIDENT)); \
+	@$(BIN)/wktriage triage -i replay --fail-on never $(if $(INCIDENT),--incident $(INCIDENT)); \
 	  code=$$?; [ $$code -ge 3 -a $$code -le 5 ] || exit $$code
 
 test: $(VENV)/.dev ## Run every gate, and a test of every path that this machine can run

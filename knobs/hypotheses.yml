@@ -51,7 +51,7 @@ hypotheses:
       duration: 60
       person: >-
         Start the same load again, and collect the nodes' metrics and profiles meanwhile. Or let this tool run your
-        scenario file on a cluster of its own, with -e wkbench_scenario=FILE.
+        scenario file on a cluster of its own, with --wkbench-scenario FILE.
       check: send_server_latency_mean > 0
     expected_result: A verdict that names the slow stage.
     stop_condition: Stop when one window has the problem in it.

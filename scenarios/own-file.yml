@@ -1,7 +1,7 @@
 ---
 name: own-file
 purpose: >-
-  Your own scenario file of wkbench (-e wkbench_scenario=FILE), which replaces this workload and these limits.
+  Your own scenario file of wkbench (--wkbench-scenario FILE), which replaces this workload and these limits.
 isolates: []
 duration: 30
 mode: clean

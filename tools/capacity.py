@@ -1,6 +1,6 @@
 """Repeats ``wktriage capacity``, in turn with WuKongIM's own ``wkbench capacity send``.
 
-python -m tools.capacity --wkbench FILE -- -i processes -e wukongim_binary=… -e wkbench_binary=…
+python -m tools.capacity --wkbench FILE -- -i processes --wukongim-binary … --wkbench-binary …
 
 Prints each bracket with its time and its bottleneck, and whether the brackets overlap. The options
 after ``--`` describe the stack, whose nodes must be processes on this machine for the comparison.

@@ -5,7 +5,7 @@ python -m tools.comparisons FILE                                                
 
 Comparisons whose label starts with "equal" also give the noise within pairs, the others the mean
 change over all their pairs. For foreign load, run two of these at once: give each its own
---stack-project, --data-root and -e port_offset=.
+--stack-project, --data-root and --port-offset.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Measures what our own requests cost the nodes, and their share of a run's costs per message.
 
-    wktriage triage -e keep_stack=true ...
+    wktriage triage --keep-stack true ...
     python -m tools.sampling [RUN ...]
 
 The cluster of the first RUN (default: the latest) must be up. Series of requests of one kind take

@@ -1,6 +1,6 @@
 ---
 # wukongim and wkbench binaries as processes on this machine, without Docker:
-# -e wukongim_binary=FILE -e wkbench_binary=FILE
+# wktriage triage -i processes --wukongim-binary FILE --wkbench-binary FILE
 wk_stack:
   hosts:
     localhost:

@@ -2,7 +2,7 @@
 # An example to copy: one node a host over SSH, the simulator on a host of its own. Put your hosts'
 # addresses in, say below that they may be loaded, and ask: wktriage check -i inventory/bench
 # Hosts need Python 3.8 and nothing else; the binaries are copied there, or are there already:
-# -e wukongim_binary=host:/opt/wukongim/wukongim
+# --wukongim-binary host:/opt/wukongim/wukongim
 wk_stack:
   children:
     wk_nodes:

@@ -1,6 +1,6 @@
 ---
 # A recorded incident, served again on this machine by stand-ins: needs Python only.
-# -e incident=<id> chooses one (wktriage incidents lists them).
+# --incident <id> chooses one (wktriage incidents lists them).
 wk_stack:
   hosts:
     localhost:

@@ -139,7 +139,7 @@ def own_containers(project: str) -> list[dict[str, Any]]:
     if foreign:
         raise DockerError(
             "compose project %s has containers that the harness did not create (%s): choose "
-            "another name with -e stack_project=NAME" % (project, ", ".join(foreign))
+            "another name with --stack-project NAME" % (project, ", ".join(foreign))
         )
     return found
 

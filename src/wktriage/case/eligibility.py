@@ -62,7 +62,7 @@ def eligible(case: Case, asked: Mapping[str, Any]) -> tuple[Condition, ...]:
     scenarios = list(dict.fromkeys([case.verdict["scenario"]["name"], *ALWAYS]))
     if asked.get("regression_test"):
         if not asked.get("wukongim_checkout"):
-            raise UsageError("regression_test needs -e wukongim_checkout=<checkout>")
+            raise UsageError("regression_test needs --wukongim-checkout <checkout>")
         ran = gotest.run(
             Path(str(asked["wukongim_checkout"])).expanduser().resolve(),
             str(asked.get("base") or _revision(case)),
@@ -163,8 +163,8 @@ def _unexplained_fix(case: Case) -> str | None:
     if len(text.split()) >= _FEWEST_WORDS:
         return None
     return (
-        "Explain how the fix keeps cluster semantics and adds no local-only branch, with -e "
-        "semantics='…'."
+        "Explain how the fix keeps cluster semantics and adds no local-only branch, with "
+        "--semantics '…'."
     )
 
 

@@ -87,7 +87,7 @@ def run(
         word.startswith(("-bench=", "--bench=")) or word in ("-bench", "--bench") for word in words
     ):
         raise UsageError(
-            "a benchmark (-bench) and its limit go together: add both, such as -e limit='500 B/op'"
+            "a benchmark (-bench) and its limit go together: add both, such as --limit '500 B/op'"
         )
     if limit is not None and not _LIMIT.match(limit):
         raise UsageError(

@@ -14,6 +14,7 @@ from typing import Any
 
 from wktriage.core import git
 from wktriage.core.declarations import Declared
+from wktriage.core.commands import option
 from wktriage.core.errors import UsageError
 
 CODE, COMMAND, REPOSITORY = "code", "stack_build_command", "wukongim_checkout"
@@ -69,13 +70,13 @@ def of(
     command = str(values.get(COMMAND, "")).strip()
     if not command:
         raise UsageError(
-            f"{CODE}={name} needs {COMMAND} to build it: add -e {COMMAND}='…'. The command runs in "
+            f"{CODE}={name} needs {COMMAND} to build it: add {option(COMMAND)} '…'. It runs in "
             "a worktree of the ref, and must build the image $WK_BUILD_IMAGE, or the binaries "
             "wukongim and wkbench in $WK_BUILD_DIRECTORY"
         )
     where = values.get(REPOSITORY)
     if not where:
-        raise UsageError(f"{CODE}={name} needs the repository: add -e {REPOSITORY}=/path/to/it")
+        raise UsageError(f"{CODE}={name} needs the repository: add {option(REPOSITORY)} DIR")
     repository = (Path.cwd() / Path(str(where)).expanduser()).resolve()
     if not repository.is_dir():
         raise UsageError(f"{REPOSITORY} {repository} is not a directory")

@@ -189,7 +189,7 @@ def of(values: Mapping[str, Any]) -> ScenarioFile | None:
     given, name = values.get(VARIABLE), values.get("scenario")
     if given is None:
         if name == SCENARIO:
-            raise UsageError(f"scenario {SCENARIO} needs -e {VARIABLE}=FILE")
+            raise UsageError(f"scenario {SCENARIO} needs --wkbench-scenario FILE")
         return None
     if name not in (None, SCENARIO):
         raise UsageError(f"{VARIABLE} is a scenario itself: leave out scenario={name}")

@@ -113,7 +113,7 @@ def effective_workload(name: str, overrides: Mapping[str, Any]) -> dict[str, Any
     if overrides and name != CUSTOM and not scenario.wkbench:
         names = ", ".join(sorted(overrides))
         raise UsageError(
-            f"{names}: scenario {name} has its own workload; use -e scenario=custom to set it"
+            f"{names}: scenario {name} has its own workload; use --scenario custom to set it"
         )
     if name == CUSTOM and "users" not in overrides:
         raise UsageError("scenario custom needs users, and person_channels or group_channels")

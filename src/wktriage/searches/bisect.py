@@ -60,7 +60,7 @@ class Bisect(Search[Options]):
         options, expect = self.options, self.options.expect
         if options.good is None or options.bad is None:
             raise UsageError(
-                "give a good and a bad commit: -e good=<ref> -e bad=<ref>. Add -e expect=… with a "
+                "give a good and a bad commit: --good <ref> --bad <ref>. Add --expect … with a "
                 "condition that only the good one meets; without it, their cost per message is "
                 "compared"
             )

@@ -75,7 +75,7 @@ class ExperimentSearch(Search[Options]):
                 raise UsageError(f"experiment {number} is {judged.outcome}: register a new one")
             pairs = self.options.repeats or judged.more_pairs
             if pairs is None:
-                raise UsageError("add -e repeats=<pairs>: it is unknown how many more are needed")
+                raise UsageError("add --repeats <pairs>: it is unknown how many more are needed")
             case.extend(number, pairs)
         return case
 

@@ -175,7 +175,7 @@ def _revisions(options: Options, bench: Bench) -> list[git.Commit]:
     """Return the requested revisions in commit order. Raises UsageError."""
     if options.refs is None:
         raise UsageError(
-            "give the revisions: -e refs=A..B or -e refs=A,B,C; -e every=N takes every Nth"
+            "give the revisions: --refs A..B or --refs A,B,C; --every N takes every Nth"
         )
     hashes: list[str] = []
     for ref in options.refs.split(","):

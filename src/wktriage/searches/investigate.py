@@ -145,8 +145,8 @@ class Investigate(Search[Options]):
             return case
         if options.bundle is None and not {"scenario", "incident"} & set(options.run):
             raise UsageError(
-                "nothing to investigate: add -e scenario=<name>, -e bundle=<failed run>, or "
-                "-e case=<id> to continue"
+                "nothing to investigate: add --scenario <name>, --bundle <failed run>, or "
+                "--case <id> to continue"
             )
         subject = Subject("investigate", asked=options.stored())
         subject = replace(subject, inputs=self._inputs(subject))
@@ -336,7 +336,7 @@ def _isolated(case: Case, test: CallSiteTest | GrowthTest) -> Answer:
 
 def _name(options: Options) -> str:
     if not (name := options.run.get("scenario") or options.run.get("incident")):
-        raise UsageError("this case has no run yet: add -e scenario=<name>")
+        raise UsageError("this case has no run yet: add --scenario <name>")
     return str(name)
 
 

@@ -55,7 +55,7 @@ class Regress(Search[Options]):
         options = self.options
         if options.base is None:
             raise UsageError(
-                "give the revision to compare with: -e base=<ref>. The other one is -e head=<ref>, "
+                "give the revision to compare with: --base <ref>. The other one is --head <ref>, "
                 "or else the working tree"
             )
         base, head = map(self.bench.code, (options.base, options.head or git.WORKING_TREE))

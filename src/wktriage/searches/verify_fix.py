@@ -75,7 +75,7 @@ class VerifyFix(Search[Options]):
     def begin(self, *, dry: bool) -> Case | None:
         if self.options.case is None:
             raise UsageError(
-                "give a case: -e case=<id>. The fix is -e fix_ref=<ref>, or the working tree"
+                "give a case: --case <id>. The fix is --fix-ref <ref>, or the working tree"
             )
         if self.options.expect is not None:
             parse(self.options.expect, "expect")

@@ -76,7 +76,7 @@ def first(runs: Iterable[Run]) -> str | None:
 def checked(answer: Answer, supporting: Iterable[Run], trials: Iterable[Trial]) -> Answer:
     """Return an answer that names the flawed runs, and is withdrawn if one is ``supporting`` it."""
     if why := first(supporting):
-        then = "Triage that run with `wktriage open`, and start again with a new -e case=<id>."
+        then = "Triage that run with `wktriage open`, and start again with a new --case <id>."
         return Answer(UNUSABLE, f"No answer. {why}", (then,))
     flawed = [run for trial in trials if not trial.disturbed for run in trial.runs if run.flaw]
     told = " ".join((answer.why, *answer.details))

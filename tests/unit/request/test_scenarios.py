@@ -21,7 +21,7 @@ def test_presets_are_those_of_the_product() -> None:
 
 
 def test_presets_take_no_overrides() -> None:
-    with pytest.raises(UsageError, match="scenario=custom"):
+    with pytest.raises(UsageError, match="--scenario custom"):
         scenarios.effective_workload("smoke-default", {"users": 10})
 
 

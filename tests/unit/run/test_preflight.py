@@ -52,7 +52,7 @@ def test_a_check_names_all_that_is_missing_with_what_to_do(
     found = judged(drivers.check_request({}, only_check=True, **asked), {})
     with pytest.raises(UsageError) as said:
         found.settle()
-    for remedy in ("add -e wukongim_checkout=", "start Docker Desktop or the docker service"):
+    for remedy in ("add --wukongim-checkout", "start Docker Desktop or the docker service"):
         assert remedy in str(said.value)
 
 
@@ -67,7 +67,7 @@ def test_our_own_stale_stack_is_taken_over_and_foreign_ones_are_not(docker: Fake
     docker.add("wk-node1")
     assert "will be replaced" in compose(docker).notes[0]
     docker.add("wk-node2", ours=False)
-    with pytest.raises(InfraError, match="stack_project=NAME"):
+    with pytest.raises(InfraError, match="--stack-project NAME"):
         compose(docker).settle()
 
 

@@ -93,7 +93,7 @@ def test_what_cannot_be_placed_is_said(hosts: list[StackHost], says: str) -> Non
 
 
 def test_both_binaries_are_needed(tmp_path: Path, binaries: dict[str, str]) -> None:
-    with pytest.raises(UsageError, match="no wukongim binary: add -e wukongim_binary=FILE"):
+    with pytest.raises(UsageError, match="no wukongim binary: add --wukongim-binary FILE"):
         ask(tmp_path, here())
     with pytest.raises(UsageError, match="no wkbench binary"):
         ask(tmp_path, here(), wukongim_binary=binaries["wukongim_binary"])

@@ -57,7 +57,7 @@ def reproduce(bundle: Path, **options: list[str]) -> int:
 
     Load and settings are the same.
     BUNDLE is a directory, a tar archive, a run's id, an incident's name or "latest" (the default).
-    Use -e and -i to say where and how the cluster runs.
+    The options say where and how the cluster runs.
     Exit codes: 0 same verdict and cause, 3 a different one, 4 the runs can't be compared.
     """
     where = str(bundle.expanduser().absolute())

@@ -17,7 +17,7 @@ def triage(collect_only: bool, **options: list[str]) -> int:
     return run_to_answer("playbooks/collect.yml" if collect_only else "triage.yml", options)
 
 
-@playbook_command(ATTACH, *run_options(["scenario", "mode", *sorted(PLACES)]))
+@playbook_command(ATTACH, *run_options(["scenario", "mode", "port_offset", *sorted(PLACES)]))
 @click.option("--remember", is_flag=True, help="Replace remembered settings by those given here.")
 @click.option("--forget", is_flag=True, help="Only forget all remembered settings.")
 def check(remember: bool, forget: bool, **options: list[str]) -> int:

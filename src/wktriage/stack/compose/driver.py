@@ -55,8 +55,8 @@ from wktriage.stack.reports import Container, DockerProbe
 PROJECT = "wktriage"
 STATUS_PORT = 21000
 NO_CHECKOUT = (
-    "no WuKongIM checkout: add -e wukongim_checkout=/path/to/WuKongIM once, and it is remembered "
-    "(or show a recorded incident with -i inventory/replay)"
+    "no WuKongIM checkout: add --wukongim-checkout DIR once (to ansible-playbook: "
+    "-e wukongim_checkout=DIR), or show a recorded incident with -i inventory/replay"
 )
 NO_SNAPSHOTS = "snapshots of data only work with Docker on this machine: use mode=clean"
 KNOWN_PROGRAMS = ".image-binaries.json"
@@ -315,7 +315,7 @@ def _missing_image(request: Request, host: str, findings: Findings) -> None:
         remedy = f"build it, and copy it there with `docker save {image} | ssh {host} docker load`"
         findings.add(host, UsageError(f"{missing}: {remedy}"))
     elif request.stack_build == "never":
-        remedy = f"docker compose build in {request.checkout}, or -e stack_build=auto"
+        remedy = f"docker compose build in {request.checkout}, or --stack-build auto"
         findings.errors.append(UsageError(f"{missing} and stack_build=never: {remedy}"))
     elif not _services(request)[own.nodes[0]].get("build"):
         findings.errors.append(UsageError(f"{missing} and the compose file can't build it"))
@@ -328,7 +328,7 @@ def _check_ports(
 ) -> None:
     """Add an error for each port that something other than our stack uses."""
     by_port = {published.port: each for each in engine.running for published in each.ports}
-    holders, move = {}, "or move the stack's ports with -e port_offset=1000"
+    holders, move = {}, "or move the stack's ports with --port-offset 1000"
     for port, process in taken.items():
         container = by_port.get(port)
         if container is None:

@@ -286,8 +286,8 @@ def _program(asked: Asked, name: str, code: Code | None) -> Program:
     value = str(asked.values.get(variable) or built or remembered().get(variable, ""))
     if not value:
         raise UsageError(
-            f"no {name} binary: add -e {variable}=FILE once, and it is remembered "
-            f"({ON_HOSTS}FILE if it is on the hosts)"
+            f"no {name} binary: add --{name}-binary FILE once (to ansible-playbook: "
+            f"-e {variable}=FILE), or {ON_HOSTS}FILE if it is on the hosts"
         )
     if value.startswith(ON_HOSTS):
         file = value.removeprefix(ON_HOSTS)

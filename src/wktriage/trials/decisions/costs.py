@@ -39,7 +39,7 @@ FAILURES = 3
 2 of 64 comparisons, and at any other rate less often."""
 FISHER_ALPHA = 0.002
 """The level of each later look at a side that fails most of the time: 2 % for ten of them."""
-_TRIAGE = ("Triage a failed run, and start again with a new -e case=<id>.",)
+_TRIAGE = ("Triage a failed run, and start again with a new --case <id>.",)
 
 
 def variances(pairs: Pairs) -> Noise:
@@ -70,7 +70,7 @@ def answer(pairs: Pairs, compared: Sequence[SignalChange], deciding: Collection[
     if run := next((run for pair in pairs for run in pair if not run.measured), None):
         what = run.flaw.text if run.flaw else f"has the verdict {run.category.replace('_', ' ')}"
         why = f"Run {run.bundle.bundle_id} can't be used: it {what}."
-        return Answer("not_measured", why, ("Mend that, and start again with a new -e case=<id>.",))
+        return Answer("not_measured", why, ("Mend that, and start again with a new --case <id>.",))
     carried = _carried(pairs)
     if deciding and carried:
         by_signals = _by_signals([row for row in compared if row.signal in deciding])

@@ -164,7 +164,7 @@ def _decided(
         changes.publish(case, current.result, method, (), rows, bench.runs_dir)
         return case.compare(current)
     if answer.outcome == costs.UNCLEAR:
-        more = f"Add -e repeats={2 * most} to continue."
+        more = f"Add --repeats {2 * most} to continue."
         answer = Answer(costs.UNCLEAR, f"{answer.why} {more}")
     rows = changes.publish(case, answer, method, pairs, rows, bench.runs_dir)
     return case.compare(replace(current, rows=rows, answer=answer))

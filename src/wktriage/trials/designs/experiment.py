@@ -49,7 +49,7 @@ def validated(options: Options, bench: Bench) -> tuple[Case | None, Registration
     """
     if options.control is None:
         raise UsageError(
-            "no control: add -e control=<bundle>, the run to start from, or -e extend=<case> to "
+            "no control: add --control <bundle>, the run to start from, or --extend <case> to "
             "continue an inconclusive experiment"
         )
     bundle = open_bundle(options.control, bench.runs_dir)

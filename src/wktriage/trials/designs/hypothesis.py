@@ -30,7 +30,7 @@ from wktriage.trials import duet, search, variables
 from wktriage.trials.designs.validation import Control
 
 MIN_EFFECT = "10%"
-OWN = "-e variable=… -e value=… -e expect=… -e min_effect=…"
+OWN = "--variable … --value … --expect … --min-effect …"
 
 
 Seed = Annotated[
@@ -78,7 +78,7 @@ def registration_of(options: Options, bench: Bench, control: Control) -> Registr
     elif options.variable is None or expected is None:
         raise UsageError(
             f"define an experiment with {OWN}, or take the one that the verdict proposes with "
-            "-e proposal=1"
+            "--proposal 1"
         )
     else:
         value = options.value
@@ -156,5 +156,5 @@ def _commit(bench: Bench, ref: str, inputs: Mapping[str, Any]) -> str:
     raise UsageError(
         f"refused: The control {why}, so more than the code would differ. Run it again on its own "
         f"commit, and use that run as the control: add {commands.options(code=ref)} "
-        f"-e {codes.COMMAND}='…' to its command"
+        "--stack-build-command '…' to its command"
     )

@@ -92,7 +92,7 @@ def refusals(
     if (why := weakens_durability(variable)) and not registration.attribution_only:
         found["durability"] = (
             f"With {variable.knob} = {variable.after}, {why}, so a faster run would prove nothing. "
-            "Don't change it, or add -e attribution_only=true just to find out where time goes."
+            "Don't change it, or add --attribution-only just to find out where time goes."
         )
     if not resets(variable) and not (code_only and variable.kind == "code"):
         found["workload_first"] = _simpler_first(verdict, registration, case)
@@ -213,7 +213,7 @@ def _simpler_first(verdict: Verdict, registration: Registration, case: Case | No
         return None
     return (
         f"An experiment on {knob.name}, which the verdict proposes, could still explain it. "
-        "Try that first (-e proposal=1): workload before configuration before code."
+        "Try that first (--proposal 1): workload before configuration before code."
     )
 
 
