@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Updates the sample output in the README, and takes screenshots of the report.
 
-With the directory of a case of ``wktriage history``, it updates docs/history.md instead; with one
-of ``wktriage scale``, the picture of docs/scale.md. Takes about two minutes, and needs Chromium.
+With the directory of a case of ``wktriage history``, it updates measurements/history.md instead;
+with one of ``wktriage scale``, the picture of docs/scale.md. Takes two minutes, and needs Chromium.
 """
 
 from __future__ import annotations
@@ -50,9 +50,9 @@ def replaced(page: Path, name: str, text: str) -> None:
 
 
 def history(case: Path) -> None:
-    """Write the changes and revisions of a history to docs, with a screenshot."""
+    """Write the changes and revisions of a history to its page, with a screenshot."""
     text = (case / "case.md").read_text("utf-8")
-    replaced(ROOT / "docs" / "history.md", "history", text.partition("\n")[2].strip())
+    replaced(ROOT / "measurements" / "history.md", "history", text.partition("\n")[2].strip())
     picture(case / "case.html", "history", *HISTORY)
 
 

@@ -47,15 +47,22 @@ def test_generated_pages_are_current() -> None:
     assert not old, f"run make docs: {old}"
 
 
+def has_heading(page: Path, anchor: str) -> bool:
+    """Return whether GitHub finds an anchor on a page; any page has the empty one."""
+    headings = re.findall(r"^#+ (.*)", page.read_text("utf-8"), re.MULTILINE) if anchor else [""]
+    return anchor in (re.sub(r"[^\w -]", "", text.lower()).replace(" ", "-") for text in headings)
+
+
 def test_relative_links_lead_somewhere() -> None:
     broken = []
     for path in tracked():
         if path.suffix != ".md" or FOREIGN.fullmatch(str(path)):
             continue
         text = (ROOT / path).read_text(encoding="utf-8")
-        for target in re.findall(r"\]\(([^)#\s]+)[^)]*\)", text):
-            if "://" not in target and not (ROOT / path.parent / target).exists():
-                broken.append(f"{path}: {target}")
+        for target, anchor in re.findall(r"\]\(([^)#\s]*)#?([^)]*)\)", text):
+            page = ROOT / path.parent / (target or path.name)
+            if "://" not in target and not (page.exists() and has_heading(page, anchor)):
+                broken.append(f"{path}: {target}#{anchor}")
     assert not broken
 
 

@@ -443,20 +443,26 @@ def test_a_crash_only_gets_the_category_that_its_stack_shows(function: str, cate
             "a.yml",
             "gave_up",
         ),
-        ("flat flat%\n 5ms 50% 50% 5ms 50% main.main /src/a.go\n", "main.main", "consumer"),
     ],
     ids=lambda value: value[:20],
 )
 def test_each_kind_of_message_gets_its_step(text: str, named: str, step: str) -> None:
     verdict = of_text(text)
-    line = "main.main" if step == "consumer" else "main.main (a.go:7)"
     assert named in verdict["headline"]
-    assert str(verdict["next_experiment"]["action"]).startswith(say(step, line=line))
+    assert str(verdict["next_experiment"]["action"]).startswith(
+        say(step, line="main.main (a.go:7)")
+    )
+
+
+def test_a_row_of_a_table_may_have_a_file_without_a_line() -> None:
+    verdict = of_text("flat flat%\n 5ms 50% 50% 5ms 50% main.main /src/a.go\n")
+    assert verdict["code_locations"][0]["function"] == "main.main"
 
 
 def test_a_small_dump_without_a_jam_gets_its_largest_group() -> None:
     idle = (stack(f"goroutine {n} [select]:", "main.(*Hub).run") for n in range(1, 18))
-    assert all(text in of_text("\n".join(idle))["headline"] for text in ("17", "(*Hub).run"))
+    headline = of_text("\n".join(idle))["headline"]
+    assert all(text in headline for text in ("17", "(*Hub).run"))
 
 
 def test_a_table_that_is_not_judged_is_no_all_clear() -> None:

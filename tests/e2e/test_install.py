@@ -219,9 +219,9 @@ def test_as_a_collection(clone: Path, wheels: Path, tmp_path: Path) -> None:
     (first,) = user.home.glob("runs/2*")
     assert (first / "report.html").is_file()
 
-    # The playbook of docs/playbooks.md, with Ansible's default callback.
-    (user.home / "ticket.yml").write_text(examples("playbooks.md", "yaml")[0])
-    (user.home / "ticket.txt.j2").write_text(examples("playbooks.md", "jinja")[0])
+    # The playbook of docs/automation.md, with Ansible's default callback.
+    (user.home / "ticket.yml").write_text(examples("automation.md", "yaml")[-1])
+    (user.home / "ticket.txt.j2").write_text(examples("automation.md", "jinja")[0])
     assert user.types("ansible-playbook -i hosts.yml ticket.yml", user.home).returncode == 0
     (second,) = set(user.home.glob("runs/2*")) - {first}
     verdict = verdict_of(second)

@@ -119,7 +119,7 @@ _RUN_HELP = {
     "stack_project": "The name of the stack, to keep several apart.",
     "data_root": "The directory of the cluster's data. Default: .data/.",
     "runs_dir": "The directory of bundles. Default: runs/.",
-    "fail_on": "When the exit code says failure: unhealthy (default), findings or never.",
+    "fail_on": "With findings, a healthy run that has some ends with 3. Default: unhealthy.",
 }
 """Variables of a run that are shown in the help. The others have hidden options."""
 

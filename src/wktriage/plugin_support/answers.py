@@ -1,4 +1,4 @@
-"""The answer of a playbook: what its tasks publish as ``set_stats`` does. See docs/runner.md."""
+"""A playbook's answer: what its tasks publish as ``set_stats`` does. See docs/automation.md."""
 
 from __future__ import annotations
 

@@ -13,8 +13,8 @@ from pathlib import Path
 from typing import Any
 
 from wktriage.core import git
-from wktriage.core.declarations import Declared
 from wktriage.core.commands import option
+from wktriage.core.declarations import Declared
 from wktriage.core.errors import UsageError
 
 CODE, COMMAND, REPOSITORY = "code", "stack_build_command", "wukongim_checkout"

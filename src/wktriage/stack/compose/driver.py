@@ -142,7 +142,7 @@ class ComposeDriver(Driver):
             _check_ports(probe["taken"], engine, request.project, findings)
 
     def place(self, request: Request, site: Site) -> dict[str, Any]:
-        """Return the variables for tasks and templates, which docs/playbooks.md lists."""
+        """Return the variables for tasks and templates, which docs/automation.md lists."""
         checkout, services = Path(str(request.checkout)), _services(request)
         top, remote = _directory(request.host_dir, request.project), Project.of(request).remote
         copies = [{"src": str(checkout / COMPOSE_FILE), "dest": str(top / COMPOSE_FILE)}]

@@ -188,7 +188,7 @@ class ProcessesDriver(Driver):
         }
 
     def place(self, request: Request, site: Site) -> dict[str, Any]:
-        """Return the variables for tasks and templates, which docs/playbooks.md lists.
+        """Return the variables for tasks and templates, which docs/automation.md lists.
 
         By host, ``processes`` has the arguments of wk_processes, and ``copies`` the binaries to
         copy there (``src``, ``dest``). ``on_hosts`` has the binaries that are there already.
