@@ -87,7 +87,7 @@ def test_strings_of_the_command_line_become_values(tmp_path: Path, checkout: Pat
         ({"mode": "dirty"}, "clean, accumulated"),
         ({"keep_stack": "maybe"}, "true or false"),
         ({"stack_project": "Bad Name"}, "lower-case"),
-        ({"users": "10"}, "scenario=custom"),
+        ({"users": "10"}, "--scenario custom"),
         ({**CUSTOM, "users": None}, "needs users"),
         ({**CUSTOM, "group_channels": None}, "no channels"),
         ({"node_env": {"WK_SIM_USERS": "1"}}, "for the simulator"),
