@@ -245,7 +245,7 @@ def test_a_stale_stack_is_replaced_and_only_its_simulator_killed(docker: FakeDoc
 
 def test_foreign_containers_of_that_name_are_left_alone(docker: FakeDocker) -> None:
     docker.add("wk-sim", ours=False)
-    with pytest.raises(wk_docker.DockerError, match="stack_project"):
+    with pytest.raises(wk_docker.DockerError, match="--stack-project"):
         stack(docker).create()
     assert {command[0] for command in docker.commands} == {"ps", "inspect"}
 
