@@ -136,6 +136,7 @@ def _declaration(function: str) -> str:
 
 @lru_cache(maxsize=20_000)
 def _names(function: str, file: str) -> tuple[str, str, bool]:
+    function = _as_written(function, file)
     # The program's own code is what is neither Go's nor a dependency.
     own = function.startswith((MODULE, "main.")) or not (
         _OF_GO.match(function) or _DEPENDENCY.search(file)
@@ -150,6 +151,16 @@ def _names(function: str, file: str) -> tuple[str, str, bool]:
         elif inside := _IN_MODULE.search(_VERSION.split(file.rpartition(MODULE)[2])[-1]):
             file = inside[1]
     return function, file, own
+
+
+def _as_written(function: str, file: str) -> str:
+    """Return a closure of Go's library to its package: inlined, it has the name of its caller."""
+    folder = _IN_GOROOT.search(file.rpartition("/")[0]) if _CLOSURE.search(function) else None
+    package, _, rest = function.rpartition("/")[2].partition(".")
+    # A program's own packages can have the same folders, above all "internal".
+    if not folder or folder[1].startswith("internal") or folder[1].endswith(package):
+        return function
+    return f"{folder[1]}.{rest}"
 
 
 def package_of(file: str) -> str:

@@ -44,6 +44,16 @@ def test_a_line_is_the_same_wherever_it_was_built_and_however_generics_are_print
     assert dumped.declaration.endswith(").run")
 
 
+@pytest.mark.parametrize("goroot", ["/usr/local/go/src/", ""], ids=["plain", "trimpath"])
+def test_a_closure_of_the_library_that_go_inlined_counts_for_the_calling_line(goroot: str) -> None:
+    # As Go 1.26 names the loop in slices.Collect.
+    name = MODULE + "pkg/a.Users.Collect[...]-range1"
+    inlined = frame(name, f"{goroot}slices/iter.go", 52)
+    caller = frame(MODULE + "pkg/a.Users.func1", MODULE + "pkg/a/a.go", 4)
+    assert stacks.owner((inlined, caller)) == caller
+    assert not inlined.third_party
+
+
 def test_a_stack_in_every_log_line_is_only_read_if_it_may_be_a_crash(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
