@@ -70,14 +70,16 @@ def instructions(bundle: Path, out: Path) -> list[str]:
     screen = wktriage("classify", bundle, "--out", out)[1]
     step = json.loads((out / "verdict.json").read_text())["next_experiment"]
     summary, page = ((out / name).read_text() for name in ("summary.md", "report.html"))
-    on_page = re.findall(r'<(?:p class="do"|pre [^>]*"Command[^>]*)>(.*?)</(?:p|pre)>', page)
+    on_page = re.findall(
+        r'<(?:p class="(?:do|also)"|pre [^>]*"Command[^>]*)>(.*?)</(?:p|pre)>', page
+    )
     assert on_page
     return [
         *re.findall(r"^(?:next|note|more) +(.*(?:\n +.*)*)", screen, re.MULTILINE),
         *re.findall(r"\S*wktriage .*", screen, re.MULTILINE),
         *(step[key] or "" for key in ("action", "command", "experiment")),
         *re.findall(r"What to do now.*|go tool .*", summary),
-        *(html.unescape(text) for text in (*on_page, *re.findall(r"go tool [^<]*", page))),
+        *(html.unescape(re.sub("<[^>]*>", "", text)) for text in on_page),
     ]
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from pathlib import Path
 
 import pytest
@@ -10,6 +9,7 @@ from tests.corpus.test_findings import EXPLAINED
 from tests.support import incidents
 from tests.support.citations import citations, verify_citation
 from tests.support.incidents import copied, in_full, mostly_in_full, recorded
+from tests.support.screens import assert_as_read
 from tools import code_score, robustness, score
 
 from wktriage.bundle import clocks, collected, fingerprint, manifest, redaction
@@ -27,7 +27,6 @@ from wktriage.report.verdict import verdict_of
 from wktriage.request import scenarios
 
 ROOT = Path(__file__).resolve().parents[2] / "incidents"
-SCREENS = ROOT.parent / "tests/fixtures/screens"
 OWN, SHARED = score.cases(ROOT), score.cases(ROOT / "shared")
 LABELS = {incident.bundle: incident for incident in library.list_incidents(ROOT)}
 CASES = {case.name: case for case in (*OWN, *SHARED)}
@@ -93,10 +92,7 @@ def test_the_screen_is_short_and_the_one_that_was_read(
     monkeypatch.setattr("wktriage.core.commands._program", lambda: "wktriage")
     rows = screen.of_verdict(incidents.verdict(name), run=name, report=f"wktriage open {name}")
     assert len(screen.lines(row for row in rows if row[0] != TABLE)) <= screen.LINES
-    text, snapshot = "\n".join([*screen.lines(rows), ""]), SCREENS / f"{name}.txt"
-    if os.environ.get("UPDATE_SCREENS"):
-        snapshot.write_text(text, "utf-8")
-    assert text == snapshot.read_text("utf-8"), 'see "Screens" in CONTRIBUTING.md'
+    assert_as_read(name, screen.lines(rows))
 
 
 @pytest.mark.parametrize("name", mostly_in_full(CASES, USUAL))

@@ -18,7 +18,7 @@ from tests.support.recorded import Scenario, at
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import Citation
 from wktriage.diagnosis.document import Verdict
-from wktriage.report import evidence, node_timeline, page, plots, rendering
+from wktriage.report import evidence, node_timeline, page, plots, rendering, screen
 from wktriage.report.cited_lines import CitedLines
 from wktriage.report.verdict import judge
 from wktriage.run.baseline import reference
@@ -212,8 +212,28 @@ def test_a_dead_node_shows_its_exit_code_and_last_line() -> None:
     assert last.split()[0] in dead["lines"][-1]
 
 
-def test_for_a_cause_in_the_code_the_flame_graph_comes_before_the_timeline(shown: str) -> None:
-    in_code = page.render(Bundle.open(recorded("mutex")), incidents.verdict("mutex"))
+@pytest.fixture(scope="module")
+def in_code() -> str:
+    return page.render(Bundle.open(recorded("mutex")), incidents.verdict("mutex"))
+
+
+def test_a_rate_that_is_short_from_the_start_is_not_dated_by_a_later_error(in_code: str) -> None:
+    began, failed = json.loads(in_code.partition('id="data">')[2].partition("</script>")[0])[
+        "marks"
+    ]
+    assert (began["kind"], round(began["earliest"]), round(failed["at"])) == ("since", 0, 20)
+
+
+def test_the_page_has_the_next_step_of_the_terminal(in_code: str) -> None:
+    rows = dict(screen.of_verdict(incidents.verdict("mutex")))
+    top = in_code.partition("<nav")[0]
+    assert re.findall("<pre.*?</pre>", top)[0].count(rendering.words(rows[screen.COMMAND])) == 1
+    assert 'class="stop"' not in top
+
+
+def test_for_a_cause_in_the_code_the_flame_graph_comes_before_the_timeline(
+    shown: str, in_code: str
+) -> None:
     first = [
         text.index('<section id="profile"') < text.index('<section id="timeline"')
         for text in (in_code, shown)

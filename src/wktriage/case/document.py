@@ -256,6 +256,10 @@ def comparison_series(base: str, head: str, expect: str | None = None) -> str:
     return "/".join(filter(None, ("commits", base, head, expect)))
 
 
+SHORT = "/short"
+"""Ends the id of a series whose run is only made for its counts, and is too short for a verdict."""
+
+
 def experiment_series(number: int) -> str:
     """Return the id of the series of a case's experiment, counted from 1."""
     return f"experiment/{number}"

@@ -69,16 +69,19 @@ def failures(breakdown: Times) -> list[str]:
 
 
 def bars(breakdown: Times, nodes: Sequence[str]) -> list[dict[str, Any]]:
-    """Return a bar of the stages' times for the run and each node, all on one scale.
+    """Return a bar of the stages' times at the clients, on all nodes and on each, all on one scale.
 
     The baseline has no bar, as a bundle has only its shares.
     """
     stages, whole = breakdown["stages"], breakdown["whole_s"]
     if whole is None:
         return []
-    rows: list[tuple[str, float | None, list[float]]] = [
-        ("on average", whole, [row["seconds"] or 0.0 for row in stages])
-    ]
+    times = [row["seconds"] or 0.0 for row in stages]
+    inside = [0.0 if row["stage"] == "client" else row["seconds"] or 0.0 for row in stages]
+    outside = exact_sum(times) - exact_sum(inside)
+    rows: list[tuple[str, float | None, list[float]]] = [("all nodes", whole - outside, inside)]
+    if outside:
+        rows.insert(0, ("at the clients", whole, times))
     for node in nodes:
         times = [row["nodes"].get(node) or 0.0 for row in stages]
         rows.append((node, exact_sum(times) or None, times))

@@ -15,41 +15,72 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
+from msgspec.structs import replace
+
 from wktriage.bundle.bundle import Bundle
 from wktriage.case import capacity, history
-from wktriage.case.document import LIMITS, WEAK, experiment_series
+from wktriage.case.document import LIMITS, WEAK, Answer, experiment_series
 from wktriage.case.registration import BundleRef, Registration, Side
 from wktriage.case.results import Effect, known
 from wktriage.case.store import Case, readable
-from wktriage.core import json_files, private_files
+from wktriage.core import commands, json_files, private_files
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.decision.breakdown import STAGES
 from wktriage.diagnosis.signals import catalogue, title
 from wktriage.diagnosis.text import show
 from wktriage.report import CaseLink, comment, growth, rendering, write_all, written_here
-from wktriage.report.case_text import FOREIGN, MEANS, experiment_status, method, status
+from wktriage.report.case_text import (
+    FOREIGN,
+    MEANS,
+    experiment_status,
+    method,
+    state,
+    status,
+    steps,
+)
 from wktriage.report.verdict import judge
 
 MARGIN = 6.0
 """Free space at each end of a scale in percent, so that no point touches the edge."""
 
+GOOD = ("supported", "verified", "same", "better", "as_expected", "healthy", "maximum_carried")
+BAD = ("refuted", "not_verified", "worse", "grows", "isolated", "named", "nothing_carried")
+"""The outcomes that are green and red. All others are amber."""
+
+THEN = {
+    **dict.fromkeys(("same", "better", "as_expected", "healthy"), "Nothing."),
+    **dict.fromkeys(("isolated", "supported"), "Keep this change, and run the scenario with it."),
+    "refuted": "Undo this change, and test the next cause that the run's report lists.",
+    "worse": "Read what changed in the code. If it is many commits, wktriage bisect names one.",
+    "named": "Read that commit's diff, and test a fix with wktriage regress.",
+    "changed": "Read the diff of each commit at which a cost changed.",
+    "grows": "Run wktriage scale on your own build, and test its finding at a larger size.",
+    "verified": "Commit the fix together with its test.",
+    "not_verified": "Mend what is named here, and run wktriage verify-fix again.",
+}
+"""What to do after an answer that has no next step of its own."""
+
 
 def write(case: Case) -> Path:
     """Write case.html and case.md into the case; return the path of the page."""
     style, style_hash = rendering.assets("report.css", "case.css")
+    answer = _answer(case)
     shown = {
         "c": case.document,
         "status": status(case),
+        "answer": answer,
+        "state": state(answer.outcome),
+        "tone": "supported"
+        if answer.outcome in GOOD
+        else "bad"
+        if answer.outcome in BAD
+        else "open",
         "means": MEANS,
         "foreign": FOREIGN,
         "median": median,
         "show": show,
         "experiments": [_drawn(case, number + 1) for number in range(len(case.experiments))],
-        "runs": [
-            (trial.title, run, _href(case, run.bundle))
-            for trial in case.document.steps
-            for run in trial.runs
-        ],
+        "runs": steps(case.document),
         "method": lambda comparison: method(case.document, comparison),
         "Side": Side,
         "href": lambda run: _href(case, run.bundle),
@@ -65,6 +96,30 @@ def write(case: Case) -> Path:
         path = case.directory / f"case.{kind}"
         case.write(path, text.encode("utf-8", "backslashreplace"))
     return case.directory / "case.html"
+
+
+def _answer(case: Case) -> Answer:
+    """Return the newest answer of a case with a next step, or else how far the case is."""
+    document = case.document
+    answer = document.verification or document.answer or _of_experiments(case)
+    eligible = document.eligibility and all(each.met for each in document.eligibility)
+    if eligible and not document.verification:
+        verify = commands.line("wktriage", "verify-fix", case=case.id)
+        return replace(answer, next=("Fix the code. Then verify the fix:",), command=verify)
+    if answer.next or answer.outcome not in THEN:
+        return answer
+    return replace(answer, next=(THEN[answer.outcome],))
+
+
+def _of_experiments(case: Case) -> Answer:
+    """Return the last experiment that was supported as an answer, or else the last one."""
+    numbered = [(experiment_status(case, n), each) for n, each in enumerate(case.experiments, 1)]
+    if not numbered:
+        return Answer(status(case), "There is no answer yet.")
+    outcome, last = ([each for each in numbered if each[0] == "supported"] or numbered)[-1]
+    why = last.stopped or (last.judged.why if last.judged else "")
+    means = MEANS.get(outcome, "There is no answer yet.")
+    return Answer(outcome, f"{means} It tested {last.registration.variable}. {why}")
 
 
 def _drawn(case: Case, number: int) -> dict[str, Any]:
@@ -146,10 +201,10 @@ def _revisions(case: Case) -> dict[str, Any]:
         values = [row.values.get(name) for row in kept.rows]
         if not known(values):
             continue
-        steps = {places[c.commit]: c.share for c in kept.changes if c.signal == name}
+        jumps = {places[c.commit]: c.share for c in kept.changes if c.signal == name}
         levels = [
-            (begin, end, median(known(values[begin:end])), steps.get(begin))
-            for begin, end in pairwise([0, *steps, len(values)])
+            (begin, end, median(known(values[begin:end])), jumps.get(begin))
+            for begin, end in pairwise([0, *jumps, len(values)])
         ]
         courses.append(
             {
@@ -159,7 +214,8 @@ def _revisions(case: Case) -> dict[str, Any]:
                 "values": values,
                 "levels": levels,
                 "unit": catalogue()[name]["unit"],
-                "up": EffectAxis.of(known(values)),
+                # At least 5 % each way, so that noise does not look like a change.
+                "up": EffectAxis.of([*known(values), *(levels[0][2] * n for n in (0.95, 1.05))]),
             }
         )
     return {

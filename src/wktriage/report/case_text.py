@@ -7,9 +7,11 @@ from statistics import fmean
 
 from wktriage.case import capacity
 from wktriage.case.document import (
+    SHORT,
     Answer,
     CaseFile,
     Comparison,
+    Run,
     experiment_series,
 )
 from wktriage.case.store import Case
@@ -114,10 +116,8 @@ def answer_lines(case: Case, answer: Answer | None = None) -> list[Row]:
         brief = f"{compared.head[:12]} with {compared.base[:12]}: {outcome}"
         alone = len(document.comparisons) == 1
         lines.append(("compared", method(document, compared) if alone else brief))
-    for trial in () if figures else document.steps:
-        for run in trial.runs:
-            category = run.category.replace("_", " ")
-            lines.append(("run", f"{trial.title}: {category} ({run.bundle.bundle_id})"))
+    for title, result, run in () if figures else steps(document):
+        lines.append(("run", f"{title}: {result} ({run.bundle.bundle_id})"))
     for number, each in enumerate(case.experiments, 1):
         lines.append(("tried", f"{each.registration.variable}: {experiment_status(case, number)}"))
     if written_here(case.evidence(COMMENT)):
@@ -125,9 +125,26 @@ def answer_lines(case: Case, answer: Answer | None = None) -> list[Row]:
     return _cleaned([*lines, *_next(answer)])
 
 
+def steps(document: CaseFile) -> list[tuple[str, str, Run]]:
+    """Return each run that varies nothing, after its title and its result."""
+    return [
+        (
+            trial.title,
+            "counted" if trial.series.endswith(SHORT) else run.category.replace("_", " "),
+            run,
+        )
+        for trial in document.steps
+        for run in trial.runs
+    ]
+
+
+def state(outcome: str) -> str:
+    """Return the word that heads an answer with this outcome."""
+    return STATES.get(outcome, outcome).replace("_", " ").upper()
+
+
 def _headed(case: Case, outcome: str, text: str) -> str:
-    state = STATES.get(outcome, outcome).replace("_", " ").upper()
-    return f"{'REPLAY: ' if case.document.replayed else ''}{state}  {clean(text, LONGEST)}"
+    return f"{'REPLAY: ' if case.document.replayed else ''}{state(outcome)}  {clean(text, LONGEST)}"
 
 
 def _next(answer: Answer | None) -> list[Row]:
@@ -152,7 +169,7 @@ def _growth(document: CaseFile) -> list[tuple[str, str]]:
             clean(cost.name, 80),
             *(short(float(f"{value:.3g}")) for value in cost.values),
             clean(cost.unit, 30),
-            f"{cost.exponent:.1f}",
+            f"{cost.exponent:.1f}, not {cost.expected_exponent}",
         ]
         for cost in growth.fit.findings[:ROWS]
     ]

@@ -26,6 +26,7 @@ from wktriage.report import (
     node_timeline,
     plots,
     rendering,
+    screen,
     verdict_text,
 )
 from wktriage.report.cited_lines import CitedLines
@@ -97,6 +98,7 @@ def render(
         cited=CitedLines(bundle),
         text=verdict_text,
         changes=changes,
+        screen=screen,
         meaning=categories.MEANINGS.get(verdict["category"], ""),
         cases=cases,
         source=source,

@@ -36,8 +36,8 @@ BANDS = (
 )
 """Plots that show a baseline value: its name in the baseline, and the factor between the units."""
 
-FIRST = {"failed_sends": "first failed send", "failed_receives": "first failed receive"}
-"""Labels for the start of a symptom, by its kind."""
+FIRST = {"send_errors": "a failed send was counted", "recv_errors": "a failed receive was counted"}
+"""Labels for the start of a symptom, by its signal."""
 
 Line = Sequence[tuple[float, float | None]]
 """Points of (epoch s, value). The line has a gap where a value is None (no answer)."""
@@ -333,20 +333,20 @@ def _mean(values: Sequence[float]) -> float:
 
 
 def moments(axis: Axis, verdict: Verdict) -> list[dict[str, Any]]:
-    """Return the moments to mark on all plots: the start of the cause and of the symptom."""
-    symptom, since = verdict["symptom"], parse_time(verdict["since"])
-    # Signals of the worst moment don't say when it began.
-    signs = [name for name in symptom["signs"] if not name.startswith("worst_")]
-    times = [
-        parse_time(each.get("since")) for name, each in verdict["signals"].items() if name in signs
-    ]
-    cause = next((c["title"] for c in verdict["causes"] if c["result"] == "cause"), "first sign")
-    found = {since: cause}
-    if began := min((time for time in times if time is not None), default=None):
-        found[began] = FIRST.get(symptom["kind"], "first missed criterion")
+    """Return the moments to mark on all plots: the start of the problem, and of failures.
+
+    The problem began between ``earliest`` and ``at``, both in seconds since the window began.
+    """
+    since = parse_time(verdict["since"])
+    earliest = parse_time(verdict["since_not_before"])
+    found = {since: "the problem began"}
+    for name, text in FIRST.items():
+        if name in verdict["symptom"]["signs"] and name in verdict["signals"]:
+            found.setdefault(parse_time(verdict["signals"][name].get("since")), text)
     return [
         {
             "at": axis.seconds(moment),
+            "earliest": axis.seconds(earliest if earliest and moment == since else moment),
             "left": axis.percent(moment),
             "kind": "since" if moment == since else "sign",
             "text": text,

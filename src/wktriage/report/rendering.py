@@ -15,9 +15,13 @@ from wktriage.core.times import iso
 from wktriage.diagnosis.text import clean, counted
 
 CAP = 700
+WIDE = 28
+"""Characters of a heading that fit on a line of a phone."""
 _SPECIAL = re.compile(r"[\\`*\[\]<>|~#]|(?<!\w)_|_(?!\w)")
 # GitHub turns mentions and URLs into links even if they are escaped, but not in code.
 _ACTIVE = re.compile(r"([^\s|`]*(?:@\w|#\d|://|www\.|mailto:|xmpp:)[^\s|`]*)", re.I)
+_BEFORE_UNIT = r"(?<=\d) (?=%|(?:m?s|[kMG]B)\b)"
+_WORD = re.compile(rf"(?<!\S)(\S+{_BEFORE_UNIT}\S+|\S*(?:\.\(|[-/])\S+)")
 
 
 def markdown(value: object) -> str:
@@ -43,10 +47,24 @@ def clock(moment: object, length: int = 8) -> str:
     return text[11 : 11 + length] if text else "unknown"
 
 
+def words(text: str) -> Markup:
+    """Escape a text so that names, paths, ids and amounts only break if a line is too short.
+
+    It adds no character: what is copied or searched for stays the same.
+    """
+    # Odd parts are the matches.
+    return Markup().join(_word(part) if n % 2 else part for n, part in enumerate(_WORD.split(text)))
+
+
+def _word(text: str) -> Markup:
+    pieces = Markup("<wbr>").join(re.split(r"(?<=/)|(?<=\)\.)", text))
+    return Markup('<span class="word{}">{}</span>').format(" wide" * (len(text) > WIDE), pieces)
+
+
 def _unbroken(value: object) -> object:
-    """Keep numbers and their percent signs on one line."""
+    """Keep numbers and their units on one line."""
     plain = isinstance(value, str) and not isinstance(value, Markup)
-    return str(value).replace(" %", "\u00a0%") if plain else value
+    return re.sub(_BEFORE_UNIT, "\u00a0", str(value)) if plain else value
 
 
 @cache
@@ -63,7 +81,7 @@ def templates(kind: str) -> Environment:
     environment.policies["json.dumps_kwargs"] = {"sort_keys": True, "separators": (",", ":")}
     if kind == "html":
         environment.finalize = _unbroken
-    environment.filters.update(clean=clean, counted=counted, clock=clock)
+    environment.filters.update(clean=clean, counted=counted, clock=clock, words=words)
     environment.filters.update(md=markdown, code=code)
     return environment
 

@@ -105,7 +105,7 @@ class Bisect(Search[Options]):
             if isinstance(compared, Plan):
                 return compared
             is_bad[found] = _like_bad(case, compared, whole)
-        answer = replace(found, details=(whole.result.why, *whole.findings))
+        answer = replace(found, details=(*found.details, whole.result.why, *whole.findings))
         method, series = case_text.method(case.document, whole), case.document.series(whole.series)
         changes.publish(case, answer, method, series.pairs, whole.rows, bench.runs_dir)
         return answer
@@ -180,9 +180,9 @@ def _narrowed(
     suspects = [between[name] for name in names[like_good + 1 : like_bad + 1]]
     notes = tuple(f"build failed, skipped: evidence/{SKIPPED}{name}.txt" for name in skipped)
     if len(suspects) == 1:
-        return Answer("named", f"It was {suspects[0]}.", notes)
+        return Answer("named", f"It was {suspects[0]}.", details=notes)
     why = f"It is one of {len(suspects)} commits that can't be told apart."
-    return Answer("undecided", why, (*suspects, *notes))
+    return Answer("undecided", why, details=(*suspects, *notes))
 
 
 def _between(repository: Path, good: str, bad: str) -> dict[str, str]:

@@ -14,6 +14,7 @@ from tests.support.experimentlab import Lab, StandIn
 from tests.support.experimentlab import lab as lab
 from tests.support.processfakes import here
 from tests.support.repositories import commit, git
+from tests.support.screens import assert_answer_as_read
 
 from wktriage.case.document import LATENCY, LIMITS
 from wktriage.case.registration import TamperedError
@@ -137,6 +138,7 @@ def test_three_percent_more_allocations_show_on_a_full_host(lab: Lab) -> None:
         return {"cost_allocations": factors[(len(lab.ran) - 1) // 2]}
 
     assert regress(lab, head, busy=0.95) == "worse"
+    assert_answer_as_read("regress", lab.case())
 
 
 def test_one_failed_run_is_never_the_same(lab: Lab) -> None:

@@ -12,6 +12,7 @@ from tests.support.citations import verify_citation
 from tests.support.experimentlab import Lab
 from tests.support.experimentlab import lab as lab
 from tests.support.growthlab import LOOP_LINE, Cluster, Load, Server
+from tests.support.screens import assert_answer_as_read
 from tests.support.searchfakes import Repository
 from tests.support.searchfakes import repository as repository
 
@@ -98,6 +99,7 @@ def test_a_helper_counts_for_the_loop_that_calls_it_and_the_counts_are_cited(
     cluster.defects = lambda load: {**scans_every_second(load), **closing_scans_all(load)}
     answer = answer_of(lab, fail_on="findings", at=40_000)
     assert (names(answer), answer["exit_code"]) == (["gateway.close", "presence.expire"], 3)
+    assert_answer_as_read("scale", lab.case())
     first = answer["findings"][0]
     assert (first["file"], first["line"]) == ("pkg/gateway/close.go", LOOP_LINE)
     assert [name.rpartition(".")[2] for name in first["helpers"]] == ["sameID"]
@@ -106,6 +108,17 @@ def test_a_helper_counts_for_the_loop_that_calls_it_and_the_counts_are_cited(
         bundle = Bundle.open(lab.root / "runs" / cited.pop("bundle"))
         assert verify_citation(bundle, Citation(**cited)) is None
     assert sum(cited["value"] for cited in first["citations"]) == sum(first["values"])
+
+
+def test_the_short_run_is_not_listed_as_lacking_evidence(lab: Lab, cluster: Cluster) -> None:
+    short = {"category": "insufficient_evidence", "window_seconds": 5}
+    short |= {"collector_window_valid": True, "sendack_errors": 0}
+    lab.shows = lambda run: {"achieved_rate_ratio": 1.0, **(short if run["duration"] < 10 else {})}
+    ended, case = lab.play("scale"), lab.case()
+    assert ended["outcome"] == "as_expected"
+    assert case.document.steps[-1].runs[0].category == short["category"]
+    page, text = ((case.directory / name).read_text() for name in ("case.html", "case.md"))
+    assert "insufficient" not in str([ended["outcome_lines"], page.partition("<body")[2], text])
 
 
 def test_a_run_that_took_longer_does_not_change_an_exponent(lab: Lab, cluster: Cluster) -> None:

@@ -59,6 +59,9 @@ def test_a_fix_is_verified_by_test_comparison_and_scenarios(
     assert [run["scenario"] for run in lab.ran[-3:]] == [*eligibility.ALWAYS, "custom"]
     assert lab.ran[-2]["idle_seconds"] > 0
     assert len(lab.ran) - before == 6 + 3 + 1
+    top = (lab.case().directory / "case.html").read_text().partition("<main>")[0]
+    assert '<body class="is-supported">' in top, "green, although its experiment was refuted"
+    assert '<aside class="next"' in top
 
 
 def test_a_fix_is_verified_again_with_another_build_command(

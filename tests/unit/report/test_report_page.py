@@ -97,3 +97,19 @@ def test_a_log_excerpt_has_message_and_error(console: bool, wrappers: int, tmp_p
     citation = bundle.cite(found.file, line=found.line, excerpt=found.excerpt)
     assert re.search("send failed.*disk is full", citation.excerpt)
     assert verify_citation(bundle, citation) is None
+
+
+def test_the_bar_of_all_nodes_has_the_time_in_the_servers() -> None:
+    stages = [
+        {"stage": stage, "title": "", "seconds": seconds, "nodes": {}}
+        for stage, seconds in (("client", 1.0), ("gateway", 2.0))
+    ]
+    bars = breakdown.bars({"whole_s": 3.0, "stages": stages}, [])
+    assert [bar["total"] for bar in bars] == ["3 s", "2 s"]
+
+
+def test_names_and_amounts_stay_whole_and_are_escaped() -> None:
+    text = "waits 2.7 s in a.(*B).c at <b>/x.go"
+    marked = rendering.words(text)
+    assert re.findall('"word">([^<]*)', marked) == ["2.7 s", "a.(*B).", "&lt;b&gt;/"]
+    assert marked.striptags() == text

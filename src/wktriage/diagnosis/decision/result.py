@@ -95,7 +95,11 @@ class Decision(Descent):
         diagnosis = self.diagnosis
         if diagnosis.category == HEALTHY:
             return None, None
-        signs = [self.signals.get(n) for n in self.symptom.signs if not n.startswith("worst_")]
+        # A mean has no start, and the worst interval need not be the first that fell short.
+        signs = [
+            self.signals.get("intervals_below_offer_ratio" if "achieved_rate" in name else name)
+            for name in self.symptom.signs
+        ]
         known = [(s.since, s.since_not_before or s.since) for s in signs if s and s.since]
         dated = diagnosis.cause.moments if diagnosis.cause else []
         # A recorded event has its own time; the symptom is only seen every ten seconds.

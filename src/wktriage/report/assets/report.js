@@ -36,6 +36,9 @@
     data.marks.forEach(function (mark) {
       if (mark.at < data.range[0] || mark.at > data.range[1]) return;
       var x = Math.round(u.valToPos(mark.at, "x", true));
+      var from = Math.max(u.bbox.left, u.valToPos(mark.earliest, "x", true));
+      ctx.fillStyle = colour("--began");
+      ctx.fillRect(from, u.bbox.top, x - from, u.bbox.height);
       ctx.beginPath();
       ctx.lineWidth = (mark.kind === "since" ? 2 : 1) * ratio;
       ctx.strokeStyle = colour(mark.kind === "since" ? "--accent" : "--quiet");

@@ -387,13 +387,20 @@ def walk(decision: Decision) -> list[WalkStep]:
 
     def text(hop: Hop) -> str:
         if hop.level == "code" and diagnosis.code:
-            return findings.text(diagnosis.code)
+            found, waited = findings.text(diagnosis.code), diagnosis.code.per_message or 0.0
+            stage = next((each.seconds for each in diagnosis.path if each.level == "stage"), None)
+            exceeds = diagnosis.code.kind in WAITS and stage and waited > stage
+            return say("whole_stage", finding=found) if exceeds else found
         if hop.level == "resource" and diagnosis.cause:
             return _message(diagnosis.cause, signal_set)[0].text
         if hop.level == "stage":
             return _stage(hop, decision.breakdown, signal_set)
         problem, late = _templates("problems")[hop.name], diagnosis.stage == DELIVERY
-        return say("symptom", problem=problem, seconds=hop.seconds, of_deliveries=late)
+        cluster = decision.breakdown.cluster
+        outside = hop.seconds == cluster.whole and cluster.stages.get("client")
+        return say(
+            "symptom", problem=problem, seconds=hop.seconds, of_deliveries=late, outside=outside
+        )
 
     return [
         WalkStep(

@@ -9,14 +9,15 @@ in_proportion: >-
   {% else %}{{ 'more than in proportion to' if exponent > 1 else 'with' }}{% endif %}
   the {{ dimension.items }}:
 times_as_much: >-
-  {{ (points[-1][1] / points[0][1]) | factor }} times as much for {{ (points[-1][0] / points[0][0]) | factor }} times
+  {{ (points[-1][1] / points[0][1]) | factor }} times as {{ 'often' if finding.law.kind == 'statements' else 'much' }}
+  for {{ (points[-1][0] / points[0][0]) | factor }} times
   the {{ dimension.items }}.
 
 StatementsGrow: >-
   {% if finding.law.seconds %}Work that goes on all the time grows
   {% elif dimension.is_time %}The work of all messages together grows
   {% elif of_messages %}The work of a message grows
-  {% else %}{{ dimension.coming_and_going }} takes work{% endif %}
+  {% else %}The work of {{ dimension.coming_and_going | lower }} grows{% endif %}
   {% include 'in_proportion' %} {{ finding.frame | named }} runs {% include 'times_as_much' %}
   {% if finding.frames[1:] %}With {{ finding.frames[1:] | length | counted('helper') }}, it{% else %}It{% endif %}
   has {{ finding.share | show('share') }} of all statements.

@@ -35,7 +35,9 @@ baseline: The baseline was the run {{ bundle | clean(80) }}.
 # The steps from the symptom to the cause.
 symptom: >-
   {{ problem }}
-  {% if seconds %}A {{ 'delivery' if of_deliveries else 'message' }} takes {{ seconds | show('s') }}.{% endif %}
+  {% if seconds %}A {{ 'delivery' if of_deliveries else 'message' }} takes {{ seconds | show('s') }}
+  {%- if outside %}: {{ (seconds - outside) | show('s') }} in the servers, and the rest outside{% endif %}.{% endif %}
+whole_stage: Samples of goroutines, which are less exact, put all of that at one line. {{ finding }}
 stage: >-
   {{ seconds | show('s') }} of it: {{ stage }}
   {%- if by_node | length > 1 %}, longest on {{ slowest }} ({{ by_node[slowest] | show('s') }}){% endif %}.

@@ -145,8 +145,8 @@ def _by_failures(pairs: Pairs) -> Answer | None:
     chance = ranks.fisher((len(base), len(pairs)), (len(head), len(pairs)))
     if lead == len(pairs) >= FAILURES or chance <= FISHER_ALPHA:
         if len(head) > len(base):
-            return Answer("worse", f"Head fails where base does not: {head[-1]}")
-        return Answer("better", f"Head passes where base fails: {base[-1]}")
+            return Answer("worse", f"Head fails where base does not: {head[-1].rstrip('.')}.")
+        return Answer("better", f"Head passes where base fails: {base[-1].rstrip('.')}.")
     counts = f"{len(base)} of base and {len(head)} of head"
     why = f"Some runs failed, {counts}: {(head or base)[-1]}"
     if len(pairs) < FAILURES or lead > len(pairs) / 2:

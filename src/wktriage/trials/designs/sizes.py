@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from wktriage.bundle import counts
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.comparability import fingerprint_of
-from wktriage.case.document import UNSEEN_SERIES, Answer, Growth, GrowthTest, Rules, Run
+from wktriage.case.document import SHORT, UNSEEN_SERIES, Answer, Growth, GrowthTest, Rules, Run
 from wktriage.case.registration import Side
 from wktriage.case.results import Outcome
 from wktriage.case.store import Case
@@ -63,7 +63,7 @@ class Ladder:
     together: bool = False
 
     def _series(self, size: int, *, short: bool = False) -> str:
-        return f"{self.name}/{size}{'/short' if short else ''}"
+        return f"{self.name}/{size}{SHORT if short else ''}"
 
     @property
     def _pair(self) -> str:
