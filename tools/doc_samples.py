@@ -16,7 +16,7 @@ import tempfile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
-PICTURES = {"report": ('<aside class="replay"', 585), "timeline": ('<section id="timeline"', 705)}
+PICTURES = {"report": ('<aside class="replay"', 600), "timeline": ('<section id="timeline"', 705)}
 """Screenshots by name: the HTML at their top, and their height in pixels."""
 HISTORY = ('<section aria-labelledby="revisions"', 845)
 SCALE = ('<section class="exp" aria-labelledby="g1"', 520)
