@@ -91,14 +91,26 @@ class FunctionChange(NamedTuple):
 
 
 def calls_of(frames: Frames) -> tuple[str, ...]:
-    """Return the ``calls`` of a :class:`PathCost`; none if no frame is the program's own."""
-    own = [n for n, frame in enumerate(frames) if frame.own][: CALLS - 1]
+    """Return the ``calls`` of a :class:`PathCost`; none if no frame is the program's own.
+
+    A wrapper that passes a call on to a library's function of the same name counts as that library:
+    its caller decides how often it runs.
+    """
+    own = [frame.declaration for frame in frames if frame.own][: CALLS - 1]
     if not own:
         return ()
-    library = frames[own[0] - 1].declaration if own[0] else ""
+    library = library_call(frames)
+    if own[1:] and own[0].rpartition(".")[2] == library.rpartition(".")[2]:
+        library = own.pop(0)
+    return (*dict.fromkeys(reversed(own)), library)
+
+
+def library_call(frames: Frames) -> str:
+    """Return the library's function that the program's innermost one calls, or ""."""
+    library = next((callee.declaration for callee, frame in pairwise(frames) if frame.own), "")
     # Go's compiler makes these calls: they are the function's own work.
-    library = "" if library.startswith("runtime.") and library[8:9].islower() else library
-    return (*dict.fromkeys(frames[n].declaration for n in reversed(own)), library)
+    by_compiler = library.startswith("runtime.") and library[8:9].islower()
+    return "" if by_compiler or not frames or frames[0].own else library
 
 
 def folded(samples: Iterable[PathCost]) -> list[PathCost]:

@@ -14,7 +14,8 @@ from wktriage.bundle.redaction import Redactor
 from wktriage.diagnosis.findings import comparison, summary
 from wktriage.diagnosis.findings.evidence import ProfileKind
 from wktriage.diagnosis.findings.summary import LATENCIES, PARKED, RATE, Summary
-from wktriage.profiles.changes import PathCost, ProfileDiff, Sampled
+from wktriage.profiles.changes import PathCost, ProfileDiff, Sampled, calls_of
+from wktriage.profiles.stacks import Frame
 
 USUAL = {"loop send encode": 300, "loop send store": 500, "loop deliver encode": 3000, "tick": 200}
 
@@ -55,6 +56,20 @@ def changed(now: Sampled, kind: ProfileKind = "allocated_bytes") -> list[str]:
 )
 def test_the_function_that_changed_is_named(edit: dict[str, int], expected: list[str]) -> None:
     assert changed(profile(USUAL | edit)) == expected
+
+
+@pytest.mark.parametrize(
+    ("library", "expected"),
+    [
+        ("pebble.(*Iterator).Next", ("db.scan", "engine.(*Iter).Next")),
+        ("bytes.Clone", ("db.scan", "engine.(*Iter).Next", "bytes.Clone")),
+    ],
+)
+def test_a_wrapper_of_a_library_counts_for_its_caller(
+    library: str, expected: tuple[str, ...]
+) -> None:
+    names = {library: False, "engine.(*Iter).Next": True, "db.scan": True}
+    assert calls_of(tuple(Frame(name, "x.go", 1, own) for name, own in names.items())) == expected
 
 
 def test_cpu_time_is_compared_with_what_all_functions_drifted() -> None:

@@ -26,7 +26,7 @@ from wktriage.diagnosis.findings.evidence import (
     usage,
 )
 from wktriage.profiles import changes, consumers, pprof
-from wktriage.profiles.changes import PathCost, Sampled, calls_of, folded
+from wktriage.profiles.changes import PathCost, Sampled, calls_of, folded, library_call
 from wktriage.profiles.stacks import NAME_CAP, Frames
 from wktriage.profiles.waiting import PASSIVE
 
@@ -137,7 +137,7 @@ def _waiting(bundle: Bundle, rate: float) -> Sampled | None:
     for site in call_sites(bundle):
         passive = site.activity in PASSIVE
         if site.activity != "running" and not (passive and site.in_library):
-            calls = site.frame.declaration, PARKED if passive else calls_of(site.frames)[-1]
+            calls = site.frame.declaration, PARKED if passive else library_call(site.frames)
             frames.setdefault(calls, site.frames)
             for node, counts in site.counts.items():
                 weight = most / len(taken[node])
