@@ -191,6 +191,7 @@ hypotheses:
       variable: channels that the load is spread over
       from: too few
       to: ten times as many
+      spread: 10
       person: Spread the same load over ten times as many channels.
       check: in_flight_limit_binds == false
     expected_result: At least 95 % of the load is sent.
@@ -203,6 +204,7 @@ hypotheses:
       variable: channels that the load is spread over
       from: few
       to: ten times as many
+      spread: 10
       person: Spread the same load over ten times as many channels.
       check: sends_in_servers_per_channel < 2
     expected_result: The run meets its criteria.

@@ -185,7 +185,7 @@ def test_a_command_with_many_knobs_is_not_cut_off_inside_its_quotes(tmp_path: Pa
     inputs = {"node_env": dict.fromkeys(env, "123456789")}
     edit(bundle / "fingerprint.json", lambda old: old | {"inputs": old["inputs"] | inputs})
     command = verdict_of(bundle)["next_experiment"]["command"] or ""
-    assert len(json.loads(shlex.split(command)[-1])["node_env"]) > 10
+    assert shlex.split(command).count("--node-env") > 10
 
 
 @pytest.mark.parametrize("name", ACTING)
@@ -198,6 +198,6 @@ def test_only_the_user_passes_a_setting_that_is_not_a_knob(name: str) -> None:
     assert MARK in "".join(shown)
     assert MARK not in to_copy
     assert node_settings.for_run(had, had, {name: "7"}) == known | {name: "7"}
-    assert node_settings.for_run(had, had, {name: None}) == known
+    assert node_settings.for_run(had, had, {name: node_settings.UNSET}) == known
     # An experiment that removes it.
     assert node_settings.for_run(had, known, {name: "7"}) == known

@@ -89,7 +89,7 @@ def test_verdict_is_right_cited_and_proposes_a_command(name: str) -> None:
 def test_the_screen_is_short_and_the_one_that_was_read(
     name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("wktriage.core.commands._program", lambda: "wktriage")
+    monkeypatch.setattr("wktriage.core.commands._program", lambda name: name)
     rows = screen.of_verdict(incidents.verdict(name), run=name, report=f"wktriage open {name}")
     assert len(screen.lines(row for row in rows if row[0] != TABLE)) <= screen.LINES
     assert_as_read(name, screen.lines(rows))

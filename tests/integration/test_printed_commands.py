@@ -36,6 +36,7 @@ from wktriage.plugin_support import console, extra_vars, inventories
 from wktriage.plugin_support.action_base import stack_options
 from wktriage.report import screen, verdict_text
 from wktriage.request.request import StackHost, check_names
+from wktriage.request.workload import offered
 from wktriage.run import reproduce
 from wktriage.run.bench import Bench
 from wktriage.stack import drivers
@@ -134,6 +135,17 @@ def test_a_run_like_another_has_its_inputs_but_for_the_change(checkout: Path) ->
         inputs["workload"]["users"],
         7,
     )
+
+
+def test_a_load_is_spread_over_more_channels_by_its_command(
+    checkout: Path, request: pytest.FixtureRequest
+) -> None:
+    verdict, run = incidents.verdict("hot-channel"), recorded("hot-channel")
+    accepted = request.getfixturevalue("requests")
+    run_printed(shown(verdict, console.variable_options(wukongim_checkout=checkout), run))
+    before, (after,) = Bundle.open(run).workload, accepted
+    assert int(after["group_channels"]) == 10 * before["group_channels"]
+    assert offered(after) == pytest.approx(offered(before))
 
 
 @pytest.mark.usefixtures("requests")

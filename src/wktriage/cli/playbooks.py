@@ -189,9 +189,30 @@ def variable_option(name: str, **attributes: Any) -> click.Option:
     return click.Option([option_of(name)], callback=_variable, **attributes)
 
 
+def _settings(_context: click.Context, _option: click.Parameter, given: Sequence[str]) -> list[str]:
+    pairs = [setting.partition("=") for setting in given]
+    if not all(sign for _, sign, _ in pairs):
+        raise click.BadParameter("must be NAME=VALUE, such as WK_LOG_LEVEL=debug")
+    return ["-e", json.dumps({"node_env": {k: v for k, _, v in pairs}})] if pairs else []
+
+
+_NODE_ENV = click.Option(
+    ["--node-env"],
+    metavar="NAME=VALUE",
+    multiple=True,
+    callback=_settings,
+    help="A setting of the nodes; may be repeated. With --like, NAME=unset removes one.",
+)
+
+
 def run_options(names: Iterable[str]) -> list[click.Option]:
     """Return the options for these variables of a run."""
-    return [variable_option(n, hidden=n not in _RUN_HELP, help=_RUN_HELP.get(n)) for n in names]
+    return [
+        _NODE_ENV
+        if name == _NODE_ENV.name
+        else variable_option(name, hidden=name not in _RUN_HELP, help=_RUN_HELP.get(name))
+        for name in names
+    ]
 
 
 _passed_on = partial(click.option, callback=_words, hidden=True)

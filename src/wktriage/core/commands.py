@@ -18,6 +18,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
+from wktriage.core.paths import PROJECT
 from wktriage.core.terminal import visible
 
 SECTIONS = {
@@ -37,6 +38,7 @@ SEARCHES = [
 
 _NAMES = "|".join(name for names in (*SECTIONS.values(), SEARCHES) for name in names)
 _CALL = re.compile(rf"(?<![\w/.=-])wktriage(?= (?:{_NAMES})\b)")
+_PLAY = re.compile(r"^ansible-playbook (playbooks/\w+\.yml)")
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]{0,127}")
 _VALUE = re.compile(r"(?!-)[\w @%+=:,./~()*<>!^\[\]-]*")
 """Text without quotes, escapes and template marks: the same in any shell, and to Ansible."""
@@ -61,17 +63,32 @@ def line(*words: str, **variables: object) -> str:
     return " ".join(filter(None, [shlex.join(words), options(**variables)]))
 
 
+def play(playbook: str, **variables: object) -> str:
+    """Return the command of a playbook that ``wktriage`` has no command for."""
+    words = ["ansible-playbook", f"playbooks/{playbook}"]
+    for variable, given in variables.items():
+        if given is not None:
+            value = _safe(given, variable.upper())
+            # Ansible splits name=value at spaces, but not JSON.
+            pair = json.dumps({variable: value}) if " " in value else f"{variable}={value}"
+            words += ["-e", pair]
+    return shlex.join(words)
+
+
 def options(**variables: object) -> str:
     """Return one option for each variable that is not None, which sets it and nothing else.
 
-    An unsafe value becomes the variable's name in capitals. Mappings and the variables of an
-    inventory have no option of their own, and get ``-e``.
+    An unsafe value becomes the variable's name in capitals. ``node_env`` gets one for each of
+    its settings. The variables of an inventory have no option of their own, and get ``-e``.
     """
     words = []
     for variable, given in variables.items():
         if given is not None:
             value = _safe(given, variable.upper())
-            if isinstance(value, dict) or variable.startswith("wk_"):
+            if variable == "node_env":
+                pairs = (f"{setting}={value[setting]}" for setting in sorted(value))
+                words += [word for pair in pairs for word in (option(variable), pair)]
+            elif isinstance(value, dict) or variable.startswith("wk_"):
                 # Ansible splits name=value at spaces, but not JSON.
                 words += ["-e", json.dumps({variable: value}, ensure_ascii=False, sort_keys=True)]
             else:
@@ -101,13 +118,20 @@ def _safe(value: object, placeholder: str) -> Any:
 
 
 def runnable(text: str) -> str:
-    """Return a message whose commands name ``wktriage`` by its path, unless it is on PATH."""
-    return _CALL.sub(lambda _: _program(), text)
+    """Return a message whose commands work in this directory, also if they are not on PATH."""
+    return _CALL.sub(lambda _: _program("wktriage"), _PLAY.sub(_playing, text))
 
 
-def _program() -> str:
-    ours = Path(sys.executable).with_name("wktriage")
-    on_path = shutil.which("wktriage")
+def _playing(command: re.Match[str]) -> str:
+    if Path.cwd() == PROJECT:
+        return f"{_program('ansible-playbook')} {command[1]}"
+    config, playbook = (shlex.quote(str(PROJECT / file)) for file in ("ansible.cfg", command[1]))
+    return f"ANSIBLE_CONFIG={config} {_program('ansible-playbook')} {playbook}"
+
+
+def _program(name: str) -> str:
+    ours = Path(sys.executable).with_name(name)
+    on_path = shutil.which(name)
     if on_path is not None and os.path.realpath(on_path) == os.path.realpath(ours):
-        return "wktriage"
+        return name
     return shlex.quote(os.path.relpath(ours) if Path.cwd() in ours.parent.parents else str(ours))

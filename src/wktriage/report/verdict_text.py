@@ -242,11 +242,11 @@ def note(verdict: Verdict, command: str) -> str:
     notes = [text for word, text in NOTES.items() if word in command]
     tested = verdict["next_experiment"]["variable"]
     names = [s["name"] for s in verdict["settings"] if s["kind"] == "config"]
-    missing = [name for name in names if name != tested and f'"{name}' not in command]
+    missing = [name for name in names if name != tested and f"{name}=" not in command]
     if missing and "--scenario" in command:
         notes.append(
             f"The run also had {', '.join(_first(missing, NODES_SHOWN, 'more setting'))}. Only "
-            "known knobs are taken from a bundle: add the settings that you trust to node_env."
+            "known knobs are taken from a bundle: add the settings that you trust with --node-env."
         )
     return " ".join(notes)
 
@@ -255,7 +255,7 @@ def completed(command: str, stack: Mapping[str, str]) -> str:
     """Add the options for the stack to a command. What it sets itself, like data_root, is kept."""
     if " && " in command:
         return " && ".join(completed(each, stack) for each in command.split(" && "))
-    if not command or not stack:
+    if not command.startswith("wktriage ") or not stack:
         return command
     command = command.removesuffix(f" {_UNKNOWN_CLUSTER}")
     name = command.split()[1]
@@ -353,7 +353,7 @@ def unchecked(verdict: Verdict) -> list[str]:
 def missing_metrics(verdict: Verdict) -> str:
     """Name the first few metric families that the servers don't export; "" if there are none."""
     names = ", ".join(_first(list(verdict["missing_metrics"]), FAMILIES_SHOWN, "more metric"))
-    return names and f"this server does not export {names}; what they measure is unknown"
+    return names and f"This server does not export {names}."
 
 
 def identity(verdict: Verdict) -> str:

@@ -59,7 +59,7 @@ class StateChange(Declared, frozen=True, tag_field="kind", tag="state"):
 
     ``person`` says what the user has to do for it; ``check`` is a predicate over signals that tells
     from the next run whether it was done. ``in_code``: it is about a line, which ``investigate``
-    can test first.
+    can test first. ``spread`` divides the same load among so many times the channels.
     """
 
     variable: str
@@ -71,6 +71,7 @@ class StateChange(Declared, frozen=True, tag_field="kind", tag="state"):
     person: str | None = None
     check: str | None = None
     in_code: bool = False
+    spread: Annotated[int, Meta(ge=2)] | None = None
 
     def __post_init__(self) -> None:
         if (self.person is None) != (self.check is None):

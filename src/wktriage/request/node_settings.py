@@ -27,7 +27,7 @@ _OF_GO = {
     "GODEBUG": r"[a-z0-9]{1,40}=\d{1,12}(,[a-z0-9]{1,40}=\d{1,12}){0,20}",
 }
 UNSET = "unset"
-"""The value in ``node_env`` that leaves out a setting of the run that ``like`` names."""
+"""The value in ``node_env`` that leaves out a setting of the run that is repeated."""
 _SHOWN, _LONGEST = 20, 200
 """Settings that an error lists, and characters of each."""
 
@@ -47,7 +47,7 @@ def for_run(recorded: object, wanted: object, given: object) -> dict[str, Any]:
 
     ``recorded`` are the bundle's settings, ``wanted`` the same after an experiment's change.
     ``given`` is the user's ``node_env``: a value for each recorded setting that is not known, or
-    null to leave it out. Raises UsageError if one is missing, or if it would change another.
+    UNSET to leave it out. Raises UsageError if one is missing, or if it would change another.
     """
     if not isinstance(given := given or {}, Mapping):
         example = commands.options(node_env={"WK_LOG_LEVEL": "debug"})
@@ -61,7 +61,7 @@ def for_run(recorded: object, wanted: object, given: object) -> dict[str, Any]:
         if name not in unknown and str(value).lower() != str(before.get(name)):
             raise UsageError(f"node_env {name}: the original run decides this, so leave it out")
     after |= {name: given[name] for name in unknown if after.get(name) == unknown[name]}
-    return {name: value for name, value in after.items() if value is not None}
+    return {name: value for name, value in after.items() if value not in (None, UNSET)}
 
 
 def require_trusted(settings: Mapping[str, Any], given: object) -> None:
@@ -84,6 +84,6 @@ def _ask_for(settings: Mapping[str, object]) -> str:
             "the run had node settings that are hidden or not known knobs, so they are not taken "
             "from its bundle. A setting can make the server start a program or call an address.",
             *(f"  {name!a} is {settings[name]!a}"[:_LONGEST] for name in names),
-            f"Give the values that you trust, or null to leave a setting out: {option}",
+            f"Give the values that you trust, or {UNSET} to leave a setting out: {option}",
         ]
     )

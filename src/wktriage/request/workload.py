@@ -168,6 +168,14 @@ def scaled(workload: Mapping[str, Any], share: float) -> dict[str, Any]:
     return {**workload, **counts, "warmup": f"{warmup}s"}
 
 
+def spread(workload: Mapping[str, Any], times: int) -> dict[str, Any]:
+    """Return the values that change if so many times the channels share the same load."""
+    wider = {kind: times * workload[kind] for kind in ("person_channels", "group_channels")}
+    wider["users"] = max(workload["users"], 2 * wider["person_channels"])
+    wider["rate"] = rate_for(wider, offered(workload))
+    return {name: value for name, value in wider.items() if value != workload[name]}
+
+
 def environment(workload: Mapping[str, Any]) -> dict[str, str]:
     """Return the simulator's environment variables for a workload (with ``uid_prefix``)."""
     return {variable: str(workload[name]) for variable, name in VARIABLES.items()}

@@ -118,7 +118,7 @@ def like(name: str, given: Mapping[str, Any]) -> tuple[dict[str, Any], list[str]
     if left_out := [setting for setting in had if setting not in env]:
         notes.append(
             f"Left out, since only known knobs are taken from a bundle: {ascii(left_out)[:400]}. "
-            "Add those that you trust to node_env."
+            "Add those that you trust with --node-env."
         )
     env = {k: v for k, v in env.items() if v != node_settings.UNSET}
     return {**values, **given, "node_env": env}, notes

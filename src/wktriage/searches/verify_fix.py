@@ -17,7 +17,7 @@ from wktriage.case.eligibility import ALWAYS, BASE_TEST, CORRECTNESS, no_failure
 from wktriage.case.gotest import Result, TestRun
 from wktriage.case.registration import Side, parse
 from wktriage.case.store import Case
-from wktriage.core import categories, git
+from wktriage.core import categories, commands, git, settings
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis import scaling
 from wktriage.diagnosis.findings.finding import LEAKS
@@ -85,7 +85,7 @@ class VerifyFix(Search[Options]):
         gotest.command_words(before.command)
         if dry:
             return None
-        # Here, node_env may have nulls, which are no settings of a run.
+        # Here, node_env may also name settings to leave out.
         inputs = self.bench.digest(self.bench.stack) + codes.digest(repr(self.bench.node_env))
         if inputs != case.document.verified_with:
             for trial in case.document.counted.trials:
@@ -129,7 +129,16 @@ class VerifyFix(Search[Options]):
                 return Plan.single(_series(fix, scenario), title, values)
             if runs[0].category != categories.HEALTHY or runs[0].flaw:
                 return _unhealthy(runs[0])
-        return replace(improved, why=f"{improved.why} {join(planned)} are healthy with the fix.")
+        checkout = self.bench.code(fix).repository
+        record = commands.play(
+            "record.yml",
+            case=case.id,
+            cases_dir=self.options.cases_dir,
+            wukongim_checkout=None if checkout == settings.checkout() else checkout,
+        )
+        why = f"{improved.why} {join(planned)} are healthy with the fix."
+        then = "Commit the fix with its test, and add the finding to WuKongIM's list:"
+        return replace(improved, why=why, next=(then,), command=record)
 
     def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
         """The base may fail, and so may earlier fixes."""

@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 import stat
+import subprocess
 from pathlib import Path
 
 import pytest
 from tests.support.experimentlab import Lab
 from tests.support.experimentlab import lab as lab
-from tests.support.programs import replay
 
 from wktriage.case import store
 from wktriage.case.store import Case
+from wktriage.core import commands
 from wktriage.core.errors import UsageError
 from wktriage.report import finding
 
@@ -53,10 +54,14 @@ def test_it_is_written_once_and_keeps_the_mode(case: Case, tmp_path: Path) -> No
     assert stat.S_IMODE(path.stat().st_mode) == 0o664
 
 
-def test_the_playbook_records_it(case: Case, tmp_path: Path) -> None:
+def test_the_printed_playbook_records_it_from_any_directory(
+    case: Case, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
     (tmp_path / finding.PATH).parent.mkdir(parents=True)
     where = {"wukongim_checkout": tmp_path, "cases_dir": case.directory.parent}
-    assert replay("playbooks/record.yml", case=case.id, **where).returncode == 0
+    printed = commands.runnable(commands.play("record.yml", case=case.id, **where))
+    subprocess.run(["sh", "-c", printed], stdin=subprocess.DEVNULL, check=True)
     assert finding.section_of(case) in (tmp_path / finding.PATH).read_text()
 
 

@@ -62,6 +62,9 @@ def test_a_fix_is_verified_by_test_comparison_and_scenarios(
     top = (lab.case().directory / "case.html").read_text().partition("<main>")[0]
     assert '<body class="is-supported">' in top, "green, although its experiment was refuted"
     assert '<aside class="next"' in top
+    verification = lab.case().document.verification
+    assert verification
+    assert f"playbooks/record.yml -e case={fixed['case']} " in verification.command
 
 
 def test_a_fix_is_verified_again_with_another_build_command(

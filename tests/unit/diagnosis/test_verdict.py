@@ -102,7 +102,7 @@ def test_command_keeps_what_the_run_was_and_nothing_that_ansible_would_template(
     run = RunInputs("person-hotpath", WORKLOAD | {"group_channels": 0}, "clean", 60, env, 100)
     _, experiment = propose("data_device", run, FORMATTER)
     assert "--connect-rate 100 " in experiment["command"]
-    assert '{"node_env": {"WK_CLUSTER_MAX_CHANNELS": "40"}}' in experiment["command"]
+    assert "--node-env WK_CLUSTER_MAX_CHANNELS=40" in experiment["command"]
     assert "--profile-seconds" not in experiment["command"]
     # Seen on a real cluster: the command of a run without profiles took some, a second change.
     bare = replace(run, profiled="none", mode="accumulated")

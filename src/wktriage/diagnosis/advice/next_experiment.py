@@ -119,7 +119,7 @@ def step_of(
     if isinstance(plan, knobs.NoChange):
         return replace(step, by="nobody")
     if isinstance(plan, knobs.StateChange):
-        if plan.person is not None:
+        if plan.person is not None and _spread(plan, run) is None:
             step = replace(step, by="person", check=_check(str(plan.check), seen))
         return replace(
             step, experiment=investigation(run) if plan.in_code and run.repeatable else None
@@ -215,7 +215,10 @@ def _change(
             command = _command(run, change={name: own})
             return Variation("workload", name, workload.get(name), own, command)
         case knobs.StateChange():
-            command = _command(run, scenario=plan.scenario, mode=plan.mode, duration=plan.duration)
+            wider = _spread(plan, run)
+            command = _command(
+                run, scenario=plan.scenario, mode=plan.mode, duration=plan.duration, change=wider
+            )
             return Variation("state", plan.variable, plan.from_, plan.to, command)
         case knobs.ConfigChange():
             knob = knobs.load()[plan.knob]
@@ -230,6 +233,16 @@ def _change(
             after = _changed(before, plan, knob)
             command = _command(run, change={knob.name: after})
             return Variation("workload", knob.name, before, after, command)
+
+
+def _spread(plan: knobs.StateChange, run: RunInputs) -> dict[str, Any] | None:
+    """Return the workload values with more channels; None if only a person can change them."""
+    workload = workloads.valid(run.workload)
+    ours = run.mode != ATTACHED and run.scenario != scenario_file.SCENARIO
+    known = len(workload) == len(workloads.KEYS) and workloads.offered(workload) > 0
+    if plan.spread and ours and known:
+        return workloads.spread(workload, plan.spread)
+    return None
 
 
 def _changed(before: Any, plan: knobs.WorkloadChange, knob: knobs.Knob) -> Any:

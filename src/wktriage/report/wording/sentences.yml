@@ -8,7 +8,7 @@ healthy: >-
   {% if not delivered %}Sends meet all criteria. The servers delivered nothing.
   {% elif no_leak_check %}All criteria are met{{ found }}. Leaks were not checked: {{ no_leak_check[0] }}.
   {% elif count %}All criteria are met{{ found }}. {{ first }}
-  {% else %}The run is healthy: all criteria are met.{% endif %}
+  {% else %}All criteria are met.{% endif %}
 undecided: >-
   There is not enough evidence to decide.
   {% if missing is defined %}Unknown: {{ missing | join('; ') or 'the cause' }}.{% endif %}
@@ -59,7 +59,7 @@ changes: >-
   {% set seen = [cpu and cpu | show('s') ~ ' of CPU time', allocated and allocated | show('bytes')] | select | list %}
   {% if seen %}A new one would show from {{ seen | join(' or ') }} per message.{% endif %}{% endif %}
   {% if others %}verdict.json has {{ others }} more.{% endif %}
-no_reference: With no run so far. The next one with other code will be compared with this one.
+no_reference: No earlier run has these inputs. A later run of other code will be compared with this one.
 edited: >-
   {% set diff = 'The diff from ' ~ since ~ ', without the edits of the reference,' if since else 'The diff' %}
   {% if unread %}It is unknown whether the diff touches {{ function }}: the checkout has changed since.
