@@ -34,7 +34,7 @@ causes:
     when: in_flight_limit_binds == true
     category: {capacity: client_bottleneck}
     message:
-      - "The simulator may have only {in_flight_limit:message} in flight, too few for {offered_rate}."
+      - "The simulator's concurrency allows only {in_flight_limit:message} in flight, too few for {offered_rate}."
       - "A send takes {send_server_latency_mean} in the servers."
     incidents: [c02, one-in-flight]
     hypothesis: raise_concurrency

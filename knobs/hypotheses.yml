@@ -287,7 +287,7 @@ hypotheses:
       variable: state of {nodes}
       from: down
       to: running throughout
-      person: "Start {nodes} again ({start}). {Its} exit code and last log lines say why {they} ended."
+      person: "Read {its} exit code and last log lines in the report, and start {nodes} again ({start})."
       check: nodes_unreachable == 0 and nodes_restarted == 0
     expected_result: The same run is healthy.
     stop_condition: Stop when {they} {goes} down again.

@@ -11,9 +11,11 @@ comparison, the table has what ``go tool pprof -top`` puts first: the function w
 its own.
 
 If the labels name a ``reference``, each run is judged beside that one, as by ``classify
---reference``. Its first finding must then be a change of one of the ``functions``; without any, no
-function may have changed. For comparison, the table has what a plain two-proportion test finds in
-CPU time and bytes. Runs may also be folders, and be named by their paths from FOLDER.
+--reference``. The first of its changed functions must then be one of the ``functions``; without
+any, no function may have changed. With ``within``, as for a real commit, it may be any of so many,
+or their direct caller.
+For comparison, the table has what a plain two-proportion test finds in CPU time and bytes. Runs may
+also be folders, and be named by their paths from FOLDER.
 """
 
 from __future__ import annotations
@@ -22,7 +24,7 @@ import math
 import time
 from collections import Counter, defaultdict
 from collections.abc import Sequence
-from itertools import chain
+from itertools import chain, pairwise
 from pathlib import Path
 from statistics import NormalDist, median
 
@@ -112,6 +114,16 @@ def plain_test(before: Bundle, now: Bundle) -> list[str]:
     return list(dict.fromkeys(function for _, _, function in sorted(found, reverse=True)))
 
 
+def callees_of(*runs: Bundle) -> dict[str, set[str]]:
+    """Return the functions that each function calls directly in the profiles of these runs."""
+    callees = defaultdict(set)
+    for run in runs:
+        for cost in chain(*(profile.costs for profile in summary.of(run).profiles.values())):
+            for caller, callee in pairwise(cost.calls):
+                callees[caller].add(callee)
+    return callees
+
+
 def score_pairs(directory: Path, answers: Sequence[Answer]) -> bool:
     """Print a row for each run beside its reference; return whether all got their answers."""
     right: Counter[str] = Counter()
@@ -122,15 +134,15 @@ def score_pairs(directory: Path, answers: Sequence[Answer]) -> bool:
         with opened(next(runs)) as one, opened(next(runs)) as other:
             before, now = Bundle.open(one), Bundle.open(other)
             verdict, plain = judge(now, before), plain_test(before, now)
-        changed = [each["function"] for each in verdict["changes"]["functions"]]
-        findings = (frame(place["function"], "", 0).declaration for place in answered(verdict))
-        # A gain is no finding, and neither is a change between equal builds.
-        ours = list(dict.fromkeys([*(f for f in findings if f in changed), *changed]))
+            callees = callees_of(before, now)
+        ours = list(dict.fromkeys(each["function"] for each in verdict["changes"]["functions"]))
         wanted = {frame(name, "", 0).declaration for name in label.functions}
+        if label.within:
+            wanted |= {callee for name in wanted for callee in callees[name]}
         cells = [label.bundle, label.reference or "", label.defect or "equal builds"]
         for method, named in (("ours", ours), ("the plain test", plain)):
             place = next((n for n, name in enumerate(named, 1) if name in wanted), None)
-            right[method] += place == 1 if wanted else not named
+            right[method] += (place or math.inf) <= (label.within or 1) if wanted else not named
             cells += [f"`{short(named[0])}`" if named else "-", f"{place or '-'} of {len(named)}"]
         print(f"| {' | '.join(cells)} |")
     print(f"\nRight, of {len(answers)}: " + "; ".join(f"{who} {n}" for who, n in right.items()))

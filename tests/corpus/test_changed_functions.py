@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import gzip
 import json
-import re
 import shutil
 from pathlib import Path
 
@@ -12,6 +11,7 @@ import pytest
 from msgspec.structs import replace
 from tests.support import incidents
 from tests.support.incidents import copied, recorded
+from tests.support.screens import assert_as_read
 
 from wktriage import report
 from wktriage.bundle import layout, manifest, redaction
@@ -108,9 +108,7 @@ def test_a_run_carries_its_reference_and_shows_what_changed(tmp_path: Path) -> N
     verdict, alone = verdict_of(run), incidents.verdict("healthy")
     assert (verdict["category"], verdict["confidence"]) == ("healthy", alone["confidence"])
     assert [f["line"] for f in verdict["findings"][:1]] == [24]
-    shown = "\n".join(screen.lines(screen.of_verdict(verdict)))
-    assert re.search(r"p\.derive +0 +[\d.]+ ms +key\.go:24", shown)
-    assert shown.count(f"regress --base {verdict['changes']['commit'][:12]}") == 1
+    assert_as_read("changed-function", screen.of_verdict(verdict, run="e5b5"))
     report.write_all(Bundle.open(run), verdict, run)
     assert all("p.derive" in (run / name).read_text() for name in (report.SUMMARY, report.PAGE))
     fixed = judge(Bundle.open(recorded("healthy")), Bundle.open(run))

@@ -6,10 +6,9 @@ from pathlib import Path
 
 import pytest
 from tests.corpus.test_findings import EXPLAINED
-from tests.support import incidents
+from tests.support import incidents, screens
 from tests.support.citations import citations, verify_citation
 from tests.support.incidents import copied, in_full, mostly_in_full, recorded
-from tests.support.screens import assert_as_read
 from tools import code_score, robustness, score
 
 from wktriage.bundle import clocks, collected, fingerprint, manifest, redaction
@@ -24,6 +23,7 @@ from wktriage.diagnosis.verdict_files import decode, dump
 from wktriage.incidents import library
 from wktriage.report import screen
 from wktriage.report.verdict import verdict_of
+from wktriage.report.wording.templates import say
 from wktriage.request import scenarios
 
 ROOT = Path(__file__).resolve().parents[2] / "incidents"
@@ -86,13 +86,17 @@ def test_verdict_is_right_cited_and_proposes_a_command(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", mostly_in_full(CASES, USUAL))
-def test_the_screen_is_short_and_the_one_that_was_read(
-    name: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr("wktriage.core.commands._program", lambda name: name)
+def test_the_screen_is_short_and_the_one_that_was_read(name: str) -> None:
     rows = screen.of_verdict(incidents.verdict(name), run=name, report=f"wktriage open {name}")
-    assert len(screen.lines(row for row in rows if row[0] != TABLE)) <= screen.LINES
-    assert_as_read(name, screen.lines(rows))
+    assert len(screens.lines(row for row in rows if row[0] != TABLE)) <= screen.LINES
+    screens.assert_as_read(name, rows)
+
+
+def test_a_finding_that_the_headline_quotes_is_shown_once() -> None:
+    verdict = incidents.verdict("accumulated")
+    text = verdict["findings"][0]["text"]
+    verdict["headline"] = say("healthy", delivered=True, no_leak_check=[], count=1, first=text)
+    assert sum(text in shown for _, shown in screen.of_verdict(verdict)) == 1
 
 
 @pytest.mark.parametrize("name", mostly_in_full(CASES, USUAL))
@@ -135,7 +139,7 @@ def test_refused_setting_is_quoted_first_and_taken_away() -> None:
     assert "unknown config env: WK_CLUSTER_COMMIT_WINDOW" in first["text"]
     assert first["citations"][0]["file"].startswith("logs/")
     assert (experiment["variable"], experiment["to"]) == ("WK_CLUSTER_COMMIT_WINDOW", "not set")
-    assert '{"WK_CLUSTER_COMMIT_WINDOW": "unset"}' in (experiment["command"] or "")
+    assert "--node-env WK_CLUSTER_COMMIT_WINDOW=unset" in (experiment["command"] or "")
 
 
 def test_client_limit_gates_the_servers() -> None:

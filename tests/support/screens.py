@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterable
 from pathlib import Path
+from unittest import mock
 
 from wktriage.case.store import Case
 from wktriage.report import case_text, screen
@@ -12,9 +13,15 @@ from wktriage.report import case_text, screen
 SCREENS = Path(__file__).resolve().parents[1] / "fixtures/screens"
 
 
-def assert_as_read(name: str, lines: Iterable[str]) -> None:
-    """Fail if the lines differ from their snapshot; with UPDATE_SCREENS, write it."""
-    text, snapshot = "\n".join([*lines, ""]), SCREENS / f"{name}.txt"
+def lines(rows: Iterable[screen.Row]) -> list[str]:
+    """Return the lines that a user sees who has our programs on PATH."""
+    with mock.patch("wktriage.core.commands._program", str):
+        return screen.lines(rows)
+
+
+def assert_as_read(name: str, rows: Iterable[screen.Row]) -> None:
+    """Fail if a screen differs from its snapshot; with UPDATE_SCREENS, write it."""
+    text, snapshot = "\n".join([*lines(rows), ""]), SCREENS / f"{name}.txt"
     if os.environ.get("UPDATE_SCREENS"):
         snapshot.write_text(text, "utf-8")
     assert text == snapshot.read_text("utf-8"), 'see "Screens" in CONTRIBUTING.md'
@@ -24,4 +31,4 @@ def assert_answer_as_read(name: str, case: Case) -> None:
     """Compare the answer of a search, without the rows that have paths or commits."""
     varying = (screen.COMMAND, "comment", "compared")
     rows = (row for row in case_text.answer_lines(case) if row[0] not in varying)
-    assert_as_read(f"search-{name}", screen.lines(rows))
+    assert_as_read(f"search-{name}", rows)

@@ -34,6 +34,7 @@ from wktriage.report.case_text import (
     MEANS,
     experiment_status,
     method,
+    next_steps,
     state,
     status,
     steps,
@@ -46,19 +47,6 @@ MARGIN = 6.0
 GOOD = ("supported", "verified", "same", "better", "as_expected", "healthy", "maximum_carried")
 BAD = ("refuted", "not_verified", "worse", "grows", "isolated", "named", "nothing_carried")
 """The outcomes that are green and red. All others are amber."""
-
-THEN = {
-    **dict.fromkeys(("same", "better", "as_expected", "healthy"), "Nothing."),
-    **dict.fromkeys(("isolated", "supported"), "Keep this change, and run the scenario with it."),
-    "refuted": "Undo this change, and test the next cause that the run's report lists.",
-    "worse": "Read what changed in the code. If it is many commits, wktriage bisect names one.",
-    "named": "Read that commit's diff, and test a fix with wktriage regress.",
-    "changed": "Read the diff of each commit at which a cost changed.",
-    "grows": "Run wktriage scale on your own build, and test its finding at a larger size.",
-    "verified": "Commit the fix together with its test.",
-    "not_verified": "Mend what is named here, and run wktriage verify-fix again.",
-}
-"""What to do after an answer that has no next step of its own."""
 
 
 def write(case: Case) -> Path:
@@ -106,9 +94,8 @@ def _answer(case: Case) -> Answer:
     if eligible and not document.verification:
         verify = commands.line("wktriage", "verify-fix", case=case.id)
         return replace(answer, next=("Fix the code. Then verify the fix:",), command=verify)
-    if answer.next or answer.outcome not in THEN:
-        return answer
-    return replace(answer, next=(THEN[answer.outcome],))
+    done = answer.outcome in ("same", "better", "as_expected", "healthy")
+    return replace(answer, next=next_steps(answer) or ("Nothing.",) * done)
 
 
 def _of_experiments(case: Case) -> Answer:

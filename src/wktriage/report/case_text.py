@@ -36,6 +36,17 @@ FOREIGN = "This case was written elsewhere. Its texts are its author's: don't ru
 STATES = {"isolated": "confirmed", "budget": "out of time", "not_again": "not reproduced"}
 """Words for the outcomes whose code does not speak for itself."""
 
+THEN = {
+    **dict.fromkeys(("isolated", "supported"), "Keep this change, and run the scenario with it."),
+    "refuted": "Undo this change, and test the next cause that the run's report lists.",
+    "worse": "Read the diff. If it has many commits, wktriage bisect names the one.",
+    "named": "Read that commit's diff, and test a fix with wktriage regress.",
+    "changed": "Read the diff of each commit at which a cost changed.",
+    "grows": "Run wktriage scale on your own build, and test its finding at a larger size.",
+    "not_verified": "Mend what is named here, and run wktriage verify-fix again.",
+}
+"""What to do after an answer that has no next step of its own."""
+
 ROWS = 5
 """Rows of a table on the terminal; the page has all."""
 
@@ -147,10 +158,15 @@ def _headed(case: Case, outcome: str, text: str) -> str:
     return f"{'REPLAY: ' if case.document.replayed else ''}{state(outcome)}  {clean(text, LONGEST)}"
 
 
+def next_steps(answer: Answer) -> tuple[str, ...]:
+    """Return what to do after an answer; nothing if all is well."""
+    return answer.next or ((THEN[answer.outcome],) if answer.outcome in THEN else ())
+
+
 def _next(answer: Answer | None) -> list[Row]:
     if answer is None:
         return []
-    return [*(("next", text) for text in answer.next), (COMMAND, answer.command)]
+    return [*(("next", text) for text in next_steps(answer)), (COMMAND, answer.command)]
 
 
 def _cleaned(rows: Iterable[Row]) -> list[Row]:

@@ -97,7 +97,7 @@ def of_verdict(
     # Each with its rank: 0 is always shown, and the others while there is room.
     ranked: list[tuple[int, Sequence[Row]]] = [
         (0, [("TAMPERED", "; ".join(verdict_text.tampered(verdict)))]),
-        (0, _answer(verdict)),
+        (0, _answer(verdict, findings)),
         (2, _source(source)),
         (0, compared if "changes" in verdict else []),
         (0, [(label, text) for label, text in source if label == DIFF][:1]),
@@ -108,7 +108,7 @@ def of_verdict(
         (0, [("read", verdict["evidence"].get("read", ""))]),
         (1, _stops(verdict)),
         (0, _next(verdict, step)),
-        (3, _proof(verdict, stack or {})),
+        (3, _proof(verdict, stack or {}, run)),
         (3, _capacity(verdict, stack or {})),
         (0, [(REPORT, report)]),
         (6, [("more", explain)]),
@@ -129,8 +129,8 @@ def _first(label: str, texts: Sequence[str]) -> list[Row]:
     return [(label, text + more) for text in texts[:1]]
 
 
-def _answer(verdict: Verdict) -> list[Row]:
-    """Return the state with what users noticed, and the cause with its place."""
+def _answer(verdict: Verdict, findings: Sequence[str]) -> list[Row]:
+    """Return the state with what users noticed, and the cause. The findings have their own row."""
     category, place, headline = (
         verdict["category"],
         verdict_text.cause(verdict),
@@ -148,8 +148,11 @@ def _answer(verdict: Verdict) -> list[Row]:
         headline = re.sub(rf"(?<=\(){re.escape(short)}\b", lambda _: whole, headline, count=1)
     if verdict_text.pasted_crash(verdict):
         return [(None, f"{_IN_CODE['panic']}  {headline}")]
-    if category in (HEALTHY, ABSTAIN):
+    if category == ABSTAIN:
         return [(None, f"{state}  {headline}")]
+    if category == HEALTHY:
+        headline = headline.removesuffix(findings[0]) if findings else headline
+        return [(None, f"{state}  {_achieved(verdict)}{headline}")]
     unexplained = verdict["decided_by"] == "unexplained"
     if not unexplained and (sure := verdict_text.how_sure(verdict)) != verdict_text.CERTAIN:
         headline += f" ({sure})"
@@ -161,6 +164,17 @@ def _answer(verdict: Verdict) -> list[Row]:
         label = "seen" if unexplained else "cause"
         return [(None, f"{state}  {'; '.join(noticed)}"), (label, headline), where]
     return [(None, f"{state}  {headline}"), where]
+
+
+def _achieved(verdict: Verdict) -> str:
+    """Return the rate and the p99 of a healthy run as a sentence, if both are known."""
+    rate, server, client = (
+        verdict_text.signal(verdict, name)
+        for name in ("sent_rate", "send_server_latency_p99", "client_latency_p99")
+    )
+    if not isinstance(rate, int | float) or not (p99 := client or server):
+        return ""
+    return f"{float(f'{rate:.3g}'):g} messages/s, p99 {show(p99, 's')}. "
 
 
 def _latency(verdict: Verdict) -> list[str]:
@@ -204,9 +218,9 @@ def _next(verdict: Verdict, step: verdict_text.NextStep) -> list[Row]:
     if verdict["hypothesis"]["id"] == "changed":
         text = _LEAD
     elif verdict["category"] == HEALTHY and proposed["command"] == proposed["experiment"]:
-        text = "Test at a light load whether it is worth a fix:"
+        text = "Before you fix it, check that a light load shows it, too:"
     elif place and proposed["by"] == "person" and step.experiment:
-        text = "Not proven yet. Before you change code, test it at a light load:"
+        text = "Not proven yet. Before you change code, check that a light load shows it, too:"
         command = step.experiment
     elif command:
         unproven = "Not proven yet. " if place and place["kind"] != "panic" else ""
@@ -216,8 +230,8 @@ def _next(verdict: Verdict, step: verdict_text.NextStep) -> list[Row]:
     return [("next", text), (COMMAND, command or ""), ("note", note)]
 
 
-def _proof(verdict: Verdict, stack: Mapping[str, str]) -> list[Row]:
-    command = changes.proof(verdict)
+def _proof(verdict: Verdict, stack: Mapping[str, str], run: str | None) -> list[Row]:
+    command = verdict_text.naming(changes.proof(verdict) or "", verdict["bundle"], run)
     return [("proof", _LEAD), (COMMAND, verdict_text.completed(command, stack))] if command else []
 
 

@@ -208,7 +208,7 @@ def next_step(
     if verdict["category"] == "healthy" and not verdict["findings"]:
         return NextStep("Nothing")
     command, experiment = (
-        completed(_naming(text or "", verdict["bundle"], run), stack or {})
+        completed(naming(text or "", verdict["bundle"], run), stack or {})
         for text in (step["command"], step["experiment"])
     )
     other = experiment if experiment != command else ""
@@ -222,7 +222,7 @@ def _change(step: NextExperiment) -> str:
     if step["kind"] == "recur":
         return "Repeat the run"
     if step["kind"] == "isolate":
-        return f"Run {after}"
+        return f"Find out which traffic is the cause. Run {after}"
     if before == after:
         return variable
     if after == "not set":
@@ -230,7 +230,8 @@ def _change(step: NextExperiment) -> str:
     return f"Change {variable} {'' if step['kind'] == 'state' else f'from {before} '}to {after}"
 
 
-def _naming(command: str, bundle: str, run: str | None) -> str:
+def naming(command: str, bundle: str, run: str | None) -> str:
+    """Return a command that names its run as ``run``, if that is given, and not by its id."""
     for option in ("control", "bundle", "like") if run else ():
         by_id, here = (commands.options(**{option: name}) for name in (bundle, run))
         command = command.replace(by_id, here)

@@ -125,7 +125,7 @@ def _answer(case: Case, result: rates.Measurements) -> Answer:
     if lower is None:
         why = f"Does not carry even {upper.rate:g} messages/s {within}. {headline}"
         return Answer("nothing_carried", why, action, details)
-    why = f"Carries {lower.rate:g} messages/s {within}; {upper.rate:g} failed."
+    why = f"Carries {lower.rate:g} messages/s {within}, but not {upper.rate:g}."
     return Answer("limit_found", f"{why} Bottleneck: {headline}", action, details)
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 from pathlib import Path
-from typing import Annotated
+from typing import Annotated, Any
 
 from msgspec.structs import replace
 
@@ -16,7 +16,9 @@ from wktriage.core import git
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.text import show
+from wktriage.incidents.run_names import LATEST
 from wktriage.request.options import described
+from wktriage.run import reproduce
 from wktriage.stack.builds import BuildError
 from wktriage.trials import changes
 from wktriage.trials.decisions import costs, noise
@@ -34,6 +36,7 @@ class Options(commits.Options, frozen=True):
     head: Annotated[str | None, described("The revision to check. Default: the working tree.")] = (
         None
     )
+    like: Annotated[str | None, described("Take the load and node settings of this run.")] = None
 
 
 class Regress(Search[Options]):
@@ -50,6 +53,17 @@ class Regress(Search[Options]):
     PLAYBOOK = "regress.yml"
     SECTION = "Compare revisions"
     EXIT_CODES = {"same": 0, "better": 0, "worse": 3}
+
+    def __init__(self, options: Options, *rest: Any) -> None:
+        """Raises UsageError if the run that ``like`` names can't be used."""
+        if options.like == LATEST:
+            raise UsageError("give --like the id of a run: the latest changes with every pair")
+        if options.like is not None:
+            taken, _ = reproduce.like(options.like, options.run)
+            # A comparison has its own window and profiles.
+            run = {k: v for k, v in taken.items() if k not in ("duration", "profile")}
+            options = replace(options, run=run | {k: taken[k] for k in options.run})
+        super().__init__(options, *rest)
 
     def begin(self, *, dry: bool) -> Case | None:
         options = self.options

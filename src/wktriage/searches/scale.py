@@ -186,7 +186,7 @@ class Scale(Search[Options]):
             return Answer(AS_EXPECTED, f"Nothing grows faster than it should {span}.")
         first, *others = fit.findings
         why = f"{first.name} grows faster with the {items} than it should"
-        why += f", and so {'do' if others[1:] else 'does'} {len(others)} more." if others else "."
+        why += f", the first of {len(fit.findings)} findings." if others else "."
         details = (growth.extrapolation(first), *limits)
         if drivers.named(self.bench.driver).replays:
             return Answer(GROWS, why, then, details)

@@ -141,6 +141,12 @@ def test_three_percent_more_allocations_show_on_a_full_host(lab: Lab) -> None:
     assert_answer_as_read("regress", lab.case())
 
 
+def test_the_load_of_an_earlier_run_is_compared_in_the_comparisons_own_window(lab: Lab) -> None:
+    lab.inputs["workload"] |= {"users": 40, "person_channels": 20}
+    assert regress(lab, like=lab.control().bundle_id) == "same"
+    assert {(run["person_channels"], run["duration"]) for run in lab.ran} == {(20, 20)}
+
+
 def test_one_failed_run_is_never_the_same(lab: Lab) -> None:
     assert regress(lab, lambda run: {"run_failed": len(lab.ran) == 2}) == "flaky"
 

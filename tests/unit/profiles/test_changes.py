@@ -112,6 +112,12 @@ def test_a_wait_explains_no_more_than_the_latency_rose(
     assert [change.amount for change in found] == pytest.approx(amounts)
 
 
+def test_a_wait_that_is_gone_was_no_longer_than_the_latency() -> None:
+    before, now = waiting(3.0, {"f:Lock": 30_000}), waiting(0.3, {"g:Lock": 1})
+    ((_, gain),) = comparison.compare([before], [now]).changes
+    assert (gain.before, gain.now) == pytest.approx((2.7, 0))
+
+
 def test_no_function_is_taken_for_a_secret() -> None:
     text = summary.encoded(waiting(0.01, {"auth.checkToken keycodec.AppendUint16": 60})).decode()
     assert Redactor().line(text) == text

@@ -149,14 +149,19 @@ def regression(run: RunInputs) -> str:
     """Return the command that compares the code of a run with that of its reference."""
     (base, head), known = run.builds, run.scenario in scenarios.names()
     name = run.scenario if known else scenarios.CUSTOM
+    own_load = name == scenarios.adjustable(name)
+    load: dict[str, Any] = {"scenario": None if name == "smoke-default" else name}
+    if run.has_fingerprint and (own_load or run.node_env):
+        load = {"like": run.bundle}
+    elif own_load:
+        load |= workloads.valid(run.workload)
     return commands.line(
         "wktriage",
         "regress",
         base=base.commit[:12] if base.commit else "REVISION",
         # Otherwise it takes the working tree.
         head=head.commit[:12] if head.commit and not head.edited else None,
-        scenario=None if name == "smoke-default" else name,
-        **(workloads.valid(run.workload) if name == scenarios.adjustable(name) else {}),
+        **load,
     )
 
 

@@ -70,8 +70,14 @@ def _delays(
         if wait.callee != PARKED or not (wait.before and wait.now)
         if latency is min(latencies, key=lambda each: abs(each.now - each.before - wait.amount))
     )
-    cut = within(own, latency.now - latency.before)
-    return [wait._replace(now=wait.before + wait.amount) for wait in cut]
+    found = []
+    for wait in within(own, latency.now - latency.before):
+        # Stuck goroutines wait for longer than the messages that got through took.
+        least = min(wait.before, wait.now, latency.before, latency.now)
+        ends = least, least + abs(wait.amount)
+        before, now = ends if wait.amount > 0 else reversed(ends)
+        found.append(wait._replace(before=before, now=now))
+    return found
 
 
 def within(changes: Iterable[FunctionChange], whole: float) -> Iterator[FunctionChange]:
