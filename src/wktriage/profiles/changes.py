@@ -2,15 +2,15 @@
 
 Samples are counts, so their error is known. Each function is counted with its callees, and so is
 each call from one function to another. The one with the strongest evidence is taken, or its callee
-if it only inherits the change. Its stacks are set aside, and the search goes on in the others: no
-sample explains two changes.
+if it only inherits the change; but code that is new or gone is named by its first function. Its
+stacks are set aside, and the search goes on in the others: no sample explains two changes.
 """
 
 from __future__ import annotations
 
 import math
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Container, Iterable, Iterator, Sequence
 from itertools import islice, pairwise
 from typing import NamedTuple
 
@@ -135,10 +135,16 @@ Key = tuple[str, ...]
 
 
 class ProfileDiff:
-    """Two profiles of one kind. ``changes`` has the strongest evidence first."""
+    """Two profiles of one kind. ``changes`` has the strongest evidence first.
 
-    def __init__(self, before: Sampled, now: Sampled, tolerance: Tolerance) -> None:
+    ``unmatched`` are the functions that only one of the runs has, in any kind of profile.
+    """
+
+    def __init__(
+        self, before: Sampled, now: Sampled, tolerance: Tolerance, unmatched: Container[str] = ()
+    ) -> None:
         self._before, self._now, self._tolerance = before, now, tolerance
+        self._unmatched = unmatched
         self._costs = [*before.costs, *now.costs]
         self._stacks: dict[Key, set[int]] = defaultdict(set)
         for number, cost in enumerate(self._costs):
@@ -170,7 +176,7 @@ class ProfileDiff:
             first = queue.pop(0)
             if self._only_moved(first):
                 continue
-            key = self._deepest(first)
+            key = self._entry(self._deepest(first))
             stacks = self._of(key)
             if self._goes_on(stacks):
                 yield key, stacks
@@ -195,6 +201,13 @@ class ProfileDiff:
             if evidence >= least and self._excess(self._of(deeper) & stacks) / whole >= MOST:
                 return deeper
         return key
+
+    def _entry(self, key: Key) -> Key:
+        """Follow new or removed code up to where it is called: a diff adds it there."""
+        calls = self._heaviest(self._of(key)).calls
+        callers = calls[: calls.index(key[0])]
+        entry = next((name for name in callers if name in self._unmatched), None)
+        return key if entry is None else (entry,)
 
     def _only_moved(self, key: Key) -> bool:
         """Return whether a caller has the opposite change elsewhere, as after a renaming."""

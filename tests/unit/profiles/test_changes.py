@@ -58,6 +58,18 @@ def test_the_function_that_changed_is_named(edit: dict[str, int], expected: list
     assert changed(profile(USUAL | edit)) == expected
 
 
+@pytest.mark.parametrize(("also_before", "expected"), [("tick", "outer"), ("outer", "new")])
+def test_new_code_is_named_by_its_first_function(also_before: str, expected: str) -> None:
+    def run(allocated: Mapping[str, float]) -> Summary:
+        profiles: dict[ProfileKind, Sampled] = {"cpu": profile({also_before: 50})}
+        profiles["allocated_bytes"] = profile(allocated)
+        return Summary("run", CodeVersion(), {"cost_allocated": 4000.0}, profiles)
+
+    now = USUAL | {"loop send outer new": 40, "loop send outer other": 5}
+    ((_, change),) = comparison.compare([run(USUAL)], [run(now)]).changes
+    assert (change.function, change.now) == (expected, 45 if expected == "outer" else 40)
+
+
 @pytest.mark.parametrize(
     ("library", "expected"),
     [

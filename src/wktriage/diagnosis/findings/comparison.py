@@ -39,12 +39,13 @@ def compare(before: Sequence[Summary], now: Sequence[Summary]) -> Compared:
     }
     # At another rate, background work costs a message more or less without any change.
     rates = totals[RATE][1:3] if RATE in totals else (1.0,)
-    for kind, tolerance in TOLERANCES.items():
-        if not all(kind in run.profiles for run in runs):
-            continue
+    kinds = [kind for kind in TOLERANCES if all(kind in run.profiles for run in runs)]
+    unmatched = _functions(before, kinds) ^ _functions(now, kinds)
+    for kind in kinds:
+        tolerance = TOLERANCES[kind]
         one, other = (pooled([run.profiles[kind] for run in side]) for side in (before, now))
         margin = tolerance.margin * max(rates) / min(rates)
-        difference = ProfileDiff(one, other, tolerance._replace(margin=margin))
+        difference = ProfileDiff(one, other, tolerance._replace(margin=margin), unmatched)
         wholes = [
             totals[n] for n in (LATENCIES if kind == "wait" else [COSTS[kind]]) if n in totals
         ]
@@ -54,6 +55,11 @@ def compare(before: Sequence[Summary], now: Sequence[Summary]) -> Compared:
             )
             totals[total.name] = Total(*total[:3], kind, own, difference.resolution)
     return Compared(before[-1].run, before[-1].build, now[-1].build, list(totals.values()))
+
+
+def _functions(runs: Sequence[Summary], kinds: Sequence[ProfileKind]) -> set[str]:
+    costs = (cost for run in runs for kind in kinds for cost in run.profiles[kind].costs)
+    return {name for cost in costs for name in cost.calls}
 
 
 def _delays(
