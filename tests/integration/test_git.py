@@ -5,9 +5,9 @@ from __future__ import annotations
 import hashlib
 from pathlib import Path
 
-from tests.support.repositories import commit
+from tests.support.repositories import commit, git
 
-from wktriage.core.git import GitState, git_state
+from wktriage.core.git import WORKING_TREE, GitState, git_state, resolve
 
 
 def test_a_directory_without_git_is_unknown(tmp_path: Path) -> None:
@@ -34,3 +34,13 @@ def test_uncommitted_changes_have_a_mark_of_their_own(tmp_path: Path) -> None:
     assert changed.changed == {"a.txt": hashlib.sha256(b"2").hexdigest()}
     (root / "a.txt").unlink()
     assert git_state(root).changed == {"a.txt": None}
+
+
+def test_a_sparse_checkout_that_lacks_other_files_has_a_working_tree(tmp_path: Path) -> None:
+    root = tmp_path / "checkout"
+    commit(root, "first", a_go="1", picture_png="2")
+    blob = git(root, "rev-parse", "HEAD:picture.png")
+    git(root, "sparse-checkout", "set", "--no-cone", "/a.go")
+    (root / ".git/objects" / blob[:2] / blob[2:]).unlink()
+    (root / "a.go").write_text("3")
+    assert git(root, "show", f"{resolve(root, WORKING_TREE)}:a.go") == "3"

@@ -117,7 +117,7 @@ def _snapshot(checkout: Path) -> str:
         git("add", "--update")
         if git("ls-files", "--others", "--exclude-standard", "*.go"):
             git("add", "*.go")
-        tree = git("write-tree")
+        tree = git("write-tree", "--missing-ok")  # a sparse checkout needs only the files it has
         if tree == git("rev-parse", "HEAD^{tree}"):
             return head
         return git("commit-tree", "--no-gpg-sign", "-p", head, "-m", "Uncommitted changes", tree)

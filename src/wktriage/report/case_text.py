@@ -42,6 +42,7 @@ THEN = {
     "worse": "Read the diff. If it has many commits, wktriage bisect names the one.",
     "named": "Read that commit's diff, and test a fix with wktriage regress.",
     "changed": "Read the diff of each commit at which a cost changed.",
+    "limit_found": "Keep the load below that rate, or remove the bottleneck and search again.",
     "grows": "Run wktriage scale on your own build, and test its finding at a larger size.",
     "not_verified": "Mend what is named here, and run wktriage verify-fix again.",
 }
