@@ -220,3 +220,13 @@ def test_the_diff_from_the_reference_is_traced_to_the_function_that_pays(
     assert (head[:12] in paid.text) is (head[:12] in added.text) is committed
     assert paid.link == added.link == f"https://github.com/a/b/commit/{head}" * committed
     assert ("neither" in added.text, "neither" in innocent.text) == (False, True)
+
+
+def test_a_run_that_lacks_a_fix_of_its_reference_names_the_fix(checkout: Path) -> None:
+    old = commit(checkout, "old", **{"pkg/app/way_go": WAY % "pay(); pay()"})
+    fix = commit(checkout, "fix", **{"pkg/app/way_go": WAY % "pay()"})
+    function = {"function": f"{MODULE}pkg/app.(*App).Send", "callee": "", "callers": []}
+    changes = {"reference": "r", "commit": fix, "edited": False, "functions": [function]}
+    verdict: Any = {**accusing(), "changes": changes}
+    (edit,) = source.read(run_of(checkout, old), verdict, checkout).edits
+    assert fix[:12] in edit.text

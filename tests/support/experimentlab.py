@@ -209,7 +209,7 @@ class StandIn(Bench):
             bundle_id="x",
         )
 
-    def build(self, ref: str) -> tuple[str, bytes]:
+    def build(self, ref: str, *, counters: bool = False) -> tuple[str, bytes]:
         """Build nothing."""
         commit = self.code(ref).commit
         if commit in self.unbuildable:

@@ -37,6 +37,7 @@ _SYMPTOMS = {
     **dict.fromkeys(("capacity", "deliveries"), "SLOW"),
 }
 _IN_CODE = {"panic": "CRASH", "heap_leak": "LEAK", "goroutine_leak": "LEAK"}
+_OLD_DATA = "history_sensitive"
 _LEAD = "One run is a lead, not a proof. This proves it:"
 _LATENCIES = {
     "send_server_latency_mean": "a send takes",
@@ -158,6 +159,8 @@ def _answer(verdict: Verdict, findings: Sequence[str]) -> list[Row]:
         headline += f" ({sure})"
     unnamed = any(node not in headline for node in verdict["nodes"])
     where: Row = ("where", verdict_text.nodes(verdict) if unnamed else "")
+    if category == _OLD_DATA and verdict["reasons"]:  # its headline doesn't say how it fails
+        where = ("seen", verdict["reasons"][0]["text"])
     impact = verdict_text.impact(verdict)
     noticed = [impact] if impact not in ("none", "unknown") else []
     if noticed := noticed + _latency(verdict):
@@ -205,7 +208,7 @@ def _stops(verdict: Verdict) -> list[Row]:
     matters = {
         "client_is_the_limit": True,
         "baseline_failed": category == "baseline_health",
-        "evidence_class": category not in (HEALTHY, "history_sensitive"),
+        "evidence_class": category not in (HEALTHY, _OLD_DATA),
     }
     return _first("stop", [text for name, text in stops.items() if matters.get(name)][:1])
 
@@ -219,6 +222,8 @@ def _next(verdict: Verdict, step: verdict_text.NextStep) -> list[Row]:
         text = _LEAD
     elif verdict["category"] == HEALTHY and proposed["command"] == proposed["experiment"]:
         text = "Before you fix it, check that a light load shows it, too:"
+    elif verdict["hypothesis"]["id"] == "accumulated_data":
+        text = "Keep the old data: it repeats the failure. One more clean run rules out chance:"
     elif place and proposed["by"] == "person" and step.experiment:
         text = "Not proven yet. Before you change code, check that a light load shows it, too:"
         command = step.experiment

@@ -335,9 +335,14 @@ class _Tree:
         if file in self.uncommitted:
             return None
         added = (number for number, line in enumerate(new.lines, new.line) if line not in old.lines)
-        if line := next(added, None):
-            return git.last_change(self.checkout, self.commit, file, line)
-        return next(reversed(git.commits(self.checkout, before.commit, self.commit, file)), None)
+        line = next(added, None)
+        blamed = git.last_change(self.checkout, self.commit, file, line) if line else None
+        if blamed and not git.is_ancestor(self.checkout, blamed.hash, before.commit):
+            return blamed
+        # If the line is older than both, it is the reference that has an edit.
+        ends = before.commit, self.commit
+        edits = git.commits(self.checkout, *(ends[::-1] if blamed else ends), file)
+        return next(reversed(edits), None)
 
     def link(self, commit: git.Commit) -> str:
         """Return the page of a commit that was pushed to GitHub; "" for any other."""

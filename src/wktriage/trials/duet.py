@@ -12,6 +12,7 @@ from wktriage.case.registration import Variable
 from wktriage.core.errors import UsageError
 from wktriage.core.model import SignalSet
 from wktriage.diagnosis.signals.hosts import BUSY, FULL
+from wktriage.request import code as codes
 from wktriage.run.bench import Bench
 from wktriage.stack import drivers
 
@@ -33,7 +34,12 @@ SHARED = frozenset({"storage_commit", "host"})
 
 
 def beside(bench: Bench, values: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the extra vars of a run, moved to the second stack. Raises UsageError."""
+    """Return the extra vars of a run, moved to the second stack.
+
+    Raises UsageError, and BuildError: its binaries are part of what is checked, so they are built.
+    """
+    if ref := values.get(codes.CODE):
+        bench.build(str(ref), counters=bool(values.get("counters")))
     request = bench.check(values)
     if request.load:
         raise UsageError(

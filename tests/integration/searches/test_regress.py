@@ -147,6 +147,17 @@ def test_the_load_of_an_earlier_run_is_compared_in_the_comparisons_own_window(la
     assert {(run["person_channels"], run["duration"]) for run in lab.ran} == {(20, 20)}
 
 
+def test_the_second_side_of_a_pair_is_built_before_its_binaries_are_checked(tmp_path: Path) -> None:
+    commit(tmp_path / "checkout", "first", a_go="1")
+    stack = {"wukongim_checkout": str(tmp_path / "checkout")}
+    stack["stack_build_command"] = (
+        'cd "$WK_BUILD_DIRECTORY"; cp /bin/sh wukongim; cp /bin/sh wkbench'
+    )
+    bench = Bench("processes", True, tmp_path, (StackHost("localhost", "127.0.0.1", True),), stack)
+    values = {**stack, "scenario": "smoke-default", "code": "HEAD", "counters": True}
+    assert duet.beside(bench, values)["port_offset"] == duet.PORT_OFFSET
+
+
 def test_one_failed_run_is_never_the_same(lab: Lab) -> None:
     assert regress(lab, lambda run: {"run_failed": len(lab.ran) == 2}) == "flaky"
 
