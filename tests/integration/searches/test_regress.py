@@ -147,13 +147,12 @@ def test_the_load_of_an_earlier_run_is_compared_in_the_comparisons_own_window(la
     assert {(run["person_channels"], run["duration"]) for run in lab.ran} == {(20, 20)}
 
 
-def test_the_second_side_of_a_pair_is_built_before_its_binaries_are_checked(tmp_path: Path) -> None:
+def test_a_run_is_built_before_it_is_moved_to_the_second_stack(tmp_path: Path) -> None:
     commit(tmp_path / "checkout", "first", a_go="1")
-    stack = {"wukongim_checkout": str(tmp_path / "checkout")}
-    stack["stack_build_command"] = (
-        'cd "$WK_BUILD_DIRECTORY"; cp /bin/sh wukongim; cp /bin/sh wkbench'
-    )
-    bench = Bench("processes", True, tmp_path, (StackHost("localhost", "127.0.0.1", True),), stack)
+    build = 'cd "$WK_BUILD_DIRECTORY"; cp /bin/sh wukongim; cp /bin/sh wkbench'
+    stack = {"wukongim_checkout": str(tmp_path / "checkout"), "stack_build_command": build}
+    host = StackHost("localhost", "127.0.0.1", True, settings={"wk_benchmark_host": True})
+    bench = Bench("processes", True, tmp_path, (host,), stack)
     values = {**stack, "scenario": "smoke-default", "code": "HEAD", "counters": True}
     assert duet.beside(bench, values)["port_offset"] == duet.PORT_OFFSET
 
