@@ -76,7 +76,7 @@ def test_time_that_is_used_up_is_said_and_the_rest_is_judged(bundle: Path, tmp_p
     assert "is unknown" in statements[0]
     assert verdict["category"] == "insufficient_evidence"
     write_all(opened, verdict, tmp_path / "out")
-    assert "its limit of 10 s" in (tmp_path / "out/report.html").read_text()
+    assert "its limit of 10\N{NO-BREAK SPACE}s" in (tmp_path / "out/report.html").read_text()
 
 
 def test_memory_that_is_used_up_is_said(bundle: Path) -> None:
