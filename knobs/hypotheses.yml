@@ -523,7 +523,7 @@ hypotheses:
       variable: free CPU of the host
       from: none
       to: a tenth or more
-      person: Reduce the load, or use a host with more CPU. To see how much this one carries, run wktriage capacity.
+      person: Reduce the load, or use a host with more CPU.
       check: host_cpu_busy <= 0.85
     expected_result: At least 95 % of the load is sent, and a send takes less than 250 ms.
     stop_condition: Stop at the first error on a host that has CPU left.

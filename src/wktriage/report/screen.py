@@ -241,8 +241,10 @@ def _proof(verdict: Verdict, stack: Mapping[str, str], run: str | None) -> list[
 
 
 def _capacity(verdict: Verdict, stack: Mapping[str, str]) -> list[Row]:
-    """Offer to find the limit of a full host, beside the isolated scenarios."""
-    if verdict["category"] != "local_capacity" or verdict["next_experiment"]["kind"] != "isolate":
+    """Offer to find the limit of a full host, unless other programs filled it."""
+    isolates = verdict["next_experiment"]["kind"] == "isolate"
+    by_the_load = isolates or verdict["hypothesis"]["id"] == "more_cpu"
+    if verdict["category"] != "local_capacity" or not by_the_load:
         return []
     command = verdict_text.completed("wktriage capacity", stack)
     return [("or", "Find the rate that this host carries:"), (COMMAND, command)]
