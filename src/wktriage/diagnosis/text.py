@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 
 from wktriage.bundle.redaction import redact_text
@@ -9,6 +10,9 @@ from wktriage.core.model import Value
 from wktriage.core.terminal import blanked
 
 TEXT_CAP = 800
+
+BEFORE_UNIT = re.compile(r"(?<=\d) (?=%|(?:m?s|[kMG]B)\b)")
+"""The space between an amount and its unit, at which no line is broken."""
 
 
 def clean(value: object, cap: int = TEXT_CAP) -> str:

@@ -12,7 +12,7 @@ from jinja2 import Environment, PackageLoader, StrictUndefined
 from markupsafe import Markup
 
 from wktriage.core.times import iso
-from wktriage.diagnosis.text import clean, counted
+from wktriage.diagnosis.text import BEFORE_UNIT, clean, counted
 
 CAP = 700
 WIDE = 28
@@ -20,8 +20,7 @@ WIDE = 28
 _SPECIAL = re.compile(r"[\\`*\[\]<>|~#]|(?<!\w)_|_(?!\w)")
 # GitHub turns mentions and URLs into links even if they are escaped, but not in code.
 _ACTIVE = re.compile(r"([^\s|`]*(?:@\w|#\d|://|www\.|mailto:|xmpp:)[^\s|`]*)", re.I)
-_BEFORE_UNIT = r"(?<=\d) (?=%|(?:m?s|[kMG]B)\b)"
-_WORD = re.compile(rf"(?<!\S)(\S+{_BEFORE_UNIT}\S+|\S*(?:\.\(|[-/])\S+)")
+_WORD = re.compile(rf"(?<!\S)(\S+{BEFORE_UNIT.pattern}\S+|\S*(?:\.\(|[-/])\S+)")
 
 
 def markdown(value: object) -> str:
@@ -64,7 +63,7 @@ def _word(text: str) -> Markup:
 def _unbroken(value: object) -> object:
     """Keep numbers and their units on one line."""
     plain = isinstance(value, str) and not isinstance(value, Markup)
-    return re.sub(_BEFORE_UNIT, "\u00a0", str(value)) if plain else value
+    return BEFORE_UNIT.sub("\u00a0", str(value)) if plain else value
 
 
 @cache

@@ -15,7 +15,7 @@ from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.core.tables import TABLE
 from wktriage.core.terminal import visible
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.text import show
+from wktriage.diagnosis.text import BEFORE_UNIT, show
 from wktriage.report import changes, verdict_text
 from wktriage.report.source import DIFF
 
@@ -25,7 +25,6 @@ Row = tuple[str | None, str]
 COMMAND, REPORT = "$", "report"
 """Labels of rows to copy, which are never wrapped. That of a command is not shown."""
 _UNWRAPPED = (COMMAND, REPORT, "comment")
-_BEFORE_UNIT = re.compile(r"(?<=\d) (?=%|(?:m?s|[kMG]B)\b)")
 
 LINES, WIDTH = 8, 100
 """A verdict has so many lines of so many columns. Only tables, and what can't be left out without
@@ -61,7 +60,7 @@ def lines(rows: Iterable[Sequence[str | None]], width: int = WIDTH) -> list[str]
             found.append(lead + shown)
             continue
         wrapped = textwrap.wrap(
-            _BEFORE_UNIT.sub("\0", shown),
+            BEFORE_UNIT.sub("\0", shown),
             max(40, width),
             initial_indent=lead,
             subsequent_indent=" " * len(lead),
