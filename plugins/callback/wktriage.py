@@ -23,7 +23,6 @@ requirements:
   - set as stdout in configuration
 """
 
-import contextlib
 import os
 import shutil
 import signal
@@ -272,18 +271,21 @@ class CallbackModule(DefaultCallback):
 
     def _interrupt(self, previous: Any, signum: int, frame: Any) -> None:
         """Print what happens to the run's evidence, then let Ansible handle the signal."""
-        if os.getpid() == self._pid:  # new processes of tasks inherit this handler
-            if self._noting:  # a second Ctrl-C would wait for the lock that the first one holds
-                return
-            self._noting = True
-            try:
-                runs: list[RunPaths | None] = [*self._runs] or [None]
-                lines = [line for run in runs for line in interrupt(run)]
-            finally:
-                self._noting = False
-            # Printing fails if the signal interrupts another print.
-            with contextlib.suppress(RuntimeError):
-                self._say("\n".join(lines), constants.COLOR_ERROR)
+        if os.getpid() != self._pid:
+            # A task's new process has no handler of its own yet, and would survive Ansible's.
+            signal.signal(signum, signal.SIG_DFL)
+            signal.raise_signal(signum)
+        if self._noting:  # a second Ctrl-C would wait for the lock that the first one holds
+            return
+        self._noting = True
+        try:
+            runs: list[RunPaths | None] = [*self._runs] or [None]
+            lines = [line for run in runs for line in interrupt(run)]
+        finally:
+            self._noting = False
+        # Printing fails if the signal interrupts another print.
+        with suppress(RuntimeError):
+            self._say("\n".join(lines), constants.COLOR_ERROR)
         if callable(previous):
             self._end(previous, signum, frame)
 

@@ -57,7 +57,8 @@ class ActionModule(ActionBase):
 def playbook(tmp_path: Path) -> Path:
     (tmp_path / "verdict.json").write_text(json.dumps(verdict_with(nodes=["n2"])))
     (tmp_path / "action_plugins").mkdir()
-    returns(tmp_path, verdict_file=str(tmp_path / "verdict.json"), failed=True, msg="n2 was paused")
+    verdict, source = str(tmp_path / "verdict.json"), [("line", "a.go:1: T{{7 * 7}}")]
+    returns(tmp_path, verdict_file=verdict, source=source, failed=True, msg="n2 was paused")
     (tmp_path / "play.yml").write_text(PLAY)
     (tmp_path / "ansible.cfg").write_text("")
     return tmp_path / "play.yml"
@@ -100,14 +101,6 @@ def run(playbook: Path, **extra: str) -> str:
     return done.stdout
 
 
-def test_the_verdict_has_the_source_that_the_report_found(playbook: Path) -> None:
-    verdict = str(playbook.with_name("verdict.json"))
-    returns(
-        playbook.parent, verdict_file=verdict, failed=True, source=[("line", "a.go:1: T{{7 * 7}}")]
-    )
-    assert "T{{7 * 7}}" in run(playbook)
-
-
 def test_a_failure_shows_every_cause_and_a_verdict_is_none(playbook: Path) -> None:
     out = run(playbook)
     for shown in (
@@ -116,6 +109,7 @@ def test_a_failure_shows_every_cause_and_a_verdict_is_none(playbook: Path) -> No
         "\\x1b[31mlast",
         "a word",
         "It is slow.",
+        "T{{7 * 7}}",
         "not healthy",
     ):
         assert shown in out
@@ -195,9 +189,10 @@ def test_ctrl_c_while_a_worker_is_forked_is_not_lost(playbook: Path) -> None:
     playbook.write_text("- {hosts: localhost, gather_facts: false, tasks: [wk_fake: {}]}")
     with (playbook.parent / "action_plugins" / "wk_fake.py").open("a") as action:
         action.write(
-            "import os, signal\n"
+            "import os, signal, time\n"
             "os.register_at_fork(after_in_parent=lambda: signal.raise_signal(signal.SIGINT))\n"
-            "ActionModule.run = lambda *_, **__: __import__('time').sleep(5) or {}\n"
+            # Ansible passes it on to the worker, which has no handler of its own yet.
+            "os.register_at_fork(after_in_child=lambda: time.sleep(5))\n"
         )
     done = subprocess.run(
         command(playbook), env=environment(playbook), capture_output=True, text=True, timeout=120
