@@ -46,7 +46,8 @@ class ActionModule(TriageAction):
             runs = [] if self.dry else recovery.to_fetch(paths.runs_dir, hosts)
             return {"changed": False, "runs": runs}
         if state == "failed":
-            task, why = what_failed({name: task_vars["hostvars"][name] for name in hosts})
+            # Not templated: the failed task's own variables may be undefined outside its role.
+            task, why = what_failed({name: task_vars["hostvars"].raw_get(name) for name in hosts})
             if self.dry:
                 raise InfraError(why)
             # On a full disk, the failure can't be recorded, but is still reported.
