@@ -1,6 +1,6 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Waits until the nodes are ready, or one on any host keeps exiting."""
+"""Waits until the nodes are ready, or one on any host keeps exiting; starts the simulators."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from wktriage.run import collector
 from wktriage.run.record import RunPaths
 
 MODULE = "wukongim.triage.wk_members"
-"""It also starts the load. Ansible takes half a second to pack a module when it is first used."""
+"""One call of it waits and starts: a second one would take a second or two beside the nodes."""
 
 
 class ActionModule(TriageAction):
@@ -22,6 +22,7 @@ class ActionModule(TriageAction):
         "request": REQUEST,
         "nodes": {"type": "list", "elements": "dict", "required": True},
         "beside": {"type": "dict"},
+        "simulators": {"type": "list", "elements": "dict", "default": []},
         "timeout": {"type": "float", "default": 60},
     }
     _requires_connection = True
@@ -34,12 +35,16 @@ class ActionModule(TriageAction):
             members += [{**node, "unless": file} for node in stack["nodes"]]
             # Only the controller hears what happens on other hosts.
             failed[file] = RunPaths.of(request).failed_start
+        # The collector measures the nodes without load first, if that was asked for.
+        delay = self.request.idle_seconds and self.request.idle_seconds + 1
+        simulators = arguments["simulators"]
         alone = len(task_vars["ansible_play_hosts"]) == 1
         end = time.monotonic() + arguments["timeout"]
         while True:
             left = max(0.0, end - time.monotonic())
             timeout = left if alone else min(left, collector.START_POLL_SECONDS)
             asked = {"state": "ready", "members": members, "timeout": timeout}
+            asked |= {"simulators": simulators, "delay": delay}
             result: dict[str, Any] = self._execute_module(MODULE, asked, task_vars=task_vars)
             for file in result.get("given_up", ()):
                 failed[file].touch()
@@ -50,4 +55,10 @@ class ActionModule(TriageAction):
                 if node["api_url"] in waiting and not failed[node["unless"]].exists()
             ]
             if not members or time.monotonic() >= end:
-                return {**result, "gave_up": self.paths.failed_start.exists()}
+                break
+        gave_up = self.paths.failed_start.exists()
+        # Their errors are evidence, too.
+        if waiting and simulators and (arguments["beside"] or not gave_up):
+            asked = {"state": "started", "members": simulators, "delay": delay}
+            result |= self._execute_module(MODULE, asked, task_vars=task_vars)
+        return {**result, "gave_up": gave_up}

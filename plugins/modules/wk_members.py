@@ -140,23 +140,25 @@ def main() -> None:
     spec = {
         "state": {"type": "str", "choices": ["started", "ready", "stopped"], "required": True},
         "members": {"type": "list", "elements": "dict", "required": True},
+        "simulators": {"type": "list", "elements": "dict", "default": []},
         "delay": {"type": "float", "default": 0},
         "drain": {"type": "float", "default": 0},
         "timeout": {"type": "float", "default": 60},
     }
     module = AnsibleModule(argument_spec=spec, supports_check_mode=True)
     given = module.params
+    members, found = given["members"], {}
     if given["state"] == "ready":
-        nodes = [] if module.check_mode else given["members"]
-        module.exit_json(changed=False, **await_ready(nodes, given["timeout"]))
+        found = await_ready([] if module.check_mode else members, given["timeout"])
+        members = [] if found["waiting"] else given["simulators"]
     try:
-        if given["state"] == "started":
-            changed = start(given["members"], given["delay"], module.check_mode)
+        if given["state"] == "stopped":
+            changed = stop(members, given["drain"], module.check_mode)
         else:
-            changed = stop(given["members"], given["drain"], module.check_mode)
+            changed = start(members, given["delay"], module.check_mode)
     except (wk_docker.DockerError, wk_supervisor.ProcessError, OSError) as exc:
         module.fail_json(msg=str(exc))
-    module.exit_json(changed=changed)
+    module.exit_json(changed=changed, **found)
 
 
 if __name__ == "__main__":

@@ -8,7 +8,7 @@ DOCUMENTATION:
     - Stops them with SIGTERM, the simulators first, and waits until they have exited. Their files stay.
   options:
     state:
-      description: Whether they shall run. V(ready) only waits for nodes, on behalf of C(wk_ready).
+      description: Whether they shall run. V(ready) waits for nodes and starts the O(simulators), for C(wk_ready).
       type: str
       choices: [started, ready, stopped]
       required: true
@@ -17,6 +17,11 @@ DOCUMENTATION:
       type: list
       elements: dict
       required: true
+    simulators:
+      description: Entries that are started if all nodes get ready in time.
+      type: list
+      elements: dict
+      default: []
     delay:
       description: Seconds to wait before they are started.
       type: float
@@ -30,7 +35,7 @@ DOCUMENTATION:
       type: float
       default: 60
 EXAMPLES: |
-  - name: Start the simulator
+  - name: Start the nodes
     wukongim.triage.wk_members:
       state: started
-      members: ["{{ workload_topology.sim }}"]
+      members: "{{ workload_topology.nodes }}"

@@ -1,14 +1,15 @@
 ---
 DOCUMENTATION:
   module: wk_ready
-  short_description: Wait for nodes to be ready for writes
+  short_description: Wait for nodes to be ready for writes, and start their simulators
   author: WuKongIM triage harness authors (@WuKongIM)
   description:
     - >-
-      Polls each node's C(/readyz) until it returns 200 or the time is over. Never fails, since a node that does not
-      start is evidence. RV(ignore:waiting) has those nodes with their last answers.
+      Polls each node's C(/readyz) until it returns 200 or the time is over. A node that does not start is evidence,
+      and no failure. RV(ignore:waiting) has those nodes with their last answers.
     - A node opens its API only after it can write, so a refused connection means "not yet".
-    - It stops waiting when the collector of any host sees a node that keeps exiting.
+    - It stops waiting when the collector of any host sees a node that keeps exiting. Then it starts no
+      simulator, unless there is a second stack.
   options:
     request:
       description: The checked request.
@@ -22,6 +23,11 @@ DOCUMENTATION:
     beside:
       description: The C(request) and the C(nodes) of a second stack to wait for.
       type: dict
+    simulators:
+      description: Entries of C(topology.json) on this host. They start when the nodes are ready, or the time is over.
+      type: list
+      elements: dict
+      default: []
     timeout:
       description: Seconds to wait for all nodes.
       type: float

@@ -1,8 +1,19 @@
 ---
-- name: Start the simulator
-  wukongim.triage.wk_members:
-    state: started
-    members: ["{{ workload_topology.sim }}"]
-    # The collector measures the nodes without load first, if that was asked for.
-    delay: "{{ workload_request.idle_seconds and workload_request.idle_seconds + 1 }}"
+# Not `uri` with `until`: that starts Python for each node and try, beside nodes that need the CPU.
+- name: Wait for the nodes, and start the simulator
+  wukongim.triage.wk_ready:
+    request: "{{ workload_request }}"
+    nodes: >-
+      {{ workload_topology.nodes if workload_simulates
+         else workload_topology.nodes | selectattr('host', 'eq', inventory_hostname) }}
+    simulators: "{{ [workload_topology.sim] if workload_simulates else [] }}"
+    timeout: "{{ workload_ready_seconds }}"
+  vars:
+    workload_simulates: "{{ inventory_hostname == workload_topology.sim.host and not workload_request.load }}"
   register: workload_result
+
+- name: Start the load of wkbench run
+  ansible.builtin.include_tasks: wkbench.yml
+  when:
+    - workload_request.load is truthy
+    - not workload_result.gave_up | default(false)
