@@ -14,7 +14,7 @@ from wktriage.case.store import Case
 from wktriage.plugin_support.exit_codes import INCONCLUSIVE
 from wktriage.report import case_page
 from wktriage.run.bench import Bench
-from wktriage.run.verdicts import judged_bundle
+from wktriage.run.verdicts import judge_together, judged_bundle
 from wktriage.stack import drivers
 from wktriage.trials import engine, flaws
 from wktriage.trials.search import Search
@@ -44,8 +44,10 @@ def _step(search: Search[Any], case: Case, last: Mapping[str, Any], began: float
     trial, say, stop = search.last, [], None
     if trial is not None:
         names = [values["bundle_id"] for values in (last["run"], last["beside"]) if values]
-        bundles = [judged_bundle(search.bench.runs_dir / bundle_id) for bundle_id in names]
-        trial = engine.record(case, trial, bundles, search.bench)
+        roots = [search.bench.runs_dir / bundle_id for bundle_id in names]
+        if last["beside"]:
+            judge_together(*roots)
+        trial = engine.record(case, trial, [*map(judged_bundle, roots)], search.bench)
         again = f"does not count and is repeated: {trial.excluded}"
         say = [f"{each} {again if trial.excluded else 'is recorded'}" for each in names]
         stop = engine.too_disturbed(case, trial)
