@@ -32,9 +32,6 @@ from wktriage.run.record import BY_USER, CONTROLLER_GONE
 QUIET_SECONDS = 10
 """Seconds between polls of a host whose progress is not shown."""
 
-LAST_POLL_SECONDS = 0.2
-"""Seconds between polls when nothing is measured any more, and the collector is about to finish."""
-
 OPENED = "window-opened"
 """File that marks the start of the window. If a host is lost later, the run continues."""
 
@@ -143,7 +140,8 @@ class ActionModule(TriageAction):
         end, opened = due + seconds, self.paths.packed / OPENED
         while True:
             pause = QUIET_SECONDS if opened.exists() else collector.START_POLL_SECONDS
-            state = self._poll(0 if lead else pause)
+            # After the window the host waits, and so answers as soon as its collector is done.
+            state = self._poll((1 if watch.closing else 0) if lead else pause)
             now = time.monotonic()
             watch.update(state, now)
             if watch.state.get("failed_start"):
@@ -156,7 +154,7 @@ class ActionModule(TriageAction):
                 return
             if watch.done or watch.stalled(now) or now > end:
                 return
-            due = max(due + (LAST_POLL_SECONDS if watch.closing else 1.0), now)
+            due = max(due + 1.0, now)
             time.sleep(due - now)
 
     def _poll(self, seconds: int) -> dict[str, Any] | None:

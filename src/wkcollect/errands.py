@@ -41,7 +41,7 @@ def await_end(out: str, seconds: int) -> None:
     """Print the collector's state when it is done, or after so many seconds."""
     end = time.monotonic() + seconds
     while b'"done":true' not in (state := _read(f"{out}/state.json")) and time.monotonic() < end:
-        time.sleep(1)
+        time.sleep(0.1)
     sys.stdout.buffer.write(state)
 
 

@@ -17,7 +17,7 @@ from wktriage.core.commands import option as option_of
 from wktriage.core.commands import runnable
 from wktriage.core.errors import InfraError, TriageError, UsageError
 from wktriage.plugin_support import extra_vars, inventories
-from wktriage.run import record, recovery
+from wktriage.run import record
 from wktriage.run.record import BY_USER, RunPaths
 
 
@@ -39,6 +39,8 @@ def run_to_end(playbook: str, options: Mapping[str, Sequence[str]], **own: str) 
 
 def _finish_interrupted(latest: Path) -> None:
     """Finish the run of this bundle and any beside it. A failure is printed, and never raised."""
+    from wktriage.run import recovery  # it imports the whole diagnosis
+
     runs_dir = latest.parent
     names = {latest.name, *(run.bundle_id for run in record.interrupted(runs_dir))}
     try:

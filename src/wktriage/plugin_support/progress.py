@@ -102,8 +102,8 @@ class ProgressWatch:
 
     @property
     def closing(self) -> bool:
-        """Whether window and CPU profiles are over."""
-        return self.state.get("phase") in {"heap", "logs"}
+        """Whether the window is over."""
+        return self.state.get("phase") in {"after-scrape", "profile", "heap", "logs"}
 
     @property
     def done(self) -> bool:

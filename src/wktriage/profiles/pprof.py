@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Collection
-from functools import cache, lru_cache
+from functools import cache, lru_cache, partial
 from itertools import chain, islice
 from typing import Any
 
@@ -142,25 +142,26 @@ def decode(data: bytes, wanted: Collection[str]) -> dict[str, Profile]:
 
 
 @lru_cache(maxsize=20_000)
-def _function(name: bytes, file: bytes) -> Frame:
-    """Return a function without a line. The hundred profiles of a run have the same ones."""
-    return frame(name.decode("utf-8", "replace"), file.decode("utf-8", "replace"), 0)
+def _frame(name: bytes, file: bytes, line: int) -> Frame:
+    """Return a frame, which the hundred profiles of a run share."""
+    return frame(name.decode("utf-8", "replace"), file.decode("utf-8", "replace"), line)
 
 
 def _decode(message: Any, wanted: Collection[str]) -> dict[str, Profile]:
     strings = list(message.string_table)
     functions = {f.id: (strings[f.name], strings[f.filename]) for f in message.function}
     locations = {location.id: location for location in message.location}
-    long_one = cache(_function.__wrapped__)
+    long_one = cache(partial(_frame.__wrapped__, line=0))
 
     @cache
     def inlined(location: int) -> list[Frame]:
         frames = []
         for line in locations[location].line[:_INLINED_CAP]:
             name, path = functions[line.function_id]
-            usual = len(name) + len(path) <= _USUAL_LENGTH
-            function, file, _, own = (_function if usual else long_one)(name, path)
-            frames.append(Frame(function, file, line.line, own))
+            if len(name) + len(path) <= _USUAL_LENGTH:
+                frames.append(_frame(name, path, line.line))
+            else:
+                frames.append(long_one(name, path)._replace(line=line.line))
         return frames
 
     types = [strings[entry.type].decode("utf-8", "replace") for entry in message.sample_type[:8]]
