@@ -245,5 +245,5 @@ def method(document: CaseFile, comparison: Comparison) -> str:
     if disturbed := sum(len(trial.runs) for trial in series.trials if trial.disturbed):
         text += f". Set aside and repeated: {counted(disturbed, 'disturbed run')}"
     if comparison.learning:
-        text += ". This machine's noise is not known yet; once it is, fewer pairs are needed"
+        text += ". Later comparisons may need fewer pairs, as this machine's noise becomes known"
     return f"{text}."

@@ -104,7 +104,10 @@ class Regress(Search[Options]):
             return compared
         if itself:
             return _with_noise(compared.result, case.document.series(compared.series).pairs)
-        return replace(compared.result, details=compared.findings)
+        answer = replace(compared.result, details=compared.findings)
+        if answer.outcome == "worse" and len(git.commits(Path(repository), base, head)) <= 1:
+            return replace(answer, next=("Read the diff, and test a fix with the same command.",))
+        return answer
 
     def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
         """The base may fail: that can be why the head is better."""
