@@ -8,7 +8,7 @@ VENV := .venv
 BIN := $(VENV)/bin
 INCIDENT ?=
 # More than a small machine has cores: the long tests mostly wait for a replay.
-JOBS ?= 5
+JOBS ?= 4
 # Many images set this. Then every command, and every task of a playbook, compiles its code again.
 unexport PYTHONDONTWRITEBYTECODE
 
@@ -20,7 +20,7 @@ PIP_INSTALL = $(BIN)/python -m pip install --quiet --disable-pip-version-check -
 COMPILE = $(BIN)/uv pip compile pyproject.toml --quiet --universal --python-version 3.11 \
   --generate-hashes --no-emit-index-url --no-emit-find-links --no-header --extra build
 
-.PHONY: help setup triage test test-full quick coverage mutants lint lint-ruff lint-mypy lint-imports lint-hosts lint-yaml lint-ansible sanity format docs samples lock wheel release clean
+.PHONY: help setup triage test test-full quick coverage mutants lint lint-ruff lint-mypy lint-imports lint-hosts lint-yaml lint-ansible lint-molecule sanity format docs samples lock wheel release clean
 
 help: ## Show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
@@ -52,7 +52,7 @@ mutants: $(VENV)/.dev ## Break the hard stops and the statistics, and check that
 
 lint: $(VENV)/.dev ## Run the static gates: ruff, mypy, rooms, yamllint, ansible-lint
 	@$(MAKE) --no-print-directory --keep-going --jobs=$(JOBS) --output-sync=target \
-	  lint-ansible lint-mypy lint-ruff lint-imports lint-hosts lint-yaml
+	  lint-ansible lint-molecule lint-mypy lint-ruff lint-imports lint-hosts lint-yaml
 
 lint-ruff:
 	$(BIN)/ruff check .
@@ -71,7 +71,10 @@ lint-yaml:
 	$(BIN)/yamllint --strict .
 
 lint-ansible:
-	PATH="$(CURDIR)/$(BIN):$$PATH" $(BIN)/ansible-lint -q
+	PATH="$(CURDIR)/$(BIN):$$PATH" $(BIN)/ansible-lint -q --exclude molecule/
+
+lint-molecule: # The tests' own playbooks; each starts Ansible once.
+	PATH="$(CURDIR)/$(BIN):$$PATH" $(BIN)/ansible-lint -q molecule/
 
 sanity: $(VENV)/.dev ## Run ansible-test sanity on the built collection
 	@top=$$(mktemp -d); trap "rm -rf $$top" EXIT; export PATH="$(CURDIR)/$(BIN):$$PATH"; \

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 from tests.support import incidents
-from tests.support.incidents import copied, recorded
+from tests.support.incidents import copied, in_full, recorded
 from tests.support.screens import assert_as_read
 
 from wktriage import report
@@ -44,7 +44,7 @@ def pair_of(case: Case, base: str, head: str) -> list[tuple[Run, Run]]:
 
 @pytest.mark.parametrize(
     ("incident", "signal", "line"),
-    [("mutex", LATENCY, "submitSendBatchLane"), ("regexp", "cost_cpu", "mapper.go:48")],
+    [("mutex", LATENCY, "submitSendBatchLane"), in_full("regexp", "cost_cpu", "mapper.go:48")],
 )
 def test_the_function_behind_a_real_change_is_named(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, incident: str, signal: str, line: str

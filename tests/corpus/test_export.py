@@ -6,6 +6,7 @@ import base64
 import gzip
 import json
 import re
+import shutil
 import tarfile
 from pathlib import Path
 
@@ -130,6 +131,9 @@ def test_archive_is_a_bundle_with_its_report(
 @pytest.mark.parametrize("asked", [[], ["--with-source"]])
 def test_source_and_commit_subjects_only_leave_if_asked(run: Path, asked: list[str]) -> None:
     run = copied("mutex", run.with_name("mutex"))
+    for unused in ("metrics/series", "logs"):
+        shutil.rmtree(run / unused)
+    manifest.reseal(run)
     bundle = Bundle.open(run)
     line = source.Excerpt("send.go", 1, {1: "ownCode()"}, "abc ownSubject")
     source.save(run, bundle, judge(bundle), source.SourceCode("", [source.Lookup(line)]))

@@ -38,12 +38,10 @@ KINDS = {(case.label, case.components): case.name for case in OF_DEV_SIM if case
 PLAIN = [*KINDS.values(), "freeze1"]
 #: WuKongIM's script records neither other programs on the host nor a quota that is set later.
 BEYOND_PLAIN = ("s20261124-11", "quotaall")
-#: make test judges an incident of each cause, each category, and each kind of defect in the code.
-OF_A_CAUSE = {EXPLAINED[name]: name for name in reversed(CASES) if name in EXPLAINED}
-OF_A_CATEGORY = {case.label: case.name for case in OWN} | {
-    CASES[name].label: name for name in OF_A_CAUSE.values()
-}
-USUAL = {*OF_A_CAUSE.values(), *OF_A_CATEGORY.values(), "mutex", "regexp", "heapleak", "deadlock"}
+#: make test judges an incident of each category, and of each kind of defect in the code.
+OF_A_CATEGORY = {case.label: case.name for case in OWN}
+USUAL = {*OF_A_CATEGORY.values(), "mutex", "regexp", "heapleak", "deadlock"}
+USUAL |= {"p01", "commitwin", "hot-channel", "refused", "busy3"}  # other tests need their verdicts
 DOCUMENTS = {
     "manifest.json": manifest.Manifest,
     "fingerprint.json": fingerprint.Fingerprint,

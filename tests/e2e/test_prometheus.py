@@ -14,15 +14,13 @@ from urllib.request import urlopen
 
 import pytest
 from click.testing import CliRunner
-from tests.support.incidents import wktriage
+from tests.support.incidents import recorded, verdict, wktriage
 from tests.support.recorded import T0, P, gateway
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.cli import main
 from wktriage.core.errors import UsageError
 from wktriage.core.times import iso
-from wktriage.incidents import library
-from wktriage.report.verdict import judge
 
 ROOT = Path(__file__).resolve().parents[2]
 GOOD, BAD = "baseline", "slowvol2"
@@ -71,14 +69,8 @@ def classify(url: str, runs_dir: Path, *more: str, end: int = 600) -> dict[str, 
 
 
 @pytest.fixture(scope="module")
-def runs(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Bundle]:
-    where = tmp_path_factory.mktemp("incidents")
-    return {
-        name: Bundle.open(
-            library.unpack(library.find_incident(ROOT / "incidents", name), where / name)
-        )
-        for name in (GOOD, BAD)
-    }
+def runs() -> dict[str, Bundle]:
+    return {name: Bundle.open(recorded(name)) for name in (GOOD, BAD)}
 
 
 @pytest.fixture(scope="module")
@@ -125,7 +117,7 @@ def test_bad_window_beside_a_good_one_is_judged_like_the_run(
     asked = ["classify", "--json", "--prometheus", url, *times, "--runs-dir", str(tmp_path)]
     done = CliRunner().invoke(main.group, asked, standalone_mode=False)
     assert done.exception is None
-    found, expected = json.loads(done.stdout), judge(runs[BAD])
+    found, expected = json.loads(done.stdout), verdict(BAD)
     assert [found[key] for key in ("category", "component", "nodes")] == [
         expected[key] for key in ("category", "component", "nodes")
     ]

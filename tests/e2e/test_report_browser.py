@@ -8,7 +8,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from tests.support.incidents import recorded
+from tests.support.incidents import in_full, recorded
 
 from wktriage import report
 from wktriage.bundle.bundle import Bundle
@@ -91,7 +91,7 @@ def test_page_draws_under_its_own_policy(page: Path, tmp_path: Path) -> None:
     assert done.stdout.count('class="frame"') > 50
 
 
-@pytest.mark.parametrize(("size", "scheme"), [("1280,800", "light"), ("400,800", "dark")])
+@pytest.mark.parametrize(("size", "scheme"), [in_full("1280,800", "light"), ("400,800", "dark")])
 def test_page_asks_for_nothing_fits_and_is_accessible(
     page: Path, size: str, scheme: str, tmp_path: Path
 ) -> None:

@@ -179,7 +179,7 @@ def test_a_history_has_a_row_for_each_revision_and_names_where_a_cost_changed(
 
 @pytest.mark.parametrize(
     ("broken", "outcome", "code"),
-    [(range(9), "unclear", 4), ((0,), "unclear", 4), ((8,), "unclear", 4), ((2,), "same", 0)],
+    [(range(4), "unclear", 4), ((0,), "unclear", 4), ((3,), "unclear", 4), ((2,), "same", 0)],
     ids=["all", "the oldest", "the newest", "one in between"],
 )
 def test_a_history_does_not_call_the_same_what_it_could_not_build(
@@ -187,7 +187,7 @@ def test_a_history_does_not_call_the_same_what_it_could_not_build(
 ) -> None:
     lab.monkeypatch.setattr(StandIn, "unbuildable", [repository.commits[n] for n in broken])
     lab.shows = costs_of(lab, repository, since=9)
-    asked = repository.asked(refs="commit0,commit0..main")
+    asked = repository.asked(refs="commit0,commit0..commit3")
     ended = lab.play("history", **asked)
     assert (ended["outcome"], ended["ending"]["exit_code"]) == (outcome, code)
     assert "it does not build" in str(ended["outcome_lines"])
