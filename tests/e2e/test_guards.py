@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import tempfile
 from pathlib import Path
 
 import pytest
@@ -47,11 +48,11 @@ def test_a_busy_stack_says_who_holds_it(tmp_path: Path) -> None:
     project = f"{PROJECT}-busy"
     holder = {"id": "theirs", "owner": "anna@laptop", "run_id": "hers", "since": "12:03"}
     held = tmp_path / "data.lock"
-    elsewhere = tmp_path / "tmp"
-    elsewhere.mkdir()
     assert wk_lease.take([str(held)], holder, str(tmp_path / "none"), project)
     try:
-        said = triage(tmp_path, project, TMPDIR=str(elsewhere))
+        # Not in tmp_path: newer releases of Ansible make a socket there, whose path must be short.
+        with tempfile.TemporaryDirectory() as elsewhere:
+            said = triage(tmp_path, project, TMPDIR=elsewhere)
     finally:
         held.unlink()
     assert "in use by anna@laptop, run hers, since 12:03" in " ".join(said.split())

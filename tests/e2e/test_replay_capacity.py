@@ -9,7 +9,7 @@ import pytest
 from tests.support import programs
 from tests.support.programs import extra
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.full]
 
 
 def test_two_cores_run_out_of_cpu(tmp_path: Path) -> None:
