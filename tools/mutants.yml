@@ -24,6 +24,11 @@ survivors:
     lines:
       - 'orders = [2] + [0] * (controls * treatments)'
       - 'deviation = 1.0 if counted else math.sqrt((variance(control) + variance(treatment)) / 2)'
+  - why: The same result. Runs side by side come in pairs, and floats are never exactly equal there.
+    lines:
+      - 'logs = sequential.log_ratios(zip(control, treatment, strict=False))'
+      - 'if count < 2 or bound * shrinkage > 1:'
+      - 'if margin >= math.log(LARGEST_RATIO):'
   - why: Another seed, or the 95.2th percentile, is within the error of the simulation.
     lines:
       - 'random = Random(1)  # noqa: S311 (to be repeatable, not secret)'

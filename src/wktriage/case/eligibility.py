@@ -20,8 +20,9 @@ from wktriage.core import categories, private_files
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import runs_dir
 from wktriage.core.suggestions import did_you_mean
+from wktriage.diagnosis.advice.eligibility import names_failing_part
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.text import POSSIBLE, confidence_word, join
+from wktriage.diagnosis.text import confidence_word, join
 
 BASE_TEST = "regression-base.json"
 SEMANTICS = "semantics.txt"
@@ -130,9 +131,8 @@ def _unnamed(verdict: Verdict) -> str | None:
         verdict["component"],
         verdict["confidence"],
     )
-    server = category in categories.SERVERS and component != "none"
     in_code = any(step["level"] == "code" for step in verdict["walk"])
-    if (server or in_code) and confidence >= POSSIBLE:
+    if names_failing_part(category, component, confidence, in_code=in_code):
         return None
     blamed = f"{category}, {component}, {confidence_word(confidence)}"
     return f"The verdict does not blame a part of the server: {blamed}."

@@ -25,7 +25,6 @@ from wktriage.plugin_support import search_steps
 from wktriage.report import comment
 from wktriage.request import workload
 from wktriage.request.request import StackHost
-from wktriage.run import baseline
 from wktriage.run.bench import Bench
 from wktriage.searches.regress import Regress
 from wktriage.stack.builds import BuildError
@@ -339,25 +338,6 @@ def test_uncommitted_changes_become_a_commit_and_stay_uncommitted(tmp_path: Path
     assert git(root, "diff", "--name-only", head, snapshot).split() == ["a.go", "new.go"]
     assert checkouts.resolve(root, checkouts.WORKING_TREE) == snapshot
     assert (git(root, "status", "--short"), checkouts.resolve(root, "HEAD")) == (status, head)
-
-
-@pytest.mark.parametrize(
-    ("purpose", "load", "needed"),
-    [
-        ("comparison", {}, False),
-        ("comparison", {"rate": "0.5/s"}, True),
-        ("comparison", {"group_members": 11}, True),
-        ("comparison", {"users": 1001}, True),
-        ("target", {}, True),
-        ("experiment", {}, True),
-        ("target", {"scenario": "smoke-default"}, False),
-    ],
-)
-def test_only_a_comparison_below_the_baseline_runs_without_one(
-    lab: Lab, purpose: str, load: dict[str, Any], needed: bool
-) -> None:
-    request = lab.bench.check({"scenario": "custom", "duration": 20, **load})
-    assert baseline.needed(request, purpose) is needed
 
 
 SETTING = {"control": "control", "variable": "GOGC", "value": "400"}

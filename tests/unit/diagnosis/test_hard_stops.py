@@ -15,6 +15,7 @@ from tests.support.experimentlab import INPUTS, VERDICT, Lab, bundle, changed, r
 from tests.support.experimentlab import lab as lab
 
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.comparability import other_class
 from wktriage.case import eligibility as case_eligibility
 from wktriage.case.registration import TamperedError
 from wktriage.core.model import Citation, Signal
@@ -259,6 +260,11 @@ TABLE: dict[str, dict[str, tuple[Stopped, dict[str, Any], dict[str, Any]]]] = {
             {"treatment": {"memprofilerate": 4096}},
             {"control": {"memprofilerate": 4096}},
         ),
+        "workload and scrapes in the window": (
+            experiment_refused("quiet_window"),
+            {"treatment": {"quiet_window": True}},
+            {"control": {"quiet_window": True}},
+        ),
         "none": (not_one, {"treatment": {"workload.concurrency": 2}}, {}),
         "another than the registered one": (
             not_one,
@@ -351,6 +357,23 @@ def test_a_failure_on_old_data_asks_for_a_clean_run(
     (stop,) = hard_stops.of(signals, **{**RUN, "category": category})
     assert (stop.name, stop.needs_clean_run) == ("evidence_class", asked)
     assert (NO_TWIN in advice.hard_stop(stop)["text"]) is asked
+
+
+def test_a_build_with_coverage_counters_is_only_compared_with_its_like() -> None:
+    plain, counting = ({"inputs": INPUTS, "derived": {"counters": on}} for on in (False, True))
+    assert other_class(plain, counting)["counters"]
+    assert other_class(counting, counting) == {}
+
+
+@pytest.mark.parametrize("level", ["code", "stage"])
+def test_code_may_be_changed_on_a_full_host_only_if_a_line_is_the_cause(
+    lab: Lab, level: str
+) -> None:
+    step = {"level": level, "name": "", "text": "So.", "seconds": None, "citations": []}
+    lab.verdict = {**VERDICT, "category": "local_capacity", "component": "host", "walk": [step]}
+    lab.control()
+    lab.step("experiment", {}, **ASKED)
+    assert case_eligibility.eligible(lab.case(), {})[0].met is (level == "code")
 
 
 def test_text_before_the_first_file_of_a_diff_is_no_code() -> None:

@@ -9,6 +9,7 @@ from unittest import mock
 
 import pytest
 from tests.support.baselinefakes import HEALTHY, INPUTS, NOW, STACK, bundle, gate
+from tests.support.experimentlab import StandIn
 
 from wkload.steps import MET
 from wktriage.core.errors import UsageError
@@ -36,6 +37,29 @@ def twin(runs: Path, judge: Judge = lambda _: HEALTHY) -> Path | None:
     return found and found[0]
 
 
+@pytest.mark.parametrize(
+    ("purpose", "load", "needed"),
+    [
+        ("comparison", {}, False),
+        ("comparison", {"rate": "0.5/s"}, True),
+        ("comparison", {"group_members": 11}, True),
+        ("comparison", {"users": 1001}, True),
+        ("scale", {"users": 1001}, False),
+        ("scale", {"rate": "0.5/s"}, True),
+        ("target", {}, True),
+        ("experiment", {}, True),
+        ("target", {"scenario": "smoke-default"}, False),
+    ],
+)
+def test_only_a_comparison_below_the_baseline_runs_without_one(
+    tmp_path: Path, purpose: str, load: dict[str, Any], needed: bool
+) -> None:
+    request = StandIn("compose", True, tmp_path).check(
+        {"scenario": "custom", "duration": 20, **load}
+    )
+    assert baseline.needed(request, purpose) is needed
+
+
 def test_the_newest_one_is_taken(tmp_path: Path) -> None:
     assert look(tmp_path / "none") is None
     bundle(tmp_path / ".work")
@@ -58,6 +82,7 @@ def test_an_older_baseline_does_not_stand_in_for_an_unfinished_one(
     bundle(tmp_path, "10").rename(tmp_path / "named-by-the-user")
     bundle(tmp_path, **changes)
     assert look(tmp_path) is None
+    assert next(baseline.earlier_runs(tmp_path, lambda *_: True)).verdict is None
 
 
 def test_newer_runs_of_other_stacks_do_not_matter(tmp_path: Path) -> None:

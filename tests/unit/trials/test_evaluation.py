@@ -340,3 +340,5 @@ def test_side_by_side_an_interval_is_not_narrowed_or_widened_by_earlier_looks(
     assert evaluate(plan, control, treatment, spent=[0.03, 0.01]).comparisons == first.comparisons
     early = evaluate(plan, control[:2], treatment[:2])
     assert (early.outcome, early.more_pairs) == (Outcome.INCONCLUSIVE, 1)
+    # One pair can't tell the sides from their places, so it spends nothing of alpha.
+    assert evaluate(plan, control[:1], treatment[:1]).level == 0 < early.level
