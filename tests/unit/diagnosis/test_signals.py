@@ -470,7 +470,8 @@ def test_the_window_of_a_plain_bundle_lasts_as_long_as_somebody_asked(tmp_path: 
 def test_connections_lost_mid_window_count_though_they_came_back(tmp_path: Path) -> None:
     active = P + 'gateway_connections_active{protocol="tcp"}'
     Scenario(tmp_path, scrape=lambda n, w: {active: 66.0}).build()
-    for second, online in ((50, 66.0), (60, 5.0), (70, 66.0)):
+    # Just before the window, the users of wkbench run are still connecting.
+    for second, online in ((39.5, 1.0), (50, 66.0), (60, 5.0), (70, 66.0)):
         path = tmp_path / f"metrics/series/node3/{int((T0 + second) * 1000)}.prom.gz"
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_bytes(gzip.compress(exposition({active: online}).encode()))

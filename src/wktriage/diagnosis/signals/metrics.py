@@ -311,9 +311,14 @@ class Metrics:
             grown_by[point.labels.get(label, "")] += growth
         return dict(grown_by)
 
+    def between(self, node: str) -> list[tuple[float, Scrape]]:
+        """Return the series after the scrape that opens the window; it may begin a bit earlier."""
+        start = self.bundle.window[0] if self.bundle.window and self.before(node) else 0.0
+        return [(time, scrape) for time, scrape in self.series(node) if time >= start]
+
     def scrapes(self, node: str, family: str) -> list[Scrape]:
         """Return every scrape in which a family is known, ordered by time."""
-        middle = [s for _, s in self.series(node)] if family in SERIES_FAMILIES else []
+        middle = [s for _, s in self.between(node)] if family in SERIES_FAMILIES else []
         return [
             s
             for s in (self.before(node), *middle, self.after(node))

@@ -205,7 +205,7 @@ def _lost(ctx: Context, node: str) -> Found:
     if any(each.host == LOAD_TOOL for each in ctx.bundle.topology.nodes):
         return "the clients of a load tool leave before its last scrape"
     start, end = ctx.window or (None, None)
-    timed = [*ctx.metrics.series(node), *((end, s) for s in [ctx.metrics.after(node)] if s)]
+    timed = [*ctx.metrics.between(node), *((end, s) for s in [ctx.metrics.after(node)] if s)]
     readings = [(time, now) for time, s in timed if (now := _active(ctx, s)) is not None]
     opening = _at_start(ctx, node)
     if opening is None or not readings:
