@@ -51,6 +51,8 @@ def test_the_function_behind_a_real_change_is_named(
 ) -> None:
     # These recordings have one dump of each node, where runs now have 30 samples like it.
     monkeypatch.setattr(NodeProfiles, "samples", property(lambda node: [node.dump] * 30))
+    # Not the bundle that an earlier test has left open, with its one sample.
+    monkeypatch.setattr(changes, "judged_bundle", Bundle.open)
     healthy, broken = (Bundle.open(recorded(name)) for name in ("healthy", incident))
     verdict = incidents.verdict(incident)
     case = Case.create(tmp_path, "Worse?", Subject())
