@@ -8,6 +8,7 @@ from typing import Literal
 
 import msgspec
 
+from wktriage.diagnosis import signals
 from wktriage.diagnosis.text import counted
 
 
@@ -57,17 +58,17 @@ class Effect(msgspec.Struct, frozen=True):
 
     def __str__(self) -> str:
         """Return the change with its interval, the minimum effect, and the noise."""
+        change = f"{_title(self.signal)} changed by {self.amount(self.shift)}"
         if self.low is None:
             runs = min(len(known(self.control)), len(known(self.treatment)))
             chance = f"with {counted(runs, 'run')} per side, this may be chance"
-            return f"{self.signal} changed by {self.amount(self.shift)}; {chance}"
+            return f"{change}; {chance}"
         noise = "measured side by side" if self.paired else "noise not measured"
         if self.noise_floor is not None:
             noise = f"this host's own noise is {self.amount(self.noise_floor, '')}"
         return (
-            f"{self.signal} changed by {self.amount(self.shift)} ({self.amount(self.low)} to "
-            f"{self.amount(self.high)}); effects from {self.amount(self.min_effect, '')} matter, "
-            f"{noise}"
+            f"{change} ({self.amount(self.low)} to {self.amount(self.high)}); "
+            f"effects from {self.amount(self.min_effect, '')} matter, {noise}"
         )
 
 
@@ -90,7 +91,7 @@ class Count(msgspec.Struct, frozen=True):
                 parts.append(f"in {sum(map(bool, measured))} of {runs}")
             if None in counts:
                 parts.append(f"unknown in {counted(counts.count(None), f'{side} run')}")
-        return f"{self.what} {' and '.join(parts)}"
+        return f"{_title(self.what)} {' and '.join(parts)}"
 
 
 class Evaluation(msgspec.Struct, frozen=True):
@@ -108,6 +109,11 @@ class Evaluation(msgspec.Struct, frozen=True):
     errors: tuple[Count, ...]
     level: float
     more_pairs: int | None = None
+
+
+def _title(name: str) -> str:
+    """Return the title of a signal. A case of another version may have one that we don't know."""
+    return signals.title(name) if name in signals.catalogue() else name
 
 
 def known(values: Sequence[float | None]) -> list[float]:
