@@ -25,6 +25,7 @@ from wktriage.report import comment, page
 from wktriage.report.verdict import judge
 from wktriage.request.load import P99
 from wktriage.request.options import LOAD, described
+from wktriage.run.verdicts import judged_bundle
 from wktriage.trials import flaws, search
 from wktriage.trials.designs import rates
 from wktriage.trials.engine import Plan
@@ -110,6 +111,7 @@ def _answer(case: Case, result: rates.Measurements) -> Answer:
         if lower.rate >= found.max_rate:
             return Answer("maximum_carried", f"{why} More was not allowed.", details=notes)
         return Answer("no_answer", f"{why} No higher rate failed reliably.", details=notes)
+    failing = judged_bundle(failing.root)  # it has just been read for its own verdict
     passing = result.passing if result.passing and is_lighter(result.passing, failing) else None
     verdict = judge(failing, passing)
     case.keep_verdict(verdict)
