@@ -23,6 +23,7 @@ from wktriage.core import git as checkouts
 from wktriage.core.errors import UsageError
 from wktriage.plugin_support import search_steps
 from wktriage.report import comment
+from wktriage.report.case_text import next_steps
 from wktriage.request import workload
 from wktriage.request.request import StackHost
 from wktriage.run.bench import Bench
@@ -91,6 +92,16 @@ def test_a_change_shows_within_pairs(lab: Lab, factors: dict[str, Any], outcome:
     assert regress(lab, lambda run: factors) == outcome
     assert json.loads(lab.case().evidence(comment.JSON).read_text())["outcome"] == outcome
     assert (len(lab.ran) == 2 * commits.MOST_PAIRS) is (outcome == "unclear")
+
+
+@pytest.mark.parametrize("tags", [("base", "head"), ("base", "between", "head")])
+def test_bisect_is_only_offered_for_several_commits(lab: Lab, tags: tuple[str, ...]) -> None:
+    for tag in tags:
+        commit(lab.root / "checkout", tag, a_go=tag)
+    assert regress(lab, lambda run: {"cost_cpu": 1.05}) == "worse"
+    answer = lab.case().document.answer
+    assert answer is not None
+    assert any("wktriage bisect" in step for step in next_steps(answer)) is ("between" in tags)
 
 
 def test_the_lead_is_shown_once_after_the_first_pair(lab: Lab) -> None:
