@@ -15,7 +15,7 @@ class ActionModule(TriageAction):
 
     def act(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
         before = time.time()
-        result: dict[str, Any] = self._execute_module(task_vars=task_vars)
+        result = self.call_module("wk_host_probe", self._task.args, task_vars)
         after = time.time()
         probe = result.get("probe")
         if isinstance(probe, dict):

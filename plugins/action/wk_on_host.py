@@ -6,12 +6,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible.plugins.action.normal import ActionModule as NormalAction
-
-from wktriage.plugin_support.action_base import enter_task
+from wktriage.plugin_support.action_base import HostAction, enter_task
 
 
-class ActionModule(NormalAction):
-    def run(self, tmp: Any = None, task_vars: Any = None) -> Any:
+class ActionModule(HostAction):
+    def run(self, tmp: Any = None, task_vars: Any = None) -> dict[str, Any]:
         enter_task()
-        return super().run(tmp, task_vars)
+        super().run(tmp, task_vars)
+        return self.call_module(self._task.action.rpartition(".")[2], self._task.args, task_vars)

@@ -13,7 +13,7 @@ from wktriage.request.request import from_dict
 from wktriage.run import collector
 from wktriage.run.record import RunPaths
 
-MODULE = "wukongim.triage.wk_members"
+MODULE = "wk_members"
 """One call of it waits and starts: a second one would take a second or two beside the nodes."""
 
 
@@ -45,7 +45,7 @@ class ActionModule(TriageAction):
             timeout = left if alone else min(left, collector.START_POLL_SECONDS)
             asked = {"state": "ready", "members": members, "timeout": timeout}
             asked |= {"simulators": simulators, "delay": delay}
-            result: dict[str, Any] = self._execute_module(MODULE, asked, task_vars=task_vars)
+            result = self.call_module(MODULE, asked, task_vars)
             for file in result.get("given_up", ()):
                 failed[file].touch()
             waiting = result.get("waiting", ())
@@ -60,5 +60,5 @@ class ActionModule(TriageAction):
         # Their errors are evidence, too.
         if waiting and simulators and (arguments["beside"] or not gave_up):
             asked = {"state": "started", "members": simulators, "delay": delay}
-            result |= self._execute_module(MODULE, asked, task_vars=task_vars)
+            result |= self.call_module(MODULE, asked, task_vars)
         return {**result, "gave_up": gave_up}

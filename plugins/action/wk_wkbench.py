@@ -16,4 +16,4 @@ class ActionModule(TriageAction):
 
     def act(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
         asked = {**self._task.args, "program": base64.b64encode(zipapps.content("wkload")).decode()}
-        return self._execute_module(module_args=asked, task_vars=task_vars)
+        return self.call_module("wk_wkbench", asked, task_vars)

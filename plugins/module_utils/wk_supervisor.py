@@ -227,7 +227,7 @@ def remove_directory(top: str) -> None:
 def install(top: str) -> None:
     """Write this file into a stack's directory, as its program. Here it may be inside a zip."""
     loader: Any = sys.modules[__name__].__loader__
-    write(os.path.join(top, PROGRAM), loader.get_source(__name__))
+    write(os.path.join(top, PROGRAM), loader.get_data(__file__).decode("utf-8"))
 
 
 def check_ours(top: str) -> None:
@@ -244,16 +244,19 @@ def processes(top: str) -> list[Process]:
     return [process for process in found if os.path.isfile(process.path("process.json"))]
 
 
+def sha256_of(path: str) -> str:
+    """Return the checksum of a file, in hex. Raises OSError."""
+    digest = hashlib.sha256()
+    with open(path, "rb") as source:
+        for piece in iter(lambda: source.read(1 << 20), b""):
+            digest.update(piece)
+    return digest.hexdigest()
+
+
 def check_programs(ours: list[Process]) -> None:
     """Raise ProcessError if a program is no longer the one whose sha256 is in the fingerprint."""
     for program, sha256 in {(s["argv"][0], s["sha256"]) for s in map(Process.spec, ours)}:
-        if sha256 is None:
-            continue
-        digest = hashlib.sha256()
-        with open(program, "rb") as source:
-            for piece in iter(lambda: source.read(1 << 20), b""):
-                digest.update(piece)
-        if digest.hexdigest() != sha256:
+        if sha256 is not None and sha256_of(program) != sha256:
             raise ProcessError("%s has changed since it was checked: start the run again" % program)
 
 

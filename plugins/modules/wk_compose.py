@@ -25,15 +25,14 @@ def compose(params: dict[str, Any], *args: str) -> list[str]:
     return ["compose", "--project-name", params["project"], *files, "--profile", "dev-sim", *args]
 
 
-def built(module: AnsibleModule) -> dict[str, Any]:
+def built(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     """Build the image if the policy requires it, and report its id."""
-    params = module.params
     image, source = wk_docker.image(params["image"]), params["source"]
     # An image that we built is outdated when the checkout has changed since. Other images belong to
     # the user, and we don't know what they contain.
     outdated = image is None or wk_docker.label(image, SOURCE_LABEL) not in ("", source)
     changed = params["build"] == "always" or (params["build"] == "auto" and outdated)
-    if module.check_mode:
+    if check_mode:
         return {"changed": changed}
     if changed:
         service = params["services"][0]
@@ -48,28 +47,27 @@ def built(module: AnsibleModule) -> dict[str, Any]:
     return {"changed": changed, "report": {"image_id": image["Id"], "image_built": changed}}
 
 
-def absent(module: AnsibleModule) -> dict[str, Any]:
+def absent(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     """Remove the containers and the stack's directory."""
-    project, directory = module.params["project"], module.params["directory"]
-    if module.check_mode:
+    project, directory = params["project"], params["directory"]
+    if check_mode:
         return {"changed": bool(wk_docker.own_containers(project)) or os.path.lexists(directory)}
     return {"changed": any([wk_docker.down(project), wk_supervisor.remove(directory)])}
 
 
-def empty(module: AnsibleModule) -> dict[str, Any]:
+def empty(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     """Replace an earlier stack with a directory that has only our marker."""
-    absent(module)
-    if not module.check_mode:
-        wk_supervisor.make_directory(module.params["directory"])
+    absent(params, check_mode)
+    if not check_mode:
+        wk_supervisor.make_directory(params["directory"])
     return {"changed": True}
 
 
-def created(module: AnsibleModule) -> dict[str, Any]:
+def created(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     """Create the data directories and the containers without starting them, and report them."""
-    params = module.params
     as_root = partial(wk_docker.remove_as_root, params["image"])
-    data = wk_data_root.provide(module.check_mode, as_root=as_root, **params["data"])
-    if module.check_mode:
+    data = wk_data_root.provide(check_mode, as_root=as_root, **params["data"])
+    if check_mode:
         return {"changed": True, **data}
     up = compose(params, "up", "--no-start", "--no-build", "--pull", "never", *params["services"])
     wk_docker.run(up, env=params["env"])
@@ -79,21 +77,20 @@ def created(module: AnsibleModule) -> dict[str, Any]:
     report = {
         **data["report"],
         "containers": [wk_docker.summary(each) for each in containers],
-        "programs": {each["Path"]: program_hash(module, each, known) for each in containers},
+        "programs": {each["Path"]: program_hash(each, known) for each in containers},
         "known_programs": known,
         "compose_config": config,
     }
     return {"changed": True, "diff": data["diff"], "report": report}
 
 
-def started(module: AnsibleModule) -> dict[str, Any]:
+def started(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     """Start containers with one command, as a single node gives up after 30 s."""
-    params = module.params
-    if module.check_mode and not wk_docker.containers(params["project"]):
+    if check_mode and not wk_docker.containers(params["project"]):
         return {"changed": True}
     containers = containers_of(params["project"], params["services"])
     idle = [each["Id"] for each in containers if not each["State"]["Running"]]
-    if idle and not module.check_mode:
+    if idle and not check_mode:
         wk_docker.run(["start", *idle])
     return {"changed": bool(idle)}
 
@@ -110,9 +107,7 @@ def containers_of(project: str, services: list[str]) -> list[dict[str, Any]]:
     return [found[name] for name in services]
 
 
-def program_hash(
-    module: AnsibleModule, container: dict[str, Any], known: dict[str, str]
-) -> str | None:
+def program_hash(container: dict[str, Any], known: dict[str, str]) -> str | None:
     """Return the sha256 of WuKongIM's binary that a container runs, or None; add it to ``known``.
 
     The binary is copied out of the container, since images may have no tool to hash it.
@@ -125,52 +120,58 @@ def program_hash(
         known = {}
     key = container["Image"] + path
     if key not in known:
-        with tempfile.TemporaryDirectory(dir=module.tmpdir) as folder:
+        with tempfile.TemporaryDirectory(prefix="wktriage-") as folder:
             copy = os.path.join(folder, "program")
             try:
                 wk_docker.run(["cp", "--follow-link", "%s:%s" % (container["Id"], path), copy])
             except wk_docker.DockerError:
                 return None
-            known[key] = module.sha256(copy)
+            known[key] = wk_supervisor.sha256_of(copy)
     return known[key]
 
 
-def main() -> None:
-    """Run the module."""
-    states = {state.__name__: state for state in (built, empty, created, started, absent)}
-    module = AnsibleModule(
-        argument_spec={
-            "state": {"type": "str", "required": True, "choices": list(states)},
-            "project": {"type": "str", "required": True},
-            "directory": {"type": "path"},
-            "files": {"type": "list", "elements": "str"},
-            "services": {"type": "list", "elements": "str"},
-            "image": {"type": "str"},
-            "build": {"type": "str", "choices": ["auto", "always", "never"], "default": "never"},
-            "source": {"type": "str", "default": ""},
-            "data": {"type": "dict"},
-            "env": {"type": "dict", "default": {}},
-            "known_programs": {"type": "dict", "default": {}},
-        },
-        required_if=[
-            ("state", "built", ["image", "files", "services"]),
-            ("state", "empty", ["directory"]),
-            ("state", "created", ["files", "services", "image", "data"]),
-            ("state", "started", ["services"]),
-            ("state", "absent", ["directory"]),
-        ],
-        supports_check_mode=True,
-    )
+STATES = {state.__name__: state for state in (built, empty, created, started, absent)}
+SPEC: dict[str, Any] = {
+    "argument_spec": {
+        "state": {"type": "str", "required": True, "choices": list(STATES)},
+        "project": {"type": "str", "required": True},
+        "directory": {"type": "path"},
+        "files": {"type": "list", "elements": "str"},
+        "services": {"type": "list", "elements": "str"},
+        "image": {"type": "str"},
+        "build": {"type": "str", "choices": ["auto", "always", "never"], "default": "never"},
+        "source": {"type": "str", "default": ""},
+        "data": {"type": "dict"},
+        "env": {"type": "dict", "default": {}},
+        "known_programs": {"type": "dict", "default": {}},
+    },
+    "required_if": [
+        ("state", "built", ["image", "files", "services"]),
+        ("state", "empty", ["directory"]),
+        ("state", "created", ["files", "services", "image", "data"]),
+        ("state", "started", ["services"]),
+        ("state", "absent", ["directory"]),
+    ],
+}
+
+
+def run(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
+    """Return the task's result."""
     try:
-        result = states[module.params["state"]](module)
+        return {"report": {}, **STATES[params["state"]](params, check_mode)}
     except (
         wk_docker.DockerError,
         wk_supervisor.ProcessError,
         wk_data_root.DataRootError,
         OSError,
     ) as exc:
-        module.fail_json(msg=str(exc))
-    module.exit_json(**{"report": {}, **result})
+        return {"failed": True, "msg": str(exc)}
+
+
+def main() -> None:
+    """Run the module."""
+    module = AnsibleModule(**SPEC, supports_check_mode=True)
+    module.exit_json(**run(module.params, module.check_mode))
 
 
 if __name__ == "__main__":

@@ -152,9 +152,8 @@ def docker(project: str, image: str | None, ports_taken: bool) -> dict[str, Any]
     return found
 
 
-def main() -> None:
-    """Run the module."""
-    spec = {
+SPEC: dict[str, Any] = {
+    "argument_spec": {
         "directories": {"type": "dict", "required": True},
         "wipe": {"type": "bool", "default": False},
         "peers": {"type": "list", "elements": "str", "default": []},
@@ -162,8 +161,11 @@ def main() -> None:
         "docker": {"type": "dict", "default": {}},
         "own_directory": {"type": "path", "default": ""},
     }
-    module = AnsibleModule(argument_spec=spec, supports_check_mode=True)
-    asked = module.params
+}
+
+
+def run(asked: dict[str, Any], _check_mode: bool) -> dict[str, Any]:
+    """Return the task's result."""
     directories = asked["directories"]
     holders = {str(port): taken(port, asked["own_directory"]) for port in asked["ports"]}
     probe = {
@@ -177,7 +179,13 @@ def main() -> None:
     }
     if asked["docker"]:
         probe["docker"] = docker(**asked["docker"], ports_taken=bool(probe["taken"]))
-    module.exit_json(changed=False, probe=probe)
+    return {"changed": False, "probe": probe}
+
+
+def main() -> None:
+    """Run the module."""
+    module = AnsibleModule(**SPEC, supports_check_mode=True)
+    module.exit_json(**run(module.params, module.check_mode))
 
 
 if __name__ == "__main__":

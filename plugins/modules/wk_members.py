@@ -135,9 +135,8 @@ def stop(members: list[dict[str, Any]], drain: float, check_mode: bool) -> bool:
     return changed
 
 
-def main() -> None:
-    """Run the module."""
-    spec = {
+SPEC: dict[str, Any] = {
+    "argument_spec": {
         "state": {"type": "str", "choices": ["started", "ready", "stopped"], "required": True},
         "members": {"type": "list", "elements": "dict", "required": True},
         "simulators": {"type": "list", "elements": "dict", "default": []},
@@ -145,20 +144,29 @@ def main() -> None:
         "drain": {"type": "float", "default": 0},
         "timeout": {"type": "float", "default": 60},
     }
-    module = AnsibleModule(argument_spec=spec, supports_check_mode=True)
-    given = module.params
-    members, found = given["members"], {}
-    if given["state"] == "ready":
-        found = await_ready([] if module.check_mode else members, given["timeout"])
-        members = [] if found["waiting"] else given["simulators"]
+}
+
+
+def run(asked: dict[str, Any], check_mode: bool) -> dict[str, Any]:
+    """Return the task's result."""
+    members, found = asked["members"], {}
+    if asked["state"] == "ready":
+        found = await_ready([] if check_mode else members, asked["timeout"])
+        members = [] if found["waiting"] else asked["simulators"]
     try:
-        if given["state"] == "stopped":
-            changed = stop(members, given["drain"], module.check_mode)
+        if asked["state"] == "stopped":
+            changed = stop(members, asked["drain"], check_mode)
         else:
-            changed = start(members, given["delay"], module.check_mode)
+            changed = start(members, asked["delay"], check_mode)
     except (wk_docker.DockerError, wk_supervisor.ProcessError, OSError) as exc:
-        module.fail_json(msg=str(exc))
-    module.exit_json(changed=changed, **found)
+        return {"failed": True, "msg": str(exc)}
+    return {"changed": changed, **found}
+
+
+def main() -> None:
+    """Run the module."""
+    module = AnsibleModule(**SPEC, supports_check_mode=True)
+    module.exit_json(**run(module.params, module.check_mode))
 
 
 if __name__ == "__main__":

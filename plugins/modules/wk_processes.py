@@ -67,12 +67,14 @@ def absent(top: str, forget_binaries: bool, check_mode: bool) -> bool:
     return found
 
 
-def main() -> None:
-    """Run the module."""
-    text, path = {"type": "str", "required": True}, {"type": "path", "required": True}
-    spec = {
-        "state": dict(text, choices=["identified", "created", "started", "absent"]),
-        "directory": path,
+SPEC: dict[str, Any] = {
+    "argument_spec": {
+        "state": {
+            "type": "str",
+            "required": True,
+            "choices": ["identified", "created", "started", "absent"],
+        },
+        "directory": {"type": "path", "required": True},
         "processes": {"type": "list", "elements": "dict", "default": []},
         "configs": {"type": "dict", "default": {}},
         "data": {"type": "dict", "default": {}},
@@ -80,8 +82,11 @@ def main() -> None:
         "forget_binaries": {"type": "bool", "default": False},
         "names": {"type": "list", "elements": "str", "default": []},
     }
-    module = AnsibleModule(argument_spec=spec, supports_check_mode=True)
-    asked = module.params
+}
+
+
+def run(asked: dict[str, Any], check_mode: bool) -> dict[str, Any]:
+    """Return the task's result."""
     state, top = asked["state"], asked["directory"]
     changed = state == "created"
     files = {
@@ -92,22 +97,31 @@ def main() -> None:
     diff = [{"before": "", "after": text, "after_header": path} for path, text in files.items()]
     report: dict[str, Any] = {"python": sys.executable}
     try:
-        report["programs"] = {path: module.sha256(path) for path in asked["programs"]}
+        report["programs"] = {
+            path: wk_supervisor.sha256_of(path) if os.path.exists(path) else None
+            for path in asked["programs"]
+        }
         if state == "started":
-            changed = start(top, asked["names"], module.check_mode)
+            changed = start(top, asked["names"], check_mode)
         elif state == "absent":
-            changed = absent(top, asked["forget_binaries"], module.check_mode)
-        elif changed and not module.check_mode:
+            changed = absent(top, asked["forget_binaries"], check_mode)
+        elif changed and not check_mode:
             create(top, asked["processes"], files)
         if asked["data"].get("nodes"):
-            data = wk_data_root.provide(module.check_mode, **asked["data"])
+            data = wk_data_root.provide(check_mode, **asked["data"])
             diff.append(data["diff"])
             report.update(data["report"])
     except (wk_supervisor.ProcessError, wk_data_root.DataRootError) as exc:
-        module.fail_json(msg=str(exc))
+        return {"failed": True, "msg": str(exc)}
     except (OSError, shutil.Error) as exc:
-        module.fail_json(msg="%s: %s" % (top, exc))
-    module.exit_json(changed=changed, diff=diff, report=report)
+        return {"failed": True, "msg": "%s: %s" % (top, exc)}
+    return {"changed": changed, "diff": diff, "report": report}
+
+
+def main() -> None:
+    """Run the module."""
+    module = AnsibleModule(**SPEC, supports_check_mode=True)
+    module.exit_json(**run(module.params, module.check_mode))
 
 
 if __name__ == "__main__":

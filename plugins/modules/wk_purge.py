@@ -8,6 +8,7 @@ from __future__ import annotations
 import glob
 import os
 import shutil
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
@@ -26,13 +27,17 @@ def evidence(host_dir: str) -> list[str]:
     return [os.path.dirname(mark) for mark in marks if os.path.realpath(mark) == mark]
 
 
-def main() -> None:
-    """Run the module."""
-    path = {"type": "path", "required": True}
-    module = AnsibleModule(
-        argument_spec={"data_root": path, "host_dir": path}, supports_check_mode=True
-    )
-    data_root, host_dir = module.params["data_root"], module.params["host_dir"]
+SPEC: dict[str, Any] = {
+    "argument_spec": {
+        "data_root": {"type": "path", "required": True},
+        "host_dir": {"type": "path", "required": True},
+    }
+}
+
+
+def run(asked: dict[str, Any], check_mode: bool) -> dict[str, Any]:
+    """Return the task's result."""
+    data_root, host_dir = asked["data_root"], asked["host_dir"]
     binaries = os.path.join(host_dir, ".processes", ".binaries")
     collected = evidence(host_dir)
     # The second stack of a comparison has a data root of its own.
@@ -44,7 +49,7 @@ def main() -> None:
     }
     left = ["%.0f MB in %s" % (count / 1e6, place) for place, count in found.items() if count > 1e5]
     try:
-        if not module.check_mode:
+        if not check_mode:
             for root in roots:
                 wk_data_root.wipe(root)
             if os.path.lexists(binaries):
@@ -52,9 +57,15 @@ def main() -> None:
             for folder in collected:
                 shutil.rmtree(folder)
     except (wk_data_root.DataRootError, wk_supervisor.ProcessError, OSError) as exc:
-        module.fail_json(msg=str(exc))
-    done = "runs left" if module.check_mode else "removed"
-    module.exit_json(changed=bool(left), msg="%s %s" % (done, ", ".join(left) or "nothing"))
+        return {"failed": True, "msg": str(exc)}
+    done = "runs left" if check_mode else "removed"
+    return {"changed": bool(left), "msg": "%s %s" % (done, ", ".join(left) or "nothing")}
+
+
+def main() -> None:
+    """Run the module."""
+    module = AnsibleModule(**SPEC, supports_check_mode=True)
+    module.exit_json(**run(module.params, module.check_mode))
 
 
 if __name__ == "__main__":

@@ -89,9 +89,8 @@ def start(asked: dict[str, Any], check_mode: bool) -> bool:
     return bool(workers) or leads
 
 
-def main() -> None:
-    """Run the module."""
-    spec = {
+SPEC: dict[str, Any] = {
+    "argument_spec": {
         "directory": {"type": "path", "required": True},
         "handles": {"type": "list", "elements": "dict", "required": True},
         "load": {"type": "dict", "default": {}},
@@ -100,12 +99,21 @@ def main() -> None:
         "api_token": {"type": "str", "default": "", "no_log": True},
         "delay": {"type": "float", "default": 0},
     }
-    module = AnsibleModule(argument_spec=spec, supports_check_mode=True)
+}
+
+
+def run(asked: dict[str, Any], check_mode: bool) -> dict[str, Any]:
+    """Return the task's result."""
     try:
-        changed = start(module.params, module.check_mode)
+        return {"changed": start(asked, check_mode)}
     except (wk_docker.DockerError, wk_supervisor.ProcessError, OSError) as exc:
-        module.fail_json(msg=str(exc))
-    module.exit_json(changed=changed)
+        return {"failed": True, "msg": str(exc)}
+
+
+def main() -> None:
+    """Run the module."""
+    module = AnsibleModule(**SPEC, supports_check_mode=True)
+    module.exit_json(**run(module.params, module.check_mode))
 
 
 if __name__ == "__main__":

@@ -140,3 +140,36 @@ def test_our_task_ends_when_the_playbook_is_killed(
     with connection:
         connection.settimeout(20)
         assert connection.recv(1) == b""
+
+
+def test_a_local_module_only_gets_its_own_process_if_its_task_needs_one(
+    tmp_path: Path, user: dict[str, str]
+) -> None:
+    # This docker fails with its caller's command line, the task's variable, and a template.
+    said = "$(ps -o args= -p $PPID) [$OWN] {{ 6 * 7 }}"
+    (tmp_path / "docker").write_text(f'#!/bin/sh\necho "{said}"; exit 1\n')
+    (tmp_path / "docker").chmod(0o755)
+    (tmp_path / "python").write_text(f'#!/bin/sh\nexec {shlex.quote(sys.executable)} "$@"\n')
+    (tmp_path / "python").chmod(0o755)
+    absent = {"state": "absent", "project": "none", "directory": "none"}
+    ways = {
+        "plain": {},
+        "with_variable": {"environment": {"OWN": "set"}},
+        "other_python": {"vars": {"ansible_python_interpreter": str(tmp_path / "python")}},
+        "incomplete": {"wukongim.triage.wk_compose": {"state": "absent", "project": "none"}},
+    }
+    tasks = [
+        {"wukongim.triage.wk_compose": absent, "register": name, "ignore_errors": True, **way}
+        for name, way in ways.items()
+    ]
+    keep = {"copy": {"content": f"{{{{ [{', '.join(ways)}] }}}}", "dest": str(tmp_path / "said")}}
+    env = user | {"PATH": f"{tmp_path}:{user['PATH']}", "COLUMNS": "300"}
+    command = playbook(tmp_path, *tasks, keep)
+    subprocess.run(command, cwd=tmp_path, env=env, stdin=subprocess.DEVNULL, check=True)
+    results = state(tmp_path / "said")
+    assert all(result["failed"] for result in results)
+    *called, incomplete = (result["msg"] for result in results)
+    assert ["ansible-playbook" in text for text in called] == [True, False, False]
+    assert ["[set]" in text for text in called] == [False, True, False]
+    assert all("{{ 6 * 7 }}" in text for text in called)
+    assert "directory" in incomplete

@@ -93,8 +93,7 @@ def test_all_nodes_start_in_one_command_and_only_once(docker: FakeDocker, nodes:
     ours.create()
     assert len(topology.load(ours.work / "topology.json").nodes) == nodes
     for check_mode, changed in ((True, True), (False, True), (False, False), (True, False)):
-        module = ours.module(*ours.nodes, check_mode=check_mode)
-        assert wk_compose.started(module)["changed"] is changed
+        assert wk_compose.started(ours.arguments(*ours.nodes), check_mode)["changed"] is changed
     assert [len(c) - 1 for c in docker.commands if c[0] == "start"] == [nodes]
 
 
@@ -223,10 +222,10 @@ def test_clean_empties_and_accumulated_keeps(docker: FakeDocker, tmp_path: Path)
     (tmp_path / "data" / "node1" / "logs").mkdir(parents=True)
     (tmp_path / "data" / "node1" / "1.log").write_bytes(b"x" * 10)
     (tmp_path / "data" / "node1" / "logs" / "app.log").write_bytes(b"x" * 99)
-    planned = wk_compose.created(stack(docker, mode="clean").module(check_mode=True))["diff"]
+    planned = wk_compose.created(stack(docker, mode="clean").arguments(), check_mode=True)["diff"]
     assert "node1 (empty)" in planned["after"][str(tmp_path / "data")]
     again = stack(docker, mode="accumulated")
-    planned = wk_compose.created(again.module(check_mode=True))["diff"]
+    planned = wk_compose.created(again.arguments(), check_mode=True)["diff"]
     assert planned["before"] == planned["after"]
     kept = again.create()
     assert (kept["data_bytes_at_start"], kept["mode_measured"]) == (10, "accumulated")

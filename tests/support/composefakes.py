@@ -8,7 +8,7 @@ from typing import Any
 import yaml
 from ansible.modules import wk_compose
 from msgspec import convert
-from tests.support.stackfakes import FakeDocker, ansible_module, asks, render
+from tests.support.stackfakes import FakeDocker, asks, render
 from tests.support.stackfakes import docker as docker
 
 from wktriage.request.request import Request
@@ -25,7 +25,7 @@ class Stack:
         self.plan = DRIVER.place(request, Site(self.work, sim_env={"WK_SIM_USERS": "40"}))
         self.nodes = [node["name"] for node in self.plan["nodes"]]
 
-    def module(self, *services: str, check_mode: bool = False) -> Any:
+    def arguments(self, *services: str) -> dict[str, Any]:
         params = self.request.as_dict() | self.plan | {"files": [], "services": services}
         params["data"] = {
             "root": self.request.data_root,
@@ -33,12 +33,12 @@ class Stack:
             "nodes": [name.removeprefix("wk-") for name in self.nodes],
             "project": self.request.project,
         }
-        return ansible_module(check_mode, **params)
+        return params
 
     def create(self, *templates: str) -> dict[str, Any]:
-        module, report = self.module(*self.nodes, "wk-sim"), {}
+        arguments, report = self.arguments(*self.nodes, "wk-sim"), {}
         for task in (wk_compose.empty, wk_compose.built, wk_compose.created):
-            report |= task(module).get("report", {})
+            report |= task(arguments, check_mode=False).get("report", {})
         reports = {"localhost": convert(report, HostReport)}
         site = Site(self.work, reports=reports, templates=templates)
         site.config("wk-sim").parent.mkdir(parents=True, exist_ok=True)

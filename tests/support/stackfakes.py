@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import hashlib
 import json
 from collections.abc import Sequence
 from pathlib import Path
-from types import SimpleNamespace
 from typing import Any
 
 import jinja2
@@ -80,15 +78,6 @@ def render(role: str, template: str, **variables: Any) -> str:
     environment.filters |= FilterModule().filters()
     text = (COLLECTION / "roles" / role / "templates" / template).read_text()
     return environment.from_string(text).render(variables)
-
-
-def ansible_module(check_mode: bool = False, **params: Any) -> SimpleNamespace:
-    """What a module gets of Ansible on its host."""
-
-    def sha256(path: str) -> str:
-        return hashlib.sha256(Path(path).read_bytes()).hexdigest()
-
-    return SimpleNamespace(check_mode=check_mode, sha256=sha256, params=params, tmpdir=None)
 
 
 @pytest.fixture

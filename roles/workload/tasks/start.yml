@@ -1,6 +1,6 @@
 ---
 # Not `uri` with `until`: that starts Python for each node and try, beside nodes that need the CPU.
-- name: Wait for the nodes, and start the simulator
+- name: Wait for the nodes, and start dev-sim if the scenario uses it
   wukongim.triage.wk_ready:
     request: "{{ workload_request }}"
     nodes: >-

@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
+import json
 import multiprocessing
 import shutil
 import signal
 import sys
 from abc import abstractmethod
 from collections.abc import Mapping
+from importlib import import_module
 from pathlib import Path
 from typing import Any, ClassVar
 
 from ansible import constants, context
 from ansible.errors import AnsibleActionFail
+from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins import loader
 from ansible.plugins.action import ActionBase
@@ -90,7 +93,36 @@ def enter_task() -> None:
         collect_rarely()
 
 
-class TriageAction(ActionBase):  # type: ignore[misc]
+class HostAction(ActionBase):  # type: ignore[misc]
+    """An action that calls one of our modules."""
+
+    def call_module(
+        self, name: str, arguments: Mapping[str, Any], task_vars: dict[str, Any]
+    ) -> dict[str, Any]:
+        """Return the result of a module that has ``SPEC`` and ``run``, on the task's host.
+
+        If Ansible would only start this same Python again, ``run`` is called right here: packing a
+        module and starting it takes about a second, and a run has five.
+        """
+        if not self._is_this_process(task_vars):
+            full_name = f"wukongim.triage.{name}"
+            return dict(self._execute_module(full_name, dict(arguments), task_vars=task_vars))
+        module = import_module(f"ansible_collections.wukongim.triage.plugins.modules.{name}")
+        # As JSON, like on the way to a host: the result must not inherit the trust of a template.
+        plain = json.loads(json.dumps(arguments, default=str))
+        checked = ArgumentSpecValidator(**module.SPEC).validate(plain)
+        if checked.error_messages:
+            return {"failed": True, "msg": f"{name}: {'; '.join(checked.error_messages)}"}
+        return dict(module.run(checked.validated_parameters, bool(self._task.check_mode)))
+
+    def _is_this_process(self, task_vars: Mapping[str, Any]) -> bool:
+        """Return whether a module would have our machine, user, environment and Python."""
+        python = self._templar.template(task_vars.get("ansible_python_interpreter"))
+        differs = self._connection.become or any(self._task.environment or ())
+        return self._connection.transport == "local" and python == sys.executable and not differs
+
+
+class TriageAction(HostAction):
     """Base class of the action plugins, which implement :meth:`act`."""
 
     ARGUMENTS: ClassVar[dict[str, dict[str, Any]] | None] = None
