@@ -17,8 +17,6 @@ from wktriage.core.commands import option as option_of
 from wktriage.core.commands import runnable
 from wktriage.core.errors import InfraError, TriageError, UsageError
 from wktriage.plugin_support import extra_vars, inventories
-from wktriage.run import record
-from wktriage.run.record import BY_USER, RunPaths
 
 
 def run_to_end(playbook: str, options: Mapping[str, Sequence[str]], **own: str) -> PlaybookOutcome:
@@ -39,16 +37,16 @@ def run_to_end(playbook: str, options: Mapping[str, Sequence[str]], **own: str) 
 
 def _finish_interrupted(latest: Path) -> None:
     """Finish the run of this bundle and any beside it. A failure is printed, and never raised."""
-    from wktriage.run import recovery  # it imports the whole diagnosis
+    from wktriage.run import record, recovery  # they import the whole diagnosis
 
     runs_dir = latest.parent
     names = {latest.name, *(run.bundle_id for run in record.interrupted(runs_dir))}
     try:
-        recovery.finalise_all(runs_dir, reason=BY_USER)
+        recovery.finalise_all(runs_dir, reason=record.BY_USER)
     except (TriageError, OSError) as exc:
         say(f"The run could not be finished, so the next command tries again: {exc}", err=True)
         return
-    runs = [RunPaths(runs_dir, name) for name in sorted(names)]
+    runs = [record.RunPaths(runs_dir, name) for name in sorted(names)]
     unfinished = [run for run in runs if not recovery.await_guard(run)]
     for run in runs:
         if run not in unfinished and (summary := run.bundle / "summary.md").exists():
