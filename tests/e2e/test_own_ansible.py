@@ -145,8 +145,8 @@ def test_our_task_ends_when_the_playbook_is_killed(
 def test_a_local_module_only_gets_its_own_process_if_its_task_needs_one(
     tmp_path: Path, user: dict[str, str]
 ) -> None:
-    # This docker fails with its caller's command line, the task's variable, and a template.
-    said = "$(ps -o args= -p $PPID) [$OWN] {{ 6 * 7 }}"
+    # This docker fails with its caller's command line, variable and directory, and a template.
+    said = "$(ps -o args= -p $PPID) [$OWN] [$(pwd -P)] {{ 6 * 7 }}"
     (tmp_path / "docker").write_text(f'#!/bin/sh\necho "{said}"; exit 1\n')
     (tmp_path / "docker").chmod(0o755)
     (tmp_path / "python").write_text(f'#!/bin/sh\nexec {shlex.quote(sys.executable)} "$@"\n')
@@ -164,12 +164,14 @@ def test_a_local_module_only_gets_its_own_process_if_its_task_needs_one(
     ]
     keep = {"copy": {"content": f"{{{{ [{', '.join(ways)}] }}}}", "dest": str(tmp_path / "said")}}
     env = user | {"PATH": f"{tmp_path}:{user['PATH']}", "COLUMNS": "300"}
-    command = playbook(tmp_path, *tasks, keep)
-    subprocess.run(command, cwd=tmp_path, env=env, stdin=subprocess.DEVNULL, check=True)
+    *command, play = playbook(tmp_path, *tasks, keep)
+    subprocess.run(
+        [*command, tmp_path / play], cwd="/", env=env, stdin=subprocess.DEVNULL, check=True
+    )
     results = state(tmp_path / "said")
     assert all(result["failed"] for result in results)
     *called, incomplete = (result["msg"] for result in results)
     assert ["ansible-playbook" in text for text in called] == [True, False, False]
     assert ["[set]" in text for text in called] == [False, True, False]
-    assert all("{{ 6 * 7 }}" in text for text in called)
+    assert all(text.endswith(f"[{tmp_path.resolve()}] " + "{{ 6 * 7 }}") for text in called)
     assert "directory" in incomplete

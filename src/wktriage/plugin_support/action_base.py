@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import multiprocessing
+import os
 import shutil
 import signal
 import sys
@@ -113,12 +114,15 @@ class HostAction(ActionBase):  # type: ignore[misc]
         checked = ArgumentSpecValidator(**module.SPEC).validate(plain)
         if checked.error_messages:
             return {"failed": True, "msg": f"{name}: {'; '.join(checked.error_messages)}"}
+        # Where Ansible starts a local module. This process ends with the task.
+        os.chdir(self._loader.get_basedir())
         return dict(module.run(checked.validated_parameters, bool(self._task.check_mode)))
 
     def _is_this_process(self, task_vars: Mapping[str, Any]) -> bool:
         """Return whether a module would have our machine, user, environment and Python."""
         python = self._templar.template(task_vars.get("ansible_python_interpreter"))
-        differs = self._connection.become or any(self._task.environment or ())
+        task = self._task
+        differs = self._connection.become or task.delegate_to or any(task.environment or ())
         return self._connection.transport == "local" and python == sys.executable and not differs
 
 
