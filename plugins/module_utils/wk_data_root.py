@@ -8,6 +8,7 @@ Python 3.8.
 
 from __future__ import annotations
 
+import glob
 import json
 import os
 import shutil
@@ -43,6 +44,25 @@ def check(data_root: str, wipe: bool) -> None:
             "data_root %s has files but no %s, so mode=clean will not empty it: choose an empty "
             "directory, or use mode=accumulated to run on these files" % (data_root, MARKER)
         )
+
+
+def check_unused(data_root: str) -> None:
+    """Raise DataRootError if nodes run on this data, as the locks of their stores show."""
+    for path in glob.glob(os.path.join(glob.escape(str(data_root)), "*", "*", "LOCK")):
+        try:
+            fd = os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK)
+        except OSError:
+            continue  # another user's, or no store's
+        try:
+            os.lockf(fd, os.F_TEST, 0)
+        except (BlockingIOError, PermissionError):
+            raise DataRootError(
+                "nodes of another cluster still run on data_root %s: stop them with wktriage "
+                "teardown and the -i, --runs-dir and --stack-project that they were started with, "
+                "or choose another --data-root" % data_root
+            ) from None
+        finally:
+            os.close(fd)
 
 
 def has_marker(data_root: str) -> bool:
@@ -93,9 +113,11 @@ def wipe(data_root: str, as_root: Callable[[str, list[str]], object] | None = No
     """Empty the data root, except for its marker; return whether anything was removed.
 
     Containers write files as root. If the caller can't delete them, ``as_root`` is called with the
-    directory and the names in it. Raises DataRootError if there is no marker, or if both ways fail.
+    directory and the names in it. Raises DataRootError if there is no marker, if nodes run on the
+    data, or if both ways fail.
     """
     check(data_root, wipe=True)
+    check_unused(data_root)
     if not os.path.exists(data_root):
         return False
     entries = sorted(name for name in os.listdir(data_root) if name != MARKER)
@@ -139,6 +161,8 @@ def provide(
     if not check_mode:
         if clean:
             wipe(root, as_root)
+        else:
+            check_unused(root)
         prepare(root, nodes, project)
     return {
         "diff": {"before": {root: before}, "after": {root: after}},

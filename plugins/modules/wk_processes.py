@@ -80,6 +80,7 @@ SPEC: dict[str, Any] = {
         "data": {"type": "dict", "default": {}},
         "programs": {"type": "list", "elements": "path", "default": []},
         "forget_binaries": {"type": "bool", "default": False},
+        "data_root": {"type": "path", "default": ""},
         "names": {"type": "list", "elements": "str", "default": []},
     }
 }
@@ -104,6 +105,8 @@ def run(asked: dict[str, Any], check_mode: bool) -> dict[str, Any]:
         if state == "started":
             changed = start(top, asked["names"], check_mode)
         elif state == "absent":
+            if asked["data_root"] and not os.path.lexists(top):
+                wk_data_root.check_unused(asked["data_root"])
             changed = absent(top, asked["forget_binaries"], check_mode)
         elif changed and not check_mode:
             create(top, asked["processes"], files)

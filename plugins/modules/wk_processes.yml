@@ -46,6 +46,10 @@ DOCUMENTATION:
       description: Whether to remove copied binaries, too (C(absent)).
       type: bool
       default: false
+    data_root:
+      description: With it, C(absent) fails if it finds no stack, but nodes run on this data.
+      type: path
+      default: ""
     names:
       description: Names of the processes to start. Needed for C(started).
       type: list

@@ -13,6 +13,8 @@ from types import ModuleType
 import pytest
 from tests.support.standin import serving
 
+from wkhost import wk_data_root
+
 ROOT = Path(__file__).resolve().parents[2]
 
 
@@ -93,3 +95,28 @@ def test_a_data_root_of_somebody_else_is_told(tmp_path: Path) -> None:
     assert "mode=clean will not empty it" in probe.data_root_problem(str(tmp_path), True)
     assert probe.data_root_problem(str(tmp_path), False) is None
     assert probe.data_root_problem(str(tmp_path / "new"), True) is None
+
+
+def test_data_that_a_node_runs_on_is_not_emptied_reused_or_overlooked(tmp_path: Path) -> None:
+    processes, root = module("wk_processes"), tmp_path / "data [1]"
+    wk_data_root.prepare(str(root), ["node1/messages"], project="p")
+    # Pebble locks this file as long as its store is open.
+    node = "import fcntl; fcntl.lockf(f := open('LOCK', 'w'), fcntl.LOCK_EX); print(); input()"
+    teardown = {name: o.get("default") for name, o in processes.SPEC["argument_spec"].items()}
+    teardown |= {"state": "absent", "directory": str(tmp_path / "other"), "data_root": str(root)}
+    with subprocess.Popen(
+        [sys.executable, "-uc", node],
+        cwd=root / "node1/messages",
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+    ) as running:
+        assert running.stdout is not None
+        running.stdout.readline()
+        for mode in ("clean", "accumulated"):
+            with pytest.raises(wk_data_root.DataRootError):
+                wk_data_root.provide(False, str(root), mode, ["node1"], "p")
+        assert (root / "node1/messages/LOCK").exists()
+        assert processes.run(teardown, check_mode=False)["failed"]
+        running.kill()
+    assert "failed" not in processes.run(teardown, check_mode=False)
+    assert wk_data_root.wipe(str(root))

@@ -155,7 +155,8 @@ class ProcessesDriver(Driver):
             ports = {str(port) for place in here for port in place.ports.values()}
             taken = {port: who for port, who in probe["taken"].items() if port in ports}
             for line in held_ports(taken):
-                findings.add(host, InfraError(f"{line}: stop it, or set wk_first_port"))
+                remedy = "stop it, or move the stack's ports with --port-offset 1000"
+                findings.add(host, InfraError(f"{line}: {remedy}"))
         _check_ways(peers(own.listening(request)), probes, findings)
 
     def identify(self, request: Request, site: Site) -> dict[str, Any]:
