@@ -23,6 +23,18 @@ causes:
     incidents: [lost-hosts]
     hypothesis: repeat_run
 
+  - element: interrupted_start
+    title: a run that was interrupted before its window
+    component: none
+    when: >-
+      collector_window_valid == false and (ended_by == 'user' or ended_by == 'controller')
+      and not known(window_seconds) and hosts_lost == 'none'
+    category: {any: insufficient_evidence}
+    message:
+      - "The run ended before its window began: {interruption}."
+    incidents: [interrupted-start]
+    hypothesis: repeat_run
+
   - element: interrupted
     title: an interrupted run
     component: none

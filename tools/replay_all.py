@@ -14,6 +14,7 @@ import sys
 import tempfile
 from pathlib import Path
 
+from wktriage.bundle.manifest import ENDED_BY
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
 from wktriage.incidents import library
@@ -31,6 +32,9 @@ def main(names: list[str]) -> int:
         with tempfile.TemporaryDirectory() as directory:
             where = Path(directory)
             recorded = verdict_of(library.unpack(incident, where / "recorded"))
+            if recorded["signals"]["ended_by"]["value"] in ENDED_BY:
+                print("not replayed, since it was interrupted:", incident.bundle, flush=True)
+                continue
             argv = [str(Path(sys.executable).with_name("wktriage")), "triage"]
             argv += ["-i", "inventory/replay", "-e", f"incident={incident.bundle}"]
             argv += ["-e", f"runs_dir={where}/runs", "-e", f"stack_project=replay-{os.getpid()}"]

@@ -107,3 +107,9 @@ def test_a_recorded_treatment_differs_in_one_variable() -> None:
         for treatment in control.treatments:
             sides = ({"inputs": inputs_of(name)} for name in (control.bundle, treatment))
             assert len(fingerprint.compare(*sides)) == 1, control.bundle
+
+
+@pytest.mark.parametrize("name", ["interrupted-start", "interrupted-run", "lost-hosts"])
+def test_an_interruption_is_not_replayed(name: str) -> None:
+    with pytest.raises(UsageError, match=f"wktriage classify {name}"):
+        library.replay_request(PROJECT, {"incident": name})

@@ -20,6 +20,7 @@ from wkreplay.errors import ReplayError
 from wkreplay.recording import Recording
 from wktriage.bundle.archive import unpack_bundle, unpack_cached
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.manifest import ENDED_BY
 from wktriage.bundle.readers import status
 from wktriage.core.declarations import Declared
 from wktriage.core.durations import parse_rate
@@ -253,11 +254,18 @@ def replay_request(project: Path, asked: Mapping[str, Any]) -> dict[str, Any]:
     """Find the incident for a request, and check the request with :func:`check_request`.
 
     ``project`` is the project directory. Adds ``archive``, ``bundle_dir`` (the unpacked recording)
-    and ``baseline_dir`` (the unpacked baseline, None if the incident has none).
+    and ``baseline_dir`` (the unpacked baseline, None if the incident has none). Raises UsageError
+    for a run that was interrupted, since its replay would be healthy or never begin.
     """
     root, cache = project / "incidents", cache_dir() / "incidents"
     incident = find_incident(root, str(asked.get("incident") or _default(root, asked)))
     bundle_dir = unpacked(incident, cache)
+    ended = str((Bundle.open(bundle_dir).manifest or {}).get("interrupted"))
+    if ended.startswith(tuple(ENDED_BY.values())):
+        raise UsageError(
+            f"incident {incident.bundle} was interrupted, which a replay can't repeat. "
+            f"See its verdict: wktriage classify {incident.bundle}"
+        )
     request = check_request(incident, recorded(bundle_dir), asked)
     request |= {"archive": str(incident.archive), "bundle_dir": str(bundle_dir)}
     name = incident.baseline

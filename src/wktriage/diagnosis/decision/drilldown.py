@@ -104,6 +104,9 @@ class Diagnosis:
         """Failures of further nodes, each node once: one dead node must not hide another."""
         if self.cause is None or self.kind not in ("run", "event") or self.cause.everywhere:
             return ()
+        # Nodes that are still starting don't answer, either.
+        if self.cause.element == "interrupted_start":
+            return ()
         # The peers of a node that does not start give up waiting for it, and exit.
         holding = (leaf.signal for leaf in self.cause.evaluation.leaves if leaf.result is Tri.YES)
         if self.cause.nodes and (self.cause.element == "never_ran" or "node_last_words" in holding):
