@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import secrets
 import stat
 import subprocess
 import threading
@@ -20,7 +21,8 @@ INCIDENT = library.DEFAULT
 
 
 def _triage(runs: Path, *words: str) -> subprocess.CompletedProcess[str]:
-    given = extra(runs_dir=runs, stack_project="e2e-replay", fail_on="never")
+    # These tests run beside each other, and a stack's lock is the machine's.
+    given = extra(runs_dir=runs, stack_project=f"e2e-{secrets.token_hex(4)}", fail_on="never")
     return run("ansible-playbook", "-i", "inventory/replay", "triage.yml", *given, *words)
 
 
@@ -66,7 +68,7 @@ def replayed(runs: Path) -> Path:
     # Evidence holds secrets until it is a bundle.
     assert exposed == set()
     # Nothing of it runs on.
-    assert not (runs / ".replay" / "e2e-replay").exists()
+    assert not list(runs.glob(".replay/e2e-*"))
     (old,) = (path for path in runs.iterdir() if not path.name.startswith("."))
     # Every output says what it is.
     for name in ("manifest.json", "verdict.json"):
