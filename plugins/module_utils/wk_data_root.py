@@ -52,7 +52,7 @@ def check_unused(data_root: str) -> None:
         try:
             fd = os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK)
         except OSError:
-            continue  # another user's, or no store's
+            continue  # another user's, which only wk_docker can remove, after a check of its own
         try:
             os.lockf(fd, os.F_TEST, 0)
         except (BlockingIOError, PermissionError):

@@ -19,6 +19,7 @@ PROJECT_LABEL = "com.docker.compose.project"
 SERVICE_LABEL = "com.docker.compose.service"
 SIM_SERVICE = "wk-sim"
 STOP_SECONDS = 10  # Docker's default
+MOUNTS = "{{.Names}} {{.Mounts}}"
 
 
 class DockerError(Exception):
@@ -163,6 +164,23 @@ def down(project: str) -> bool:
     options = ["--remove-orphans", "--timeout", str(STOP_SECONDS)]
     run(["compose", "--project-name", project, "down", *options])
     return True
+
+
+def check_unmounted(folder: str) -> None:
+    """Raise DockerError if a running container has mounted this directory, or one in it.
+
+    The locks of its stores don't show that to a user who can't read the containers' files.
+    """
+    top = os.path.realpath(folder) + "/"
+    for line in run(["ps", "--no-trunc", "--format", MOUNTS], timeout=30).splitlines():
+        name, _, mounts = line.partition(" ")
+        paths = filter(os.path.isabs, mounts.split(","))  # the others are names of volumes
+        if any((os.path.realpath(path) + "/").startswith(top) for path in paths):
+            raise DockerError(
+                "container %s still runs on data_root %s: stop it with wktriage teardown and the "
+                "--stack-project that it was started with, or choose another --data-root"
+                % (name, folder)
+            )
 
 
 def remove_as_root(image_name: str, folder: object, entries: Sequence[str]) -> None:

@@ -65,6 +65,8 @@ def empty(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
 
 def created(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     """Create the data directories and the containers without starting them, and report them."""
+    if not check_mode:  # in which an earlier stack of our own is still there
+        wk_docker.check_unmounted(params["data"]["root"])
     as_root = partial(wk_docker.remove_as_root, params["image"])
     data = wk_data_root.provide(check_mode, as_root=as_root, **params["data"])
     if check_mode:

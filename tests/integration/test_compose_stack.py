@@ -233,6 +233,20 @@ def test_clean_empties_and_accumulated_keeps(docker: FakeDocker, tmp_path: Path)
     assert (wiped["data_bytes_at_start"], wiped["mode_measured"]) == (0, "clean")
 
 
+def test_data_that_another_stack_has_mounted_is_not_emptied(
+    docker: FakeDocker, tmp_path: Path
+) -> None:
+    stack(docker).create()
+    (precious := tmp_path / "data" / "node1" / "1.log").touch()
+    other = docker.containers[docker.add("wk-node1", "kept", Running=True)]
+    other["Mounts"] = [{"Source": "a-volume"}, {"Source": str(precious.parent)}]
+    with pytest.raises(wk_docker.DockerError, match="kept-wk-node1-1"):
+        stack(docker).create()
+    assert precious.exists()
+    other["Mounts"] = [{"Source": "/"}, {"Source": f"{tmp_path}/data-beside/node1"}]
+    assert stack(docker).create()["data_bytes_at_start"] == 0
+
+
 def test_a_stale_stack_is_replaced_and_only_its_simulator_killed(docker: FakeDocker) -> None:
     node, sim = docker.add("wk-node1", Running=True, Paused=True), docker.add("wk-sim")
     stack(docker).create()

@@ -133,6 +133,10 @@ class FakeDocker:
     def run(self, args: Sequence[str], **options: Any) -> str:
         command = list(args)
         self.commands.append(command)
+        if command[-1] == wk_docker.MOUNTS:
+            running = (c for c in self.containers.values() if c["State"]["Running"])
+            sources = {c["Name"][1:]: [mount["Source"] for mount in c["Mounts"]] for c in running}
+            return "".join(f"{name} {','.join(each)}\n" for name, each in sources.items())
         if command[0] == "ps":
             wanted = [c.partition(f"{PROJECT_LABEL}=")[2] for c in command if PROJECT_LABEL in c]
             found = [
