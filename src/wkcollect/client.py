@@ -22,10 +22,18 @@ def over(status: dict[str, Any]) -> bool:
     return status.get("measuring") is False
 
 
+def measuring(run: Run) -> bool:
+    """Return whether the measured run is known to go on at this moment."""
+    try:
+        url = run.spec["status_url"]
+        return _has_clients(run) and not over(get_object(url, "", limits.STATUS_TIMEOUT))
+    except Unanswered:
+        return False
+
+
 def collect(run: Run) -> None:
-    """Store load.json when the measured run has ended, and wait until the load runs again."""
-    replayed = any(target["handle"].get("bundle_url") for target in run.targets)
-    if replayed or "measuring" not in run.window.latest:
+    """Store load.json when the measured run has ended."""
+    if not _has_clients(run):
         return
     if run.window.opened:
         _wait(run, END_SECONDS, over)
@@ -34,8 +42,17 @@ def collect(run: Run) -> None:
         run.evidence.store(
             "load", "load.json", lambda: get_body(server, "/result", 10.0, limits.FILE_BYTES)
         )
-    if run.window.opened and run.spec.get("profile_seconds"):
+
+
+def await_load(run: Run) -> None:
+    """Wait for the load that follows the measured run, if profiles are due."""
+    if _has_clients(run) and run.window.opened and run.spec.get("profile_seconds"):
         _wait(run, RESTART_SECONDS, lambda status: status.get("state") in ("running", "stopped"))
+
+
+def _has_clients(run: Run) -> bool:
+    replayed = any(target["handle"].get("bundle_url") for target in run.targets)
+    return not replayed and "measuring" in run.window.latest
 
 
 def _wait(run: Run, seconds: float, condition: Callable[[dict[str, Any]], bool]) -> None:

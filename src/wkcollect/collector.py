@@ -219,13 +219,24 @@ class Collector:
         samplers.scrape_all(run, "metrics", "")
         if run.quiet and run.window.opened and run.stop_reason is None:
             run.for_all("nodes", run.nodes, self._profiles.close_quiet_window)
+        # The measured run of wkbench outlasts the window. Profiles would be in its latency, so they
+        # wait for the load that follows, unless the window was profiled anyway.
+        profiled = False
+        if "during" in run.window.profile and client.measuring(run):
+            self._profile()
+            profiled = client.measuring(run)  # else the users left meanwhile
         client.collect(run)
-        self._profiles.after_window()
-        run.enter("heap")
-        self._profiles.fetch(DUMPS)
+        if not profiled:
+            client.await_load(run)
+            self._profile()
         run.enter("logs")
         logs.collect(run)
         logs.collect_recorded(run)
+
+    def _profile(self) -> None:
+        self._profiles.after_window()
+        self.run.enter("heap")
+        self._profiles.fetch(DUMPS)
 
     def _cost(self) -> dict[str, Any]:
         return {

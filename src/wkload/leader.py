@@ -116,6 +116,9 @@ class Worker:
             traffic["rate_per_channel"] = "%.9f/s" % (factor * channel_rate(traffic))
             # Only then does a worker count its sends while it runs.
             traffic["retry"] = {"enabled": True}
+            if not warm:
+                # A new cluster may lose deliveries (see lead), and each would be awaited for 5 s.
+                traffic["verify"] = {"recv": {"mode": "none"}}
         files = {"target": self._spec["target"], "workers": self._part["workers"]}
         files["scenario"] = scenario
         argv = [*self._spec["wkbench"], "run", "--phase-poll-timeout", "30s"]

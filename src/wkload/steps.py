@@ -55,6 +55,9 @@ def next_rate(steps: list[Document], first: float, plan: Document) -> float | No
         return rate_of(last)
     stride = WIDTH if confirm and len(steps) <= NEAR_STEPS else 2.0
     if high is None:
+        if last["passed"] and last["sendack"]["p99"] > plan["p99"] / 2:
+            # Latency grows faster than the rate here, so twice the rate would only be an overload.
+            stride = min(stride, math.sqrt(2))
         more = min(_rounded(stride * rate_of(low or last)), plan["max_rate"])
         return more if more > rate_of(low or last) else None
     if low is None:

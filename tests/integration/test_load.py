@@ -132,6 +132,8 @@ def test_steps_change_only_the_rate_and_stop_at_the_maximum(
     runs = workers[0].runs
     chats = [program.channel_rate(run["messages"]["traffic"][0]) for run in runs]
     assert chats == [1, 1, 1.5, 1.5, 1.5], "warm-up, two steps, the measured run, that for profiles"
+    verified = [run["messages"]["traffic"][0].get("verify") for run in runs]
+    assert verified == [{"recv": {"mode": "none"}}, *[None] * 4], "only the warm-up is changed"
     assert all(run["channels"] == SCENARIO["channels"] for run in runs)
     assert len({run["identity"]["client_msg_prefix"] for run in runs}) == len(runs)
 

@@ -110,6 +110,10 @@ def test_no_step_follows_a_backlog_or_a_lost_worker(flaw: dict[str, Any]) -> Non
     assert LOAD.next_rate([step(100, 0.05), step(200, 0.05, **flaw)], 100, plan()) is None
 
 
+def test_a_rate_whose_latency_nears_the_limit_is_not_doubled() -> None:
+    assert LOAD.next_rate([step(100, 0.05), step(200, 0.12)], 100, plan()) == 283
+
+
 def test_a_first_failure_by_a_single_stall_is_repeated_once() -> None:
     stalled = step(100, 0.9, p50=0.01)
     assert LOAD.next_rate([stalled], 100, plan()) == 100

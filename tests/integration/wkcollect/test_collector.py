@@ -209,6 +209,25 @@ def test_profiles_during_the_window_replace_those_after_it(stack: Stack) -> None
         assert (stack.evidence / f"pprof/node1-{name}.pb.gz").exists(), name
 
 
+@pytest.mark.parametrize(("outlasts", "dumps"), [(True, 1), (False, 2)])
+def test_dumps_of_a_profiled_window_are_repeated_if_the_clients_left_meanwhile(
+    stack: Stack, outlasts: bool, dumps: int
+) -> None:
+    after_dump = iter([outlasts] * 2)
+
+    def dumped() -> int:
+        return sum(path.endswith("debug=2") for path in stack.nodes[0].seen)
+
+    def status(path: str) -> dict[str, Any]:
+        return {**stack.sim(path), "measuring": not dumped() or next(after_dump, False)}
+
+    stack.front.answers |= {"/status": status, "/result": {}}
+    stack.spec.update(profile="during")
+    assert stack.run()["valid"]
+    assert dumped() == dumps
+    assert (stack.evidence / "load.json").exists()
+
+
 def test_an_interruption_does_not_wait_for_a_profile_of_the_whole_window(stack: Stack) -> None:
     asked, released = threading.Event(), threading.Event()
 
