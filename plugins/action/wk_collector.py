@@ -108,7 +108,7 @@ class ActionModule(TriageAction):
         if spec is None:
             return {"changed": False, "skipped": True}
         self._heard, self._answered = time.time(), True
-        watch = progress.ProgressWatch(time.monotonic())
+        watch = progress.ProgressWatch(time.monotonic(), progress.offered(self.request))
         for signum in (signal.SIGINT, signal.SIGTERM):
             signal.signal(signum, self._interrupt)
         try:
@@ -179,7 +179,7 @@ class ActionModule(TriageAction):
 
     def _show(self, watch: progress.ProgressWatch, now: float) -> None:
         if not PLAIN and watch.state:
-            self.show_live(f"        {progress.render(watch.state, WIDTH - 8)}")
+            self.show_live(f"        {progress.render(watch.state, WIDTH - 8, watch.offer)}")
         elif PLAIN and watch.state and (line := watch.line(now)) is not None:
             self._display.display(f"        {line}")
 

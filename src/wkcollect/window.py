@@ -127,7 +127,8 @@ class Window:
     def _follow(self, status: dict[str, Any], due: float, began: float) -> None:
         counters = [number(status.get(k)) or 0 for k in COUNTERS]
         sim_run_id = status.get("run_id")
-        self.rate.follow(counters[0], began, sim_run_id)
+        if self.opened or status.get("state") == "running":  # waiting is no part of a rate
+            self.rate.follow(counters[0], began, sim_run_id)
         if self.start is None:
             if status.get("state") != "running":
                 self.running_at = self._running_since = None

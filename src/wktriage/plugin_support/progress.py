@@ -9,6 +9,9 @@ from typing import Any
 
 from wktriage.core.terminal import visible
 from wktriage.plugin_support.console import elapsed
+from wktriage.request import workload
+from wktriage.request.request import Request
+from wktriage.stack import drivers
 
 PLAIN_INTERVAL_S = 10.0
 # Seconds without a new state after which the collector counts as dead or hanging. It writes its
@@ -32,8 +35,19 @@ def _count(value: Any) -> str:
     return "?" if value is None else f"{value:,}".replace(",", " ")
 
 
-def parts(state: Mapping[str, Any]) -> list[str]:
-    """Return the parts of a progress line. Unknown values are shown as ``?`` or left out."""
+def offered(request: Request) -> float | None:
+    """Return the messages per second that the window should have, if the request tells."""
+    decided_later = request.load and request.load.steps
+    if decided_later or drivers.named(request.driver).attached:
+        return None
+    return round(workload.offered(request.workload), 1)
+
+
+def parts(state: Mapping[str, Any], offer: float | None = None) -> list[str]:
+    """Return the parts of a progress line. Unknown values are shown as ``?`` or left out.
+
+    The rate is shown beside the ``offer`` (1/s): messages that are never sent cause no errors.
+    """
     if state.get("failed_start"):
         return [_phase(state), visible(str(state["failed_start"]))[:80]]
     pieces, waits = [_phase(state)], state.get("phase") in ("starting", "waiting")
@@ -48,8 +62,8 @@ def parts(state: Mapping[str, Any]) -> list[str]:
     if sent is None and users is not None:
         pieces.append(_counted(users, "connection"))
     elif not waits:
-        rate = state.get("rate")
-        pieces += [f"{'?' if rate is None else f'{rate:g}'} msg/s", f"{_count(sent)} sent"]
+        rate, of = state.get("rate"), f" of {offer:g}" if offer else ""
+        pieces += [f"{'?' if rate is None else f'{rate:g}'}{of} msg/s", f"{_count(sent)} sent"]
     errors = [state.get(k) for k in ("send_errors", "recv_errors")]
     if errors == [0, 0]:
         pieces.append("no errors")
@@ -69,9 +83,9 @@ def _phase(state: Mapping[str, Any]) -> str:
     return PHASE_WORDS.get(phase, visible(phase))
 
 
-def render(state: Mapping[str, Any], width: int) -> str:
+def render(state: Mapping[str, Any], width: int, offer: float | None = None) -> str:
     """Return a progress line with a progress bar, for a terminal of ``width`` columns."""
-    text = "  ".join(parts(state))
+    text = "  ".join(parts(state, offer))
     left, seconds = state.get("seconds_left"), state.get("window_seconds")
     if left is not None and seconds:
         done = min(20, max(0, round(20 * (1 - left / seconds))))
@@ -87,6 +101,7 @@ class ProgressWatch:
     """
 
     changed: float
+    offer: float | None = None
     state: dict[str, Any] = field(default_factory=dict)
     _printed: tuple[str, float] = ("", -math.inf)
 
@@ -120,4 +135,4 @@ class ProgressWatch:
         if phase == printed and now - at < PLAIN_INTERVAL_S:
             return None
         self._printed = phase, now
-        return "  ".join(parts(self.state))
+        return "  ".join(parts(self.state, self.offer))

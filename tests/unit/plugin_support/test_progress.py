@@ -19,10 +19,10 @@ STATE = {
 
 
 def test_a_line_says_where_the_run_is_and_unknown_is_not_zero() -> None:
-    assert progress.parts(STATE) == [
+    assert progress.parts(STATE, 50.0) == [
         "window",
         "200/200 users",
-        "13 msg/s",
+        "13 of 50 msg/s",
         "1 086 sent",
         "1 failed send, ? failed receives",
         "0:15 left",
