@@ -59,7 +59,7 @@ changes: >-
   {% set seen = [cpu and cpu | show('s') ~ ' of CPU time', allocated and allocated | show('bytes')] | select | list %}
   {% if seen %}A new one would show from {{ seen | join(' or ') }} per message.{% endif %}{% endif %}
   {% if others %}verdict.json has {{ others }} more.{% endif %}
-no_reference: No earlier run has these inputs. A later run of other code will be compared with this one.
+no_reference: No healthy run of other code has these inputs. A later one will be compared with this run.
 edited: >-
   {% set diff = 'The diff from ' ~ since ~ ', without the edits of the reference,' if since else 'The diff' %}
   {% if unread %}It is unknown whether the diff touches {{ function }}: the checkout has changed since.
