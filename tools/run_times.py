@@ -4,8 +4,8 @@
 
 The other checkout needs its own .venv. A run has 5 s of warm-up and a window of 30 s, at 100
 messages/s, and is timed from the command to its end. A pair is one of ``wktriage regress`` with the
-same binaries on both sides, timed from the line that announces it to the next such line. The first
-pair of a comparison is left out, since it also measures the idle clusters.
+same binaries on both sides, timed from the line that announces it to the next such line, or to the
+end. The first pair of a comparison is left out, since it also measures the idle clusters.
 """
 
 from __future__ import annotations
@@ -75,7 +75,9 @@ def pair_seconds(
                 announced.append(time.monotonic())
                 if len(announced) == count + 2:
                     search.send_signal(signal.SIGINT)
-    return [end - start for start, end in pairwise(announced[1:])]
+    # A machine that knows its noise may decide after two pairs. The last then ends with the answer.
+    marks = [*announced, time.monotonic()][1 : count + 2]
+    return [end - start for start, end in pairwise(marks)]
 
 
 def main() -> None:
@@ -105,7 +107,7 @@ def main() -> None:
                 f"{side} {', '.join(f'{s:.1f}' for s in each)} s" for side, each in seconds.items()
             )
             ratio = median(seconds["this"]) / median(seconds["other"])
-            print(f"{name}: {'; '.join(shown)}; {ratio:.0%}")
+            print(f"{name}: {'; '.join(shown)}; {ratio:.1%}")
 
 
 if __name__ == "__main__":
