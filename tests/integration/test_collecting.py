@@ -18,6 +18,7 @@ from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 from ansible.plugins.action import wk_collector, wk_run
 from ansible.utils.display import Display
 from tests.support.hostprograms import oldest_python
+from tests.support.processfakes import ask, here
 
 from wkcollect import errands
 from wkcollect.evidence import compact_json
@@ -103,6 +104,7 @@ def watch(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Watch:
         action = object.__new__(wk_collector.ActionModule)
         monkeypatch.setattr(action, "_low_level_execute_command", answer)
         action._host, action._out, action._python = host, "/o", "python3"
+        action.request = ask(tmp_path, here(), needs_stack=False)
         action.paths, action._display = (
             SimpleNamespace(failed_start=tmp_path / "failed-start", packed=tmp_path),
             Display(),
