@@ -12,6 +12,7 @@ import json
 import os
 import subprocess
 from collections.abc import Mapping, Sequence
+from itertools import combinations
 from typing import Any
 
 OWNER_LABEL = "org.wktriage.owner"
@@ -174,7 +175,10 @@ def check_unmounted(folder: str) -> None:
     top = os.path.realpath(folder) + "/"
     for line in run(["ps", "--no-trunc", "--format", MOUNTS], timeout=30).splitlines():
         name, _, mounts = line.partition(" ")
-        paths = filter(os.path.isabs, mounts.split(","))  # the others are names of volumes
+        # Docker separates them by commas, which a path may contain as well.
+        parts = mounts.split(",")
+        joined = (",".join(parts[a:b]) for a, b in combinations(range(len(parts) + 1), 2))
+        paths = filter(os.path.isabs, joined)  # the others are names of volumes
         if any((os.path.realpath(path) + "/").startswith(top) for path in paths):
             raise DockerError(
                 "container %s still runs on data_root %s: stop it with wktriage teardown and the "

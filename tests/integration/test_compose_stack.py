@@ -247,6 +247,13 @@ def test_data_that_another_stack_has_mounted_is_not_emptied(
     assert stack(docker).create()["data_bytes_at_start"] == 0
 
 
+def test_a_comma_in_its_path_does_not_hide_mounted_data(docker: FakeDocker, tmp_path: Path) -> None:
+    other = docker.containers[docker.add("wk-node1", "kept", Running=True)]
+    other["Mounts"] = [{"Source": f"{tmp_path}/a,b"}, {"Source": "a-volume"}]
+    with pytest.raises(wk_docker.DockerError, match="kept-wk-node1-1"):
+        wk_docker.check_unmounted(f"{tmp_path}/a,b")
+
+
 def test_a_stale_stack_is_replaced_and_only_its_simulator_killed(docker: FakeDocker) -> None:
     node, sim = docker.add("wk-node1", Running=True, Paused=True), docker.add("wk-sim")
     stack(docker).create()
