@@ -54,9 +54,10 @@ class Capacity(msgspec.Struct, frozen=True):
         return min((point.rate for point in self._those(passed=False)), default=math.inf)
 
     @property
-    def contradictory(self) -> bool:
-        """Whether a rate passed although the same or a lower one failed."""
-        return self._highest_pass >= self._lowest_failure
+    def contradiction(self) -> tuple[float, float] | None:
+        """The highest rate that passed and the lowest that failed, if that one is no higher."""
+        passed, failed = self._highest_pass, self._lowest_failure
+        return (passed, failed) if passed >= failed else None
 
     @property
     def lower(self) -> RatePoint | None:

@@ -199,8 +199,12 @@ def _rates(case: Case) -> list[tuple[str, str]]:
     if (found := case.kept(capacity.NAME, capacity.Capacity)) is None:
         return []
     ends = [end for end in (found.lower, found.upper) if end]
-    by_rate = {p.rate: p for p in (*found.points, *ends) if p.counts}
-    near = sorted(by_rate, key=lambda rate: min((abs(rate - end.rate) for end in ends), default=0))
+    points = {(p.rate, p.passed): p for p in (*found.points, *ends) if p.counts}
+    # The two that contradict each other explain a wide bracket, however far from its ends.
+    first = [*zip(found.contradiction or (), (True, False), strict=False)]
+    first += [(end.rate, end.passed) for end in ends]
+    near = sorted(points, key=lambda key: min((abs(key[0] - end.rate) for end in ends), default=0))
+    shown = [*dict.fromkeys(first + near)][:ROWS]
     rows = [
         [
             *(show(rate, "1/s") for rate in (p.rate, p.sent_rate)),
@@ -208,7 +212,7 @@ def _rates(case: Case) -> list[tuple[str, str]]:
             show(p.errors),
             ("passed" if p.passed else "failed") + ("" if p.clean else ", not confirmed"),
         ]
-        for p in (by_rate[rate] for rate in sorted(near[:ROWS]))
+        for p in (points[key] for key in sorted(shown))
     ]
     return table(["offered", "sent", "p99", "errors", ""], rows, right=range(4))
 

@@ -162,23 +162,26 @@ def _bottleneck(
             "other programs": flaws.value(verdict, "foreign_cpu_cores"),
         }
         known = [f"{who} {cores:.2g}" for who, cores in users.items() if cores is not None]
-        texts += [f"Cores in use: {join(known)}."] if known else []
+        texts += [f"Cores in use at {upper.rate:g} messages/s: {join(known)}."] if known else []
     return texts
 
 
 def _notes(found: Capacity, foreign: float | None) -> tuple[str, ...]:
     notes = []
     if foreign is not None and foreign > FOREIGN_LOAD:
-        notes.append(f"Other programs used {show(foreign, 'share')} of a host's CPU meanwhile.")
+        used = show(foreign, "share")
+        notes.append(f"Other programs used {used} of a host's CPU during the first run.")
     if found.recovered is not None:
         notes.append(
             "The cluster recovered after the overload: it carried a lower rate again."
             if found.recovered
             else "The cluster did not recover after the overload: lower rates kept failing."
         )
-    if found.contradictory:
+    if found.contradiction:
+        passed, failed = found.contradiction
         notes.append(
-            "A rate passed although the same or a lower one failed, so the bracket is wide."
+            f"The bracket is wide: one measurement passed at {passed:g} messages/s, and another "
+            f"failed at {failed:g}."
         )
     return tuple(notes)
 

@@ -56,7 +56,7 @@ def test_where_clean_runs_contradict_the_steps_the_bracket_covers_both(
     found = searched(lambda rate: rate <= in_steps, lambda rate: rate <= clean)
     assert found.lower
     assert found.upper
-    assert found.contradictory
+    assert found.contradiction
     assert found.lower.rate <= min(in_steps, clean)
     assert max(in_steps, clean) < found.upper.rate
 
@@ -144,6 +144,20 @@ def test_the_answer_has_both_ends_the_failing_verdict_and_a_page(
     assert cluster.ran[0]["bundle_id"] in cluster.case().evidence("difference.html").read_text()
     page = (cluster.case().directory / "case.html").read_text()
     assert page.count("<circle") == 2 * len(found["points"])
+
+
+def test_the_table_has_the_measurements_that_contradict_each_other(
+    cluster: Cluster, binaries: dict[str, str]
+) -> None:
+    run = cluster.run
+
+    def faster_than_the_last(values: Mapping[str, Any]) -> None:
+        cluster.limit = 400 if cluster.ran else 140
+        run(values)
+
+    cluster.monkeypatch.setattr(cluster, "run", faster_than_the_last)
+    answer(cluster, binaries)
+    assert_answer_as_read("capacity-wide", cluster.case())
 
 
 def test_an_upper_end_that_passes_when_it_is_profiled_moves_up(
