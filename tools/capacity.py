@@ -1,9 +1,10 @@
 """Repeats ``wktriage capacity``, in turn with WuKongIM's own ``wkbench capacity send``.
 
-python -m tools.capacity --wkbench FILE -- -i processes --wukongim-binary … --wkbench-binary …
+python -m tools.capacity --wkbench FILE -- -i processes -e wukongim_binary=… -e wkbench_binary=…
 
 Prints each bracket with its time and its bottleneck, and whether the brackets overlap. The options
-after ``--`` describe the stack, whose nodes must be processes on this machine for the comparison.
+after ``--`` describe the stack. For the comparison they also go to ``ansible-playbook``, so use
+only ``-i`` and ``-e``, and the nodes must be processes on this machine.
 Without ``--wkbench`` only our search runs: for a planted limit, once with ``--repeats 1``.
 """
 
