@@ -123,7 +123,10 @@ causes:
     category:
       {failed_sends: send_path, failed_receives: send_path, capacity: send_path, no_impact: send_path}
     message:
-      - "{nodes} went down{at} and did not come back."
+      - if: not seen(any_node(node_restarted == true))
+        say: "{nodes} went down{at} and did not come back."
+      # The end of a slow restart is too late to be the cause of the symptom, but its beginning is not.
+      - {if: any_node(node_restarted == true), say: "{nodes} went down{at}."}
     incidents: [kill-node1]
     hypothesis: node_back
 

@@ -2,6 +2,16 @@
 # Failures that occur only at the start.
 schema_version: 1
 causes:
+  - element: missing_routes_at_start
+    title: users without a presence route at the start
+    component: presence
+    when: errors_early_share >= 0.9 and tail_meets_offer == true and routes_explain_loss == true
+    category: {failed_receives: cold_start}
+    message:
+      - "Nothing is delivered to a user without a presence route: {users_without_route:user} had none at the start."
+    incidents: [coldsc1, coldsc2]
+    hypothesis: steady_leaders
+
   - element: cold_start
     title: a cold start
     component: channel_append
@@ -16,5 +26,5 @@ causes:
         Messages failed only at the start: {errors_early_share} of the errors came in the first third of the
         window, and the last {error_free_tail} had none.
       - "After the warm-up, {channel_metadata_created:channel} had still never been used."
-    incidents: [coldsc1, coldsc2, W6, W8]
+    incidents: [W6, W8]
     hypothesis: longer_warmup

@@ -200,6 +200,16 @@ causes:
     incidents: [hot-channel]
     hypothesis: spread_channels
 
+  - element: missing_routes
+    title: connected users without a presence route
+    component: presence
+    when: routes_explain_loss == true
+    category: {miscounted_deliveries: delivery_path, failed_receives: delivery_path}
+    message:
+      - "Nothing is delivered to a user without a presence route: {users_without_route:user} had none."
+    incidents: [routes-at-start, accumulated, hotpath, presence]
+    hypothesis: steady_leaders
+
   - element: deliveries
     title: messages that are not delivered
     component: delivery
@@ -210,5 +220,5 @@ causes:
       - "Messages are stored but never delivered."
       - "{push_errors:push|pushes} between the nodes failed."
       - "{presence_lookup_failures:presence lookup} failed."
-    incidents: [delivery-off, busy-delivery-off, presence]
+    incidents: [delivery-off, busy-delivery-off]
     hypothesis: delivery_workers

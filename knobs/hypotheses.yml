@@ -569,6 +569,47 @@ hypotheses:
     expected_result: No receive fails.
     stop_condition: Stop at the first failed send.
     expect: recv_error_ratio <= 0.001
+  settled_start:
+    statement: Users lose their presence routes because they connect before the leaders of the slots stop moving.
+    falsification_test: Start the same load when the leaders have settled. Just as many deliveries are lost.
+    experiment:
+      kind: settled_start
+      action: Run the same load on a cluster whose leaders have settled.
+    expected_result: Every user has a route, and no delivery is lost.
+    stop_condition: Stop if deliveries are lost although no leader moved.
+    expect: deliveries_lost_ratio == 0
+  steady_leaders:
+    statement: A slot's new leader has no presence routes until the next heartbeats, so its users get nothing.
+    falsification_test: No leader moves while users are connected, and routes are missing all the same.
+    experiment:
+      kind: state
+      variable: leaders of the slots
+      from: moving under connected users
+      to: settled
+      person: Keep leaders from moving under connected users (no restart, a settled start).
+      check: users_without_route == 0
+    expected_result: Every user has a route, and no delivery is lost.
+    stop_condition: Stop if routes are missing although no leader moved, and compare their TTL with the heartbeat.
+  delivery_step:
+    statement: The servers' code loses or repeats deliveries just before the step that does not add up.
+    falsification_test: Change only that code. The step counts as many deliveries as before.
+    experiment:
+      kind: state
+      variable: code of that step
+      from: as it is
+      to: passing on each delivery once
+      person: Find the drop or retry just before that step, and remove it in a trial build.
+      check: deliveries_lost_ratio == 0 and deliveries_repeated_ratio == 0
+    expected_result: Every delivery happens exactly once.
+    stop_condition: Stop if another step does not add up, and go on with that one.
+  delivery_code:
+    statement: This build loses or repeats deliveries, and that of the reference does not.
+    falsification_test: Run both builds side by side. They deliver the same.
+    experiment:
+      kind: regress
+      action: The reference ran other code. Compare both builds side by side.
+    expected_result: Only this build fails, at the same step.
+    stop_condition: Stop if both builds fail.
   # a line of code: {call_site} is its function and line, {error} the text of its error
   finding:
     statement: "{call_site} costs every message, whatever the load."

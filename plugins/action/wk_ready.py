@@ -1,6 +1,6 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Waits until the nodes are ready, or one on any host keeps exiting; starts the simulators."""
+"""Waits until the nodes are ready and settled, or one keeps exiting; starts the simulators."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import Any
 from wkcollect.start import FAILED_START
 from wktriage.plugin_support.action_base import REQUEST, TriageAction
 from wktriage.request.request import from_dict
-from wktriage.run import collector
+from wktriage.run import collector, record
 from wktriage.run.record import RunPaths
 
 MODULE = "wk_members"
@@ -28,11 +28,14 @@ class ActionModule(TriageAction):
     _requires_connection = True
 
     def act(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
-        members, failed = [], {}
+        members, clusters, failed = [], [], {}
         for stack in filter(None, (arguments, arguments["beside"])):
             request = from_dict(stack["request"])
             file = f"{collector.directory(request, task_vars['inventory_hostname'])}/{FAILED_START}"
-            members += [{**node, "unless": file} for node in stack["nodes"]]
+            nodes = [{**node, "unless": file} for node in stack["nodes"]]
+            members += nodes
+            if nodes and not request.start_at_once:
+                clusters.append(nodes)
             # Only the controller hears what happens on other hosts.
             failed[file] = RunPaths.of(request).failed_start
         # The collector measures the nodes without load first, if that was asked for.
@@ -44,7 +47,7 @@ class ActionModule(TriageAction):
             left = max(0.0, end - time.monotonic())
             timeout = left if alone else min(left, collector.START_POLL_SECONDS)
             asked = {"state": "ready", "members": members, "timeout": timeout}
-            asked |= {"simulators": simulators, "delay": delay}
+            asked |= {"simulators": simulators, "delay": delay, "settle": clusters}
             result = self.call_module(MODULE, asked, task_vars)
             for file in result.get("given_up", ()):
                 failed[file].touch()
@@ -56,6 +59,12 @@ class ActionModule(TriageAction):
             ]
             if not members or time.monotonic() >= end:
                 break
+        if why := result.get("unsettled"):
+            self.say(f"The load starts on a cluster that may not have settled: {why}.")
+        if "settling_seconds" in result:
+            for stack in filter(None, (arguments, arguments["beside"])):
+                paths = RunPaths.of(from_dict(stack["request"]))
+                record.note_settling(paths, result["settling_seconds"], why)
         gave_up = self.paths.failed_start.exists()
         # Their errors are evidence, too.
         if waiting and simulators and (arguments["beside"] or not gave_up):

@@ -17,12 +17,14 @@ from urllib.parse import urlsplit
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils import wk_docker, wk_supervisor
+from ..module_utils import wk_docker, wk_leaders, wk_supervisor
 
 CONNECTIONS = re.compile(rb"^wukongim_gateway_connections_active\S* ([0-9.e+]+)$", re.MULTILINE)
-POLL_SECONDS, READY_POLL_SECONDS = 0.5, 0.1
+POLL_SECONDS, READY_POLL_SECONDS, LEADERS_POLL_SECONDS = 0.5, 0.1, 0.25
 # /readyz does a write probe on every slot and may take 5 s.
 ANSWER_SECONDS = 6
+# Enough for one node to hand over seven slots, one every 5 s.
+SETTLE_SECONDS = 40.0
 NO_ANSWER = (OSError, ValueError, http.client.HTTPException)
 
 
@@ -77,6 +79,38 @@ def await_ready(nodes: list[dict[str, Any]], timeout: float) -> dict[str, Any]:
     return {
         "waiting": {url: why for url, why in waiting.items() if why is not None},
         "given_up": sorted(set(filter(os.path.exists, files.values()))),
+    }
+
+
+def await_settled(nodes: list[dict[str, Any]], end: float) -> str | None:
+    """Wait until a cluster's leaders have settled; else return why not, by ``end`` (monotonic)."""
+    leaders = wk_leaders.Leaders()
+    while True:
+        why: str | None = "a node does not answer /debug/cluster"
+        try:
+            answers = [get(node["api_url"], "/debug/cluster", 4 << 20) for node in nodes]
+            if any(400 <= status < 500 for status, _ in answers):
+                return "the nodes do not serve /debug/cluster"
+            if all(status == 200 for status, _ in answers):
+                views = [json.loads(body) for _, body in answers]
+                why = leaders.why_unsettled(views, time.monotonic())
+        except (KeyError, TypeError):
+            return "/debug/cluster does not name the leaders"
+        except NO_ANSWER:
+            pass
+        given_up = any(os.path.exists(node.get("unless", "")) for node in nodes)
+        if why is None or given_up or time.monotonic() >= end:
+            return why
+        time.sleep(LEADERS_POLL_SECONDS)
+
+
+def settle(clusters: list[list[dict[str, Any]]], timeout: float) -> dict[str, Any]:
+    """Wait ``timeout`` seconds, at most, for the leaders of all clusters."""
+    began = time.monotonic()
+    reasons = [await_settled(nodes, began + timeout) for nodes in clusters]
+    return {
+        "unsettled": next(filter(None, reasons), None),
+        "settling_seconds": round(time.monotonic() - began, 1),
     }
 
 
@@ -140,6 +174,7 @@ SPEC: dict[str, Any] = {
         "state": {"type": "str", "choices": ["started", "ready", "stopped"], "required": True},
         "members": {"type": "list", "elements": "dict", "required": True},
         "simulators": {"type": "list", "elements": "dict", "default": []},
+        "settle": {"type": "list", "elements": "list", "default": []},
         "delay": {"type": "float", "default": 0},
         "drain": {"type": "float", "default": 0},
         "timeout": {"type": "float", "default": 60},
@@ -149,15 +184,20 @@ SPEC: dict[str, Any] = {
 
 def run(asked: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     """Return the task's result."""
-    members, found = asked["members"], {}
+    members, delay, found = asked["members"], asked["delay"], {}
     if asked["state"] == "ready":
         found = await_ready([] if check_mode else members, asked["timeout"])
         members = [] if found["waiting"] else asked["simulators"]
+        if asked["settle"] and not found["waiting"] and not check_mode:
+            # The delay comes first: idle nodes are measured in it, and our requests would count.
+            time.sleep(delay)
+            delay = 0
+            found.update(settle(asked["settle"], SETTLE_SECONDS))
     try:
         if asked["state"] == "stopped":
             changed = stop(members, asked["drain"], check_mode)
         else:
-            changed = start(members, asked["delay"], check_mode)
+            changed = start(members, delay, check_mode)
     except (wk_docker.DockerError, wk_supervisor.ProcessError, OSError) as exc:
         return {"failed": True, "msg": str(exc)}
     return {"changed": changed, **found}

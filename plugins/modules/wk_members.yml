@@ -22,6 +22,11 @@ DOCUMENTATION:
       type: list
       elements: dict
       default: []
+    settle:
+      description: The nodes of each cluster whose leaders have to settle before that, for at most 40 s.
+      type: list
+      elements: list
+      default: []
     delay:
       description: Seconds to wait before they are started.
       type: float

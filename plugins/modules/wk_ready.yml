@@ -8,6 +8,8 @@ DOCUMENTATION:
       Polls each node's C(/readyz) until it returns 200 or the time is over. A node that does not start is evidence,
       and no failure. RV(ignore:waiting) has those nodes with their last answers.
     - A node opens its API only after it can write, so a refused connection means "not yet".
+    - Then it waits up to 40 s until the leaders of the slots have settled, unless the request has C(start_at_once).
+      If they don't, it says so and goes on.
     - It stops waiting when the collector of any host sees a node that keeps exiting. Then it starts no
       simulator, unless there is a second stack.
   options:

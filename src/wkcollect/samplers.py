@@ -44,7 +44,8 @@ def start(run: Run) -> None:
                 "health", slow, offset, _costly, sample_health, run, node, probe, path, patience
             )
         run.sample("cluster", slow, turn + 2.4, sample_cluster, run, node)
-        run.sample("metrics-series", series, turn + 3.45, _costly, sample_metrics, run, node)
+        # All nodes at once: a message that one has counted is due in the counters of another.
+        run.sample("metrics-series", series, 3.45, _costly, sample_metrics, run, node)
         if run.spec.get("idle_seconds"):
             run.spawn("metrics-series", sample_idle_metrics, run, node)
     kinds = {target["handle"].get("kind") for target in run.targets}
@@ -91,7 +92,24 @@ def sample_status(run: Run, slot: Slot) -> None:
         # Nothing is sent between two steps of a capacity search, so these scrapes divide them.
         for node in run.nodes:
             run.spawn("metrics-series", _scrape_step, run, node, int(status["steps_ended"]))
-    run.window.follow(status, slot.due, began, slot.lateness)
+    unrouted = 0
+    if status is not None and run.window.may_wait(status):
+        unrouted = users_without_route(run.spec.get("presence_urls", []))
+    run.window.follow(status, slot.due, began, slot.lateness, unrouted)
+
+
+def users_without_route(urls: list[str]) -> int:
+    """Return how many users of these nodes have no presence route; 0 if a node doesn't tell.
+
+    The verdict does not rely on this: it counts the routes in the scrapes.
+    """
+    page, timeout = "/bench/v1/presence/snapshot", limits.STATUS_TIMEOUT
+    try:
+        nodes = [get_object(url, page, timeout) for url in urls]
+        connected = sum(int(node["owner_routes_active"]) for node in nodes)
+        return max(0, connected - sum(int(node["authority_routes_active"]) for node in nodes))
+    except (Unanswered, KeyError, TypeError, ValueError):
+        return 0
 
 
 def _scrape_step(run: Run, node: Target, number: int) -> None:

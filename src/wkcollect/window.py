@@ -14,6 +14,10 @@ from wkcollect.evidence import SCHEMA_VERSION
 
 COUNTERS = ("messages_sent", "send_errors", "recv_errors")
 
+ROUTES_SECONDS = 25.0
+"""For so long, users without a presence route put off the window. It then opens with the next
+counters, after 30 s, when every user has sent the heartbeat that brings a route back."""
+
 
 def number(value: Any) -> float | None:
     """Return the value if it is a number, else None."""
@@ -87,6 +91,7 @@ class Window:
         self._remark: str | None = None
         self._restarted: str | None = None
         self._unanswered = 0
+        self._routes_awaited = 0
 
     @property
     def phase(self) -> str:
@@ -109,14 +114,29 @@ class Window:
         """Mark the window as invalid; the first reason is kept."""
         self.invalid = self.invalid or reason
 
+    def may_wait(self, status: dict[str, Any]) -> bool:
+        """Return whether the load runs, and the window can still wait for presence routes."""
+        overdue = (
+            self.running_at is not None and time.monotonic() > self.running_at + ROUTES_SECONDS
+        )
+        return status.get("state") == "running" and not self.opened and not overdue
+
     def follow(
-        self, status: dict[str, Any] | None, due: float, began: float, lateness: float
+        self,
+        status: dict[str, Any] | None,
+        due: float,
+        began: float,
+        lateness: float,
+        unrouted: int = 0,
     ) -> None:
-        """Process the next status sample (None: no answer). Times are monotonic."""
+        """Process the next status sample (None: no answer). Times are monotonic.
+
+        While users are ``unrouted``, without a presence route, the window does not open.
+        """
         with self.changed:
             if status is not None:
                 self.latest, self.latest_at = status, began
-                self._follow(status, due, began)
+                self._follow(status, due, began, unrouted)
             if self.start is not None and due >= self.start:
                 end = self.start + self.seconds if self.end is None else self.end
                 if due < end - 1e-6:
@@ -124,12 +144,14 @@ class Window:
                     self._unanswered += status is None
             self.changed.notify_all()
 
-    def _follow(self, status: dict[str, Any], due: float, began: float) -> None:
+    def _follow(self, status: dict[str, Any], due: float, began: float, unrouted: int) -> None:
         counters = [number(status.get(k)) or 0 for k in COUNTERS]
         sim_run_id = status.get("run_id")
         if self.opened or status.get("state") == "running":  # waiting is no part of a rate
             self.rate.follow(counters[0], began, sim_run_id)
         if self.start is None:
+            if unrouted:
+                self.at_once, self._routes_awaited = False, max(self._routes_awaited, unrouted)
             if status.get("state") != "running":
                 self.running_at = self._running_since = None
             elif self.running_at is None or sim_run_id != self.sim_run_id:
@@ -141,7 +163,7 @@ class Window:
                 self.start = due if self.at_once else None
             elif any(now > then for now, then in zip(counters, self.opening)):
                 self._moved_at = self._clock.iso(began)
-                self.start, self.opening = due, counters
+                self.start, self.opening = None if unrouted else due, counters
         elif self._restarted is None and self.end is None:
             fell = any(now < then for now, then in zip(counters, self._counters))
             if fell or sim_run_id != self.sim_run_id:
@@ -183,6 +205,7 @@ class Window:
             "running_since": self._running_since,
             "warmup_over": self._running_since,
             "opened_at_once": self.at_once,
+            "routes_awaited": self._routes_awaited,
             "counters_moved_at": self._moved_at,
             "sim_run_id": one_line(self.sim_run_id),
             "interrupted": self.interrupted,

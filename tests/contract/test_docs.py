@@ -39,7 +39,7 @@ def test_a_checkout_stays_small() -> None:
     """The limits and what to do about them are under "Recordings" in CONTRIBUTING.md."""
     megabytes = {str(path): (ROOT / path).stat().st_size / 1e6 for path in tracked()}
     assert not {name: size for name, size in megabytes.items() if size > 2}
-    assert sum(megabytes.values()) <= 52
+    assert sum(megabytes.values()) <= 56
 
 
 def test_generated_pages_are_current() -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import socket
 import subprocess
 import sys
@@ -79,6 +80,23 @@ def test_the_wait_for_nodes_ends_with_its_time_or_with_a_failed_start(tmp_path: 
         assert wait(nodes, 0) == {"waiting": {down.url: "no"}, "given_up": []}
         failed.touch()
         assert wait(nodes, 1)["given_up"] == [str(failed)]
+
+
+@pytest.mark.parametrize(
+    ("status", "leaders", "timeout", "settled"),
+    [(200, "1212", 600, True), (200, "1112", 0, False), (503, "", 0, False), (404, "", 600, False)],
+)
+def test_the_wait_for_leaders_ends_and_says_if_they_did_not_settle(
+    status: int, leaders: str, timeout: float, settled: bool
+) -> None:
+    slots = [
+        {"slot_id": slot, "leader_id": int(leader), "term": 2, "replicas": [1, 2]}
+        for slot, leader in enumerate(leaders)
+    ]
+    with serving({"/debug/cluster": (status, json.dumps({"slots": slots}).encode())}) as node:
+        result = module("wk_members").settle([[{"api_url": node.url}]], timeout)
+    assert (result["unsettled"] is None) is settled
+    assert result["settling_seconds"] < 600
 
 
 def test_a_taken_port_names_its_process(listening: int) -> None:

@@ -311,6 +311,8 @@ class Lab:
         workload = {key: type(usual)(values.get(key, usual)) for key, usual in WORKLOAD.items()}
         inputs = {**self.inputs, "workload": workload, "scenario": values["scenario"]}
         inputs["node_env"] = values.get("node_env", {})
+        if not values.get("start_at_once"):
+            inputs.pop("start_at_once", None)
         if code := codes.of(values, self.root):
             inputs |= code.inputs()
         self.ran.append(values)

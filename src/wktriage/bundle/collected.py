@@ -116,7 +116,10 @@ class Profiling(TypedDict):
 
 
 class Window(TypedDict):
-    """When and how well the measured window was sampled."""
+    """When and how well the measured window was sampled.
+
+    It was put off because routes_awaited users had no presence route.
+    """
 
     schema_version: Literal[1]
     valid: bool
@@ -127,6 +130,7 @@ class Window(TypedDict):
     running_since: Timestamp | None
     warmup_over: Timestamp | None
     opened_at_once: NotRequired[bool]
+    routes_awaited: NotRequired[Count]
     counters_moved_at: Timestamp | None
     sim_run_id: str | None
     interrupted: str | None

@@ -47,6 +47,7 @@ class Inputs(TypedDict):
     profiled: Literal["onset", "during", "after", "none"] | bool | None
     counters: NotRequired[bool]
     quiet_window: NotRequired[bool]
+    start_at_once: NotRequired[bool]
     memprofilerate: NotRequired[Count]
 
 
@@ -67,7 +68,10 @@ class Derived(TypedDict):
 
 
 class Observed(TypedDict):
-    """What was found on the hosts. Only older bundles have disk_free_bytes and foreign_cpu."""
+    """What was found on the hosts. Only older bundles have disk_free_bytes and foreign_cpu.
+
+    The load waited settling_seconds for the leaders of the slots; unsettled says why in vain.
+    """
 
     data_bytes_at_start: Count | None
     data_snapshot: NotRequired[dict[str, Any]]
@@ -77,6 +81,8 @@ class Observed(TypedDict):
     cpu_model: str | None
     ncpu: Count | None
     boot_id: str | None
+    settling_seconds: NotRequired[Amount]
+    unsettled: NotRequired[str | None]
     hosts: NotRequired[dict[str, Any]]
 
 
@@ -115,6 +121,8 @@ def build(
     }
     if run.data_snapshot is not None:
         observed["data_snapshot"] = run.data_snapshot
+    if run.settling_seconds is not None:
+        observed |= {"settling_seconds": run.settling_seconds, "unsettled": run.unsettled}
     then = (recorded or {}).get("observed")
     if isinstance(then, dict):
         observed.update({k: then[k] for k in observed if k in then and k != "boot_id"})
@@ -159,6 +167,7 @@ def inputs_of(run: RunRecord, driver: str, hosts: Iterable[str]) -> dict[str, An
         "profiled": _asked_profiles(run),
         **({"counters": True} if run.counters else {}),
         **({"quiet_window": True} if run.quiet_window else {}),
+        **({"start_at_once": True} if run.start_at_once else {}),
         **({} if run.memprofilerate is None else {"memprofilerate": run.memprofilerate}),
     }
 

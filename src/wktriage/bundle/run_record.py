@@ -49,6 +49,7 @@ class RunRecord(msgspec.Struct, frozen=True):
     profile_seconds: int | float | None = None
     counters: bool = False
     quiet_window: bool = False
+    start_at_once: bool = False
     git: Checkout | None = None
     boot_id: str | None = None
 
@@ -80,6 +81,8 @@ class RunRecord(msgspec.Struct, frozen=True):
     finish: list[str] = []
     cwd: str | None = None
     secrets: list[str] = []
+    settling_seconds: int | float | None = None
+    unsettled: str | None = None
     refused: str | None = None
     failed: FailedTask | None = None
     interrupted: str | None = None

@@ -27,8 +27,7 @@ from wktriage.diagnosis.text import confidence_word, join
 BASE_TEST = "regression-base.json"
 SEMANTICS = "semantics.txt"
 PLAN = "verification-plan.json"
-CORRECTNESS = "sampled-correctness"
-ALWAYS = ("smoke-default", CORRECTNESS)
+ALWAYS = ("smoke-default", "sampled-correctness")
 """Scenarios to verify every fix with, besides the target."""
 ASKED = (
     "regression_test",
@@ -46,6 +45,8 @@ _LOCAL_ONLY = re.compile(
     re.IGNORECASE,
 )
 _WEAKER = re.compile(r"(NoSync\b|\bSync: *false|sync *= *false|min_?isr *= *1\b)", re.IGNORECASE)
+_BY_ELIMINATION = "Workload and configuration experiments do not explain it."
+_BY_LEADERS = "It only happens if leaders move under connected users, which a cluster must survive."
 _FEWEST_WORDS = 5
 _LINE_SHOWN = 120
 
@@ -92,7 +93,7 @@ def eligible(case: Case, asked: Mapping[str, Any]) -> tuple[Condition, ...]:
             "experiments",
             _simpler_cause(case),
             "case.json",
-            proven.why if proven else "Workload and configuration experiments do not explain it.",
+            proven.why if proven else _BY_LEADERS if _leaders_proven(case) else _BY_ELIMINATION,
         ),
         (
             "regression_test",
@@ -138,6 +139,14 @@ def _unnamed(verdict: Verdict) -> str | None:
     return f"The verdict does not blame a part of the server: {blamed}."
 
 
+def _leaders_proven(case: Case) -> bool:
+    """Return whether a settled start cured missing routes. It is a workaround, and no setting."""
+    return any(
+        each.registration.variable.knob == "start_at_once" and each.outcome is Outcome.SUPPORTED
+        for each in (case.experiments if case.verdict["component"] == "presence" else ())
+    )
+
+
 def _simpler_cause(case: Case) -> str | None:
     """Return why workload or configuration may still be the cause; None if they are ruled out."""
     if case.document.growth and not case.document.proven:
@@ -150,7 +159,7 @@ def _simpler_cause(case: Case) -> str | None:
                 cause = f"{variable.knob} (experiment {number})"
                 return f"A {word} experiment explains it: {cause}. Change that instead."
             refuted |= variable.kind == kind and experiment.outcome is Outcome.REFUTED
-        if not refuted and not case.document.proven:
+        if not (refuted or case.document.proven or _leaders_proven(case)):
             return f"No {word} experiment has been refuted: {word} may still explain it."
     if settings := case.document.open_settings:
         return f"{join(settings)} may govern this call site: rule that out with an experiment."

@@ -119,6 +119,8 @@ class Variable(msgspec.Struct, frozen=True):
     after: Setting
 
     def __str__(self) -> str:
+        if self.before is True or self.after is True:
+            return f"{self.knob}: {'off -> on' if self.after else 'on -> off'}"
         before, after = (
             "not set" if value is None else value for value in (self.before, self.after)
         )

@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable
 
 from wktriage.core.errors import UsageError
 
-LISTED_MAX = 50
+LISTED_MAX = 60
 """Most names to list when none is similar; a longer list would bury the error message."""
 
 

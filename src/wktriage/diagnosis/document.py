@@ -29,6 +29,7 @@ CostName = Annotated[
         "|cost_(cpu|allocated|allocations|calls))$"
     ),
 ]
+DeliveryStep = Literal["owed", "handed", "recipients", "bound", "written", "received"]
 Level = Literal["symptom", "stage", "resource", "code"]
 Kind = Literal[
     "lock",
@@ -58,6 +59,7 @@ Check = Literal[
     "run",
     "sends",
     "deliveries",
+    "delivery_steps",
     "connections",
     "goroutine_leaks",
     "heap_leaks",
@@ -298,13 +300,71 @@ class Impact(TypedDict):
     """What users noticed, as shares of the offered messages."""
 
     kind: Annotated[
-        str, one_of("none", "failed_sends", "failed_receives", "capacity", "deliveries", "unknown")
+        str,
+        one_of(
+            "none",
+            "failed_sends",
+            "failed_receives",
+            "capacity",
+            "deliveries",
+            "miscounted_deliveries",
+            "unknown",
+        ),
     ]
     missed: list[str]
     signs: list[str]
     shares: dict[str, float | None]
     since: Time | None
     since_not_before: Time | None
+
+
+class CountedStep(TypedDict):
+    """A step from sender to receiver, with what it counted in the window, as deliveries.
+
+    The difference is to the last step before it that is known. It adds_up within the tolerance,
+    which can be in flight; null if that was not checked.
+    """
+
+    step: DeliveryStep
+    title: Text
+    deliveries: int | None
+    difference: int | None
+    tolerance: int | None
+    adds_up: bool | None
+    citations: list[Cited]
+
+
+class MiscountedStep(TypedDict):
+    """Deliveries that were lost or repeated on the way to a step, and their share of all."""
+
+    kind: Literal["lost", "repeated"]
+    step: DeliveryStep
+    deliveries: int
+    share: float
+    node: str | None
+    since: Time | None
+    until: Time | None
+    text: Text
+
+
+class MissingRoutes(TypedDict):
+    """The most users who had no presence route at one time, and when all routes were back."""
+
+    users: int
+    connected: int
+    moved_slots: list[int]
+    back: Time | None
+    text: Text
+    citations: list[Cited]
+
+
+class DeliveryAccount(TypedDict):
+    """What became of the acknowledged messages. There are no steps if they could not be counted."""
+
+    acknowledged: int | None
+    steps: list[CountedStep]
+    miscounts: list[MiscountedStep]
+    missing_routes: MissingRoutes | None
 
 
 class SignalComparison(TypedDict):
@@ -397,6 +457,7 @@ class Verdict(TypedDict):
     next_experiment: NextExperiment
     fix_eligibility: Eligibility
     symptom: Impact
+    deliveries: NotRequired[DeliveryAccount]
     breakdown: Times
     walk: list[WalkStep]
     decided_by: Text

@@ -41,7 +41,12 @@ class Reading(Decision):
         if diagnosis.code is not None:
             return "code_wait" if diagnosis.code.kind in WAITS else f"code_{diagnosis.code.kind}"
         if diagnosis.cause is not None:
-            return diagnosis.cause.cause.entry.hypothesis
+            too_early = diagnosis.component == "presence" and self.run.start_at_once
+            return "settled_start" if too_early else diagnosis.cause.cause.entry.hypothesis
+        if diagnosis.miscounted:
+            return (
+                "delivery_code" if self.compared and self.compared.other_code else "delivery_step"
+            )
         if diagnosis.category == HEALTHY and self.worth_fixing:
             if self.worth_fixing[0].changed:
                 return "changed"
@@ -69,6 +74,8 @@ class Reading(Decision):
             return []
         stages = [s for s in breakdown.STAGES if (self.breakdown.cluster.share(s) or 0) >= PART]
         reach = {diagnosis.component, *(breakdown.COMPONENTS[stage] for stage in stages)}
+        if self.symptom.kind == symptom.MISCOUNTED:
+            reach = {"delivery", "presence"}  # Sends are fine, wherever their time goes.
         if self.symptom.missed[symptom.FAILED_RECEIVES] is Tri.YES:
             reach |= {"delivery", "presence", "connections"}
         return settings.suspects(

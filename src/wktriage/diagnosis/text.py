@@ -59,6 +59,11 @@ def show(value: Value, unit: str = "") -> str:
     return number + suffix
 
 
+def rough_percent(share: float) -> str:
+    """Format a share (0 to 1) with two significant digits: ``18 %``, ``2.4 %``."""
+    return f"{float(f'{100 * share:.2g}'):g} %"
+
+
 def counted(number: float, one: str, many: str = "") -> str:
     """Return a number with its noun: ``1 send``, ``290 sends``. ``many`` is ``one`` with an s."""
     return f"{show(number)} {one if number == 1 else many or one + 's'}"

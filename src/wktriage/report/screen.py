@@ -32,7 +32,7 @@ changing the answer, make it longer."""
 
 _STATES = {HEALTHY: "HEALTHY", ABSTAIN: "INCONCLUSIVE", "baseline_health": "NOT READY"}
 _SYMPTOMS = {
-    **dict.fromkeys(("failed_sends", "failed_receives"), "FAILING"),
+    **dict.fromkeys(("failed_sends", "failed_receives", "miscounted_deliveries"), "FAILING"),
     **dict.fromkeys(("capacity", "deliveries"), "SLOW"),
 }
 _IN_CODE = {"panic": "CRASH", "heap_leak": "LEAK", "goroutine_leak": "LEAK"}
@@ -99,6 +99,9 @@ def of_verdict(
         (0, [("TAMPERED", "; ".join(verdict_text.tampered(verdict)))]),
         (0, _answer(verdict, findings)),
         (2, _source(source)),
+        (0 if verdict["component"] == "presence" else 4, _reason(verdict, "deliveries", "step")),
+        (2 if verdict["component"] == "node_process" else 4, _reason(verdict, "routes", "also")),
+        (0, _first("unknown", _uncounted(verdict))),
         (0, compared if "changes" in verdict else []),
         (0, [(label, text) for label, text in source if label == DIFF][:1]),
         (0 if verdict["category"] == HEALTHY and not changed else 4, _first("finding", findings)),
@@ -127,6 +130,21 @@ def of_verdict(
 def _first(label: str, texts: Sequence[str]) -> list[Row]:
     more = f" The report has {len(texts) - 1} more." if texts[1:] else ""
     return [(label, text + more) for text in texts[:1]]
+
+
+def _reason(verdict: Verdict, rule: str, label: str) -> list[Row]:
+    """Return the first reason of this rule that the headline does not have."""
+    texts = (reason["text"] for reason in verdict["reasons"] if reason["rule"] == rule)
+    return [(label, next((text for text in texts if text not in verdict["headline"]), ""))]
+
+
+def _uncounted(verdict: Verdict) -> list[str]:
+    """Return where a healthy run may have lost deliveries unseen."""
+    return [
+        f"{row['what']}: {row['why']}"
+        for row in (verdict["unknown"] if verdict["category"] == HEALTHY else ())
+        if row["check"] == "delivery_steps" or row["signal"] in ("unsettled", "routes_awaited")
+    ]
 
 
 def _answer(verdict: Verdict, findings: Sequence[str]) -> list[Row]:
@@ -163,7 +181,8 @@ def _answer(verdict: Verdict, findings: Sequence[str]) -> list[Row]:
     impact = verdict_text.impact(verdict)
     noticed = [impact] if impact not in ("none", "unknown") else []
     if noticed := noticed + _latency(verdict):
-        label = "seen" if unexplained else "cause"
+        seen = "step" if verdict["symptom"]["kind"] == "miscounted_deliveries" else "seen"
+        label = seen if unexplained else "cause"
         return [(None, f"{state}  {'; '.join(noticed)}"), (label, headline), where]
     return [(None, f"{state}  {headline}"), where]
 

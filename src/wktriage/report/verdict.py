@@ -21,7 +21,7 @@ from wktriage.diagnosis.document import HardStop, Measurement, Verdict, WorthFix
 from wktriage.diagnosis.reading import PastedReading, Reading, read
 from wktriage.diagnosis.text import clean
 from wktriage.report import changes
-from wktriage.report.wording import advice, explanation, findings, pasted
+from wktriage.report.wording import advice, deliveries, explanation, findings, pasted
 from wktriage.report.wording.sentences import criteria
 
 SCHEMA_VERSION: Final = 2
@@ -96,6 +96,8 @@ def judge(bundle: Bundle, reference: Bundle | None = None) -> Verdict:
         "inferred": [*bundle.inferred, *bundle.problems, *bundle.budget.statements()],
         "signals": _signal_table(signal_set),
     }
+    if not isinstance(reading, PastedReading):
+        verdict["deliveries"] = deliveries.document(bundle)
     plain: Verdict = _plain(verdict)
     # It has only typed values, and must not be cut off like other long texts.
     plain["next_experiment"]["command"] = answer.next_step["command"]

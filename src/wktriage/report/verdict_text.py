@@ -12,7 +12,7 @@ from operator import itemgetter
 from wktriage.core import commands
 from wktriage.core.model import Value
 from wktriage.diagnosis.document import CodeLocation, NextExperiment, Verdict, WorthFixing
-from wktriage.diagnosis.text import LIKELY, clean, confidence_word, counted, show
+from wktriage.diagnosis.text import LIKELY, clean, confidence_word, counted, rough_percent, show
 
 FAMILIES_SHOWN = 4
 NODES_SHOWN, MISMATCHES_SHOWN, DIGEST_SHOWN = 6, 5, 16
@@ -28,8 +28,16 @@ DELIVERY_IMPACTS = {
     "delivery_delay": ("deliveries take {}", "s"),
     "deliveries_unacknowledged_ratio": ("{} of deliveries not acknowledged", "share"),
     "deliveries_per_message": ("only {} deliveries per message", "ratio"),
+    "users_without_route_ratio": ("{} of the connected users got no deliveries", "share"),
 }
 """Words and unit for each criterion of deliveries that can be missed."""
+
+MISCOUNT_IMPACTS = {
+    "lost": "never happened",
+    "repeated": "happened twice",
+    "received": "were not acknowledged",
+}
+"""Words for each kind of miscount. At the last step, the client may be the one who is at fault."""
 
 LEAK_IMPACTS = {"heap_leak": "memory keeps growing", "goroutine_leak": "goroutines keep piling up"}
 
@@ -93,8 +101,13 @@ def impact(verdict: Verdict) -> str:
         if share >= 0.001 or (share > 0 and symptom["kind"] in kinds):
             parts.append(f"{_rounded(share)} {words}")
     parts[:1] = [part.replace("%", "% of messages") for part in parts[:1]]
+    # Failed receives are the same losses, as the clients counted them.
+    miscounted = _miscounted(verdict) if symptom["kind"] != "failed_receives" else []
+    parts += miscounted
     # Messages that were not accepted are not delivered either: that needs no mention.
-    if symptom["kind"] == "deliveries":
+    if symptom["kind"] == "deliveries" or (
+        symptom["kind"] == "miscounted_deliveries" and not miscounted
+    ):
         parts += [
             words.format(show(signal(verdict, name), unit))
             for name, (words, unit) in DELIVERY_IMPACTS.items()
@@ -111,6 +124,14 @@ def impact(verdict: Verdict) -> str:
     counted_all = simulated and verdict["category"] != "insufficient_evidence"
     unharmed = verdict["category"] == "healthy" or (counted_all and symptom["kind"] == "none")
     return "none" if unharmed else "unknown"
+
+
+def _miscounted(verdict: Verdict) -> list[str]:
+    shares: dict[str, float] = {}
+    for each in verdict["deliveries"]["miscounts"] if "deliveries" in verdict else ():
+        words = MISCOUNT_IMPACTS.get(each["step"], MISCOUNT_IMPACTS[each["kind"]])
+        shares[words] = shares.get(words, 0.0) + each["share"]
+    return [f"{rough_percent(share)} of the deliveries {words}" for words, share in shares.items()]
 
 
 def _rounded(share: float) -> str:

@@ -96,6 +96,12 @@ class Recur(Declared, frozen=True, tag_field="kind", tag="recur"):
     """No experiment: the run is repeated unchanged, to see whether the problem comes back."""
 
 
+class SettledStart(Declared, frozen=True, tag_field="kind", tag="settled_start"):
+    """An experiment that lets the cluster settle first. ``action`` says it to the user."""
+
+    action: str
+
+
 class NoChange(Declared, frozen=True, tag_field="kind", tag="none"):
     """No experiment is needed; ``variable``, ``from`` and ``to`` are only shown."""
 
@@ -150,6 +156,7 @@ class HypothesisEntry(Declared, frozen=True):
         | LightLoad
         | TwoBuilds
         | Recur
+        | SettledStart
         | NoChange
         | Unset
         | OwnWorkload

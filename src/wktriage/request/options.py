@@ -20,6 +20,7 @@ LOAD = (
     "duration",
     "node_env",
     "connect_rate",
+    "start_at_once",
     "incident",
     "code",
     "bundle_id",

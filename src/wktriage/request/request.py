@@ -75,6 +75,7 @@ OTHER = (
     "port_offset",
     "node_env",
     "connect_rate",
+    "start_at_once",
     "data_root",
     "data_snapshot",
     "host_dir",
@@ -187,6 +188,9 @@ class Request(Declared, frozen=True):
 
     profile: str = "after"
     """When profiles are taken: after the window, during it, or never."""
+
+    start_at_once: bool = False
+    """Whether load and window start without waiting for settled leaders and presence routes."""
 
     idle_seconds: int = 0
     """How long the nodes are measured before the load starts."""
@@ -439,6 +443,7 @@ class Asked:
             checkout=checkout,
             incident=None,
             limits=limits,
+            start_at_once=self.boolean("start_at_once"),
             idle_seconds=self.integer("idle_seconds", 0, 0, 60),
             quiet_window=self.boolean("quiet_window"),
             counters=self.boolean("counters"),

@@ -26,6 +26,7 @@ from wktriage.core.errors import TriageError, UsageError
 from wktriage.core.json_files import read_object
 from wktriage.core.times import parse_time
 from wktriage.diagnosis.document import Verdict
+from wktriage.diagnosis.signals.deliveries import LOST, REPEATED
 from wktriage.request import scenarios, workload
 from wktriage.request.request import Request
 from wktriage.run.record import RunPaths
@@ -147,8 +148,11 @@ def missed_closely(verdict: Verdict) -> bool:
     """Return whether only latency was too high: no message failed, and the offered rate was met.
 
     On small machines, results vary enough for the same build to pass once and fail the next time.
+    That includes an election, which costs presence routes, but no other loss of deliveries.
     """
     values = {name: signal["value"] for name, signal in verdict["signals"].items()}
+    if values.get(REPEATED) or (values.get(LOST) and not values.get("routes_explain_loss")):
+        return False
     met = values.get("achieved_rate_ratio")
     errors = (values.get("send_errors"), values.get("recv_errors"))
     return errors == (0, 0) and isinstance(met, int | float) and met >= MET

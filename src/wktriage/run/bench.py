@@ -26,7 +26,7 @@ from wktriage.request.workload import KEYS
 from wktriage.run import planning
 from wktriage.stack import builds, drivers
 
-CONNECT_RATE = "connect_rate"
+CONNECT_RATE, START_AT_ONCE = "connect_rate", "start_at_once"
 _INCIDENTAL = frozenset({"bundle_id", "runs_dir", "host_dir", "fail_on", "keep_stack", codes.CODE})
 """Parts of a request that change no result. A case has its commits apart."""
 
@@ -181,6 +181,7 @@ def request_of(inputs: Mapping[str, Any]) -> dict[str, Any]:
         request |= {"steps_up_to": steps.get("max_rate"), P99: steps.get("p99")}
         request |= {"steps_confirm": steps.get("confirm")}
     request |= {"node_env": inputs.get("node_env") or None}
-    request |= {flag: True for flag in ("counters", "quiet_window") if inputs.get(flag) is True}
+    flags = ("counters", "quiet_window", START_AT_ONCE)
+    request |= {flag: True for flag in flags if inputs.get(flag) is True}
     request |= {CONNECT_RATE: inputs.get(CONNECT_RATE) or SIMULATOR_RATE}
     return {name: value for name, value in request.items() if value is not None}

@@ -63,6 +63,7 @@ class Spec(TypedDict):
     status_url is null where other clients than the simulator load the cluster. This host's clock is
     clock_ahead_s ahead of the controller's, by which all hosts take their first sample at begin_at.
     With own_stack, a process that keeps exiting before the load runs ends the collection.
+    The window waits until all users of the nodes at presence_urls have a presence route.
     """
 
     schema_version: Literal[1]
@@ -83,6 +84,7 @@ class Spec(TypedDict):
     idle_seconds: NotRequired[Amount]
     quiet_window: NotRequired[bool]
     own_stack: NotRequired[bool]
+    presence_urls: NotRequired[list[Url]]
     ready_timeout: NotRequired[Amount]
     settle: NotRequired[Amount]
     profile: NotRequired[Literal["after", "during", "none"]]
@@ -118,6 +120,8 @@ def spec(
     (epoch seconds) at which all hosts take their first sample. Raises UsageError for invalid ones.
     """
     lead, begin_at = topology.lead == host, settings.get("begin_at")
+    # wkbench measures by its own clock, so its window can't wait.
+    may_wait = topology.data_root is not None and not request.start_at_once and not request.load
     document = {
         "schema_version": 1,
         "run_id": request.bundle_id,
@@ -145,6 +149,7 @@ def spec(
         "idle_seconds": request.idle_seconds,
         "quiet_window": request.quiet_window,
         "own_stack": topology.data_root is not None,
+        "presence_urls": [node.api_url for node in topology.nodes if may_wait],
         "docker_socket": settings["docker_socket"],
         "disk_paths": [topology.data_root] if topology.data_root else [],
         "hide_proc": bool(settings["hide_proc"]),

@@ -41,8 +41,8 @@ def sim_env(request: Request) -> dict[str, str]:
 def baseline_request(request: Request) -> Request:
     """Return the request for a baseline on the same stack.
 
-    It has the same node environment and connect rate, and is always clean. For a run on accumulated
-    data, it uses another data root.
+    It has the same node environment and connect rate, and is always clean and settled. For a run on
+    accumulated data, it uses another data root.
     """
     data_root = Path(request.data_root)
     return replace(
@@ -56,6 +56,7 @@ def baseline_request(request: Request) -> Request:
         data_snapshot=None,
         limits={},
         load=None,
+        start_at_once=False,
         keep_stack=False,
         bundle_id=new_bundle_id(BASELINE_SCENARIO),
     )

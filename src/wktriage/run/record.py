@@ -170,6 +170,12 @@ def note_failure(paths: RunPaths, task: str, message: str) -> None:
     note(paths, failed={"task": task, "message": message[:2000]})
 
 
+def note_settling(paths: RunPaths, seconds: float, unsettled: str | None) -> None:
+    """Record how long a host waited for the leaders, and why they did not settle, if so."""
+    # Hosts report in any order, and one's success must not erase another's reason.
+    note(paths, settling_seconds=seconds, **({"unsettled": unsettled} if unsettled else {}))
+
+
 def failure(paths: RunPaths) -> str | None:
     """Return what failed in a run and on which hosts, or None."""
     failed = facts(paths).failed

@@ -39,13 +39,23 @@ from wktriage.core.json_files import write_object
 from wktriage.core.private_files import PRIVATE_DIRECTORY, directory
 from wktriage.core.times import iso, parse_time
 from wktriage.diagnosis import verdict_files
-from wktriage.diagnosis.signals import catalogue, families, growth
+from wktriage.diagnosis.signals import (
+    accounting,
+    catalogue,
+    families,
+    growth,
+    message_counts,
+    presence,
+)
 from wktriage.diagnosis.signals.catalogue import sources
-from wktriage.diagnosis.signals.metrics import ACTIVE, MOST_FILES, SEND, SENDACKS
+from wktriage.diagnosis.signals.message_counts import Cut, NodeCounts
+from wktriage.diagnosis.signals.metrics import ACTIVE, MOST_FILES, NEEDLES, SEND, SENDACKS
 from wktriage.diagnosis.signals.plain import figure
+from wktriage.diagnosis.signals.servers import SENDS
 from wktriage.diagnosis.text import join, show
 from wktriage.profiles import pprof
 from wktriage.profiles.stacks import Profile
+from wktriage.report.wording.templates import say
 from wktriage.request import scenarios
 from wktriage.request.request import Request, new_bundle_id
 from wktriage.run import collector, planning, record, recovery
@@ -70,16 +80,16 @@ CLOCK_STEP = 1.0
 """From this jump of the clock on (seconds), sampling starts anew: a node's start time follows the
 clock, and would look like a restart. NTP's gradual corrections are no jumps."""
 
-ERRORS = "sendack_errors"
+ERRORS, DELIVERIES = "sendack_errors", "deliveries"
 TIMED = {"mean": "send_server_latency_mean", "p99": "send_server_latency_p99"}
 FAILED = sources()[ERRORS].takes
 SEND_WAIT = sources()[TIMED["mean"]].behind
 
 FAMILIES = (
     *(ACTIVE, MOST_FILES, SEND, SENDACKS, SEND_WAIT),
+    *message_counts.FAMILIES,
     *(quantity.family for quantity in growth.QUANTITIES),
 )
-NEEDLES = {SEND: b'frame_type="SEND"'}
 
 EVENTS = {
     "pause": "was paused",
@@ -109,6 +119,42 @@ class Step(NamedTuple):
     took: Histogram
     waited: Histogram
     connections: float | None
+
+
+class RecentDeliveries:
+    """Accounts for the messages of the last ``seconds``. ``trouble`` says what does not add up."""
+
+    def __init__(self, nodes: int, seconds: float) -> None:
+        self._nodes, self._seconds = nodes, seconds
+        self._round: dict[str, NodeCounts] = {}
+        self._cuts: list[Cut] = []
+        self._lock = threading.Lock()
+        self._last_found: str | None = None
+        self.trouble: str | None = None
+
+    def add(self, node: str, counts: NodeCounts) -> None:
+        """Take a node's counts. Those of all nodes within a second make a cut."""
+        with self._lock:
+            self._round = {n: c for n, c in self._round.items() if abs(counts.time - c.time) < 1}
+            self._round[node] = counts
+            if len(self._round) < self._nodes:
+                return
+            since = counts.time - self._seconds
+            kept = [cut for cut in self._cuts[:-1] if message_counts.time_of(cut) >= since]
+            self._cuts, self._round = [*kept, *self._cuts[-1:], self._round], {}
+            found = self._find()
+            # Among the scrapes of days, one will be slow: only what shows twice in a row counts.
+            self.trouble, self._last_found = self._last_found and found, found
+
+    def _find(self) -> str | None:
+        if len(self._cuts) < 2:
+            return None
+        outage = presence.find_outage(self._cuts[-2:])
+        if outage and outage.back is None and outage.share > presence.STRAY_SHARE:
+            return say("unrouted_users", outage=outage)
+        account = accounting.account_for(self._cuts, None, accounting.Delays())
+        miscounts = account.miscounts if account else ()
+        return next((say("miscount", miscount=each) for each in miscounts), None)
 
 
 class Ring(Evidence):
@@ -247,6 +293,7 @@ class Watch:
         self._ring = Ring(self._home / "ring", self._ring_bytes, self._take)
         self._run.evidence = self._ring
         self._scrapes: dict[str, tuple[float, Scrape]] = {}
+        self._deliveries = RecentDeliveries(len(self._run.nodes), self._request.duration)
         self._recent: dict[str, deque[Step]] = {}
         # The signals with limits, over the time that a bundle judges, so that both agree.
         self._seen: dict[str, float] = {}
@@ -361,6 +408,8 @@ class Watch:
                 entry = catalogue()[signal]
                 shown, limit = (show(v, entry["unit"]) for v in (value, self._limits[signal]))
                 yield signal, f"{entry['title'].capitalize()}: {shown} (limit: {limit})"
+        if text := self._deliveries.trouble:
+            yield DELIVERIES, text
 
     def _learned(self) -> dict[str, float]:
         """Return the limits. Those that the user didn't set are learned from quieter minutes."""
@@ -390,11 +439,13 @@ class Watch:
             )
         scrape.damaged.update(missing)
         self._scrapes[node] = moment, scrape
+        self._deliveries.add(self._names[node], message_counts.read_counts(moment, scrape))
         if moment <= then:
             return
         seconds = moment - then
         sends, errors = (prom.increase(before, scrape, SENDACKS, where) for where in (None, FAILED))
-        took, waited = (prom.histogram(before, scrape, family, {}) for family in (SEND, SEND_WAIT))
+        took = prom.histogram(before, scrape, SEND, SENDS)
+        waited = prom.histogram(before, scrape, SEND_WAIT, {})
         step = Step(
             moment,
             sends[0] / seconds if sends else None,
@@ -492,8 +543,8 @@ class Watch:
 
 
 def serious(subject: str) -> int:
-    """Return 2 for a node in trouble, 1 for failed sends, and 0 for slow ones."""
-    return {ERRORS: 1, **dict.fromkeys(TIMED.values(), 0)}.get(subject, 2)
+    """Return 2 for a node in trouble, 1 for failed sends or deliveries, and 0 for slow ones."""
+    return {ERRORS: 1, DELIVERIES: 1, **dict.fromkeys(TIMED.values(), 0)}.get(subject, 2)
 
 
 class Problems:

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from wktriage.bundle.comparability import fingerprint_of
 from wktriage.case import gotest
 from wktriage.case.document import Answer, Growth, Run
-from wktriage.case.eligibility import ALWAYS, BASE_TEST, CORRECTNESS, no_failure, semantics_problem
+from wktriage.case.eligibility import ALWAYS, BASE_TEST, no_failure, semantics_problem
 from wktriage.case.gotest import Result, TestRun
 from wktriage.case.registration import Side, parse
 from wktriage.case.store import Case
@@ -35,9 +35,6 @@ FIX_TEST = "regression-fix.json"
 VERIFIED = "verified"
 OWN_SERIES = ("commits/", "fixed/", "scenario/")
 """How the ids of the series that verify a fix begin."""
-SETTLING = 10
-"""Seconds before the users of sampled-correctness connect. If they connect at once, unchanged
-WuKongIM can lose messages at the start (incidents coldsc1 and coldsc2). That would fail any fix."""
 UNUSABLE = ("local_capacity", categories.ABSTAIN)
 """A full host or missing evidence is no result of the fix, so the next command runs that again."""
 
@@ -119,13 +116,10 @@ class VerifyFix(Search[Options]):
         planned = {name: {**shared, "scenario": name} for name in ALWAYS}
         if growth is None:
             planned[case.verdict["scenario"]["name"]] = target
-        planned[CORRECTNESS].setdefault("idle_seconds", SETTLING)
         for position, (scenario, values) in enumerate(planned.items(), 1):
             runs = case.document.series(_series(fix, scenario)).runs
             if not runs:
                 title = f"run {scenario} on {fix[:12]} ({position} of {len(planned)} scenarios)"
-                if idle := values.get("idle_seconds"):
-                    title += f", after {idle} s without load"
                 return Plan.single(_series(fix, scenario), title, values)
             if runs[0].category != categories.HEALTHY or runs[0].flaw:
                 return _unhealthy(runs[0])

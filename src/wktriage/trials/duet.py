@@ -13,7 +13,7 @@ from wktriage.core.errors import UsageError
 from wktriage.core.model import SignalSet
 from wktriage.diagnosis.signals.hosts import BUSY, FULL
 from wktriage.request import code as codes
-from wktriage.run.bench import Bench
+from wktriage.run.bench import START_AT_ONCE, Bench
 from wktriage.stack import drivers
 
 Schedule = Literal["auto", "together", "in-turn"]
@@ -72,7 +72,10 @@ def has_room(control: SignalSet, component: str, variable: Variable) -> bool:
     """Return whether two runs like the control would leave each other alone.
 
     A treatment that helps sends all that is offered, and one on the workload may send any amount.
+    Both loads start together, so one can't wait for settled leaders without the other.
     """
+    if variable.knob == START_AT_ONCE:
+        return False
     used, sent = control.number("containers_cpu_of_host"), control.number("achieved_rate_ratio")
     if used is None or not sent or component in SHARED or variable.kind == "workload":
         return False

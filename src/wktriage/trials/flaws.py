@@ -13,9 +13,10 @@ from msgspec.structs import replace
 from wktriage.bundle.readers.jsonl import number
 from wktriage.case.document import Answer, Flaw, Run, Trial
 from wktriage.core.categories import ABSTAIN
-from wktriage.diagnosis.decision.symptom import CAPACITY
+from wktriage.diagnosis.decision.symptom import CAPACITY, MISCOUNTS
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.text import counted
+from wktriage.diagnosis.signals.deliveries import LOST, REPEATED
+from wktriage.diagnosis.text import counted, rough_percent
 
 NEVER_RAN = "baseline_health"
 UNUSABLE = "unusable_run"
@@ -27,7 +28,7 @@ window may have no verdict, and only the servers' counters show its errors."""
 
 _CRASHES = ("node_panics", "node_restarted", "node_exited", "node_killed", "node_oom_killed")
 _FAILING = ("send_path", "cold_start", "online_churn")
-_LOST = frozenset({"deliveries_per_message", "deliveries_unacknowledged_ratio"})
+_LOST = MISCOUNTS | {"deliveries_unacknowledged_ratio"}
 _CHECKS = ("run", "sends", "deliveries", "connections")
 """Without one of these checks, a crash, an error or a lost delivery may have gone unseen."""
 
@@ -52,6 +53,9 @@ def of(verdict: Verdict) -> Flaw | None:
         return Flaw("errors", f"had {counted(errors, 'error')}")
     if category in _FAILING:
         return Flaw("errors", "lost messages or connections")
+    for verb, signal in (("lost", LOST), ("repeated", REPEATED)):
+        if share := value(verdict, signal):
+            return Flaw("lost_deliveries", f"{verb} {rough_percent(share)} of its deliveries")
     if category == "delivery_path" or _LOST.intersection(verdict["symptom"]["signs"]):
         return Flaw("lost_deliveries", "did not deliver all messages")
     return Flaw("missing_evidence", "lacks evidence") if _lacks_evidence(verdict) else None

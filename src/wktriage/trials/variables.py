@@ -15,7 +15,7 @@ from wktriage.core.suggestions import did_you_mean
 from wktriage.request import code as codes
 from wktriage.request import knobs
 from wktriage.request.request import NODE_ENV
-from wktriage.run.bench import CONNECT_RATE, scenario_of
+from wktriage.run.bench import CONNECT_RATE, START_AT_ONCE, scenario_of
 
 _SHIPPED = frozenset({"", "not set", "shipped", "default", "none", "unset"})
 """Values that remove a node setting, so that its default applies."""
@@ -33,6 +33,11 @@ def variable_of(name: str, value: Any, inputs: Mapping[str, Any]) -> Variable:
     if knob is None and name == CONNECT_RATE:
         after = _whole(name, text, 1, 100_000)
         variable = Variable(name, "stack", name, inputs.get(name), after)
+    elif name == START_AT_ONCE:
+        if text.lower() not in ("true", "false"):
+            raise UsageError(f"{name}={text}: must be true or false")
+        # A fingerprint has this input only if it is set.
+        variable = Variable(name, "stack", name, inputs.get(name), text.lower() == "true" or None)
     elif (knob is not None and knob.kind == "config") or (
         knob is None and NODE_ENV.match(name) and not name.startswith(("WK_SIM_", "WK_BENCH_"))
     ):
@@ -51,7 +56,7 @@ def variable_of(name: str, value: Any, inputs: Mapping[str, Any]) -> Variable:
     elif knob is None:
         raise UsageError(
             f"unknown variable {name!r}: must be a knob or a node setting (WK_…, GOMEMLIMIT, …)"
-            f"{did_you_mean(name, [*knobs.load(), CONNECT_RATE])}"
+            f"{did_you_mean(name, [*knobs.load(), CONNECT_RATE, START_AT_ONCE])}"
         )
     elif knob.kind == "code":
         variable = Variable(knob.name, "code", "code", codes.built(inputs), text)

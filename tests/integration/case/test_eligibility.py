@@ -227,6 +227,28 @@ def test_an_experiment_that_explains_it_comes_before_code(lab: Lab) -> None:
 
 
 @pytest.mark.parametrize(
+    ("component", "cured", "met"),
+    [("presence", True, True), ("presence", False, False), ("delivery", True, False)],
+)
+def test_a_settled_start_that_cures_missing_routes_points_to_the_code(
+    lab: Lab, component: str, cured: bool, met: bool
+) -> None:
+    lab.verdict |= {"category": "delivery_path", "component": component}
+    lab.shows = lambda run: {
+        "achieved_rate_ratio": 1.0,
+        "deliveries_lost_ratio": 0.18 if run.get("start_at_once") or not cured else 0,
+    }
+    lab.inputs["start_at_once"] = True
+    lab.control(deliveries_lost_ratio=0.18, containers_cpu_of_host=0.1)
+    asked = {"variable": "start_at_once", "value": "false", "expect": "deliveries_lost_ratio == 0"}
+    with pytest.raises(UsageError, match="schedule"):
+        lab.play("experiment", control="control", schedule="together", **asked)
+    lab.play("experiment", control="control", **asked)
+    assert not lab.case().experiments[0].registration.together
+    assert eligibility.eligible(lab.case(), {})[1].met is met
+
+
+@pytest.mark.parametrize(
     ("line", "refused"),
     [
         ("if len(nodes) == 1 {", True),

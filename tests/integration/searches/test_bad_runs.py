@@ -38,7 +38,7 @@ GAP = {"signal": None, "check": "deliveries", "due": True, "what": "deliveries",
 BAD: dict[str, dict[str, Any]] = {
     "errors": {"signals": {"send_errors": {"value": 1300}}},
     "crash": {"signals": {"node_exited": {"value": None, "nodes": {"wk-node2": True}}}},
-    "lost_deliveries": {"symptom": {"signs": ["deliveries_per_message"]}},
+    "lost_deliveries": {"signals": {"deliveries_lost_ratio": {"value": 0.01}}},
     "missing_evidence": {"unknown": [GAP]},
 }
 """What a bad run adds to its verdict. All else in it stays as good as the search could wish."""

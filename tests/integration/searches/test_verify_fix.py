@@ -57,7 +57,7 @@ def test_a_fix_is_verified_by_test_comparison_and_scenarios(
     ended = lab.play("verify-fix", **fixed)
     assert (ended["outcome"], ended["ending"]["exit_code"]) == ("verified", 0)
     assert [run["scenario"] for run in lab.ran[-3:]] == [*eligibility.ALWAYS, "custom"]
-    assert lab.ran[-2]["idle_seconds"] > 0
+    assert not any(run.get("start_at_once") for run in lab.ran[-3:])
     assert len(lab.ran) - before == 6 + 3 + 1
     top = (lab.case().directory / "case.html").read_text().partition("<main>")[0]
     assert '<body class="is-supported">' in top, "green, although its experiment was refuted"

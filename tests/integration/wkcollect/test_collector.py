@@ -133,6 +133,30 @@ def test_load_that_moves_nothing_or_only_fails_is_measured(stack: Stack, errors:
     assert (window["valid"], window["counters_moved_at"] is None) == (True, errors == 0)
 
 
+@pytest.mark.parametrize("come_back", [True, False])
+def test_the_window_waits_for_presence_routes_but_not_forever(
+    stack: Stack, monkeypatch: pytest.MonkeyPatch, come_back: bool
+) -> None:
+    def serve(routes: int) -> None:
+        body = b'{"owner_routes_active": 40, "authority_routes_active": %d}' % routes
+        stack.nodes[0].answers["/bench/v1/presence/snapshot"] = (200, body)
+
+    serve(31)
+    stack.spec.update(presence_urls=[stack.nodes[0].url], profile_seconds=0)
+    stack.spec["window"]["at_once"] = True
+    stack.sim.run()
+    stack.start()
+    window = stack.collector.run.window
+    until(lambda: window.rate.value)
+    assert not window.opened
+    if come_back:
+        serve(40)
+    else:
+        monkeypatch.setattr("wkcollect.window.ROUTES_SECONDS", 0.0)
+    document = stack.finish()
+    assert (document["valid"], document["reason"], document["routes_awaited"]) == (True, None, 9)
+
+
 def test_a_node_too_busy_for_health_checks_is_profiled(
     stack: Stack, monkeypatch: pytest.MonkeyPatch
 ) -> None:

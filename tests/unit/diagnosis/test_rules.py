@@ -62,3 +62,11 @@ def test_a_busy_pool_gives_way_to_the_code_that_keeps_it_busy() -> None:
 
 def test_every_rule_has_a_reason() -> None:
     assert all(rules.reasons().values())
+
+
+@pytest.mark.parametrize(("step", "cause"), [("bound", "cluster_link"), ("written", None)])
+def test_a_link_only_loses_deliveries_that_cross_it(step: str, cause: str | None) -> None:
+    signals = run(BAD_LINK, deliveries_lost_ratio=0.03, step_of_loss=step, host_cpu_busy=0.99)
+    diagnosis = rules.decide(descent(signals, locations=[FIRM]))
+    assert (diagnosis.category, diagnosis.code) == ("delivery_path", None)
+    assert (diagnosis.cause and diagnosis.cause.element) == cause

@@ -210,3 +210,19 @@ def test_the_reference_is_the_newest_healthy_run_that_differs_only_in_its_code(
     monkeypatch.setattr(baseline, "cached_verdict", lambda run: {**HEALTHY, **odd.get(run, {})})
     inputs = {**INPUTS, "scenario": "smoke-default", "mode": "clean", "git_revision": "next"}
     assert baseline.find_reference(tmp_path, inputs, "sha256:now", 30) == runs[1]
+
+
+@pytest.mark.parametrize(
+    ("seen", "repeated"),
+    [
+        ({"deliveries_lost_ratio": 0.1, "routes_explain_loss": True}, True),
+        ({"deliveries_lost_ratio": 0.1, "routes_explain_loss": False}, False),
+        ({"deliveries_repeated_ratio": 0.1}, False),
+    ],
+)
+def test_only_deliveries_lost_to_an_election_get_a_second_chance(
+    seen: dict[str, Any], repeated: bool
+) -> None:
+    values = {"send_errors": 0, "recv_errors": 0, "achieved_rate_ratio": 1.0, **seen}
+    verdict: Any = {"signals": {name: {"value": value} for name, value in values.items()}}
+    assert baseline.missed_closely(verdict) is repeated

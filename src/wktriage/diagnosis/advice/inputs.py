@@ -53,6 +53,7 @@ class RunInputs:
     bundle: str = ""
     """The run's bundle, which an experiment can use as its control."""
     replayed: bool = False
+    start_at_once: bool = False
     has_fingerprint: bool = False
     """Whether ``bundle`` says how it was run, so that a command can refer to it."""
     builds: tuple[CodeVersion, CodeVersion] = (CodeVersion(), CodeVersion())
@@ -113,6 +114,7 @@ def of(bundle: Bundle, signal_set: SignalSet, *, attached: bool = False) -> RunI
         bundle="" if attached else bundle.bundle_id,
         connect_rate=rate if type(rate) is int and rate > 0 else None,
         profiled=fingerprint.profiled(inputs.get("profiled")) or "after",
+        start_at_once=inputs.get("start_at_once") is True,
         replayed=bundle.replay_of is not None,
         has_fingerprint=isinstance(load, dict) and bool(workloads.valid(load)),
         carried=scenario if scenario.name == bundle.scenario else None,

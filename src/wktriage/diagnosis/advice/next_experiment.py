@@ -33,6 +33,8 @@ SYMPTOMS = (
     "achieved_rate_ratio >= 0.95",
     "send_server_latency_p99 <= 1",
     "worst_achieved_rate_ratio >= 0.8",
+    "deliveries_lost_ratio == 0",
+    "deliveries_repeated_ratio == 0",
 )
 """General expectations, worst symptom first, for hypotheses without an expectation, or with one
 that the run meets already."""
@@ -203,6 +205,9 @@ def _change(
             return Variation("none", plan.variable, plan.from_, plan.to, None)
         case knobs.Recur():
             return Variation("recur", RECUR, "as it was", "as it was", _command(run))
+        case knobs.SettledStart():
+            command = _command(run, change={"start_at_once": "false"})
+            return Variation("workload", "start_at_once", "true", "false", command)
         case knobs.LightLoad():
             command = investigation(run, function)
             return Variation(

@@ -23,6 +23,8 @@ from wktriage.core.times import parse_time
 from wktriage.diagnosis.detectors import leaks
 from wktriage.diagnosis.document import Check
 from wktriage.diagnosis.signals import families, metrics
+from wktriage.diagnosis.signals.accounting import MessageAccount
+from wktriage.diagnosis.signals.deliveries import read_deliveries
 from wktriage.diagnosis.signals.metrics import Metrics
 
 SENDS = (metrics.SENDACKS, metrics.SEND, metrics.DISPATCH_WAIT)
@@ -93,6 +95,8 @@ def gaps(bundle: Bundle, signal_set: SignalSet) -> list[Gap]:
         found.append(Gap("run", Lack("wkbench_failed"), due=True))
     found += on_nodes("sends", partial(evidence.unread, SENDS), due=True)
     found += on_nodes("deliveries", partial(evidence.unread, DELIVERIES), due=True)
+    if (account := read_deliveries(bundle).account) and account.unchecked:
+        found.append(Gap("delivery_steps", _why_unchecked(account)))
     found += on_nodes("connections", evidence.connections, due=True)
     trends: Sequence[tuple[Check, Lack | None, _OfNode]] = (
         ("goroutine_leaks", evidence.why_no_goroutine_trend(), evidence.goroutine_trend),
@@ -110,6 +114,16 @@ def gaps(bundle: Bundle, signal_set: SignalSet) -> list[Gap]:
         none = not any(file.startswith("logs/") and file.endswith(".log") for file in bundle.files)
         found.append(Gap("logs", why, due=none, may_hide=True))
     return sorted(found, key=lambda gap: not gap.due)
+
+
+def _why_unchecked(account: MessageAccount) -> Lack:
+    if account.balance.traffic is None:
+        return Lack("load_unknown", account.unchecked)
+    if not account.balance.all_online:
+        return Lack("users_offline", account.unchecked)
+    if account.unchecked == ["recipients"]:
+        return Lack("mix_unknown", account.unchecked)
+    return Lack("counts_too_coarse", account.unchecked)
 
 
 def missing_metrics(bundle: Bundle) -> dict[str, list[str]]:

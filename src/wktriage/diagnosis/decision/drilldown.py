@@ -19,6 +19,7 @@ from wktriage.diagnosis.decision.symptom import (
     DELIVERIES,
     FAILED_RECEIVES,
     FAILED_SENDS,
+    MISCOUNTED,
     NO_IMPACT,
     SLOW,
     Symptom,
@@ -26,6 +27,7 @@ from wktriage.diagnosis.decision.symptom import (
 )
 from wktriage.diagnosis.document import Level
 from wktriage.diagnosis.findings.finding import LEAKS, WAITS, Finding, Proof
+from wktriage.diagnosis.signals.deliveries import LOST, REPEATED
 from wktriage.diagnosis.signals.hosts import BUSY
 
 UNEXPLAINED = {
@@ -33,6 +35,7 @@ UNEXPLAINED = {
     FAILED_RECEIVES: "delivery_path",
     CAPACITY: "server_hot_path",
     DELIVERIES: "delivery_path",
+    MISCOUNTED: "delivery_path",
 }
 """The category for each symptom if no rule names another."""
 
@@ -74,6 +77,7 @@ class Diagnosis:
 
     A node that crashed has both: the event, and the line that panicked. ``others`` are other causes
     that hold, in their order. ``contested``: the evidence fits both code and a resource.
+    ``miscounted``: it is open, but the step that loses or repeats deliveries is known.
     ``rule`` is the name of the rule that decided.
     """
 
@@ -84,6 +88,7 @@ class Diagnosis:
     code: Finding | None = None
     path: tuple[Hop, ...] = ()
     contested: bool = False
+    miscounted: bool = False
     rule: str = ""
 
     @property
@@ -129,7 +134,7 @@ class Diagnosis:
     def by_load(self) -> bool:
         """Whether load or contention is the problem, as far as is known."""
         if self.cause is None:
-            return self.code is None and self.category not in (HEALTHY, ABSTAIN)
+            return not (self.code or self.miscounted or self.category in (HEALTHY, ABSTAIN))
         return self.cause.cause.entry.by_load
 
 
@@ -172,7 +177,7 @@ class Descent:
     @property
     def stages(self) -> list[str]:
         """The stages that can explain the symptom, slowest first."""
-        if self.symptom.kind == DELIVERIES:
+        if self.symptom.kind in (DELIVERIES, MISCOUNTED):
             return [DELIVERY] * ("delivery_delay" in self.symptom.deliveries)
         return [] if self.fast or self.symptom.kind == FAILED_RECEIVES else self.breakdown.slowest()
 
@@ -203,6 +208,11 @@ class Descent:
         if self.symptom.kind == DELIVERIES:
             # The simulator's limits are no reason for the servers to deliver late.
             kinds = {NO_IMPACT if state.cause.kind == "client" else CAPACITY}
+        if self.symptom.kind == MISCOUNTED and state.category(MISCOUNTED) is None:
+            # An event can lose deliveries, and so can a link that they cross. Limits only delay.
+            crossed = self.signals.value("step_of_loss") in ("bound", "received")
+            loses = state.cause.kind == "event" or (state.cause.kind == "link" and crossed)
+            kinds = {FAILED_RECEIVES if loses else NO_IMPACT}
         if self.symptom.kind == "unknown":
             kinds = {k for k, tri in self.symptom.dominant.items() if tri is not Tri.NO} or kinds
         answers = {state.category(kind) for kind in kinds}
@@ -236,10 +246,10 @@ class Descent:
             return bool(finding.proof)
         if finding.kind in LEAKS:
             # While messages are held up, they and their goroutines add up without any leak.
-            return kind == "none"
+            return kind in ("none", MISCOUNTED)
         if finding.kind == "error":
             return kind in (FAILED_SENDS, FAILED_RECEIVES)
-        if kind not in UNEXPLAINED:
+        if kind not in UNEXPLAINED or kind == MISCOUNTED:
             return False
         if finding.kind == "stuck" or self.slow or self._fills_host(finding):
             return True
@@ -267,9 +277,9 @@ class Descent:
         """End at a line of the server's code."""
         timed = finding.kind in (*WAITS, "cpu")
         path = self._to_stage(self.server_stage if timed else "") + _code_hop(finding)
-        category = UNEXPLAINED.get(
-            self.symptom.kind, "send_path" if finding.kind == "panic" else "server_hot_path"
-        )
+        # A leak is a symptom of its own, and has nothing to do with lost deliveries.
+        own = "send_path" if finding.kind == "panic" else "server_hot_path"
+        category = own if finding.kind in LEAKS else UNEXPLAINED.get(self.symptom.kind, own)
         return Diagnosis(
             category,
             finding.component,
@@ -292,9 +302,9 @@ class Descent:
         component = (
             DELIVERY if category == "delivery_path" else COMPONENTS.get(stage, "channel_append")
         )
-        return Diagnosis(
-            category, component, None, tuple(self.holding), None, self._to_stage(stage)
-        )
+        counted = kind == MISCOUNTED and not {LOST, REPEATED}.isdisjoint(self.symptom.deliveries)
+        others, path = tuple(self.holding), self._to_stage(stage)
+        return Diagnosis(category, component, None, others, None, path, miscounted=counted)
 
     def _to_stage(self, stage: str) -> tuple[Hop, ...]:
         def cited(*names: str) -> tuple[Citation, ...]:

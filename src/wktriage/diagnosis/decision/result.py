@@ -17,6 +17,7 @@ from wktriage.diagnosis.decision.drilldown import Descent, Diagnosis
 from wktriage.diagnosis.decision.symptom import ANY, FAILED_SENDS
 from wktriage.diagnosis.findings import ranking
 from wktriage.diagnosis.findings.finding import Finding
+from wktriage.diagnosis.signals.deliveries import read_deliveries
 from wktriage.diagnosis.signals.hosts import FULL
 from wktriage.diagnosis.text import POSSIBLE, clean
 
@@ -26,6 +27,8 @@ CONFIDENCE = dict.fromkeys((HEALTHY, "run", "client", "event", "limit"), 0.95)
 CONFIDENCE |= {"code": 0.9, "link": 0.9, "start": 0.85, "wait": 0.85}
 """How often a verdict is right if no evidence is missing, by the kind of its cause."""
 CONFIDENCE_UNEXPLAINED, CONFIDENCE_ON_FULL_HOST, MIN_CONFIDENCE = 0.4, 0.8, 0.05
+CONFIDENCE_OF_STEP = 0.9
+"""For the step at which deliveries are lost or repeated, which is counted and not inferred."""
 CONFIDENCE_IF_CONTESTED = 0.7
 """If the evidence fits both a line of code and a slow disk, link or host."""
 CONFIDENCE_IF_HIDDEN = 0.7
@@ -87,6 +90,8 @@ class Decision(Descent):
         named = self.failed_baseline.get("nodes")
         if isinstance(named, list):
             return tuple(clean(node, 80) for node in named[:50])
+        if self.diagnosis.miscounted and (account := read_deliveries(self.bundle).account):
+            return tuple(dict.fromkeys(each.node for each in account.miscounts if each.node))
         return self.diagnosis.nodes
 
     @property
@@ -98,7 +103,7 @@ class Decision(Descent):
         # A mean has no start, and the worst interval need not be the first that fell short.
         signs = [
             self.signals.get("intervals_below_offer_ratio" if "achieved_rate" in name else name)
-            for name in self.symptom.signs
+            for name in self.symptom.signs or self.symptom.deliveries
         ]
         known = [(s.since, s.since_not_before or s.since) for s in signs if s and s.since]
         dated = diagnosis.cause.moments if diagnosis.cause else []
@@ -125,11 +130,15 @@ class Decision(Descent):
         where = self.diagnosis.stage if self.diagnosis.cause is None else ""
         unexplained = POSSIBLE if self.breakdown.holds_most(where) else CONFIDENCE_UNEXPLAINED
         confidence = CONFIDENCE.get(kind or self.diagnosis.category, unexplained)
+        if self.diagnosis.miscounted:
+            confidence = CONFIDENCE_OF_STEP
         busy, cause = self.signals.number("host_cpu_busy"), self.diagnosis.cause
         full = busy is not None and busy >= FULL
         inferred = kind in ("link", "start", "wait") or (cause and cause.cause.entry.inferred)
         by_host = self.diagnosis.category == "local_capacity"
-        if inferred and (self._may_hide_a_defect if by_host else full):
+        # Missing routes are counted, however slow the host is.
+        counted = self.diagnosis.component == "presence"
+        if inferred and not counted and (self._may_hide_a_defect if by_host else full):
             confidence = min(confidence, CONFIDENCE_ON_FULL_HOST)
         # Times since the nodes started are a mix of the window and what came before it.
         if kind == "wait" and self.bundle.scraped_once:

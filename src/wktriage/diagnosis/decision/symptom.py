@@ -28,6 +28,9 @@ from wktriage.core.model import SignalSet, Tri
 from wktriage.diagnosis import predicates, signals
 from wktriage.diagnosis.document import Impact
 from wktriage.diagnosis.predicates import kleene_and, kleene_or
+from wktriage.diagnosis.signals.accounting import LATE_SECONDS
+from wktriage.diagnosis.signals.deliveries import LOST, REPEATED, UNROUTED
+from wktriage.diagnosis.signals.presence import STRAY_SHARE
 
 SENDACK_TIMEOUT_S = 5.0
 """How long a failed message counts as in flight, in seconds: the simulator's timeout for a sendack
@@ -43,6 +46,7 @@ SymptomKind = Literal[
     "failed_receives",
     "capacity",
     "deliveries",
+    "miscounted_deliveries",
     "none",
     "unknown",
     "no_impact",
@@ -51,7 +55,9 @@ SymptomKind = Literal[
 CAPACITY: Final = "capacity"
 """``not_sent`` and ``slow`` together: too few or too slow messages, but not because of failures."""
 DELIVERIES: Final = "deliveries"
-"""Sends meet their criteria, but the servers deliver them late or not at all."""
+"""Sends meet their criteria, but the servers deliver them late."""
+MISCOUNTED: Final = "miscounted_deliveries"
+"""Sends meet their criteria and deliveries are in time, but some are lost or repeated."""
 NO_IMPACT: Final = "no_impact"
 """The criteria are met, so a cause that holds had no effect on them (yet)."""
 ANY: Final = "any"
@@ -78,13 +84,20 @@ _KINDS = {
 _HALF = 0.5
 
 _DELIVERY_CRITERIA = (
-    # As generous as the limit for the p99 of sends. Healthy: 5 ms, and up to 0.2 s on a full host.
-    {"signal": "delivery_delay", "op": "<=", "value": 1.0},
+    # What can be in flight is not part of these two.
+    {"signal": LOST, "op": "==", "value": 0},
+    {"signal": REPEATED, "op": "==", "value": 0},
+    # Healthy: 5 ms, and up to 0.2 s on a full host.
+    {"signal": "delivery_delay", "op": "<=", "value": LATE_SECONDS},
     # Healthy: under 0.01, which are on their way.
     {"signal": "deliveries_unacknowledged_ratio", "op": "<=", "value": 0.1},
 )
-_ALL_ONLINE = {"signal": "deliveries_per_message", "op": ">=", "value": 0.5}
-"""The simulator's users are all online, so each of its messages has at least one receiver."""
+_ALL_ROUTED = {"signal": UNROUTED, "op": "<=", "value": STRAY_SHARE}
+_ANY_RECEIVER = {"signal": "deliveries_per_message", "op": ">=", "value": 0.5}
+"""These stand in where lost deliveries can't be counted. A simulator's messages have receivers."""
+
+MISCOUNTS = frozenset({LOST, REPEATED, UNROUTED, "deliveries_per_message"})
+"""The signals whose criteria show that deliveries were lost or repeated."""
 
 
 @dataclass(frozen=True)
@@ -112,6 +125,8 @@ class Symptom:
     def kind(self) -> SymptomKind:
         """The dominant kind, ``none`` if every criterion is met, else ``unknown``."""
         if self.criteria is Tri.YES:
+            if MISCOUNTS.intersection(self.deliveries) and "delivery_delay" not in self.deliveries:
+                return MISCOUNTED
             return DELIVERIES if self.deliveries else "none"
         return next((name for name, tri in self.dominant.items() if tri is Tri.YES), "unknown")
 
@@ -158,8 +173,10 @@ def of(signal_set: SignalSet, success: Mapping[str, Any]) -> Symptom:
 
 def delivery_criteria(signal_set: SignalSet) -> dict[str, Any]:
     """Return the criteria for the way from commit to receiver, which hold for every scenario."""
+    if signal_set.value(LOST) is not None:
+        return {"all": [*_DELIVERY_CRITERIA]}
     simulated = signal_set.value("verify_recv_on") is not None and signal_set.value("workload_ran")
-    return {"all": [*_DELIVERY_CRITERIA, *([_ALL_ONLINE] if simulated else [])]}
+    return {"all": [*_DELIVERY_CRITERIA, _ALL_ROUTED, *([_ANY_RECEIVER] if simulated else [])]}
 
 
 def _leaves(tree: Mapping[str, Any]) -> Iterator[Mapping[str, Any]]:

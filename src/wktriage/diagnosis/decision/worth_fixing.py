@@ -21,7 +21,9 @@ def of(diagnosis: Diagnosis, findings: Sequence[Finding]) -> list[Finding]:
     """
     cause, state = diagnosis.code, diagnosis.cause
     crowded = state is not None and state.element == "other_processes"
-    if diagnosis.category == ABSTAIN or (state and not diagnosis.by_load and not crowded):
+    # Missing routes only make the servers do less.
+    disturbed = state and not diagnosis.by_load and not crowded and state.component != "presence"
+    if diagnosis.category == ABSTAIN or disturbed:
         return []
     # An error or a panic counts only in a failed run that it is not known to explain.
     if cause or diagnosis.category == HEALTHY:

@@ -1031,6 +1031,69 @@ signals:
       Messages that gateways wrote to a receiver, per acknowledged send; cluster: sum
     source: metrics/
     from: {value: growth, family: wukongim_gateway_messages_delivered_total, per_message: true}
+  - name: deliveries_lost_ratio
+    title: lost deliveries
+    unit: "share"
+    scope: cluster
+    meaning: >-
+      Share of the owed deliveries that never reached their receivers; 0 if all that is missing can be in flight
+    source: metrics/
+  - name: deliveries_repeated_ratio
+    title: repeated deliveries
+    unit: "share"
+    scope: cluster
+    meaning: >-
+      Deliveries beyond the owed ones, as a share of those; 0 if they can have been in flight at the start
+    source: metrics/
+  - name: step_of_loss
+    title: step with the most lost deliveries
+    unit: "text"
+    scope: cluster
+    meaning: >-
+      The step that the most deliveries did not get to: handed, recipients, bound, written, received, or none
+    source: metrics/
+  - name: users_without_route
+    title: connected users without a presence route
+    unit: "count"
+    scope: cluster
+    meaning: >-
+      Connections of all gateways, less new ones and the presence routes of all nodes; the most at any scrape
+    source: metrics/
+  - name: users_without_route_ratio
+    title: share of the connected users without a presence route
+    unit: "share"
+    scope: cluster
+    meaning: >-
+      Users without a presence route, as a share of the connections
+    source: metrics/
+  - name: routes_explain_loss
+    title: missing presence routes that explain the lost deliveries
+    unit: "bool"
+    scope: cluster
+    meaning: >-
+      Users lack a presence route, and no deliveries are lost at another step or beyond twice their share
+    source: metrics/
+  - name: routes_awaited
+    title: presence routes that the window waited for
+    unit: "count"
+    scope: cluster
+    meaning: >-
+      Connected users who had no presence route after the warm-up, so that the window was put off
+    source: window.json
+  - name: settling_seconds
+    title: wait for settled leaders
+    unit: "s"
+    scope: cluster
+    meaning: >-
+      How long the load waited, after the nodes were ready, for the leaders of the slots to stop moving
+    source: fingerprint.json
+  - name: unsettled
+    title: why the cluster had not settled
+    unit: "text"
+    scope: cluster
+    meaning: >-
+      Why the load started although the leaders of the slots were not known to have settled, or none
+    source: fingerprint.json
   - name: delivery_batch_mean
     title: mean time of a delivery batch
     unit: "s"
@@ -1370,8 +1433,8 @@ signals:
     unit: "bool"
     scope: cluster
     meaning: >-
-      There were failures, less than 90 % of the offered messages were sent, or the workload never
-      ran
+      There were failures, deliveries were lost or repeated, less than 90 % of the offered messages were sent, or
+      the workload never ran
     source: status.jsonl
   - name: onset_seen
     title: a problem with a known start

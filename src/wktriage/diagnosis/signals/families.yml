@@ -13,9 +13,12 @@ after_first_event:
   wukongim_gateway_async_send_dispatch_wait_duration_seconds: [*answered, *sent]
   wukongim_gateway_sendacks_total: [*sent]
   wukongim_gateway_messages_delivered_total: [wukongim_gateway_messages_delivered_bytes_total, *received]
+  wukongim_gateway_messages_received_total: [*answered, *sent]
 
   wukongim_message_append_errors_total: ['wukongim_message_append_total\{.*result="error"']
   wukongim_channelappend_effect_duration_seconds: [&appended 'wukongim_message_append_total\{.*result="ok"']
+  wukongim_channelappend_effect_items: [wukongim_channelappend_effect_duration_seconds]
+  wukongim_channelappend_writer_state_items: [*appended]
   wukongim_channelv2_append_duration_seconds: [*appended]
   # Each channelv2_ family has a copy named channel_. That of the one above is there from the start.
   wukongim_channelv2_append_stage_duration_seconds: [*appended, wukongim_channel_append_stage_duration]
@@ -29,6 +32,13 @@ after_first_event:
   wukongim_delivery_recipient_worker_process_duration_seconds: [wukongim_delivery_recipient_worker_process_recipients]
   wukongim_delivery_push_rpc_total: [wukongim_delivery_push_rpc_duration_seconds]
   wukongim_delivery_push_rpc_duration_seconds: [wukongim_delivery_push_rpc_total]
+  wukongim_delivery_push_rpc_routes_total: [wukongim_delivery_push_rpc_total]
+  wukongim_delivery_recipient_authority_resolve_total: &processed
+    - wukongim_delivery_recipient_worker_process_recipients
+    - wukongim_delivery_recipient_authority_resolve_duration_seconds
+  wukongim_delivery_recipient_authority_resolve_items_total: *processed
+  wukongim_delivery_ack_batch_items_total: [wukongim_gateway_messages_delivered_total, *received]
+  wukongim_presence_expiry_total: [wukongim_presence_expiry_duration_seconds]
   wukongim_presence_endpoint_lookup_total: [wukongim_presence_endpoint_lookup_duration_seconds]
 
 # Signals count every series but the successful one as failed, or only the one that is named here.

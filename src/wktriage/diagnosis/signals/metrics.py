@@ -29,8 +29,21 @@ OPEN_FILES, MOST_FILES = "process_open_fds", "process_max_fds"
 DISK, QUEUES = P + "storage_pebble_disk_usage_bytes", P + "runtime_pool_queue_depth"
 DELIVERY_QUEUE = P + "delivery_recipient_worker_queue_depth"
 UNACKNOWLEDGED = P + "delivery_ack_bindings"
+DELIVERY_WORKERS_BUSY = P + "delivery_recipient_worker_inflight"
+SUBMITTED = P + "gateway_messages_received_total"
+EFFECT_ITEMS = P + "channelappend_effect_items"
+WRITER_ITEMS = P + "channelappend_writer_state_items"
+HANDED = P + "delivery_recipient_authority_resolve_total"
+RECIPIENTS = P + "delivery_recipient_authority_resolve_items_total"
+PUSHED = P + "delivery_push_rpc_routes_total"
+BOUND = P + "delivery_ack_batch_items_total"
+DELIVERED = P + "gateway_messages_delivered_total"
+OPENED = P + "gateway_connections_total"
+ROUTES, EXPIRY_PASSES = P + "presence_expiry_index_routes", P + "presence_expiry_total"
 
 SERIES_FAMILIES = (
+    *(SUBMITTED, EFFECT_ITEMS, WRITER_ITEMS, HANDED, RECIPIENTS, PUSHED, BOUND, DELIVERED),
+    *(DELIVERY_WORKERS_BUSY, OPENED, ROUTES, EXPIRY_PASSES),
     *(DELIVERY_QUEUE, UNACKNOWLEDGED),
     *(COLLECTIONS, CPU, DISK, GOROUTINES, HEAP, MOST_FILES, OPEN_FILES, QUEUES),
     STARTED,
@@ -47,7 +60,6 @@ ACTIVE = P + "gateway_connections_active"
 ANTS_CAPACITY = P + "ants_pool_capacity"
 APPEND_STAGE = P + "channelv2_append_stage_duration_seconds"
 APPEND_WAIT = P + "channelv2_append_wait_stage_duration_seconds"
-DELIVERED = P + "gateway_messages_delivered_total"
 DELIVERY = P + "delivery_recipient_worker_process_duration_seconds"
 DISPATCH_WAIT = P + "gateway_async_send_dispatch_wait_duration_seconds"
 EFFECT = P + "channelappend_effect_duration_seconds"
@@ -60,7 +72,6 @@ SENDACKS = P + "gateway_sendacks_total"
 TASK = P + "channelv2_worker_task_duration_seconds"
 ALLOCATED = "go_memstats_alloc_bytes_total"
 MCACHE_IN_USE, MCACHE_SYS = "go_memstats_mcache_inuse_bytes", "go_memstats_mcache_sys_bytes"
-OPENED = P + "gateway_connections_total"
 
 CREATION = "meta_create_write"
 """The append stage in which a channel is created, including all waits (slot_meta.go)."""
@@ -68,14 +79,15 @@ CREATION = "meta_create_write"
 FAMILIES = (
     *SERIES_FAMILIES,
     *(ANTS_CAPACITY, APPEND_STAGE, APPEND_WAIT, EFFECT, POOL_TASK, POOL_WORKERS, RPC, TASK),
-    *(ALLOCATED, MCACHE_IN_USE, MCACHE_SYS, OPENED, prom.LAST_GC),
+    *(ALLOCATED, MCACHE_IN_USE, MCACHE_SYS, prom.LAST_GC),
     *(f for s in sources().values() for f in (s.family, s.behind, s.over) if f),
 )
 """Families that are read from the scrapes before and after the window. Never use the channel_
 copies of the channelv2_ families: one of them is exported, but always empty."""
 
-_NEEDLES = {
-    P + "gateway_frame_handle_duration_seconds": b'frame_type="SEND"',
+NEEDLES = {
+    EFFECT_ITEMS: b"_sum{",
+    WRITER_ITEMS: b'kind="post_commit_backlog"',
     P + "runtime_pool_wait_duration_seconds": b'result="ok"',
 }
 SERIES_MAX = 120
@@ -133,7 +145,7 @@ class Metrics:
         if not data:
             return None
         before = len(self._known)
-        scrape = prom.parse(data, wanted, rel, _NEEDLES, self._known)
+        scrape = prom.parse(data, wanted, rel, NEEDLES, self._known)
         grown = prom.SERIES_BYTES * (len(self._known) - before)
         if not self.bundle.budget.keep(rel, prom.POINT_BYTES * scrape.size + grown):
             return None

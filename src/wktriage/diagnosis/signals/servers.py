@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from itertools import zip_longest
+
 from wktriage.bundle import profiles
 from wktriage.bundle.readers import prom
 from wktriage.bundle.readers.jsonl import exact_sum, number
@@ -26,6 +28,7 @@ from wktriage.diagnosis.signals.metrics import (
     SENDACKS,
     TASK,
     UNACKNOWLEDGED,
+    WRITER_ITEMS,
     Labels,
 )
 from wktriage.profiles import consumers
@@ -178,12 +181,12 @@ def _delivery_delay(ctx: Context, node: str) -> Found:
         ctx.metrics.histogram(node, DELIVERY, {}),
         ctx.metrics.levels(node, DELIVERY_QUEUE),
     )
-    if (
-        isinstance(batches, str)
-        or not ctx.window
-        or not queued
-        or not (batches.count or min(queued))
-    ):
+    if isinstance(batches, str) or not ctx.window or not queued:
+        return Seen(None)
+    # Messages also queue before they are handed to delivery. The account calls those late, too.
+    before_handover = ctx.metrics.levels(node, WRITER_ITEMS)
+    queued = [a + b for a, b in zip_longest(queued, before_handover, fillvalue=0.0)]
+    if not (batches.count or min(queued)):
         return Seen(None)
     seconds = ctx.window[1] - ctx.window[0]
     # A queue that does not move at all has waited for the whole window.

@@ -14,6 +14,7 @@ from wktriage.core.durations import parse_duration, parse_rate
 from wktriage.core.model import Citation
 from wktriage.diagnosis.signals import client
 from wktriage.diagnosis.signals.context import Context, Found, Seen, of_run, ratio, within
+from wktriage.diagnosis.signals.deliveries import LOST, REPEATED
 from wktriage.diagnosis.text import clean
 from wktriage.request.workload import STATUS_NAMES
 
@@ -351,10 +352,10 @@ def _timing(ctx: Context) -> Found:
 
 @of_run("run_failed", why="the errors or the rates are unknown")
 def _run_failed(ctx: Context) -> Found:
-    """A run failed if there was any error, or less than 90 % of the offered messages were sent."""
+    """A run failed if there was an error or a miscount, or under 90 % of the offer was sent."""
     if ctx.value("workload_ran") is False:
         return Seen(True, ctx.cites("workload_ran"))
-    for name in (*ERRORS, "errors_before_window"):
+    for name in (*ERRORS, "errors_before_window", LOST, REPEATED):
         if ctx.number(name):
             return Seen(True, ctx.cites(name))
     achieved = ctx.number("achieved_rate_ratio")

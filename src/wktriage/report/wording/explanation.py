@@ -42,7 +42,7 @@ from wktriage.diagnosis.document import (
 from wktriage.diagnosis.findings.finding import WAITS, named
 from wktriage.diagnosis.findings.ranking import first_of, is_worth_fixing, stands_out
 from wktriage.diagnosis.text import clean
-from wktriage.report.wording import findings
+from wktriage.report.wording import deliveries, findings
 from wktriage.report.wording.evidence_summary import evidence_lines
 from wktriage.report.wording.sentences import Sentence, SentenceFormatter
 from wktriage.report.wording.templates import lacking, say
@@ -99,7 +99,12 @@ def answer(decision: Decision, proposed: NextExperiment, criteria: Sequence[Crit
     missed = [row for row in criteria if row["met"] is False]
     return Wording(
         _headline(decision),
-        [*_reasons(decision, missed), *_worth_a_look(decision), *_growing(decision.signals)],
+        [
+            *_reasons(decision, missed),
+            *_of_account(decision),
+            *_worth_a_look(decision),
+            *_growing(decision.signals),
+        ],
         {**proposed, "action": _step_of_baseline(decision) or proposed["action"]},
         evidence_lines(decision.bundle, decision.signals, decision.listed),
     )
@@ -200,6 +205,11 @@ def _headline(decision: Decision) -> str:
     others = [_message(state, signal_set)[0].text for state in diagnosis.other_failures]
     if diagnosis.code is not None:
         return " ".join([findings.text(diagnosis.code), *others])
+    account = deliveries.document(decision.bundle)
+    if diagnosis.miscounted:
+        return " ".join(each["text"] for each in account["miscounts"][:2])
+    if diagnosis.component == "presence" and (routes := account["missing_routes"]):
+        return routes["text"]
     if diagnosis.cause is not None:
         own = clean(decision.failed_baseline.get("headline") or "")
         return " ".join([_message(diagnosis.cause, signal_set)[0].text, *others, own]).strip()
@@ -252,7 +262,7 @@ def _reasons(decision: Decision, missed: Sequence[Criterion]) -> list[Reason]:
         stated += [_reason("symptom", noticed)] if noticed else []
     if code := diagnosis.code:
         stated.append(_reason("code", [Sentence(findings.text(code), code.citations)]))
-    elif state is None:
+    elif state is None and not diagnosis.miscounted:
         stated.append(_unexplained(diagnosis, signal_set))
     of_causes = [
         _reason(each.element, _message(each, signal_set), each.citations)
@@ -263,11 +273,26 @@ def _reasons(decision: Decision, missed: Sequence[Criterion]) -> list[Reason]:
     return [r for r in stated if r["citations"]] or stated[:1]
 
 
+def _of_account(decision: Decision) -> list[Reason]:
+    """Return where deliveries were lost or repeated, whatever the main symptom is."""
+    account = deliveries.document(decision.bundle)
+    cited = {step["step"]: step["citations"] for step in account["steps"]}
+    stated = [
+        Reason(rule="deliveries", text=each["text"], citations=cited[each["step"]] or cited["owed"])
+        for each in account["miscounts"][:OTHERS]
+    ]
+    if (routes := account["missing_routes"]) and decision.signals.value("routes_explain_loss"):
+        stated.append(Reason(rule="routes", text=routes["text"], citations=routes["citations"]))
+    return stated
+
+
 def _worth_a_look(decision: Decision) -> list[Reason]:
     """Return where time and CPU go, if the cause is open or the servers fill their host."""
     diagnosis, listed = decision.diagnosis, decision.listed
     if diagnosis.category == HEALTHY or (diagnosis.category != "local_capacity" and diagnosis.kind):
         return []
+    if diagnosis.miscounted:
+        return []  # Profiles show what is done, and not what is left out.
     largest = first_of(listed, () if diagnosis.kind else WAITS, ["cpu"], ["allocated_bytes"])
     largest = [f for f in listed[:1] if stands_out(f) and f not in largest] + largest
     return [

@@ -16,6 +16,7 @@ healthy:
   - "The simulator sent {sent_rate} of the {offered_rate} offered, and nothing failed."
   - "A send took {send_server_latency_mean} (p99 {send_server_latency_p99})."
   - "Clients waited {client_latency_mean} for it (p99 {client_latency_p99})."
+  - "The load had waited {settling_seconds} for the leaders to settle."
 
 # What is known if the cause is not.
 unexplained:
@@ -42,7 +43,7 @@ ruled_out:
     if: send_errors == 0
     say: No send failed.
   - category: delivery_path
-    if: recv_errors == 0
+    if: recv_errors == 0 and not seen(deliveries_lost_ratio > 0 or deliveries_repeated_ratio > 0)
     say: No receive failed.
 
 # The first step of the descent, by kind of symptom.
@@ -51,7 +52,8 @@ problems:
   failed_receives: Messages do not arrive.
   capacity: Sends are slow, or fewer than offered.
   too_few: Messages are late or fewer than offered, although the servers answer in time.
-  deliveries: Sends succeed, but their deliveries are late, missing or unacknowledged.
+  deliveries: Sends succeed, but their deliveries are late or unacknowledged.
+  miscounted_deliveries: Sends succeed, but deliveries are lost or repeated.
   unknown: A success criterion is missed.
 
 # What serves each slow stage.
@@ -83,6 +85,12 @@ disturbances:
   - signal: node_recent_start
     what: what happened before the last start of a node
     why: "That was only {node_recent_start} before the window."
+  - signal: unsettled
+    what: whether the cluster had settled when the load began
+    why: "The wait ended because {unsettled}."
+  - signal: routes_awaited
+    what: how many deliveries were lost before the window
+    why: "It was put off, since {routes_awaited:connected user} had no presence route."
   - signal: clock_step
     what: "the order of events on {clock_step_host} and on other hosts"
     why: "Its clock was set by {clock_step} during the run."

@@ -1,7 +1,10 @@
 ---
 # What could not be checked (Jinja; diagnosis/decision/checks.py has the facts).
 
-Gap: "{{ checks[gap.check] }}{% if gap.nodes %} on {{ gap.nodes | some }}{% endif %}"
+Gap: >-
+  {{ checks[gap.check] }}{% if gap.nodes %} on {{ gap.nodes | some }}{% endif %}
+  {% for step in gap.why.names if gap.check == 'delivery_steps' -%}
+  {{ '' if loop.first else ' and ' if loop.last else ', ' }}{{ delivery_steps[step] }}{% endfor %}
 
 # Why, by the code of a Lack. A template has its fields.
 only_clients: the report has no evidence of the servers
@@ -13,6 +16,10 @@ ends_early: "{{ names[0] }} is damaged, or ends before the window does"
 not_exported: the server does not export {{ names | some }}
 unreadable_scrape: "{{ detail }}"
 no_late_scrape: there is no scrape from the second half of the window
+load_unknown: the members of the channels, and who is online, are not known
+users_offline: not all users were connected
+mix_unknown: the number of messages that went to groups is not known exactly enough
+counts_too_coarse: counters are missing, or the window is too short for what can be in flight
 not_profiled: no profiles were requested
 replayed: a replay has only the profiles that were recorded
 no_pprof: the nodes do not serve /debug/pprof to us
@@ -42,6 +49,7 @@ words:
     run: how the run was set up and how it ended
     sends: errors and latency of sends
     deliveries: deliveries
+    delivery_steps: whether all deliveries were
     connections: lost connections and restarts
     goroutine_leaks: goroutine leaks
     heap_leaks: memory leaks

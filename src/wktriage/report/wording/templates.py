@@ -7,10 +7,11 @@ from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from wktriage.core.times import iso
 from wktriage.core.yaml_files import read_mapping
 from wktriage.diagnosis.decision.checks import Lack
 from wktriage.diagnosis.findings.finding import named
-from wktriage.diagnosis.text import clean, confidence_word, counted, join, show
+from wktriage.diagnosis.text import clean, confidence_word, counted, join, rough_percent, show
 
 if TYPE_CHECKING:
     from jinja2 import Environment
@@ -21,6 +22,7 @@ FILES = (
     "pasted.yml",
     "growth.yml",
     "gaps.yml",
+    "deliveries.yml",
     "advice.yml",
     "evidence.yml",
 )
@@ -53,7 +55,12 @@ def environment() -> Environment:
     jinja.filters.update(
         goroutines=_goroutines, factor=_factor, some=_some, confidence=confidence_word
     )
+    jinja.filters.update(percent=rough_percent, clock=_clock)
     return jinja
+
+
+def _clock(epoch_seconds: float) -> str:
+    return (iso(epoch_seconds) or "")[11:19]
 
 
 def _goroutines(mean: float) -> str:

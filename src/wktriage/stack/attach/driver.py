@@ -36,7 +36,16 @@ from wktriage.stack.reports import Container
 AT_GATEWAYS = "attached"
 """The scenario for clusters without a simulator."""
 
-FIXED = {"scenario", "mode", "code", "node_env", "connect_rate", "data_snapshot", *KEYS}
+FIXED = {
+    "scenario",
+    "mode",
+    "code",
+    "node_env",
+    "connect_rate",
+    "start_at_once",
+    "data_snapshot",
+    *KEYS,
+}
 """Extra vars that only apply to clusters that the harness starts."""
 
 DATA_TARGET = "/var/lib/wukongim"

@@ -25,7 +25,7 @@ from wktriage.diagnosis.advice.next_experiment import SHIPPED
 from wktriage.diagnosis.document import Hypothesis, NextExperiment
 from wktriage.request import code as codes
 from wktriage.request.options import RECORDED, described
-from wktriage.run.bench import Bench, window_of
+from wktriage.run.bench import START_AT_ONCE, Bench, window_of
 from wktriage.trials import duet, search, variables
 from wktriage.trials.designs.validation import Control
 
@@ -94,6 +94,11 @@ def registration_of(options: Options, bench: Bench, control: Control) -> Registr
     statement = blamed.get("statement") if cause == blamed.get("id") else None
     scenario = verdict["scenario"]["name"]
     category = verdict["category"].replace("_", " ")
+    if variable.knob == START_AT_ONCE and options.schedule == "together":
+        raise UsageError(
+            "the loads of a pair start together, so both would wait for settled leaders: leave "
+            "schedule out"
+        )
     together = duet.possible(options.schedule, bench, str(inputs.get("mode"))) and (
         options.schedule == "together"
         or duet.has_room(control.signals, str(verdict["component"]), variable)

@@ -191,7 +191,7 @@ def not_carried(bundle: Bundle) -> str | None:
 
 
 def _undelivered(bundle: Bundle, verdict: Verdict) -> str | None:
-    """Say if most members got nothing. A verdict only asks for one receiver of each message."""
+    """Say if most members got nothing. To a verdict, a backlog is only late."""
     load, delivered = (
         workload.valid(bundle.workload),
         flaws.value(verdict, "deliveries_per_message"),

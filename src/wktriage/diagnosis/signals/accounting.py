@@ -1,0 +1,537 @@
+"""Accounts for every message: what was acknowledged is owed to its receivers, once.
+
+This is a conservation check, like Jepsen's total-queue, but on counters. Between two cuts through
+the counters of all nodes, each step must pass on what it got, apart from what is in flight. With
+as many messages to groups of ten as to persons, a message has (9 + 1) / 2 = 5 receivers:
+
+    step         counted                             as deliveries   difference
+    owed         3000 acknowledged messages                  15000
+    handed       3001 messages                               15005           +5
+    recipients   18000 members, less 3001 senders            14999           -6
+    bound        12250                                       12250        -2749
+    written      12250                                       12250            0
+    received     12246                                       12246           -4
+
+In a window of 30 s, that is 500 deliveries a second. The tolerance is 0.1 s of them, two messages
+to a group, and the queues: about 70. So 2749 deliveries, 18 %, were lost before they were bound to
+a session, and the other differences mean nothing.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property
+from itertools import pairwise
+from math import inf
+from typing import NamedTuple
+
+from wktriage.bundle.readers.jsonl import exact_sum
+from wktriage.diagnosis.document import DeliveryStep
+from wktriage.diagnosis.signals.message_counts import COUNTERS, Cut, NodeCounts, time_of, total
+
+STEPS: Sequence[DeliveryStep] = ("owed", "handed", "recipients", "bound", "written", "received")
+
+SCRAPE_SECONDS = 0.1
+"""A node reads its counters one after the other. With free CPU, a scrape takes 30 to 50 ms."""
+
+LATE_SECONDS = 1.0
+"""The limit for the time of a delivery, as generous as that for the p99 of sends."""
+
+RECONNECT_SECONDS = 2.0
+"""A user who reconnects is owed nothing for so long: a login, and the next update of the routes."""
+
+MIX_SHORTFALL_SHARE = 0.05
+"""If the sends miss their offer by more, it is unknown how many of them went to groups."""
+
+COARSE_SHARE = 0.05
+"""A step counts as not checked if so much can be in flight: ten times as much as is usual."""
+
+MAIN_SHARE = 0.8
+"""A node is named if it holds this share of a difference, and no other more than the rest."""
+
+UNEVEN_NODES_SHARE = 0.02
+"""On healthy clusters, a node's deliveries are off its users' share by up to so much of all."""
+
+PERIOD_SHARE = 0.95
+"""The seconds of a miscount are the shortest period that holds this share of it."""
+
+
+class Traffic(NamedTuple):
+    """A known load: offered messages per second, and how many members of a group are ``online``."""
+
+    users: float
+    person_rate: float
+    group_rate: float
+    members: float
+    online: float
+
+    @property
+    def rate(self) -> float:
+        """All offered messages per second."""
+        return self.person_rate + self.group_rate
+
+    def receivers(self, members: float) -> float:
+        """Return the mean receivers of a message, if groups have so many members."""
+        return (self.person_rate + self.group_rate * (members - 1)) / self.rate
+
+
+class Delays(NamedTuple):
+    """Seconds that a ``delivery`` and a ``client`` take, and by which ``scrapes`` may be apart.
+
+    If the last is None, the nodes' own clocks have to tell. They lag on a node without CPU left.
+    """
+
+    delivery: float = 0.0
+    client: float = 0.0
+    scrapes: float | None = None
+
+
+class StepTolerance(NamedTuple):
+    """How many deliveries ``fewer`` or ``more`` a step may count; infinite if that is unknown."""
+
+    fewer: float
+    more: float
+
+    def exceeded_by(self, difference: float) -> bool:
+        """Return whether a difference is a loss or a repetition."""
+        return not -self.fewer <= difference <= self.more
+
+
+@dataclass(frozen=True)
+class Miscount:
+    """A ``step`` that counted ``difference`` more deliveries than ``previous``; negative if fewer.
+
+    ``share`` is of all deliveries, ``step_share`` of what the step got. Times are epoch seconds.
+    """
+
+    previous: DeliveryStep
+    step: DeliveryStep
+    difference: float
+    share: float
+    step_share: float
+    node: str | None = None
+    since: float = 0.0
+    until: float = 0.0
+
+
+@dataclass(frozen=True)
+class Balance:
+    """What the nodes counted between the ``first`` and the ``last`` cut."""
+
+    first: Cut
+    last: Cut
+    traffic: Traffic | None
+    delays: Delays
+
+    @cached_property
+    def by_node(self) -> dict[str, dict[str, float]]:
+        """The growth of each counter by node, if it is known for all and did not go backwards."""
+        found = {}
+        for name in COUNTERS:
+            if None in (total(self.first, name), total(self.last, name)):
+                continue
+            grown = {n: self.last[n].values[name] - self.first[n].values[name] for n in self.last}
+            if min(grown.values()) >= 0:
+                found[name] = grown
+        return found
+
+    @cached_property
+    def grown(self) -> dict[str, float]:
+        """The same for the cluster."""
+        return {name: exact_sum(nodes.values()) for name, nodes in self.by_node.items()}
+
+    @cached_property
+    def seconds(self) -> float:
+        """The time between the cuts."""
+        return max(time_of(self.last) - time_of(self.first), SCRAPE_SECONDS)
+
+    @property
+    def acknowledged(self) -> float:
+        """The messages whose senders were told that they are stored."""
+        return self.grown.get("acknowledged", 0.0)
+
+    # -- what each step counted -------------------------------------------------------------------
+
+    @cached_property
+    def _known_mix(self) -> Traffic | None:
+        """The traffic, if it tells how many of the messages went to groups."""
+        traffic = self.traffic
+        if traffic is None or not (traffic.person_rate and traffic.group_rate):
+            return traffic
+        offered = traffic.rate * self.seconds
+        kept_up = abs(offered - self.acknowledged) <= MIX_SHORTFALL_SHARE * offered
+        return traffic if kept_up else None
+
+    @cached_property
+    def _handed(self) -> float | None:
+        """The messages that were handed to delivery; None if the counter counts something else."""
+        handed, members = self.grown.get("handed"), self.grown.get("recipients")
+        if handed is None or members is None or self.traffic is None:
+            return handed
+        # A large group is handed over in pages. Unlike a repetition, a page adds no members.
+        surplus = handed - self.grown.get("stored", self.acknowledged)
+        due = self.acknowledged * (self.traffic.receivers(self.traffic.members) + 1)
+        return None if surplus > self.acknowledged / 10 and members - due < surplus else handed
+
+    @cached_property
+    def _recipients(self) -> float | None:
+        """The receivers that the servers resolved, less those that the load keeps offline."""
+        if "recipients" not in self.grown:
+            return None
+        senders = self.acknowledged if self._handed is None else self._handed
+        return (self.grown["recipients"] - senders) * self._online_share
+
+    @property
+    def _online_share(self) -> float:
+        load = self.traffic
+        return load.receivers(load.online) / load.receivers(load.members) if load else 1.0
+
+    @cached_property
+    def _fanout(self) -> float:
+        """The mean receivers of a message: by the load if possible, else by the servers."""
+        if not self._known_mix and self._recipients and self._recipients > 0 and self.acknowledged:
+            return self._recipients / (self._handed or self.acknowledged)
+        return self.traffic.receivers(self.traffic.online) if self.traffic else 1.0
+
+    @cached_property
+    def _bound(self) -> float | None:
+        """The deliveries that were bound to a session; None if the counter leaves some out.
+
+        Revisions of July 2026 do, which looks like a loss and a repetition that cancel out. So if
+        more was written than bound, the pushes that the nodes took have to confirm the counter.
+        """
+        bound, written = self.grown.get("bound"), self.grown.get("written", 0.0)
+        if bound is None or written - bound <= self._slack:
+            return bound
+        taken = exact_sum(self._pushed(node, node) for node in self.last)
+        return bound if abs(taken - bound) < (written - bound) / 2 else None
+
+    def _pushed(self, source: str, target: str) -> float:
+        node_id = self.last[target].node_id
+        return self.last[source].pushed.get(node_id, 0) - self.first[source].pushed.get(node_id, 0)
+
+    @cached_property
+    def deliveries(self) -> dict[DeliveryStep, float]:
+        """What each step counted, as deliveries, without the steps that are unknown."""
+        # Clients need not acknowledge at all. The criterion for open acknowledgements judges that.
+        acknowledging = total(self.last, "received") or not self.grown.get("written")
+        counted: dict[DeliveryStep, float | None] = {
+            "owed": self.acknowledged * self._fanout,
+            "handed": None if self._handed is None else self._handed * self._fanout,
+            # Without a count of the messages, the senders among the members are unknown.
+            "recipients": self._recipients if "handed" in self.grown else None,
+            "bound": self._bound,
+            "written": self.grown.get("written"),
+            "received": self.grown.get("received") if acknowledging else None,
+        }
+        return {step: count for step, count in counted.items() if count is not None}
+
+    # -- what can be in flight --------------------------------------------------------------------
+
+    @cached_property
+    def _rate(self) -> float:
+        """Deliveries per second."""
+        return max(self.acknowledged * self._fanout, self.grown.get("written", 0.0)) / self.seconds
+
+    @property
+    def _largest_fanout(self) -> float:
+        groups = self.traffic.online - 1 if self.traffic and self.traffic.group_rate else 0.0
+        return max(self._fanout, groups)
+
+    @cached_property
+    def _slack(self) -> float:
+        """The deliveries that pass while the counters are read, and a message at each cut."""
+        return self._rate * (SCRAPE_SECONDS + self.delays.delivery) + 2 * self._largest_fanout
+
+    @cached_property
+    def _skew(self) -> float:
+        """The deliveries that pass between the scrapes of two nodes."""
+        ages = self.by_node.get("seconds", {}).values() or [0.0]
+        # Clocks that count whole seconds differ by one even at the same moment.
+        by_clocks = max(ages) - min(ages) + 1 if max(ages) - min(ages) > 1 else 0.0
+        apart = by_clocks if self.delays.scrapes is None else self.delays.scrapes
+        return self._rate * max(apart, _spread(self.first), _spread(self.last))
+
+    @cached_property
+    def all_online(self) -> bool:
+        """Whether the load's users were all connected, so that each delivery was owed."""
+        connected = min(_level(cut, "connections") for cut in (self.first, self.last))
+        return self.traffic is not None and connected >= self.traffic.users
+
+    @cached_property
+    def _missed_by_leavers(self) -> float:
+        """The deliveries that were on their way to connections that closed."""
+        before, after = (_level(cut, "connections") for cut in (self.first, self.last))
+        closed = max(0.0, self.grown.get("opened", 0.0) + before - after)
+        # The routes of a node that was killed outlive its connections, and still draw deliveries.
+        stale = max(_level(self.first, "routes") - before, _level(self.last, "routes") - after, 0)
+        per_user = self._rate / max(min(before, after), 1.0)
+        return per_user * (closed * RECONNECT_SECONDS + 2 * stale * self.seconds)
+
+    def _in_handover(self) -> StepTolerance:
+        """Return the messages that are stored and not yet handed over, or not yet answered."""
+        fewer, more = _unanswered(self.first), _unanswered(self.last)
+        if self.grown.get("stored"):
+            # Most unanswered sends are not stored yet, so they can't have been handed over.
+            ahead = self.grown["stored"] - self.acknowledged
+            fewer, more = min(fewer, max(0.0, -ahead)), min(more, max(0.0, ahead))
+        # A send that timed out may be stored and delivered all the same.
+        more += max(0.0, self.grown.get("answered", 0.0) - self.acknowledged)
+        fewer += _level(self.last, "awaiting_handover")
+        more += _level(self.first, "awaiting_handover")
+        # Other senders than ours may use the HTTP API, which no gateway counts.
+        return StepTolerance(fewer * self._fanout, more * self._fanout if self.traffic else inf)
+
+    def _mix_error(self) -> float:
+        """Return the error of the owed deliveries if all that is off the offer is of one kind."""
+        if (traffic := self._known_mix) is None:
+            return inf
+        if not (traffic.person_rate and traffic.group_rate):
+            return 0.0
+        messages = self.acknowledged if self._handed is None else self._handed
+        unsure = abs(traffic.rate * self.seconds - messages)
+        # A stream that was behind at the start catches up, and hides as much of a shortfall.
+        unsure += unsure + max(_unanswered(self.first), _unanswered(self.last))
+        return unsure * max(self._fanout - 1, self._largest_fanout - self._fanout)
+
+    @cached_property
+    def _in_flight(self) -> Mapping[DeliveryStep, StepTolerance]:
+        """What can be between each step and the one before it."""
+        queued_before, queued_after = (
+            (_level(cut, "queued") + _level(cut, "delivering")) * self._largest_fanout
+            for cut in (self.first, self.last)
+        )
+        left, mix = self._missed_by_leavers, self._mix_error()
+        # Who is offline is only known for each kind of channel.
+        offline = mix if self._online_share < 1 else 0.0
+        at_clients = self._rate * self.delays.client + left
+        return {
+            "handed": self._in_handover(),
+            "recipients": StepTolerance(mix, mix),
+            # Other users than ours may be offline, or have several devices.
+            "bound": StepTolerance(
+                queued_after + left + offline if self.all_online else inf,
+                queued_before + offline if self.traffic else inf,
+            ),
+            "written": StepTolerance(left, 0.0),
+            # To acknowledge twice, or to catch up, is the client's affair.
+            "received": StepTolerance(at_clients if self.all_online else inf, inf),
+        }
+
+    def tolerance(self, previous: DeliveryStep, step: DeliveryStep) -> StepTolerance:
+        """Return by how much a step may differ from an earlier one."""
+        passed = STEPS[STEPS.index(previous) + 1 : STEPS.index(step) + 1]
+        between_nodes = previous not in ("bound", "written")
+        slack = self._slack + (self._skew if between_nodes else 0.0)
+        return StepTolerance(
+            slack + exact_sum(self._in_flight[each].fewer for each in passed),
+            slack + exact_sum(self._in_flight[each].more for each in passed),
+        )
+
+    # -- what does not add up ---------------------------------------------------------------------
+
+    def difference(self, previous: DeliveryStep, step: DeliveryStep) -> float:
+        """Return how many more deliveries a step counted than an earlier one; 0 if unknown."""
+        counted = self.deliveries
+        return counted[step] - counted[previous] if {previous, step} <= counted.keys() else 0.0
+
+    def node_differences(self, previous: DeliveryStep, step: DeliveryStep) -> dict[str, float]:
+        """Return the same for each node; nothing if a node's counters don't tell."""
+        grown, nodes = self.by_node, list(self.last)
+        if step == "handed" and self.grown.get("stored") and "handed" in grown:
+            return {n: (grown["handed"][n] - grown["stored"][n]) * self._fanout for n in nodes}
+        if not {previous, step} <= grown.keys():
+            return {}
+        if previous in ("bound", "written"):
+            return {n: grown[step][n] - grown[previous][n] for n in nodes}
+        pushes_known = all(counts.node_id for counts in self.last.values())
+        # A push that failed may have arrived as a whole, in part, or not at all.
+        failed = self.grown.get("pushed", 0.0) - self.grown.get("pushed_ok", 0.0)
+        pushes_known &= not failed
+        if previous != "recipients" or self._handed is None or not pushes_known:
+            return {}
+        # A node has to bind what it resolved and was pushed, less what it pushed to others.
+        return {
+            node: grown[step][node]
+            - (grown["recipients"][node] - grown["handed"][node]) * self._online_share
+            - exact_sum(self._pushed(peer, node) - self._pushed(node, peer) for peer in nodes)
+            for node in nodes
+        }
+
+    @cached_property
+    def miscounts(self) -> list[Miscount]:
+        """The steps that lose or repeat deliveries, in their order, without their times."""
+        links = list(pairwise(self.deliveries))
+        found = [miscount for link in links for miscount in self._miscounts_at(*link)]
+        overall = self.difference("owed", "written")
+        if not found and self.tolerance("owed", "written").exceeded_by(overall):
+            # No step is beyond its own tolerance, but together they are.
+            before_clients = (link for link in links if link[1] != "received")
+            largest = max(before_clients, key=lambda link: self.difference(*link) * overall)
+            return [self._miscount(*largest, overall, None)]
+        if [each.step for each in found if each.step in ("handed", "recipients")] == ["handed"]:
+            # The messages that went astray need not have had the mean number of receivers.
+            exact = self.difference("owed", "recipients")
+            if exact * found[0].difference > 0:
+                share = abs(exact) / max(self.deliveries["owed"], 1.0)
+                found[0] = replace(found[0], difference=exact, share=share)
+        return found
+
+    def _miscounts_at(self, previous: DeliveryStep, step: DeliveryStep) -> Iterator[Miscount]:
+        tolerance, difference = self.tolerance(previous, step), self.difference(previous, step)
+        by_node = self.node_differences(previous, step)
+        if tolerance.exceeded_by(difference):
+            node = _main_node(by_node, difference)
+            large = abs(difference) >= UNEVEN_NODES_SHARE * self.deliveries[previous]
+            if node is None and previous == "recipients" and large:
+                node = _main_node(self._against_fair_share(previous, step), difference)
+            yield self._miscount(previous, step, difference, node)
+            return
+        # One node's loss and another's repetition cancel out.
+        beyond = {node: part for node, part in by_node.items() if tolerance.exceeded_by(part)}
+        if beyond and min(beyond.values()) < 0 < max(beyond.values()):
+            yield from (self._miscount(previous, step, part, node) for node, part in beyond.items())
+
+    def _against_fair_share(self, previous: DeliveryStep, step: DeliveryStep) -> dict[str, float]:
+        """Return what each node got beyond its users' share: all may drop their pushes to one."""
+        each = self.deliveries[previous] / max(_level(self.last, "connections"), 1.0)
+        return {
+            node: self.by_node[step][node] - each * counts.values.get("connections", 0.0)
+            for node, counts in self.last.items()
+        }
+
+    def _miscount(
+        self, previous: DeliveryStep, step: DeliveryStep, difference: float, node: str | None
+    ) -> Miscount:
+        got = max(self.deliveries[previous], 1.0)
+        whole = max(self.deliveries["owed"], 1.0) if self.all_online else got
+        size = abs(difference)
+        return Miscount(previous, step, difference, size / whole, size / got, node)
+
+
+class MessageAccount(NamedTuple):
+    """The ``balance`` of a whole window, and its ``miscounts`` with their times."""
+
+    balance: Balance
+    miscounts: Sequence[Miscount]
+
+    @property
+    def lost(self) -> list[Miscount]:
+        """The losses, the largest first."""
+        return sorted((m for m in self.miscounts if m.difference < 0), key=lambda m: m.difference)
+
+    @property
+    def repeated(self) -> list[Miscount]:
+        """The repetitions, the largest first."""
+        return sorted((m for m in self.miscounts if m.difference > 0), key=lambda m: -m.difference)
+
+    @property
+    def unchecked(self) -> list[DeliveryStep]:
+        """The steps at which a loss of :data:`COARSE_SHARE` would not show."""
+        balance, checked = self.balance, {"owed"}
+        for previous, step in pairwise(balance.deliveries):
+            unseen = balance.tolerance(previous, step).fewer / max(balance.deliveries[previous], 1)
+            # Clients may only be that late at the very end, so it hides no steady loss.
+            unseen -= LATE_SECONDS / balance.seconds if step == "received" else 0.0
+            if unseen < COARSE_SHARE:
+                checked.update(STEPS[STEPS.index(previous) + 1 : STEPS.index(step) + 1])
+        checked.update(miscount.step for miscount in self.miscounts)
+        return [step for step in STEPS if step not in checked]
+
+
+def account_for(
+    cuts: Sequence[Cut], traffic: Traffic | None, delays: Delays
+) -> MessageAccount | None:
+    """Return the account from the first to the last of at least two cuts.
+
+    None if a node restarted, which resets its counters, or if either end was not counted.
+    """
+    first, last = cuts[0], cuts[-1]
+    starts = ((first[n].values.get("started"), last[n].values.get("started")) for n in last)
+    if any(then and now and now > then + 1 for then, now in starts):
+        return None
+    *partial, whole = (Balance(first, cut, traffic, delays) for cut in cuts[1:])
+    if not whole.acknowledged or "written" not in whole.grown:
+        return None
+    if partial and not any(each.step == "received" for each in partial[-1].miscounts):
+        # Clients that had kept up until the last cut are only late.
+        whole = replace(whole, delays=delays._replace(client=max(delays.client, LATE_SECONDS)))
+    miscounts = whole.miscounts or _cancelled_later(partial, whole)
+    return MessageAccount(whole, [_with_times(each, cuts, whole) for each in miscounts])
+
+
+def _cancelled_later(partial: Sequence[Balance], whole: Balance) -> list[Miscount]:
+    """Return a loss that a later repetition makes up for, or the reverse.
+
+    It must show at two cuts in a row, since one slow scrape looks the same.
+    """
+    for earlier, later in pairwise(partial):
+        before = {(each.step, each.difference > 0) for each in earlier.miscounts}
+        for each in later.miscounts:
+            undone = abs(whole.difference(each.previous, each.step)) < abs(each.difference) / 2
+            # Clients catch up, and so does either stream of the load.
+            by_servers = each.step not in ("recipients", "received")
+            if by_servers and (each.step, each.difference > 0) in before:
+                part = later.acknowledged / whole.acknowledged
+                each = replace(each, share=each.share * part, step_share=each.step_share * part)
+                return [each, replace(each, difference=-each.difference)] if undone else [each]
+    return []
+
+
+def _with_times(miscount: Miscount, cuts: Sequence[Cut], whole: Balance) -> Miscount:
+    """Add the shortest period between two cuts in which nearly all of a miscount came about."""
+    times, link = [time_of(cut) for cut in cuts], (miscount.previous, miscount.step)
+    sign = 1 if miscount.difference > 0 else -1
+    aligned = (replace(whole, last=_aligned(cuts, time)) for time in times[1:-1])
+    so_far = [0.0, *(sign * each.difference(*link) for each in (*aligned, whole))]
+    periods = [
+        (so_far[end] - so_far[start], times[start], times[end])
+        for end in range(len(times))
+        for start in range(end)
+    ]
+    enough = PERIOD_SHARE * max(max(periods)[0], abs(miscount.difference) / 2)
+    holding = [(since, until) for grown, since, until in periods if grown >= enough]
+    since, until = min(holding, key=lambda p: p[1] - p[0], default=(times[0], times[-1]))
+    return replace(miscount, since=since, until=until)
+
+
+def _aligned(cuts: Sequence[Cut], time: float) -> Cut:
+    """Return the counts of all nodes at one time, interpolated between each node's scrapes."""
+    aligned: dict[str, NodeCounts] = {}
+    for node in cuts[0]:
+        pairs = list(pairwise(cut[node] for cut in cuts))
+        before, after = next((pair for pair in pairs if pair[1].time >= time), pairs[-1])
+        weight = min(1.0, (time - before.time) / max(after.time - before.time, SCRAPE_SECONDS))
+        values = _interpolated(before.values, after.values, weight)
+        pushed = _interpolated(before.pushed, after.pushed, weight)
+        aligned[node] = NodeCounts(time, values, after.node_id, pushed)
+    return aligned
+
+
+def _interpolated(
+    before: Mapping[str, float], after: Mapping[str, float], weight: float
+) -> dict[str, float]:
+    return {
+        key: then + weight * (after[key] - then) for key, then in before.items() if key in after
+    }
+
+
+def _main_node(by_node: Mapping[str, float], difference: float) -> str | None:
+    """Return the one node of several that holds nearly all of a difference, if there is one."""
+    involved = [n for n, part in by_node.items() if abs(part / difference) > 1 - MAIN_SHARE]
+    alone = len(by_node) > 1 and len(involved) == 1
+    return involved[0] if alone and by_node[involved[0]] / difference >= MAIN_SHARE else None
+
+
+def _level(cut: Cut, gauge: str) -> float:
+    return total(cut, gauge) or 0.0
+
+
+def _unanswered(cut: Cut) -> float:
+    return max(0.0, _level(cut, "submitted") - _level(cut, "answered"))
+
+
+def _spread(cut: Cut) -> float:
+    times = [counts.time for counts in cut.values()]
+    return max(times) - min(times)

@@ -1,0 +1,229 @@
+"""Signals about lost and repeated deliveries, and about users without a presence route."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import pairwise
+from math import inf
+from statistics import median
+from typing import NamedTuple
+
+from wktriage.bundle import layout
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.readers.jsonl import exact_sum, number
+from wktriage.core.durations import parse_rate
+from wktriage.core.model import Citation
+from wktriage.core.times import parse_time
+from wktriage.diagnosis.document import DeliveryStep
+from wktriage.diagnosis.signals import presence
+from wktriage.diagnosis.signals.accounting import (
+    Delays,
+    MessageAccount,
+    Miscount,
+    Traffic,
+    account_for,
+)
+from wktriage.diagnosis.signals.context import Context, Found, Seen, of_run, pointed
+from wktriage.diagnosis.signals.message_counts import (
+    COUNTERS,
+    SERIES,
+    Cut,
+    NodeCounts,
+    read_counts,
+    total,
+)
+
+LOST, REPEATED = "deliveries_lost_ratio", "deliveries_repeated_ratio"
+UNROUTED = "users_without_route_ratio"
+
+SERIES_SECONDS = 10.0
+"""The collector's usual interval between two scrapes of a node."""
+
+UNEVEN_USERS_FACTOR = 2.0
+"""Users without a route may be owed so many times their share, as some are in more groups."""
+
+
+class Deliveries(NamedTuple):
+    """What a bundle's ``cuts`` show. Without an ``account``, messages could not be counted."""
+
+    cuts: Sequence[Cut]
+    account: MessageAccount | None
+    outage: presence.Outage | None
+
+
+def read_deliveries(bundle: Bundle, ctx: Context | None = None) -> Deliveries:
+    """Return the account and the missing routes of a bundle; they are computed only once."""
+    return bundle.once("deliveries", lambda: _read(ctx or Context(bundle)))
+
+
+def _read(ctx: Context) -> Deliveries:
+    by_node = {node: _counts_of_node(ctx, node) for node in ctx.nodes}
+    if not by_node or any(len(counts) < 2 for counts in by_node.values()):
+        return Deliveries((), None, None)
+    longest = max(by_node.values(), key=len)
+    interval = median([b.time - a.time for a, b in pairwise(longest[1:-1])] or [SERIES_SECONDS])
+    cuts: list[Cut] = [{node: counts[0] for node, counts in by_node.items()}]
+    for moment in (counts.time for counts in longest[1:-1]):
+        nearest = {node: _nearest(counts, moment) for node, counts in by_node.items()}
+        if all(abs(counts.time - moment) <= interval / 2 for counts in nearest.values()):
+            cuts.append(nearest)
+    cuts.append({node: counts[-1] for node, counts in by_node.items()})
+    delays = Delays(
+        delivery=ctx.number("delivery_batch_mean") or 0.0,
+        # Clients wait for a CPU and for the network no longer than the slowest sends do.
+        client=ctx.number("send_server_latency_p99") or 0.0,
+        scrapes=_scrapes_apart(ctx.bundle, interval),
+    )
+    # The last scrape of a node that is gone still has its users, but the others took its slots.
+    complete = cuts if all(ctx.metrics.after(node) for node in ctx.nodes) else cuts[:-1]
+    outage = presence.find_outage(complete)
+    account = account_for(cuts, _traffic(ctx), delays)
+    if outage and outage.only_at_start and not ctx.number("recv_errors"):
+        # Users may have connected just before the first scrape, as those of wkbench do. Then only
+        # a loss that ends with the outage tells missing routes from a gauge that is behind.
+        ended = (outage.back or inf) + interval
+        confirmed = account is not None and any(each.until <= ended for each in account.lost)
+        outage = outage if confirmed else presence.find_outage(complete[1:])
+    return Deliveries(cuts, account, outage)
+
+
+def _scrapes_apart(bundle: Bundle, interval: float) -> float | None:
+    """Return the most seconds between the nodes' scrapes at the window's ends; None if unknown."""
+    if any(node.host == layout.PROMETHEUS for node in bundle.topology.nodes):
+        return interval  # It spreads its scrapes over the interval.
+    phases = pointed(bundle.read_json("window.json"), "/phases")
+    took = [
+        (parse_time(phase.get("end")) or inf) - (parse_time(phase.get("start")) or 0.0)
+        for phase in (phases if isinstance(phases, list) else ())
+        if pointed(phase, "/name") in ("before-scrape", "after-scrape")
+    ]
+    # The collector asks all nodes at once, and notes their answers for a second.
+    return 0.0 if len(took) == 2 and max(took) < 1 and bundle.replay_of is None else None
+
+
+def _nearest(counts: Sequence[NodeCounts], moment: float) -> NodeCounts:
+    return min(counts, key=lambda each: abs(each.time - moment))
+
+
+def _counts_of_node(ctx: Context, node: str) -> list[NodeCounts]:
+    """Return a node's counts from the start of the window to its end."""
+    if ctx.window is None:
+        return []
+    scrapes, (start, end) = ctx.metrics, ctx.window
+    inside = [(time, scrape) for time, scrape in scrapes.between(node) if time < end]
+    timed = [(start, scrapes.before(node)), *inside, (end, scrapes.after(node))]
+    counts = [read_counts(t, scrape, scrapes.missing(node)) for t, scrape in timed if scrape]
+    if ctx.bundle.scraped_once and counts:
+        return [NodeCounts(start, {**counts[0].values, **dict.fromkeys(COUNTERS, 0.0)}), *counts]
+    return counts
+
+
+def _traffic(ctx: Context) -> Traffic | None:
+    """Return the load; None if it is not ours, or a scenario file has channels of any shape."""
+    shape = pointed(ctx.bundle.read_json("fingerprint.json"), "/inputs/load")
+    if not ctx.value("sim_ever_running") or pointed(shape, "/file"):
+        return None
+    person_rate, group_rate = (
+        max(0.0, number(ctx.asked(f"{kind}_channels")) or 0.0)
+        * (parse_rate(ctx.asked(f"{kind}_rate_per_channel", "rate")) or 0.0)
+        for kind in ("person", "group")
+    )
+    users = number(ctx.asked("total_users", "users")) or 0.0
+    members = (number(ctx.asked("group_members")) or 0.0) if group_rate else 2.0
+    online = members * (number(pointed(shape, "/members_online")) or 1.0)
+    traffic = Traffic(users, person_rate, group_rate, members, online)
+    plausible = users > 0 and 0 < traffic.rate < 1e9 and 2 <= online <= members < 1e9
+    # How wkbench rounds a fraction of a member is its own affair.
+    return traffic if plausible and round(online, 6).is_integer() else None
+
+
+def cite_counts(bundle: Bundle, cut: Cut, name: str, node: str | None = None) -> list[Citation]:
+    """Cite a value of ``message_counts.SERIES`` on one node, or on each."""
+    scrapes = (counts.scrape for each, counts in cut.items() if node in (None, each))
+    return [
+        bundle.cite(scrape.file, series=point.series, value=point.value)
+        for scrape in filter(None, scrapes)
+        for point in SERIES[name].points(scrape)[:1]
+    ]
+
+
+def cite_step(
+    bundle: Bundle, account: MessageAccount, step: DeliveryStep, node: str | None = None
+) -> list[Citation]:
+    """Cite a step's counter at the end and at the start, on this node or the first that has it."""
+    name, balance = "acknowledged" if step == "owed" else step, account.balance
+    ends = (cite_counts(bundle, cut, name, node) for cut in (balance.last, balance.first))
+    return [citation for citations in ends for citation in citations[:1]]
+
+
+def _share(ctx: Context, account: MessageAccount, miscounts: Sequence[Miscount]) -> Seen:
+    if not miscounts:
+        ends: Sequence[DeliveryStep] = ("written", "owed")
+        return Seen(0, [c for step in ends for c in cite_step(ctx.bundle, account, step)])
+    main = miscounts[0]
+    steps = (main.step, main.previous)
+    cites = [c for step in steps for c in cite_step(ctx.bundle, account, step, main.node)]
+    return Seen(exact_sum(each.share for each in miscounts), cites, main.since, main.since)
+
+
+@of_run(
+    LOST, REPEATED, "step_of_loss", why="a node restarted, nothing was sent, or scrapes are missing"
+)
+def _miscounted(ctx: Context) -> Found:
+    if (account := read_deliveries(ctx.bundle, ctx).account) is None:
+        return {}
+    lost = _share(ctx, account, account.lost)
+    found: dict[str, Seen | str] = {
+        LOST: lost,
+        REPEATED: _share(ctx, account, account.repeated),
+    }
+    step = account.lost[0].step if account.lost else "none"
+    found["step_of_loss"] = lost._replace(value=step)
+    if not account.lost and {"bound", "written"}.intersection(account.unchecked):
+        found[LOST] = "not every step could be checked"
+    return found
+
+
+@of_run("users_without_route", UNROUTED, why="the presence routes were not scraped on every node")
+def _unrouted(ctx: Context) -> Found:
+    cuts, _, outage = read_deliveries(ctx.bundle, ctx)
+    if outage is None:
+        known = cuts and None not in (total(cuts[-1], "routes"), total(cuts[-1], "connections"))
+        return Seen(0, cite_counts(ctx.bundle, cuts[-1], "routes")) if known else {}
+    gauges = (cite_counts(ctx.bundle, outage.worst, name) for name in ("routes", "connections"))
+    cites = [citation for pair in zip(*gauges, strict=False) for citation in pair]
+    return {
+        "users_without_route": Seen(outage.users, cites, outage.first_seen),
+        UNROUTED: Seen(outage.share, cites, outage.first_seen),
+    }
+
+
+@of_run("routes_explain_loss", why="the presence routes were not scraped on every node")
+def _explained(ctx: Context) -> Found:
+    """Return whether deliveries are lost where routes are looked up, and enough routes lack."""
+    _, account, outage = read_deliveries(ctx.bundle, ctx)
+    if outage is None:
+        explained = False
+    elif account is None or not account.lost:
+        explained = outage.share > presence.STRAY_SHARE and not (account and account.repeated)
+    else:
+        main = account.lost[0]
+        at_lookup = main.step in ("bound", "written") and main.previous != "bound"
+        explained = at_lookup and main.share <= UNEVEN_USERS_FACTOR * outage.share
+    return Seen(explained, ctx.cites(UNROUTED))
+
+
+@of_run("settling_seconds", "unsettled", why="the load did not wait for the leaders")
+def _settling(ctx: Context) -> Found:
+    seconds, cites = ctx.document("fingerprint.json", "/observed/settling_seconds")
+    why, why_cites = ctx.document("fingerprint.json", "/observed/unsettled")
+    return {
+        "settling_seconds": Seen(number(seconds), cites),
+        "unsettled": Seen(str(why or "none"), why_cites or cites),
+    }
+
+
+@of_run("routes_awaited", why="the collector did not look at the routes before the window")
+def _awaited(ctx: Context) -> Found:
+    users, cites = ctx.document("window.json", "/routes_awaited")
+    return Seen(number(users), cites)

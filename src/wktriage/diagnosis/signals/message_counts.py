@@ -1,0 +1,99 @@
+"""Reads from a scrape how many messages a node has seen at each step from sender to receiver."""
+
+from __future__ import annotations
+
+from collections.abc import Container, Mapping
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from wktriage.bundle.readers.jsonl import exact_sum
+from wktriage.bundle.readers.prom import Point, Scrape
+from wktriage.diagnosis.signals import metrics
+
+
+class SeriesSum(NamedTuple):
+    """The series of a metric family that are added up; ``suffix`` chooses a histogram's part."""
+
+    family: str
+    labels: Mapping[str, str] = {}
+    suffix: str = ""
+
+    def points(self, scrape: Scrape) -> list[Point]:
+        """Return those that the scrape has."""
+        chosen = scrape.points(self.family, **self.labels)
+        return [point for point in chosen if point.name.endswith(self.suffix)]
+
+
+COUNTERS = {
+    # Messages, on the sender's node.
+    "submitted": SeriesSum(metrics.SUBMITTED),
+    "answered": SeriesSum(metrics.SENDACKS),
+    "acknowledged": SeriesSum(metrics.SENDACKS, {"reason": "success"}),
+    # Messages and the members of their channels, with the sender, on the channel's leader.
+    "stored": SeriesSum(metrics.EFFECT_ITEMS, {"stage": "append", "result": "ok"}, "_sum"),
+    "handed": SeriesSum(metrics.HANDED),
+    "recipients": SeriesSum(metrics.RECIPIENTS),
+    "pushed": SeriesSum(metrics.PUSHED),
+    "pushed_ok": SeriesSum(metrics.PUSHED, {"result": "ok"}),
+    # Deliveries and connections, on the receiver's node.
+    "bound": SeriesSum(metrics.BOUND, {"phase": "bind"}),
+    "written": SeriesSum(metrics.DELIVERED),
+    "received": SeriesSum(metrics.SEND, {"frame_type": "RECVACK"}, "_count"),
+    "opened": SeriesSum(metrics.OPENED, {"event": "open"}),
+    # A node looks for expired routes once a second. That is the only clock in a scrape.
+    "seconds": SeriesSum(metrics.EXPIRY_PASSES),
+}
+GAUGES = {
+    "awaiting_handover": SeriesSum(metrics.WRITER_ITEMS, {"kind": "post_commit_backlog"}),
+    "queued": SeriesSum(metrics.DELIVERY_QUEUE),
+    "delivering": SeriesSum(metrics.DELIVERY_WORKERS_BUSY),
+    "connections": SeriesSum(metrics.ACTIVE),
+    "routes": SeriesSum(metrics.ROUTES),
+    "started": SeriesSum(metrics.STARTED),
+}
+SERIES = COUNTERS | GAUGES
+FAMILIES = tuple(series.family for series in SERIES.values())
+
+
+@dataclass(frozen=True)
+class NodeCounts:
+    """A node's ``values`` of :data:`SERIES` at a ``time`` (epoch s), without the unknown ones.
+
+    ``pushed`` has the deliveries that it pushed without an error, by the id of the receiver's node.
+    """
+
+    time: float
+    values: Mapping[str, float]
+    node_id: str = ""
+    pushed: Mapping[str, float] = field(default_factory=dict)
+    scrape: Scrape | None = None
+
+
+Cut = Mapping[str, NodeCounts]
+"""The counts of all nodes at about the same time, by their names."""
+
+
+def read_counts(time: float, scrape: Scrape, missing: Container[str] = ()) -> NodeCounts:
+    """Return the counts in a scrape. Those of the ``missing`` families are unknown, not zero."""
+    values = {
+        name: exact_sum(point.value for point in series.points(scrape))
+        for name, series in SERIES.items()
+        if scrape.known(series.family) and series.family not in missing
+    }
+    pushes = SERIES["pushed_ok"].points(scrape)
+    pushed = {point.labels.get("target_node", ""): point.value for point in pushes}
+    node_id = next((point.labels.get("node_id", "") for point in pushes), "")
+    # A float counts exactly up to 2**53. Any other value is damage.
+    sound = {name: value for name, value in values.items() if 0 <= value < 2**53}
+    return NodeCounts(time, sound, node_id, pushed, scrape)
+
+
+def total(cut: Cut, name: str) -> float | None:
+    """Return a value summed over the nodes; None if one of them lacks it."""
+    values = [counts.values[name] for counts in cut.values() if name in counts.values]
+    return exact_sum(values) if len(values) == len(cut) else None
+
+
+def time_of(cut: Cut) -> float:
+    """Return the mean time of a cut's scrapes, in epoch seconds."""
+    return exact_sum(counts.time for counts in cut.values()) / len(cut)

@@ -1,0 +1,117 @@
+"""Finds connected users without a presence route, who get no deliveries.
+
+The leader of a slot keeps the routes of that slot's users in memory. A new leader starts without
+any, and a route only comes back with its client's next heartbeat.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+import msgspec
+
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.readers import jsonl
+from wktriage.diagnosis.signals.message_counts import Cut, total
+
+CLUSTER_VIEWS = "cluster.jsonl"
+
+HEARTBEAT_SECONDS = 30.0
+"""How often the clients of both load generators send a heartbeat."""
+
+STRAY_SHARE = 0.01
+"""So many of a cluster's connections may never log in, such as a load balancer's probes. One of
+ten slots has ten times as many users."""
+
+
+class Outage(NamedTuple):
+    """At the ``worst`` cut, so many ``users`` of those ``connected`` had no route.
+
+    Some lacked one from ``first_seen`` to ``last_seen``; all had one again at ``back``, if ever.
+    Times are epoch seconds. ``only_at_start``: no cut but the first shows it.
+    """
+
+    users: float
+    connected: float
+    worst: Cut
+    first_seen: float
+    last_seen: float
+    back: float | None
+    only_at_start: bool
+
+    @property
+    def share(self) -> float:
+        """The share of the connected users without a route."""
+        return self.users / self.connected
+
+
+class LeaderMove(NamedTuple):
+    """An election in a slot, with the ids of both leaders, and the row that first shows it."""
+
+    slot: int
+    old: int
+    new: int
+    time: float
+    line: int
+
+
+class _Slot(msgspec.Struct):
+    slot_id: int
+    leader_id: int
+    term: int
+
+
+class _View(msgspec.Struct):
+    slots: list[_Slot]
+
+
+def find_outage(cuts: Sequence[Cut]) -> Outage | None:
+    """Return when routes were missing; None if no cut shows that."""
+    cuts = [cut for cut in cuts if total(cut, "routes") is not None and total(cut, "connections")]
+    lacking = {}
+    for position, cut in enumerate(cuts if len(cuts) > 1 else ()):
+        # The gauge of the routes is up to a second old, so new connections don't count.
+        neighbour = cuts[position - 1 if position else 1]
+        earlier, later = (neighbour, cut) if position else (cut, neighbour)
+        opened = sum(
+            max(0.0, later[node].values.get("opened", 0) - earlier[node].values.get("opened", 0))
+            for node in cut
+        )
+        users = (total(cut, "connections") or 0.0) - (total(cut, "routes") or 0.0) - opened
+        if users > 0:
+            lacking[position] = users
+    if not lacking:
+        return None
+    # Routes may go missing several times. The worst cut and its neighbours are one outage.
+    worst = first = last = max(lacking, key=lambda at: lacking[at])
+    while first - 1 in lacking:
+        first -= 1
+    while last + 1 in lacking:
+        last += 1
+    times = [max(counts.time for counts in cut.values()) for cut in cuts]
+    back = times[last + 1] if last + 1 < len(cuts) else None
+    connected = total(cuts[worst], "connections") or 0.0
+    return Outage(
+        lacking[worst], connected, cuts[worst], times[first], times[last], back, last == 0
+    )
+
+
+def moves_behind(bundle: Bundle, outage: Outage) -> list[LeaderMove]:
+    """Return the elections that can have cost these routes, the earliest first."""
+    latest: dict[int, _Slot] = {}
+    moves = []
+    for row in jsonl.rows(bundle, CLUSTER_VIEWS, whole=False):
+        try:
+            slots = msgspec.convert(row.data.get("cluster"), _View).slots
+        except msgspec.ValidationError:
+            continue  # The node did not answer.
+        for slot in (slot for slot in slots if slot.leader_id):
+            known = latest.setdefault(slot.slot_id, slot)
+            if slot.term > known.term and row.time is not None:
+                latest[slot.slot_id] = slot
+                leaders = known.leader_id, slot.leader_id
+                moves.append(LeaderMove(slot.slot_id, *leaders, row.time, row.line))
+    # Both a move and its missing routes are only seen with their next sample.
+    since, until = outage.first_seen - HEARTBEAT_SECONDS, outage.back or float("inf")
+    return [move for move in moves if since <= move.time <= until]

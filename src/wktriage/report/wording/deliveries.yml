@@ -1,0 +1,50 @@
+---
+# The account of the messages (Jinja; diagnosis/signals/accounting.py and presence.py have the facts).
+
+step_title: >-
+  {{ 'owed, if all receivers are online' if step == 'owed' and not all_online else delivery_steps[step] }}
+
+# Without the counter of the step before, only the two steps around a miscount are known.
+miscount: >-
+  {% set share, order = miscount.step_share | percent, delivery_steps | list %}
+  {% if order.index(miscount.step) - order.index(miscount.previous) > 1 %}
+  {{ share }} of the deliveries were {{ 'lost' if miscount.difference < 0 else 'repeated' }} between the steps
+  "{{ delivery_steps[miscount.previous] }}" and "{{ delivery_steps[miscount.step] }}"
+  {%- else %}{{ share }} of the {{ (lost_at if miscount.difference < 0 else repeated_at)[miscount.step] }}{% endif %}
+  {%- if miscount.node %} on {{ miscount.node }}{% endif %}
+miscount_in_window: >-
+  {% include 'miscount' %},
+  {% if whole %}for the whole {{ seconds[1] }} s{% else %}from second {{ seconds[0] }} to {{ seconds[1] }}{% endif %}.
+
+unrouted_users: >-
+  {{ outage.users | show }} of {{ outage.connected | show }} connected users had no presence route
+missing_routes: >-
+  {% set slots = moves | map(attribute='slot') | unique | sort | map('string') | list %}
+  {% set ends = moves | map(attribute='old') | unique | list + moves | map(attribute='new') | unique | list %}
+  {% include 'unrouted_users' %}
+  {%- if moves %} after the {{ 'leaders of slots' if slots[1:] else 'leader of slot' }} {{ slots | some(4) }}
+  {% if ends | length == 2 and ends[0] != ends[1] %}moved from {{ names.get(ends[0], 'node %d' % ends[0]) }} to
+  {{ names.get(ends[1], 'node %d' % ends[1]) }}{% else %}changed{% endif %}
+  (first seen at {{ moves[0].time | clock }}){% endif %}.
+  {% if outage.back %}All routes were back by {{ outage.back | clock }}.
+  {% else %}Routes were still missing at {{ outage.last_seen | clock }}.{% endif %}
+
+words:
+  delivery_steps:
+    owed: owed to receivers
+    handed: handed to delivery
+    recipients: resolved as recipients
+    bound: bound to a session
+    written: written to a client
+    received: acknowledged by the receiver
+  lost_at:
+    handed: acknowledged messages were never handed to delivery
+    recipients: channels' members were not resolved as recipients
+    bound: resolved recipients were never bound to a session
+    written: deliveries were bound to a session, but never written
+    received: deliveries were written, but not acknowledged by the receiver
+  repeated_at:
+    handed: acknowledged messages were handed to delivery twice
+    recipients: channels' members were resolved as recipients twice
+    bound: resolved recipients were bound to a session twice
+    written: deliveries were written twice after they were bound to a session
