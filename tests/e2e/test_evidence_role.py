@@ -31,7 +31,7 @@ PLAYBOOK = """
     - ansible.builtin.include_role: {name: wukongim.triage.evidence}
 """
 AHEAD = """\
-#!PYTHON
+#!/usr/bin/env -S "PYTHON"
 # A host's Python whose clock is 90 s ahead, and is set 5 s forward when the run is over.
 import os, runpy, sys, time
 real = time.time

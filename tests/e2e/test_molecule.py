@@ -38,7 +38,12 @@ def case(scenario: str) -> object:
 def alone(scenario: str) -> Iterator[None]:
     """Let one test run of a machine at a time use a scenario's ports, image and project name."""
     name = "docker" if pytest.mark.docker in needs(scenario) else scenario
-    with Path(tempfile.gettempdir(), f"wktriage-molecule-{name}.lock").open("w") as handle:
+    lock = Path(tempfile.gettempdir(), f"wktriage-molecule-{name}.lock")
+    # Another user may have made it, so it is never opened for writing.
+    with suppress(FileExistsError):
+        lock.touch(exist_ok=False)
+        lock.chmod(0o644)
+    with lock.open() as handle:
         fcntl.flock(handle, fcntl.LOCK_EX)
         yield
 

@@ -83,7 +83,7 @@ def environment(playbook: Path, **extra: str) -> dict[str, str]:
 
 
 def command(playbook: Path) -> list[str]:
-    interpreter = f"ansible_python_interpreter={sys.executable}"
+    interpreter = f"ansible_python_interpreter='{sys.executable}'"
     tool = str(Path(sys.executable).with_name("ansible-playbook"))
     return [tool, str(playbook), "-i", "localhost,", "-c", "local", "-e", interpreter]
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import shlex
 import signal
 import subprocess
 import sys
@@ -102,7 +103,7 @@ def test_only_a_volume_of_the_data_alone_is_filled(place: Path, tmp_path: Path) 
     top = tmp_path / "volume"
     top.mkdir()
     script = FILLING.format(
-        top=top, place=place, program=f"{sys.executable} {host_limits.__file__}"
+        top=top, place=place, program=shlex.join([sys.executable, host_limits.__file__])
     )
     done = subprocess.run(
         ["unshare", "--mount", "sh", "-c", script], capture_output=True, text=True, timeout=30

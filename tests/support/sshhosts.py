@@ -15,6 +15,7 @@ import contextlib
 import functools
 import json
 import os
+import shlex
 import shutil
 import signal
 import subprocess
@@ -28,7 +29,8 @@ from pathlib import Path
 NETWORK = "10.213.{}.{}"
 SSHD = "/usr/sbin/sshd"
 START_SECONDS = 20.0
-STARTUP = Path(__file__).resolve().parent / "startup/sitecustomize.py"
+CHECKOUT = Path(__file__).resolve().parents[2]
+STARTUP = CHECKOUT / "tests/support/startup/sitecustomize.py"
 
 SSHD_CONFIG = """\
 ListenAddress {address}
@@ -54,6 +56,8 @@ BENCH_USER, BENCH_ID = "bench", 21500
 HOST_INIT = """\
 set -e
 mount --bind {folder} /mnt
+# The mounts below hide a checkout in some places. So it is hidden wherever it lies.
+mount -t tmpfs tmpfs {checkout}
 mount --bind /mnt/home /home
 {{ cat /etc/passwd; echo '{user}:*:{uid}:{uid}::/home/{user}:/bin/sh'; }} > /mnt/passwd
 mount --bind /mnt/passwd /etc/passwd
@@ -228,9 +232,9 @@ def _make_host(hosts: Hosts, host: Host) -> None:
     (host.folder / "sshd_config").write_text(SSHD_CONFIG.format(address=host.address))
     here = hosts.base / "here"
     here.mkdir(exist_ok=True)
-    script = HOST_INIT.format(
-        folder=host.folder, here=here, name=host.name, sshd=SSHD, user=BENCH_USER, uid=BENCH_ID
-    )
+    paths = {"folder": host.folder, "here": here, "checkout": CHECKOUT}
+    quoted = {name: shlex.quote(str(path)) for name, path in paths.items()}
+    script = HOST_INIT.format(name=host.name, sshd=SSHD, user=BENCH_USER, uid=BENCH_ID, **quoted)
     (host.folder / "init.sh").write_text(script)
     run("ip", "netns", "add", space)
     switch = ("ip", "-n", hosts.switch)

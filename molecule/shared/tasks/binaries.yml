@@ -14,6 +14,11 @@
     dest: "{{ binaries_home }}/wkreplay.pyz"
     mode: "0644"
 
+- name: Copy the counts that they leave at their exit
+  ansible.builtin.command:
+    argv: [cp, -r, "{{ binaries_project }}/tests/fixtures/go-counts", "{{ binaries_home }}"]
+    creates: "{{ binaries_home }}/go-counts"
+
 - name: Write the binaries
   ansible.builtin.template:
     src: "{{ binaries_project }}/molecule/shared/templates/binary.py.j2"
