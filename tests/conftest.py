@@ -13,6 +13,7 @@ import os
 import re
 import shutil
 import subprocess
+import tarfile
 import tempfile
 from collections import Counter
 from collections.abc import Generator
@@ -52,6 +53,10 @@ os.environ["PYTHONPATH"] = os.pathsep.join(
 os.environ["WKTRIAGE_SETTINGS"] = "off"
 # Ansible polls while it waits for a task, which costs 1 % of a core at 0.01.
 os.environ["ANSIBLE_INTERNAL_POLL_INTERVAL"] = "0.03"
+
+# Newer Pythons warn about unpacking without a filter, and those before 3.11.4 have none.
+if hasattr(tarfile, "data_filter"):
+    tarfile.TarFile.extraction_filter = staticmethod(tarfile.data_filter)
 
 # Lets tests import plugins without Ansible's collection loader.
 for package, folder in (

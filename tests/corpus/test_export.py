@@ -118,7 +118,7 @@ def test_archive_is_a_bundle_with_its_report(
 ) -> None:
     assert wktriage("export", run, "--out", "sent.tar.gz", *options)[0] == 0
     with tarfile.open("sent.tar.gz") as archive:
-        archive.extractall("received", filter="data")
+        archive.extractall("received")
     (page,) = Path("received").glob("*/report.html")
     copy = Bundle.open(page.parent)
     texts = [page.read_text(), *(copy.read_text(file) or "" for file in copy.files)]

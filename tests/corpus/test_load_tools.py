@@ -59,7 +59,7 @@ def test_what_a_load_tool_left_becomes_a_bundle(tool: tuple[str, str, str], tmp_
 def test_a_recorded_run_is_judged(tool: str, category: str, tmp_path: Path) -> None:
     """The real-qps script on a full machine, and the lifecycle script, whose clients left."""
     with tarfile.open(FIXTURES / f"load-tools/{tool}.tar.xz") as recorded:
-        recorded.extractall(tmp_path, filter="data")
+        recorded.extractall(tmp_path)
     made = foreign.left(tmp_path, tmp_path / "runs")
     assert made is not None
     assert verdict_of(made)["category"] == category
@@ -94,7 +94,7 @@ def test_a_node_that_never_answered_is_named(
 def sweep(tmp_path: Path) -> Path:
     """What bench-wukongim-three-nodes-1000ch.sh left at 50 and 500 messages/s, on two cores."""
     with tarfile.open(FIXTURES / "load-tools/1000ch.tar.xz") as recorded:
-        recorded.extractall(tmp_path / "sweep", filter="data")
+        recorded.extractall(tmp_path / "sweep")
     return tmp_path / "sweep"
 
 

@@ -22,7 +22,7 @@ ARCHIVE = Path(__file__).parents[1] / "fixtures/load-tools/dev-sim-perf-triage.t
 def runs(tmp_path_factory: pytest.TempPathFactory) -> Path:
     folder = tmp_path_factory.mktemp("script")
     with tarfile.open(ARCHIVE) as archive:
-        archive.extractall(folder, filter="data")
+        archive.extractall(folder)
     return folder
 
 

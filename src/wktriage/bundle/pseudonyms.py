@@ -41,7 +41,7 @@ _NAMED = re.compile(
       | warm\ channel\ runtime\ | channel\ (?=\S{{1,200}}\ belongs)
       | (?P<loose>(?:{_ID})[ \t]*+[:=][ \t]++)(?![\w.]+=\S*[^\s=])
     )(?:
-        (?P<quote>{_QUOTE})(?![,}}])(?P<quoted>(?:(?!(?P=quote))(?:\\.|[^"\\\n]))*+)
+        (?P<quote>{_QUOTE})(?![,}}])(?P<quoted>(?:(?!(?P=quote))(?:\\.|[^"\\\n])|(?!))*+)
       | \[(?P<list>[^\]\n]*+)
       | (?P<bare>(?(key_quote)-?\d+|[^\s"\\&;)}}\]]*[^\s"'\\&;)}}\],:.]))
     )""",

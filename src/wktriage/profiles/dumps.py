@@ -40,7 +40,7 @@ INTERRUPTIONS = 5
 """Most log lines between the lines of one goroutine. With more, the log has simply gone on."""
 
 _LINE_CAP, _IDS_CAP = 1000, 10_000
-_FUNCTION = rb"(?:panic|[\w%~/-]++(?:\.(?:\(\*?[\w.\[\]]++\)|[\w%~/\[\]-]*+))++)"
+_FUNCTION = rb"(?:panic|[\w%~/-]++(?:\.(?:\(\*?[\w.\[\]]++\)|[\w%~/\[\]-]*+)|(?!))++)"
 _CALL = re.compile(
     rb"\s*+(%s)$|(?:.*?\s)??(created by )?(%s)(?(2)(?: in goroutine \d+)?|\([^()]*+\))$"
     % (_FUNCTION, _FUNCTION)

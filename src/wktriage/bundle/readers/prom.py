@@ -32,7 +32,7 @@ _NUMBER = r"[+-]?(?:\d++\.?+\d*+|\.\d++)(?:e[+-]?\d++)?"
 LABEL = re.compile(rf'([A-Za-z_]\w*|{_QUOTED})="((?:[^"\\]|\\.)*+)",? ?')
 """Name and value of a label. Since Prometheus 3, a name in quotes may have any characters."""
 SAMPLE = re.compile(
-    rf"(?P<series>(?P<name>[A-Za-z_:][\w:]*)(?:\{{(?P<labels>(?:{LABEL.pattern})*+)\}})?) ++"
+    rf"(?P<series>(?P<name>[A-Za-z_:][\w:]*)(?:\{{(?P<labels>(?:{LABEL.pattern}|(?!))*+)\}})?) ++"
     rf"(?P<value>{_NUMBER})(?: {_NUMBER})?(?: # \{{.*)?\r?",
     re.I | re.A,
 )

@@ -37,7 +37,7 @@ ENVIRONMENTS = frozenset({"node_env", "environment", "env"})
 _DOCUMENTED = frozenset(name.replace(".", "_") for name in vocabulary.WORDS["settings"])
 _ASSIGNED = re.compile(r"(-{0,2}([A-Za-z_][\w.-]*)=)(?!=+\Z)(.+)", re.S)
 _LABEL = re.compile(r'([A-Za-z_]\w*)="((?:[^"\\]|\\.)*+)"')
-SERIES = re.compile(rf"[A-Za-z_:][\w:]*\{{(?:{_LABEL.pattern},?)*+\}} ")
+SERIES = re.compile(rf"[A-Za-z_:][\w:]*\{{(?:{_LABEL.pattern},?|(?!))*+\}} ")
 
 
 def _writings(secret: str) -> dict[str, str]:

@@ -101,11 +101,11 @@ stems: [
 # What stands between a name and its value: quotes, brackets and colours, a sign, and a scheme.
 sign:
   - >-
-    (?:["'`\])]|\x1b\[0?m){0,4}+(?:,?[ \t]{0,4}["']?(?:value|доступа)["']?)?[ \t]*+(?::=|[=-]>|==?|:(?!:)|[→~|]|：|是|为|>(?=[^<>]{1,500}</))\s*+(?:\[?(?:bearer|basic|token|apikey|negotiate|ntlm)\s++)?
+    (?:["'`\])]|\x1b\[0?m|(?!)){0,4}+(?:,?[ \t]{0,4}["']?(?:value|доступа)["']?)?[ \t]*+(?::=|[=-]>|==?|:(?!:)|[→~|]|：|是|为|>(?=[^<>]{1,500}</))\s*+(?:\[?(?:bearer|basic|token|apikey|negotiate|ntlm)\s++)?
 # A bare value ends at a blank, at the next named value, or where what encloses it is closed.
 bare:
   - >-
-    \[?(?P<value>(?:(?![,;&|][ \t]{0,4}["']?[\w.-]{1,60}["']?[ \t]{0,2}[:=])(?![)}\]>"'`]{1,8}(?:[\s,;:.(){}\[\]\\|]|\Z))(?!\\(?:[nrt"']|u00[23]))(?!</)\S)*+)
+    \[?(?P<value>(?:(?![,;&|][ \t]{0,4}["']?[\w.-]{1,60}["']?[ \t]{0,2}[:=])(?![)}\]>"'`]{1,8}(?:[\s,;:.(){}\[\]\\|]|\Z))(?!\\(?:[nrt"']|u00[23]))(?!</)\S|(?!))*+)
 # The word after a name without a sign.
 next:
   - >-
@@ -120,7 +120,7 @@ ids:
 # What no secret looks like, as regular expressions.
 plain:
   # numbers with or without a unit
-  - '[-+~<>.]?(?:\d[\d.,:/_-]*+(?:e[-+]?\d++)?\s?(?:bytes|[nuµm]?s|[kmgt]?i?b|[mhdwkgt%])?)++(?:/(?:[smhd]|min|sec))?'
+  - '[-+~<>.]?(?:\d[\d.,:/_-]*+(?:e[-+]?\d++)?\s?(?:bytes|[nuµm]?s|[kmgt]?i?b|[mhdwkgt%])?|(?!))++(?:/(?:[smhd]|min|sec))?'
   - '0x[0-9a-f]{1,16}[?.]*'
   # times, and paths of files
   - '\d{4}-\d\d-\d\d[T ][\d:.,]+(?:Z|[+-][\d:]+)?'
@@ -150,17 +150,17 @@ others:
 # Frames of Go's stack traces. Their names say "token" and look random, but they are evidence.
 frames:
   # a file: /src/auth/token.go:42, auth/token.go:42 +0x1d
-  - '(?:[\w.@!+~-]{0,100}+/){2,30}+[\w.-]{1,100}\.(?:go|s)(?::\d++)?(?![\w.@/-])'
+  - '(?:[\w.@!+~-]{0,100}+/|(?!)){2,30}+[\w.-]{1,100}\.(?:go|s)(?::\d++)?(?![\w.@/-])'
   - '[\w./-]{1,200}\.(?:go|s):\d++(?= \+0x)'
   # a method: user.(*App).UpdateToken
-  - '[\w./%~-]{1,300}+(?<=\.)\(\*\w{1,100}+(?:\[\.\.\.\])?\)\.(?:[\w.-]|\[\.\.\.\]|\(\*\w{1,100}+(?:\[\.\.\.\])?\)){1,300}+'
+  - '[\w./%~-]{1,300}+(?<=\.)\(\*\w{1,100}+(?:\[\.\.\.\])?\)\.(?:[\w.-]|\[\.\.\.\]|\(\*\w{1,100}+(?:\[\.\.\.\])?\)|(?!)){1,300}+'
   # a function, known by what follows: arguments, an offset, its goroutine, or its file
   - '(?=[\w/%~-]{1,200}+\.)(?:[\w./%~-]|\[\.\.\.\]){1,400}+(?=\((?:\)|\.\.\.|\{{0,9}(?:0x|_|\}))|\+0x| in goroutine \d|(?:\n\t|\\n\\t)\S{1,300}\.go:)'
   # a function with its import path, at the end of a line
-  - '[a-z][a-z0-9.-]{0,60}+(?:/[\w.%~-]{1,100}+(?=/)){0,20}+/[a-z][a-z0-9_%-]{0,60}+\.(?:[\w.-]|\[\.\.\.\]){1,200}+$'
+  - '[a-z][a-z0-9.-]{0,60}+(?:/[\w.%~-]{1,100}+(?=/)|(?!)){0,20}+/[a-z][a-z0-9_%-]{0,60}+\.(?:[\w.-]|\[\.\.\.\]){1,200}+$'
 # Names of hosts, containers, runs, commits, and entries of caches: they have digits, too.
 ordinary:
-  - '[A-Z]*+[a-z]*+\d*+(?:[._-][A-Z]*+[a-z]*+\d*+)*+|[0-9a-f]{40}(?:\+[0-9a-f]{64})?|(?:[A-Za-z]+-)+[0-9a-f]{12,64}'
+  - '[A-Z]*+[a-z]*+\d*+(?:[._-][A-Z]*+[a-z]*+\d*+|(?!))*+|[0-9a-f]{40}(?:\+[0-9a-f]{64})?|(?:[A-Za-z]+-)+[0-9a-f]{12,64}'
 # What stands for another character: %3D, %253D, \x3d, \u003d, &#61;, &quot;, full-width letters, and
 # characters that nobody sees.
 escapes:
