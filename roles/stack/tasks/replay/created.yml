@@ -11,7 +11,7 @@
 - name: Make the directory of the replay
   ansible.builtin.script:
     cmd: "{{ stack_replay_plan.placement.program | quote }} create --dir {{ stack_replay_dir | quote }}"
-    executable: "{{ stack_replay_python }}"
+    executable: "{{ stack_replay_python | quote }}"
   register: stack_replay_made
   changed_when: true
 
@@ -29,7 +29,7 @@
         cmd: >-
           {{ stack_replay_plan.placement.program | quote }} unpack
           {{ (stack_replay_dir ~ '/incident.tar.xz') | quote }} {{ (stack_replay_dir ~ '/bundle') | quote }}
-        executable: "{{ stack_replay_python }}"
+        executable: "{{ stack_replay_python | quote }}"
         creates: "{{ stack_replay_dir }}/bundle"
 
     - name: Reserve the ports

@@ -12,7 +12,7 @@
     cmd: >-
       {{ stack_plan.program | quote }} begin --pidfile {{ (stack_replay_dir ~ '/replay.pid') | quote }}
       --start-at {{ stack_replay_began }}
-    executable: "{{ stack_replay_python }}"
+    executable: "{{ stack_replay_python | quote }}"
     creates: "{{ stack_replay_dir }}/replay.begin"
   register: stack_result
   when: inventory_hostname in stack_plan.hosts
