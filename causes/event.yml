@@ -127,6 +127,18 @@ causes:
     incidents: [kill-node1]
     hypothesis: node_back
 
+  # It explains nothing in the window, but such a run is not healthy.
+  - element: exited_after
+    title: a node that went down just after the window
+    component: node_process
+    node: true
+    when: node_exited_after == true
+    category: {no_impact: send_path}
+    message:
+      - "{nodes} went down{at}, just after the window."
+    incidents: []
+    hypothesis: node_back
+
   - element: descriptors
     title: a node short of file descriptors or ports
     component: node_process

@@ -25,7 +25,14 @@ ONE_UPDATE = 12
 """Seconds that surely hold one update of the simulator's counters, which come every 10 s. A shorter
 window may have no verdict, and only the servers' counters show its errors."""
 
-_CRASHES = ("node_panics", "node_restarted", "node_exited", "node_killed", "node_oom_killed")
+_CRASHES = (
+    "node_panics",
+    "node_restarted",
+    "node_exited",
+    "node_exited_after",
+    "node_killed",
+    "node_oom_killed",
+)
 _FAILING = ("send_path", "cold_start", "online_churn")
 _LOST = frozenset({"deliveries_per_message", "deliveries_unacknowledged_ratio"})
 _CHECKS = ("run", "sends", "deliveries", "connections")

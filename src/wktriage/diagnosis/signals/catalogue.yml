@@ -567,7 +567,7 @@ signals:
     title: an out-of-memory kill of a node
     unit: "bool"
     scope: node
-    meaning: The container was OOM-killed
+    meaning: The container was OOM-killed, in the window or after it
     source: resources.jsonl, events.jsonl
   - name: node_exited
     title: a node that exited
@@ -575,6 +575,12 @@ signals:
     scope: node
     meaning: The container was exited, dead or missing in the window
     source: resources.jsonl, events.jsonl
+  - name: node_exited_after
+    title: a node that exited just after the window
+    unit: "bool"
+    scope: node
+    meaning: The container exited after the window, while evidence was still collected
+    source: events.jsonl, resources.jsonl
   - name: node_killed
     title: a node that was stopped or killed
     unit: "bool"

@@ -12,6 +12,7 @@ from wktriage.bundle.readers import health
 from wktriage.bundle.readers.health import Probe
 from wktriage.bundle.readers.jsonl import Row
 from wktriage.bundle.readers.usage import Busy, UsageSample
+from wktriage.bundle.readers.usage import events as container_events
 from wktriage.core.model import Citation
 from wktriage.core.times import parse_time
 from wktriage.diagnosis.signals.context import (
@@ -320,6 +321,7 @@ def _gone(ctx: Context, node: str) -> Found:
         and (sample.state in GONE_STATES or (sample.started_at, True) not in before)
     ][:1]
     out_of_memory = [Seen(True, ctx.cite_usage(node, [s], "oom_killed"), s.time) for s in killed]
+    out_of_memory += _events_after_window(ctx, node, "oom")
     return {
         "node_exited": _event(exits + events("die"), looked),
         "node_killed": _event(exits + events("die", "kill", "stop", "oom"), looked),
@@ -327,6 +329,24 @@ def _gone(ctx: Context, node: str) -> Found:
             out_of_memory + events("oom"), ctx.cite_usage(node, recorded[:1])
         ),
     }
+
+
+@of_nodes("node_exited_after", why=NO_STATES)
+def _exited_after(ctx: Context, node: str) -> Found:
+    """The load goes on while profiles are taken, and we stop no node before the recording ends."""
+    samples = ctx.usage[node].samples if node in ctx.usage else []
+    states = [s for s in samples if s.state is not None]
+    signs = _events_after_window(ctx, node, "die")
+    if states and states[-1].state in GONE_STATES and not ctx.value("node_exited", node):
+        signs.append(Seen(True, ctx.cite_usage(node, states[-1:], "state"), states[-1].time))
+    return _event(signs if ctx.window else [], ctx.cite_usage(node, states[-1:], "state"))
+
+
+def _events_after_window(ctx: Context, node: str, action: str) -> list[Seen]:
+    end = ctx.window[1] if ctx.window else float("inf")
+    rows = container_events(ctx.bundle, ctx.nodes).get(node, [])
+    chosen = [e for e in rows if e.data.get("action") == action and (e.time or 0.0) > end]
+    return [Seen(True, [_cite_event(ctx, e)], e.time, e.time) for e in chosen[:3]]
 
 
 @of_nodes("node_stopped_at_end", why=NO_STATES)
