@@ -11,6 +11,7 @@ import shutil
 import string
 import tempfile
 from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -26,6 +27,7 @@ from wktriage.plugin_support import extra_vars
 from wktriage.report.verdict import verdict_of
 from wktriage.request import knobs, node_settings
 from wktriage.run import reproduce
+from wktriage.run.bench import Bench
 
 MARK = "evil"
 TEMPLATE = f' ansible_connection={{{{lookup("pipe","{MARK}")}}}} wk_a={"a" * 80}'
@@ -177,6 +179,17 @@ def test_the_next_command_has_the_knobs_and_names_the_other_settings(tmp_path: P
     values, notes = reproduce.like(str(bundle), {})
     assert values["node_env"] == {FLUSH: "400ms"}
     assert all(name in notes[-1] for name in ACTING)
+
+
+def test_an_input_of_another_type_is_refused_or_left_out(tmp_path: Path) -> None:
+    bundle = copied("baseline", tmp_path / "bundle")
+    file = bundle / "fingerprint.json"
+    whole, bench = json.loads(file.read_text()), Bench("compose", True, tmp_path)
+    for name in (*whole["inputs"], "load"):
+        for value in ([1], "text", 7, {"steps": [1], "users": [1]}):
+            file.write_text(json.dumps(whole | {"inputs": whole["inputs"] | {name: value}}))
+            with suppress(UsageError):  # any other error fails the test
+                bench.check(reproduce.like(str(bundle), {})[0], built=False)
 
 
 def test_a_command_with_many_knobs_is_not_cut_off_inside_its_quotes(tmp_path: Path) -> None:

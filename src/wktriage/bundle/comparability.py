@@ -38,12 +38,22 @@ def build_of(bundle: Bundle) -> CodeVersion:
 def fingerprint_of(bundle: Bundle) -> Mapping[str, Any]:
     """Return the fingerprint of a bundle. Raises UsageError if it is missing or damaged."""
     document = bundle.shown_json("fingerprint.json")
-    if document is None or not isinstance(document.get("inputs"), dict):
+    if document is None or not _has_its_mappings(document):
         raise UsageError(
-            f"{bundle.bundle_id} can't be compared: it has no usable fingerprint.json, which "
-            "says how the run was started"
+            f"{bundle.bundle_id} can't be compared or repeated: it has no usable "
+            "fingerprint.json, which says how the run was started"
         )
     return fingerprint.current(document)
+
+
+def _has_its_mappings(document: Mapping[str, Any]) -> bool:
+    """Return whether a fingerprint has inputs, and nothing else where a mapping belongs."""
+    if not isinstance(inputs := document.get("inputs"), dict):
+        return False
+    load = inputs.get("load")
+    parts = [document.get("derived"), document.get("observed"), inputs.get("workload")]
+    parts += [inputs.get("node_env"), load.get("steps") if isinstance(load, dict) else load]
+    return all(isinstance(part, dict | None) for part in parts)
 
 
 def measured_mode(document: Mapping[str, Any]) -> str | None:

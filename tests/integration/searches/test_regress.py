@@ -230,6 +230,22 @@ def test_a_request_is_checked_before_its_binaries_are_built(tmp_path: Path) -> N
     assert search_steps.take("regress", asked, bench, {}, dry=False)["beside"]
 
 
+def test_a_scenario_file_is_compared_in_turn(tmp_path: Path) -> None:
+    for tag in ("base", "head"):
+        commit(tmp_path / "checkout", tag, a_go=tag)
+    asked = {
+        "base": "base",
+        "wkbench_scenario": str(Path(__file__).parents[2] / "fixtures" / "wkbench-scenario.yml"),
+        "wukongim_checkout": str(tmp_path / "checkout"),
+        "stack_build_command": 'cd "$WK_BUILD_DIRECTORY"; touch wukongim wkbench; chmod +x *',
+        "cases_dir": str(tmp_path / "cases"),
+    }
+    bench = Bench("processes", True, tmp_path, tuple(here()))
+    first = search_steps.take("regress", asked, bench, {}, dry=False)
+    assert bench.check(first["run"]).load
+    assert not first["beside"]
+
+
 def test_an_old_answer_only_counts_for_the_same_inputs(lab: Lab) -> None:
     for tag in ("base", "head"):
         commit(lab.root / "checkout", tag, a_go=tag)

@@ -35,7 +35,7 @@ from wktriage.trials import changes, duet, engine, flaws, search
 from wktriage.trials.decisions import costs, noise
 from wktriage.trials.engine import Plan
 
-WINDOW = {"scenario": "smoke-default", "duration": 20, "mode": "clean"}
+WINDOW = {"duration": 20, "mode": "clean"}
 PROFILE_SECONDS = 5
 """The length of the CPU profile after a window, if the sides run in turn."""
 FEWEST_PAIRS, MOST_PAIRS = 2, 12
@@ -103,6 +103,8 @@ def _begin(
     together = duet.possible(options.schedule, bench, request.mode)
     # An expectation is about the scenario's whole load, and two such clusters may not fit.
     together &= question.expect is None or options.schedule == "together"
+    # Runs of wkbench can't be side by side.
+    together &= request.load is None or options.schedule == "together"
     for commit in commits:
         case.keep(*bench.build(commit))
     share, snapshot = 1.0, None
@@ -177,7 +179,7 @@ def _plan(
     request = bench.check({**question.values, codes.CODE: current.base})
     load = workload.scaled(request.workload, current.share)
     values = {**_profiling(current, request.duration), **question.values}
-    values["duration"] = request.duration
+    values |= {"scenario": request.scenario, "duration": request.duration}
     if question.expect is None:  # an expectation may need the timeline of the metrics
         values = {"quiet_window": True, **values}
     if current.share < 1:
