@@ -7,9 +7,12 @@ from __future__ import annotations
 import os
 from typing import Any
 
-from wktriage.plugin_support.action_base import REQUEST, TriageAction
+from wktriage.plugin_support.action_base import REQUEST, TriageAction, stack_options
 from wktriage.plugin_support.answers import published
 from wktriage.plugin_support.exit_codes import HARD_STOP
+from wktriage.plugin_support.extra_vars import typed_variables
+from wktriage.report.screen import LIGHT_CAPACITY
+from wktriage.report.verdict_text import completed
 from wktriage.run import planning, recovery
 from wktriage.run.baseline import gate
 
@@ -39,6 +42,10 @@ class ActionModule(TriageAction):
             return result
         document = planning.run_document(self.request, purpose="target", boot_id=boot_id)
         recovery.refuse(self.paths, document, answer.found[0], pid=os.getppid())
+        if answer.found[1]["category"] == "local_capacity":
+            stack = stack_options(typed_variables(self._loader))
+            self.say("The host was full during the baseline. This lighter search needs none:")
+            self.say(completed(LIGHT_CAPACITY, stack))
         why = f"not started, because its baseline is not healthy: {self.paths.bundle}"
         result |= published(exit_code=HARD_STOP)
         return {**result, "changed": True, "refused": True, "msg": why}

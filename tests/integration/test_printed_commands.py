@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shlex
 import shutil
 from pathlib import Path
@@ -37,10 +38,11 @@ from wktriage.plugin_support.action_base import stack_options
 from wktriage.report import screen, verdict_text
 from wktriage.request.request import StackHost, check_names
 from wktriage.request.workload import offered
-from wktriage.run import reproduce
+from wktriage.run import baseline, reproduce
 from wktriage.run.bench import Bench
 from wktriage.stack import drivers
 from wktriage.trials.designs.experiment import validated
+from wktriage.trials.designs.rates import RateSearch
 
 RUN = "20260102T000000Z-custom-0001"
 IN_SKILL = [code for code in typed(SKILL.read_text("utf-8")) if code.startswith("wktriage ")]
@@ -81,7 +83,7 @@ def requests(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Requests:
                 )
             ],
         )
-        return PlaybookOutcome(0)
+        return PlaybookOutcome(0, exit_code=0)
 
     monkeypatch.setattr(playbooks, "run_playbook", check)
     monkeypatch.setattr(paths, "INSTALLED", True)
@@ -98,7 +100,7 @@ def checkout(tmp_path: Path) -> Path:
 def run_printed(lines: list[str]) -> None:
     """Run the lines that are commands."""
     for line in lines:
-        if line.startswith("  ") and line.split()[0].endswith("wktriage"):
+        if re.match(r"  +(\S*wktriage|'[^']*/wktriage') ", line):
             for program, *words in map(shlex.split, line.split(" && ")):
                 assert shutil.which(program)
                 wktriage(*words)
@@ -135,6 +137,17 @@ def test_a_run_like_another_has_its_inputs_but_for_the_change(checkout: Path) ->
         inputs["workload"]["users"],
         7,
     )
+
+
+def test_the_search_after_a_baseline_that_fills_the_host_needs_no_baseline(
+    checkout: Path, request: pytest.FixtureRequest
+) -> None:
+    verdict, run = incidents.verdict("busy1"), recorded("busy1")
+    accepted = request.getfixturevalue("requests")
+    run_printed(shown(verdict, console.variable_options(wukongim_checkout=checkout), run))
+    asked, bench = OPTIONS["capacity"].read(accepted[-1]), Bench("compose", True, checkout.parent)
+    search = RateSearch(bench, asked.run, asked.p99, asked.max_rate, asked.foreign_load)
+    assert not baseline.needed(bench.check(search._finding()), baseline.COMPARISON)
 
 
 def test_a_load_is_spread_over_more_channels_by_its_command(

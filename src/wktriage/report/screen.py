@@ -26,6 +26,9 @@ COMMAND, REPORT = "$", "report"
 """Labels of rows to copy, which are never wrapped. That of a command is not shown."""
 _UNWRAPPED = (COMMAND, REPORT, "comment")
 
+LIGHT_CAPACITY = "wktriage capacity --max-rate 240"
+"""A search that needs no healthy baseline, as it stays below the baseline's 250 messages/s."""
+
 LINES, WIDTH = 8, 100
 """A verdict has so many lines of so many columns. Only tables, and what can't be left out without
 changing the answer, make it longer."""
@@ -245,5 +248,6 @@ def _capacity(verdict: Verdict, stack: Mapping[str, str]) -> list[Row]:
     by_the_load = isolates or verdict["hypothesis"]["id"] == "more_cpu"
     if verdict["category"] != "local_capacity" or not by_the_load:
         return []
-    command = verdict_text.completed("wktriage capacity", stack)
+    stopped = any(stop["id"] == "baseline_failed" for stop in verdict["hard_stops"])
+    command = verdict_text.completed(LIGHT_CAPACITY if stopped else "wktriage capacity", stack)
     return [("or", "Find the rate that this host carries:"), (COMMAND, command)]
