@@ -352,3 +352,9 @@ def test_the_guard_ends_a_controller_that_hangs_after_its_interruption(
     controller.communicate()
     assert controller.returncode == -signal.SIGKILL
     assert not paths.pending_file.exists()
+
+
+def test_finishing_a_run_imports_nothing_from_the_current_directory(tmp_path: Path) -> None:
+    (tmp_path / "wktriage.py").write_text("open('imported', 'w')")
+    subprocess.run(recovery.command_line(RunPaths(tmp_path, "none")), cwd=tmp_path)
+    assert not (tmp_path / "imported").exists()

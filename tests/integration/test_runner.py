@@ -13,6 +13,7 @@ import time
 from pathlib import Path
 
 import pytest
+from ansible.config.manager import find_ini_config_file
 from ansible_runner import Runner
 
 from wktriage.cli import ansible
@@ -79,7 +80,7 @@ def program(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 def test_runner_keeps_no_secret_on_disk_and_leaves_the_users_settings_alone(
     program: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.delenv("ANSIBLE_CONFIG", raising=False)
+    monkeypatch.setenv("ANSIBLE_CONFIG", "ansible.cfg")
     monkeypatch.chdir(program.parent)
     monkeypatch.setenv("TOKEN", "s3cret")
     Path("ansible.cfg").write_text("[defaults]\nhost_key_checking = yes\n")
@@ -138,7 +139,7 @@ def test_hosts_are_connected_to_as_the_operator_has_set(tmp_path: Path) -> None:
         [Path(sys.executable).with_name("wktriage"), *words],
         cwd=tmp_path,
         timeout=60,
-        env={**os.environ, "ANSIBLE_SSH_EXECUTABLE": str(ssh)},
+        env={**os.environ, "ANSIBLE_SSH_EXECUTABLE": str(ssh), "ANSIBLE_CONFIG": "ansible.cfg"},
     )
     said = log.read_text()
     assert 'User="bench"' in said
@@ -159,7 +160,7 @@ def test_ansible_starts_in_any_locale(monkeypatch: pytest.MonkeyPatch, name: str
 def test_a_setting_of_the_operator_is_never_replaced(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    monkeypatch.delenv("ANSIBLE_CONFIG", raising=False)
+    monkeypatch.setenv("ANSIBLE_CONFIG", ".")
     monkeypatch.chdir(tmp_path)
     (tmp_path / "ansible.cfg").write_text(
         "[defaults]\nhost_key_checking = no\ncollections_path = mine\ninventory = hosts\n"
@@ -170,3 +171,25 @@ def test_a_setting_of_the_operator_is_never_replaced(
     assert given["ANSIBLE_PIPELINING"] == "True"
     searched = [str(ansible.PROJECT / "collections"), str(tmp_path / "mine")]
     assert given["ANSIBLE_COLLECTIONS_PATH"].split(":") == searched
+
+
+@pytest.mark.parametrize("named", [None, "", "/absent/ansible.cfg"])
+def test_the_current_directory_does_not_configure_ansible(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, named: str | None
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("HOME", str(tmp_path / "home"))
+    monkeypatch.delenv("ANSIBLE_CONFIG", raising=False)
+    if named is not None:
+        monkeypatch.setenv("ANSIBLE_CONFIG", named)
+    Path("ansible.cfg").write_text("[defaults]\nvault_password_file = theirs\n")
+
+    def read_by_ansible() -> Path:
+        with monkeypatch.context() as patch:
+            patch.setattr(os, "environ", ansible.environment("/tmp"))
+            return Path(find_ini_config_file())
+
+    assert read_by_ansible().parent != tmp_path
+    Path("home").mkdir()
+    Path("home/.ansible.cfg").touch()
+    assert read_by_ansible() == tmp_path / "home/.ansible.cfg"

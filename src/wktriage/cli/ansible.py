@@ -15,8 +15,6 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from ansible.config.manager import find_ini_config_file
-
 from wktriage.core import cleanup, user_environment
 from wktriage.core.errors import InfraError
 from wktriage.core.json_files import read_object
@@ -143,15 +141,15 @@ def _in_foreground() -> bool:
 def environment(temporary: str) -> dict[str, str]:
     """Return the environment for Ansible, which merges the user's settings with the project's.
 
-    Ansible reads only one ansible.cfg, the user's (ANSIBLE_CONFIG, ./ansible.cfg, ~/.ansible.cfg,
-    /etc/ansible/ansible.cfg). Settings that it lacks are passed as variables from the project's.
-    The project's collection comes first in the search path, and its output callback is always
-    used. ``temporary`` is a directory for Ansible's temporary files.
+    Ansible reads only one ansible.cfg, the user's. Settings that it lacks are passed as variables
+    from the project's. The project's collection comes first in the search path, and its output
+    callback is always used. ``temporary`` is a directory for Ansible's temporary files.
     """
     env = dict(os.environ)
     own = PROJECT / "ansible.cfg"
-    found = find_ini_config_file()
-    theirs = _settings(Path(found)) if found and not own.samefile(found) else {}
+    found = _users_config() or own
+    env["ANSIBLE_CONFIG"] = str(found)
+    theirs = {} if own.samefile(found) else _settings(found)
     for key, value in {**_settings(own), "local_tmp": temporary}.items():
         name = _VARIABLES.get(key, f"ANSIBLE_{key.upper()}")
         if key == "collections_path":
@@ -168,6 +166,21 @@ def environment(temporary: str) -> dict[str, str]:
     if not _speaks_utf8():
         env["LC_ALL"] = "C.UTF-8"
     return env
+
+
+def _users_config() -> Path | None:
+    """Return the ansible.cfg that Ansible would read, but none from the current directory.
+
+    That may be a stranger's, and its settings start programs. In the project's own directory, the
+    project's file counts, as it does for ``ansible-playbook``.
+    """
+    places = [Path.home() / ".ansible.cfg", Path("/etc/ansible/ansible.cfg")]
+    if Path.cwd() == PROJECT:
+        places = []
+    if named := os.environ.get("ANSIBLE_CONFIG"):
+        path = Path(os.path.expandvars(named)).expanduser().absolute()
+        places.insert(0, path / "ansible.cfg" if path.is_dir() else path)
+    return next((path for path in places if os.access(path, os.R_OK)), None)
 
 
 def _settings(file: Path) -> dict[str, str]:

@@ -277,9 +277,15 @@ def remote_hosts(paths: RunPaths) -> list[str]:
     return record.facts(paths).remote
 
 
+def command_line(paths: RunPaths) -> list[str]:
+    """Return the command that finishes a run in another process."""
+    # Without -P, Python would import from the current directory, which may be a stranger's.
+    return [sys.executable, "-P", "-m", __name__, str(paths.runs_dir), paths.bundle_id]
+
+
 def guard_run(paths: RunPaths, pid: int) -> int:
     """Start the run's guard, detached from this process and its terminal; return its pid."""
-    argv = [sys.executable, "-m", __name__, str(paths.runs_dir), paths.bundle_id, str(pid)]
+    argv = [*command_line(paths), str(pid)]
     null = subprocess.DEVNULL
     guard = subprocess.Popen(
         argv, stdin=null, stdout=null, stderr=null, start_new_session=True, cwd="/"

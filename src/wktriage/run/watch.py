@@ -10,7 +10,6 @@ import gzip
 import os
 import shutil
 import subprocess
-import sys
 import threading
 import time
 import zlib
@@ -478,7 +477,7 @@ class Watch:
             directory(paths.packed)
             command.pack(out, str(paths.archive(host)))
             # In another process, since this one would keep the memory that the diagnosis needs.
-            finish = [sys.executable, "-m", recovery.__name__, str(paths.runs_dir), paths.bundle_id]
+            finish = recovery.command_line(paths)
             done = subprocess.run(
                 finish, capture_output=True, text=True, check=False, start_new_session=True
             )
