@@ -10,3 +10,6 @@
   tasks:
     - name: Do the trials that are due
       ansible.builtin.include_tasks: tasks/trials.yml
+
+- name: Fail without hosts
+  ansible.builtin.import_playbook: plays/require_hosts.yml

@@ -17,3 +17,6 @@
 
     - name: Answer
       ansible.builtin.import_tasks: tasks/succeeded.yml
+
+- name: Fail without hosts
+  ansible.builtin.import_playbook: plays/require_hosts.yml

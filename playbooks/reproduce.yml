@@ -21,3 +21,6 @@
       wukongim.triage.wk_reproduce:
         last: "{{ reproduction }}"
       run_once: true
+
+- name: Fail without hosts
+  ansible.builtin.import_playbook: plays/require_hosts.yml

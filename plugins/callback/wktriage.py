@@ -11,7 +11,8 @@ description:
   - On a terminal, also shows the current task. Prints plain lines without a terminal, in CI, or
     with E(WKTRIAGE_PLAIN) set to 1.
   - For a failure, prints everything that the task returned about its cause.
-  - If a play for the stack has no hosts, ends with an error and its remedy.
+  - If a play for the stack has no hosts, or a playbook of the collection gives no answer, ends
+    with an error and its remedy.
   - On Ctrl-C, prints where the bundle of the interrupted run will be.
   - Ends with the verdict, if a task returned RV(ignore:verdict_file).
   - Under ansible-runner, writes what tasks have published to C(answer.json) among its artifacts.
@@ -31,7 +32,7 @@ import time
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
-from typing import Any
+from typing import Any, NoReturn
 
 from ansible import constants, context
 from ansible.executor.task_result import CallbackTaskResult
@@ -55,6 +56,10 @@ DEBUG_ACTIONS = ("debug", "ansible.builtin.debug")
 #: Tasks that take at least this many seconds get their own line.
 SLOW_TASK_S = 2.0
 STACK_GROUP = "wk_stack"
+#: The checkout or the installed collection. Its playbooks publish an answer; a user's need not.
+ROOT = Path(__file__).resolve().parents[2]
+#: The variable of a play that is not shown.
+SILENT = "wktriage_silent"
 
 
 def place_of(task: Any) -> tuple[list[str], str]:
@@ -84,6 +89,7 @@ class CallbackModule(DefaultCallback):
         self._report: dict[str, Any] = {}
         self._outcome: dict[str, Any] = {}
         self._answer: dict[str, Any] = {}
+        self._owes_answer = False
         self._hidden = False
         self._broken = False
         self._noting = False
@@ -133,24 +139,22 @@ class CallbackModule(DefaultCallback):
     def v2_playbook_on_start(self, playbook: Any) -> None:
         for signum in (signal.SIGINT, signal.SIGTERM):
             signal.signal(signum, partial(self._interrupt, signal.getsignal(signum)))
+        file = Path(playbook._file_name).resolve()
+        self._owes_answer = file == ROOT / "triage.yml" or file.parent == ROOT / "playbooks"
         self._default("v2_playbook_on_start", playbook)
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
         self._finish_task()
         self._default("v2_playbook_on_play_start", play)
         self._play, self._phase = play, ""
-        self._head(play.get_name().strip() + (" [check mode]" if play.check_mode else ""))
+        if SILENT not in play.vars:
+            self._head(play.get_name().strip() + (" [check mode]" if play.check_mode else ""))
 
     def v2_playbook_on_no_hosts_matched(self) -> None:
-        if STACK_GROUP not in self._play.hosts:
+        if STACK_GROUP in self._play.hosts:
+            self._refuse(inventories.no_hosts(STACK_GROUP, context.CLIARGS.get("inventory") or ()))
+        if SILENT not in self._play.vars:
             super().v2_playbook_on_no_hosts_matched()
-            return
-        # Ansible itself would end with exit code 0.
-        places = context.CLIARGS.get("inventory") or ()
-        error = UsageError(inventories.no_hosts(STACK_GROUP, places))
-        self._keep_answer(answers.published(exit_code=error.exit_code))
-        self._say(f"        {error!s}", constants.COLOR_ERROR)
-        raise SystemExit(error.exit_code)
 
     def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
         self._begin(task, "TASK")
@@ -238,10 +242,18 @@ class CallbackModule(DefaultCallback):
             self._head(f"failed on {', '.join(failed)}", constants.COLOR_ERROR)
         elif failed:
             self._head("done, and not healthy", None)
+        elif self._owes_answer and f"{answers.PREFIX}exit_code" not in self._answer:
+            self._refuse(answers.MISSING)
         else:
             self._head("done", constants.COLOR_OK)
 
     # -- parts ---------------------------------------------------------------------------------
+
+    def _refuse(self, message: str) -> NoReturn:
+        """End as a wrong request, where Ansible itself would end with exit code 0."""
+        self._keep_answer(answers.published(exit_code=UsageError.exit_code))
+        self._say(f"        {message}", constants.COLOR_ERROR)
+        raise SystemExit(UsageError.exit_code)
 
     def _warn(self, result: CallbackTaskResult) -> None:
         if result.result.get("warnings") or result.result.get("deprecations"):
@@ -283,9 +295,10 @@ class CallbackModule(DefaultCallback):
             lines = [line for run in runs for line in interrupt(run)]
         finally:
             self._noting = False
-        # Printing fails if the signal interrupts another print.
-        with suppress(RuntimeError):
+        # Printing fails if the signal interrupts another print, or has ended the reader.
+        with suppress(RuntimeError, OSError):
             self._say("\n".join(lines), constants.COLOR_ERROR)
+            sys.stdout.flush()  # after SIGTERM, nobody else does
         if callable(previous):
             self._end(previous, signum, frame)
 
@@ -319,8 +332,8 @@ class CallbackModule(DefaultCallback):
         """
         data = (result.get("ansible_stats") or {}).get("data") or {}
         ours = {name: value for name, value in data.items() if name.startswith(answers.PREFIX)}
+        self._answer |= ours
         if ours and (artifacts := os.environ.get(answers.ARTIFACTS)):
-            self._answer |= ours
             write_object(Path(artifacts, answers.FILE), self._answer)
 
     def _remember(self, result: Any) -> None:

@@ -43,7 +43,7 @@ def test_no_role_leads_back_to_itself() -> None:
 @pytest.mark.parametrize("name", SEARCHES)
 def test_a_search_is_its_module_and_its_playbook(name: str) -> None:
     search = searches.named(name)
-    (play,) = yaml.safe_load((PLAYBOOKS / search.PLAYBOOK).read_text())
+    play = yaml.safe_load((PLAYBOOKS / search.PLAYBOOK).read_text())[0]
     assert play["vars"] == {"search_name": name}
     shared = [*ROOT.glob("src/wktriage/trials/**/*.py"), *ROOT.glob("plugins/action/*.py")]
     shared += [*ROOT.glob("src/wktriage/plugin_support/*.py"), *PLAYBOOKS.glob("tasks/*.yml")]
@@ -53,9 +53,22 @@ def test_a_search_is_its_module_and_its_playbook(name: str) -> None:
 
 @pytest.mark.parametrize("name", sorted(path.name for path in PLAYBOOKS.glob("*.yml")))
 def test_every_playbook_ends_with_a_task_that_publishes_its_answer(name: str) -> None:
-    last = yaml.safe_load((PLAYBOOKS / name).read_text())[-1]["tasks"][-1]
-    publishing = "succeeded.yml|trials.yml|wk_reproduce|'report_publish': True|triage.triage'}}"
-    assert re.search(publishing, str(last))
+    play, *later = yaml.safe_load((PLAYBOOKS / name).read_text())
+    publishing = "succeeded.yml|trials.yml|wk_reproduce|'report_publish': True"
+    assert re.search(publishing, str(play["tasks"][-1]))
+    assert ("require_hosts.yml" in str(later)) == (play["hosts"] == "wk_stack")
+
+
+def test_a_playbook_whose_tasks_are_skipped_fails() -> None:
+    done = run("ansible-playbook", "playbooks/regress.yml", ANSIBLE_RUN_TAGS="nosuch")
+    assert done.returncode == 2
+    assert "ANSIBLE_RUN_TAGS" in done.stdout
+
+
+def test_a_playbook_in_another_directory_says_what_is_missing(tmp_path: Path) -> None:
+    done = run("ansible-playbook", str(ROOT / "triage.yml"), cwd=tmp_path)
+    assert done.returncode == 2
+    assert "ANSIBLE_CONFIG" in done.stdout
 
 
 SEARCH = """
@@ -91,3 +104,11 @@ def test_the_loop_over_runs_does_not_nest_deeper_with_each_run(tmp_path: Path) -
     assert done.returncode == 0, done.stdout + done.stderr
     depths = (tmp_path / "depths").read_text().split()
     assert (len(depths), len(set(depths))) == (5, 2)
+
+
+def test_the_interpreter_of_a_script_may_lie_in_a_path_with_a_space() -> None:
+    """Ansible hands ``executable`` to a shell as it is."""
+    tasks = "".join(file.read_text() for file in ROOT.glob("roles/*/tasks/**/*.yml"))
+    interpreters = re.findall(r"executable: .*\{\{.*", tasks)
+    assert interpreters
+    assert [line for line in interpreters if "| quote" not in line] == []

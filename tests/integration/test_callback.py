@@ -71,7 +71,8 @@ def returns(folder: Path, **result: object) -> None:
 
 
 def environment(playbook: Path, **extra: str) -> dict[str, str]:
-    env = {k: v for k, v in os.environ.items() if k not in ("CI", "NO_COLOR", "WKTRIAGE_PLAIN")}
+    unusual = ("CI", "NO_COLOR", "WKTRIAGE_PLAIN", "PYTHONUNBUFFERED")
+    env = {k: v for k, v in os.environ.items() if k not in unusual}
     return env | {
         "ANSIBLE_CONFIG": str(playbook.with_name("ansible.cfg")),
         "ANSIBLE_STDOUT_CALLBACK": "wktriage",

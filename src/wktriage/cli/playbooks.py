@@ -13,10 +13,11 @@ import click
 
 from wktriage.cli.ansible import INTERRUPTED, PlaybookOutcome, run_playbook
 from wktriage.cli.output import say
+from wktriage.core import settings
 from wktriage.core.commands import option as option_of
 from wktriage.core.commands import runnable
 from wktriage.core.errors import InfraError, TriageError, UsageError
-from wktriage.plugin_support import extra_vars, inventories
+from wktriage.plugin_support import answers, extra_vars, inventories
 
 
 def run_to_end(playbook: str, options: Mapping[str, Sequence[str]], **own: str) -> PlaybookOutcome:
@@ -26,6 +27,7 @@ def run_to_end(playbook: str, options: Mapping[str, Sequence[str]], **own: str) 
     """
     if options.get("attach") and options.get("inventory"):
         raise UsageError("--attach and -i both name the cluster: leave one out")
+    settings.load()  # Ansible would bury the error about a damaged file in warnings
     words = [word for name, given in options.items() if name != "as_json" for word in given]
     ended = run_playbook(playbook, [*words, "-e", json.dumps(own)], aside=_wants_json(options))
     if ended.rc in INTERRUPTED:
@@ -68,7 +70,12 @@ def _wants_json(options: Mapping[str, Sequence[str]]) -> bool:
 
 
 def code_of(ended: PlaybookOutcome) -> int:
-    """Return the exit code that a playbook has published; never 0 if it failed."""
+    """Return the exit code that a playbook has published; never 0 if it failed.
+
+    Raises UsageError if it has neither failed nor published one.
+    """
+    if ended.exit_code is None and not ended.rc:
+        raise UsageError(answers.MISSING)
     return ended.exit_code or (InfraError.exit_code if ended.rc else 0)
 
 
@@ -136,8 +143,6 @@ _FLAGS = (
 )
 _VALUES = (
     "-l --limit",
-    "-t --tags",
-    "--skip-tags",
     "-f --forks",
     "-u --user",
     "-c --connection",

@@ -10,6 +10,12 @@ PREFIX = "wktriage_"
 ARTIFACTS, FILE = "AWX_ISOLATED_DATA_DIR", "answer.json"
 """The variable with ansible-runner's directory of artifacts, and our callback's file there."""
 
+MISSING = (
+    "the playbook ended without an answer, since its tasks were skipped. Select no tags or tasks: "
+    "look at ANSIBLE_RUN_TAGS, ANSIBLE_SKIP_TAGS and [tags] in your ansible.cfg, too"
+)
+"""The error for a playbook that has neither failed nor published an exit code."""
+
 
 def published(**facts: Any) -> dict[str, Any]:
     """Return the part of a task's result that publishes facts; later ones replace earlier ones."""

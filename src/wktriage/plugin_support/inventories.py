@@ -21,14 +21,16 @@ def names() -> list[str]:
 def resolve(inventory: str) -> str:
     """Return the inventory to pass to Ansible, given its short name or path.
 
-    Existing paths and lists of hosts (``a,b``) are returned as they are. Raises UsageError with the
+    ``NAME`` and ``inventory/NAME`` are the project's wherever it has them: Ansible runs an
+    executable inventory, and the current directory may be a stranger's. Other paths, such as
+    ``./NAME``, and lists of hosts (``a,b``) are returned as they are. Raises UsageError with the
     known names for anything else.
     """
-    if "," in inventory or Path(inventory).exists():
+    name = inventory.removeprefix("inventory/")
+    if name and not name.startswith((".", "/")) and (DIRECTORY / name).exists():
+        return str(DIRECTORY / name)
+    if "," in inventory or (inventory and Path(inventory).exists()):
         return inventory
-    for ours in (DIRECTORY / inventory, PROJECT / inventory):
-        if ours.exists():
-            return str(ours)
     hint = did_you_mean(Path(inventory).name, names())
     raise UsageError(f"no inventory {inventory!r}: it is neither a path nor a known name{hint}")
 
@@ -50,7 +52,10 @@ def short(inventory: str) -> str:
 
 def no_hosts(group: str, inventories: Iterable[str]) -> str:
     """Return the error message for inventories without hosts in a playbook's group."""
-    places = ", ".join(actual(inventories)) or "the inventory"
+    try:
+        places = ", ".join(actual(inventories)) or "the inventory"
+    except UsageError as damaged_settings:
+        return str(damaged_settings)
     known = ", ".join(f"inventory/{name}" for name in names())
     return (
         f"no host of group {group} in {places}. Choose an inventory with -i: {known}, "

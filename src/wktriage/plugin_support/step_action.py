@@ -25,7 +25,7 @@ class StepAction(TriageAction):
         result = self.step(arguments, extra_vars, bench)
         for line in result.pop("say", ()):
             self.say(line)
-        ending = result.pop("ending", {})
+        ending = result.pop("ending", {"exit_code": 0} if self.dry else {})
         return result | published(**ending) | {"stack_options": stack_options(typed)}
 
     @abstractmethod

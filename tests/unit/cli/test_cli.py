@@ -52,6 +52,17 @@ def test_an_inventory_is_taken_by_its_short_name_or_any_path(tmp_path: Path) -> 
         inventories.resolve("replya")
 
 
+@pytest.mark.parametrize("name", ["processes", "inventory/processes", "processes/hosts.yml"])
+def test_no_file_in_the_current_directory_replaces_one_of_our_inventories(
+    name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    Path(name).parent.mkdir(exist_ok=True)
+    Path(name).touch(0o755)
+    assert Path(inventories.resolve(name)).is_relative_to(inventories.DIRECTORY)
+    assert inventories.resolve(f"./{name}") == f"./{name}"
+
+
 @pytest.mark.parametrize("value", ["duration", "=1", "a b=1", "{", "{[", "@/nonexistent"])
 def test_bad_extra_vars_are_usage_errors(value: str) -> None:
     with pytest.raises(UsageError):
@@ -76,7 +87,7 @@ def variables(monkeypatch: pytest.MonkeyPatch) -> dict[str, Any]:
 
     def playbook(_name: str, options: list[str], **_: bool) -> PlaybookOutcome:
         seen.update(extra_vars.read(word for word in options if word.startswith("{")))
-        return PlaybookOutcome(0)
+        return PlaybookOutcome(0, exit_code=0)
 
     monkeypatch.setattr(playbooks, "run_playbook", playbook)
     return seen
@@ -115,6 +126,7 @@ def test_options_become_variables(
     [
         "teardown --duration 5",
         "triage --base main",
+        "triage -t nosuch",
         "regress --good main",
         "bisect --code main",
         "experiment --scenario custom",
@@ -160,7 +172,8 @@ def test_the_verdict_sets_the_exit_code(category: str, code: int) -> None:
 
 
 @pytest.mark.parametrize(
-    ("rc", "published", "code"), [(0, 0, 0), (0, 3, 3), (2, 3, 3), (2, 2, 2), (2, None, 6)]
+    ("rc", "published", "code"),
+    [(0, 0, 0), (0, 3, 3), (2, 3, 3), (2, 2, 2), (2, None, 6), (0, None, 2)],
 )
 def test_the_command_ends_with_the_published_code(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, rc: int, published: int | None, code: int
