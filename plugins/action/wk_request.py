@@ -10,6 +10,7 @@ from typing import Any
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import note_runs_dir, work_dir
 from wktriage.diagnosis.project_data import check_project_data
+from wktriage.plugin_support import remembered
 from wktriage.plugin_support.action_base import TriageAction, known_variables, stack_options
 from wktriage.plugin_support.answers import published
 from wktriage.plugin_support.extra_vars import typed_variables
@@ -44,16 +45,26 @@ class ActionModule(TriageAction):
         if driver.notice:
             self.say(driver.notice)
         needs_stack, only_check = arguments["needs_stack"], arguments["only_check"]
-        built = needs_stack and not only_check and self._build(values, driver)
+        runs = needs_stack and not only_check
+        notes = remembered.overview() if only_check else []
+        # A search keeps the binary of its first run, whatever is edited meanwhile.
+        if runs and "preflight_result" not in task_vars:
+            by_user = not arguments["extra_vars"]
+            values, notes = remembered.up_to_date(values, driver, may_build=by_user)
+        for note in notes:
+            self.say(note)
+        built = runs and self._build(values, driver)
         request = drivers.check_request(
             values, root=work_dir(), needs_stack=needs_stack, only_check=only_check, **site
         )
+        if runs and (code := driver.describe_code(request)):
+            self.say(f"The nodes run {code}.")
         if "runs_dir" not in typed:
             note_runs_dir(Path(request.runs_dir))
         facts: dict[str, Any] = {}
         if arguments["attached"]:
             facts["request"] = request.as_dict()  # for wktriage watch
-        elif needs_stack and not only_check:
+        elif runs:
             facts["bundle"] = str(RunPaths.of(request).bundle)
         return published(**facts) | {
             "changed": built,
@@ -79,8 +90,7 @@ class ActionModule(TriageAction):
             values, notes = reproduce.like(str(earlier), values)
             for note in notes:
                 self.say(note)
-        values = self.with_remembered({**values, "like": earlier}, driver)
-        return {name: value for name, value in values.items() if name != "like"}
+        return self.with_remembered(values, driver)
 
     def _build(self, values: dict[str, Any], driver: Driver) -> bool:
         """Build the git ref of a run, if needed; return whether it was built now."""

@@ -34,6 +34,12 @@ class InventoryModule(BaseInventoryPlugin):
     def parse(self, inventory: Any, loader: Any, path: str, cache: bool = True) -> None:
         sources = [settings.inventory()]
         theirs = InventoryManager(loader, sources)
+        # Said here, since the first task of a playbook already connects to them.
+        if name := settings.load().get(settings.INVENTORY):
+            stack = theirs.groups.get("wk_stack")
+            hosts = ", ".join(host.name for host in stack.get_hosts()) if stack else "none"
+            line = f"Using the remembered inventory {name} (hosts: {hosts}). -i chooses another."
+            self.display.display(line, stderr=True)
         for group in theirs.groups.values():
             inventory.add_group(group.name)
             for name, value in group.vars.items():

@@ -80,6 +80,26 @@ def git_state(checkout: Path) -> GitState:
     )
 
 
+def changed_at(checkout: Path) -> float:
+    """Return when the code of a checkout last changed, in epoch seconds; 0 without a repository.
+
+    Commits, edits and new Go files count, but no documentation or tests. Raises InfraError.
+    """
+    code = (*CODE, ":(exclude)*_test.go")
+    new = ("--others", "--exclude-standard", "--", "*.go", code[-1])
+    committed = run(checkout, "log", "-1", "--no-show-signature", "--format=%ct", *code).stdout
+    times = [float(committed or 0)]
+    for selection in (code, new):
+        for name in run(checkout, "ls-files", "-z", *selection).stdout.split(b"\0")[:-1]:
+            with contextlib.suppress(OSError):  # deleted, or outside of a sparse checkout
+                times.append((checkout / os.fsdecode(name)).lstat().st_mtime)
+    deleted = ("diff-index", "--name-only", "-z", "--diff-filter=D", "HEAD", *code)
+    for name in run(checkout, *deleted).stdout.split(b"\0")[:-1]:
+        folder = next(filter(Path.exists, (checkout / os.fsdecode(name)).parents))
+        times.append(folder.stat().st_mtime)
+    return max(times)
+
+
 def resolve(checkout: Path, ref: str) -> str:
     """Return the full hash of a ref's commit. Raises UsageError when there is none."""
     if not ref or ref.startswith("-"):

@@ -8,8 +8,9 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from pathlib import Path
+from typing import Any
 
 from wktriage.core import private_files
 from wktriage.core.errors import UsageError
@@ -22,6 +23,9 @@ FILE, OFF = "WKTRIAGE_SETTINGS", "off"
 INVENTORY, CHECKOUT, COMMAND = "inventory", "wukongim_checkout", "stack_build_command"
 BINARIES = ("wukongim_binary", "wkbench_binary")
 NAMES = (INVENTORY, CHECKOUT, *BINARIES, COMMAND)
+
+_NAMED = "named_checkouts"
+"""The key for all checkouts that the user has ever named."""
 
 DEFAULT_INVENTORY = PROJECT / "inventory" / "remembered.yml"
 """The inventory of ansible.cfg, which stands for :func:`inventory`."""
@@ -40,19 +44,29 @@ def file() -> Path | None:
 
 def load() -> dict[str, str]:
     """Return what is remembered. Raises UsageError if the file is damaged."""
+    found = _document()
+    return {name: found[name] for name in NAMES if found.get(name)}
+
+
+def _document() -> dict[str, Any]:
     path = file()
     if path is None or not os.path.exists(path):  # noqa: PTH110 (never raises)
         return {}
     found = read_object(path)
-    if found is None or not all(isinstance(value, str) for value in found.values()):
+    if found is None or not all(_is_valid(*entry) for entry in found.items()):
         raise UsageError(f"{path} is damaged: correct it, or run wktriage check --forget")
-    return {name: found[name] for name in NAMES if found.get(name)}
+    return found
 
 
-def save(values: Mapping[str, str]) -> None:
+def _is_valid(key: str, value: object) -> bool:
+    texts = value if key == _NAMED else [value]
+    return isinstance(texts, list) and all(isinstance(text, str) for text in texts)
+
+
+def save(values: Mapping[str, object]) -> None:
     """Add these values, or replace them. Raises TriageError if the file can't be written."""
     if path := file():
-        write_object(path.resolve(), {**load(), **values})
+        write_object(path.resolve(), {**_document(), **values})
 
 
 def forget() -> None:
@@ -66,22 +80,27 @@ def inventory() -> str:
     return str(DEFAULT_INVENTORY.parent / load().get(INVENTORY, "compose"))
 
 
-def surrounding_checkout(evidence: Iterable[object] = ()) -> str | None:
-    """Return the WuKongIM checkout that the current directory is in, if it is in one.
+def note_named(directory: str) -> None:
+    """Note that the user has named this checkout. Raises as :func:`save` does."""
+    named, real = _document().get(_NAMED, []), os.path.realpath(directory)
+    if real not in named:
+        save({_NAMED: [*named, real]})
 
-    It does not count if one of the paths ``evidence`` lies in it: whoever sent that may have sent
-    the whole directory.
-    """
+
+def surrounding_checkout() -> str | None:
+    """Return what looks like a WuKongIM checkout around the current directory. Anybody's may."""
     here = Path.cwd()
     top = next((each for each in (here, *here.parents) if (each / ".git").exists()), None)
-    if top is None or top.stat().st_uid != os.getuid():
-        return None
-    paths = [os.path.realpath(Path(str(path)).expanduser()) for path in evidence if path]
-    if any(os.path.exists(path) and Path(path).is_relative_to(top) for path in paths):  # noqa: PTH110
+    if top is None:
         return None
     return str(top) if _MODULE.search(private_files.read(top / "go.mod", 4096) or b"") else None
 
 
-def checkout(evidence: Iterable[object] = ()) -> str | None:
-    """Return the checkout to use if none is given: the surrounding one, else the remembered."""
-    return surrounding_checkout(evidence) or load().get(CHECKOUT)
+def checkout() -> str | None:
+    """Return the checkout to use if none is given. Raises as :func:`load` does.
+
+    That is the surrounding one if the user has named it before, else the remembered one. Git runs
+    programs that a repository's configuration names, so it must never see a stranger's.
+    """
+    here = surrounding_checkout()
+    return here if here in _document().get(_NAMED, ()) else load().get(CHECKOUT)

@@ -185,11 +185,8 @@ class TriageAction(HostAction):
     def with_remembered(
         self, values: Mapping[str, Any], driver: str, *, announce: bool = True
     ) -> dict[str, Any]:
-        """Return a run's variables with the remembered ones, and say which those are."""
-        default = inventories.is_default(context.CLIARGS.get("inventory") or ())
-        found, lines = remembered.completed(
-            values, drivers.named(driver), default_inventory=default
-        )
+        """Return a run's variables with the remembered ones, and print the notes on them."""
+        found, lines = remembered.completed(values, drivers.named(driver))
         for line in lines if announce else ():
             self.say(line)
         return found

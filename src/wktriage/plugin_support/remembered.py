@@ -7,42 +7,70 @@ from pathlib import Path
 from typing import Any
 
 from wktriage.bundle.redaction import redact_text
-from wktriage.core import settings
-from wktriage.core.errors import TriageError
+from wktriage.core import git, settings
+from wktriage.core.errors import TriageError, UsageError
 from wktriage.core.settings import BINARIES, CHECKOUT, COMMAND, INVENTORY
 from wktriage.plugin_support import inventories
+from wktriage.request.code import CODE
 from wktriage.stack.driver import Driver
 from wktriage.stack.processes.driver import ON_HOSTS
 
 REPLACE = "wk_remember"
 """The extra var with which given values replace the remembered ones."""
 
-_EVIDENCE = ("bundle", "control", "like")
 _HOW = "wktriage check --help says how to change that."
 
 
-def completed(
-    values: Mapping[str, Any], driver: Driver, *, default_inventory: bool
-) -> tuple[dict[str, Any], list[str]]:
-    """Return a run's variables with defaults for those that it lacks, and lines that name them.
+def completed(values: Mapping[str, Any], driver: Driver) -> tuple[dict[str, Any], list[str]]:
+    """Return a run's variables with the checkout and build command that it lacks, and notes.
 
-    Binaries are only named. Their driver takes them, since a build must not be replaced by them.
+    Binaries are taken by their driver, since a build must not be replaced by them.
     """
+    defaults = {CHECKOUT: settings.checkout()}
+    if not values.get(BINARIES[0]):  # otherwise nothing is to be built
+        defaults[COMMAND] = settings.load().get(COMMAND)
+    lacking = [name for name in driver.remembers if not values.get(name)]
+    added = {name: value for name in lacking if (value := defaults.get(name))}
+    here, notes = settings.surrounding_checkout(), []
+    used = str(Path(added[CHECKOUT]).resolve()) if CHECKOUT in added else None
+    if CHECKOUT in lacking and here not in (None, used):
+        notes.append(
+            "The checkout that you are in is not used. If it is your own, name it once with "
+            "--wukongim-checkout."
+        )
+    return {**values, **added}, notes
+
+
+def up_to_date(
+    values: Mapping[str, Any], driver: Driver, *, may_build: bool
+) -> tuple[dict[str, Any], list[str]]:
+    """Return a run's variables, with a build in place of an outdated remembered server, and notes.
+
+    As for make, a binary is outdated if it is older than the last change of the checkout. Raises
+    UsageError if it can't be built: there is no command, or a search has planned its runs already.
+    """
+    binary = settings.load().get(BINARIES[0]) if BINARIES[0] in driver.remembers else None
+    chosen = values.get(BINARIES[0]) or values.get(CODE) or values.get("stack_build") == "never"
+    if chosen or not binary or not values.get(CHECKOUT) or not Path(binary).is_file():
+        return dict(values), []
+    checkout = Path(stored(CHECKOUT, values[CHECKOUT]))
+    if git.changed_at(checkout) <= Path(binary).stat().st_mtime:
+        return dict(values), []
+    outdated = f"remembered binary {binary} is older than the last change in {checkout}"
+    if may_build and values.get(COMMAND):
+        commit = git.resolve(checkout, git.WORKING_TREE)
+        return {**values, CODE: commit}, [f"The {outdated}, so a build of the working tree runs."]
+    automatic = ", or add --stack-build-command once to have that done" if may_build else ""
+    raise UsageError(
+        f"the {outdated}: build it again{automatic}. To run it as it is, name it with "
+        "--wukongim-binary"
+    )
+
+
+def overview() -> list[str]:
+    """Return a line with all that is remembered, if anything is."""
     known = settings.load()
-    used = {n: known[n] for n in driver.remembers if n in known and not values.get(n)}
-    if values.get(BINARIES[0]):  # nothing is to be built
-        used.pop(COMMAND, None)
-    lines, added = [], {name: used[name] for name in (CHECKOUT, COMMAND) if name in used}
-    open_ = CHECKOUT in driver.remembers and not values.get(CHECKOUT)
-    if open_ and (here := settings.surrounding_checkout(map(values.get, _EVIDENCE))):
-        added[CHECKOUT] = here
-        used.pop(CHECKOUT, None)
-        lines.append(f"Using the checkout that you are in: {here}")
-    if default_inventory and INVENTORY in known:
-        used = {INVENTORY: known[INVENTORY], **used}
-    if used:
-        lines.append(f"Using remembered {_listed(used)}. {_HOW}")
-    return {**values, **added}, lines
+    return [f"Remembered: {_listed(known)}. {_HOW}"] if known else []
 
 
 def learn(
@@ -66,12 +94,14 @@ def learn(
     new = {name: value for name, value in other.items() if replace or name not in known}
     if once := {name: value for name, value in other.items() if name not in new}:
         lines.append(f"Only for this run: {_listed(once)}. {_HOW}")
-    if new:
-        try:
+    try:
+        if CHECKOUT in given:
+            settings.note_named(given[CHECKOUT])
+        if new:
             settings.save(new)
             lines.append(f"Remembered for later runs: {_listed(new)}. {_HOW}")
-        except TriageError as error:
-            lines.append(f"Nothing is remembered: {error}")
+    except TriageError as error:
+        lines.append(f"Nothing is remembered: {error}")
     return lines
 
 

@@ -40,7 +40,8 @@ _NOT_FOR = {
     "triage": ("cases_dir",),
     "experiment": ("code",),
     "investigate": ("code",),
-    "regress": ("code",),
+    "regress": ("code", "wukongim_binary"),
+    "verify-fix": ("wukongim_binary",),
 }
 """Options for the stack that a command does not have, or takes from its run."""
 

@@ -73,6 +73,7 @@ class Regress(Search[Options]):
                 "or else the working tree"
             )
         base, head = map(self.bench.code, (options.base, options.head or git.WORKING_TREE))
+        self.bench.say(f"Both revisions are those of {head.repository}.")
         subject = options.subject(self.bench, "regress", base.commit, head.commit)
         question = f"Is {options.head or 'the working tree'} worse than {options.base}?"
         if self._measures_noise(base.commit, head.commit):

@@ -180,6 +180,11 @@ class Driver(ABC):
         Data is kept. Takes no request, since the run may have been killed.
         """
 
+    def describe_code(self, request: Request) -> str | None:
+        """Say which code the nodes will run; None if this driver starts none."""
+        code = request.code
+        return f"a build of {code.name} from {code.repository}" if code else None
+
     def ports(self, request: Request) -> list[int]:
         """Return the fixed host ports that the stack will listen on."""
         return []

@@ -36,15 +36,14 @@ def learn(driver: str = "processes", *, replace: bool = False, **typed: str) -> 
 
 
 def completed(driver: str = "processes", **given: str) -> dict[str, Any]:
-    return remembered.completed(given, drivers.named(driver), default_inventory=True)[0]
+    return remembered.completed(given, drivers.named(driver))[0]
 
 
 def test_the_first_value_stays_until_it_is_replaced_or_forgotten(tmp_path: Path) -> None:
     assert str(tmp_path / "first") in learn(wukongim_checkout="first")
     learn("compose", wukongim_checkout="other")
-    values, said = remembered.completed({}, drivers.named("compose"), default_inventory=True)
-    assert values == {CHECKOUT: str(tmp_path / "first")}
-    assert str(tmp_path / "first") in said[0]
+    assert completed("compose") == {CHECKOUT: str(tmp_path / "first")}
+    assert str(tmp_path / "first") in remembered.overview()[0]
     assert settings.inventory() == inventories.resolve("processes")
     assert completed(wukongim_checkout="given") == {CHECKOUT: "given"}
     learn(wukongim_checkout="/third", replace=True)
@@ -80,6 +79,7 @@ def test_a_damaged_file_is_named(tmp_path: Path) -> None:
     (tmp_path / "config/wktriage/settings.json").write_text("{")
     with pytest.raises(UsageError, match=r"settings\.json"):
         completed()
+    assert "settings.json" in inventories.no_hosts("wk_stack", [str(settings.DEFAULT_INVENTORY)])
 
 
 def test_neither_a_build_nor_a_given_binary_is_replaced_by_a_remembered_one(tmp_path: Path) -> None:
@@ -92,7 +92,7 @@ def test_neither_a_build_nor_a_given_binary_is_replaced_by_a_remembered_one(tmp_
     assert COMMAND not in completed(wukongim_binary="with-counters")
 
 
-def test_the_surrounding_checkout_is_the_default_unless_it_came_with_a_bundle(
+def test_the_surrounding_checkout_is_the_default_only_after_it_was_named(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     learn(wukongim_checkout="/usual")
@@ -103,8 +103,15 @@ def test_the_surrounding_checkout_is_the_default_unless_it_came_with_a_bundle(
     (top / "go.mod").write_text("module example.org/other\n")
     assert completed()[CHECKOUT] == "/usual"
     (top / "go.mod").write_text("module github.com/WuKongIM/WuKongIM\n")
-    assert completed(bundle="72a3")[CHECKOUT] == str(top)
-    assert completed(bundle="theirs")[CHECKOUT] == "/usual"
+    for given in ({}, {"like": "72a3"}, {"bundle": "latest"}, {"case": "theirs"}):
+        values, (note,) = remembered.completed(given, drivers.named("compose"))
+        assert values[CHECKOUT] == "/usual"
+        assert "--wukongim-checkout" in note
+    assert settings.checkout() == "/usual"  # as for case eligible
+    learn(wukongim_checkout="..")
+    assert remembered.completed({}, drivers.named("compose")) == ({CHECKOUT: str(top)}, [])
+    monkeypatch.chdir(tmp_path)
+    assert completed()[CHECKOUT] == "/usual"
 
 
 def test_a_later_command_names_only_what_is_not_remembered(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -128,3 +135,12 @@ def test_playbooks_get_the_remembered_inventory_with_its_variables(tmp_path: Pat
     first, second = inventory.groups["wk_stack"].get_hosts()
     assert (first.name, first.vars["own"], second.vars["own"]) == ("b", 1, 2)
     assert (first.vars["flag"], inventory.groups["wk_stack"].vars["x"]) == (False, 1)
+
+
+def test_remembered_hosts_are_named_before_any_task(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    (tmp_path / "hosts.yml").write_text("wk_stack: {hosts: {far1: {}, far2: {}}}")
+    settings.save({INVENTORY: str(tmp_path / "hosts.yml")})
+    InventoryModule().parse(InventoryData(), DataLoader(), str(settings.DEFAULT_INVENTORY))
+    assert "far1, far2" in capsys.readouterr().err

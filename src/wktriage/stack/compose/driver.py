@@ -112,6 +112,16 @@ class ComposeDriver(Driver):
         own = Project(list(numbers(services)), remote)
         return replace(request, checkout=str(checkout), own=own.as_dict())
 
+    def describe_code(self, request: Request) -> str | None:
+        """Name the checkout only if the image is built from it."""
+        if request.code:
+            return super().describe_code(request)
+        own = Project.of(request)
+        buildable = not own.remote and _services(request)[own.nodes[0]].get("build")
+        if buildable and request.stack_build != "never":
+            return f"a build of the working tree of {request.checkout}"
+        return f"the image {_image(request)} as it is; nothing is built"
+
     def ports(self, request: Request) -> list[int]:
         """Return the host ports that the compose file publishes, and that of the load's status."""
         published = host_ports(_services(request), request.port_offset) if request.checkout else []

@@ -19,7 +19,7 @@ from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.settings import BINARIES, CHECKOUT, COMMAND
 from wktriage.core.settings import load as remembered
 from wktriage.core.topology import Handle, Node, Sim, Worker
-from wktriage.request.code import Code
+from wktriage.request.code import CODE, Code
 from wktriage.request.load import check_split
 from wktriage.request.request import Asked, Request
 from wktriage.stack import data_root
@@ -101,6 +101,11 @@ class ProcessesDriver(Driver):
     def check_request(self, asked: Asked) -> Request:
         """Return the checked request, which needs both binaries and benchmark hosts."""
         request = asked.live(driver=self.name, project=PROJECT, checkout=None)
+        if CODE in asked.values and BINARIES[0] in asked.values:
+            raise UsageError(
+                f"{BINARIES[0]} would run in place of the build of {asked.values[CODE]}: "
+                "leave it out, in the inventory, too"
+            )
         if not asked.needs_stack:
             return request
         places = tuple(place.moved(request.port_offset) for place in layout(asked.hosts))
@@ -129,6 +134,14 @@ class ProcessesDriver(Driver):
         }
         own = Layout(places, tuple(local), tuple(undeclared), programs, senders)
         return replace(request, own=own.as_dict())
+
+    def describe_code(self, request: Request) -> str | None:
+        """Name the server's binary, unless it is built for the run."""
+        if request.code:
+            return super().describe_code(request)
+        server = Layout.of(request).programs["wukongim"]
+        where = "" if server.sha256 else " of their hosts"
+        return f"the binary {server.file}{where} as it is; nothing is built"
 
     def ports(self, request: Request) -> list[int]:
         """Return the ports of all processes on all hosts."""
