@@ -36,6 +36,7 @@ class ActionModule(TriageAction):
         site = self.site(task_vars)
         if not values:
             values = self._asked(typed, task_vars, site["driver"])
+        self.claim_runs_dir(values)
         driver = drivers.named(site["driver"])
         if arguments["attached"] and not driver.attached:
             raise UsageError(

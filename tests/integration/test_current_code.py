@@ -17,6 +17,7 @@ from wktriage.core import settings
 from wktriage.core.errors import UsageError
 from wktriage.plugin_support import remembered
 from wktriage.request import code as codes
+from wktriage.run import record
 from wktriage.stack import builds
 
 BUILD = 'for name in wukongim wkbench; do install a.go "$WK_BUILD_DIRECTORY/$name"; done'
@@ -83,15 +84,24 @@ def test_a_named_binary_does_not_pass_for_a_build(tmp_path: Path, binaries: dict
         ask(tmp_path, here(), needs_stack=False, **values)
 
 
-def test_a_build_that_somebody_else_put_among_the_runs_is_made_again(
-    checkout: Path, tmp_path: Path
-) -> None:
+def test_a_build_is_named_with_its_checkout(checkout: Path, tmp_path: Path) -> None:
     values = variables(code="first", stack_build_command=BUILD)
     code = codes.of(values, tmp_path / "runs")
     assert code
-    Path(code.directory).mkdir(parents=True)
-    for name in ("wukongim", "wkbench"):
-        Path(code.directory, name).touch(0o755)
     builds.build(code, DRIVER)
-    assert Path(code.directory, "wukongim").read_text() == "old"
     assert str(checkout) in str(DRIVER.describe_code(ask(tmp_path, here(), **values)))
+
+
+def test_builds_among_somebody_elses_runs_do_not_run_until_these_are_named(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("wktriage.core.receipts.cache_dir", lambda: tmp_path / "cache")
+    own, theirs = tmp_path / "own", tmp_path / "theirs"
+    record.claim(own, named=False)
+    for runs in (own, theirs):
+        (runs / codes.DIRECTORY).mkdir(parents=True)
+    record.claim(own, named=False)
+    with pytest.raises(UsageError, match="--runs-dir"):
+        record.claim(theirs, named=False)
+    record.claim(theirs, named=True)
+    record.claim(theirs, named=False)

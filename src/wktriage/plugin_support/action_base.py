@@ -26,7 +26,7 @@ from wktriage.core import cleanup, commands, settings
 from wktriage.core.errors import TriageError, UsageError
 from wktriage.core.garbage import collect_rarely
 from wktriage.core.json_files import write_object
-from wktriage.core.paths import do_without_account
+from wktriage.core.paths import do_without_account, runs_dir
 from wktriage.core.private_files import umask
 from wktriage.core.terminal import visible
 from wktriage.plugin_support import console, inventories, remembered
@@ -43,7 +43,7 @@ from wktriage.request.request import (
     from_dict,
 )
 from wktriage.run.preflight import is_down
-from wktriage.run.record import RunPaths
+from wktriage.run.record import RunPaths, claim
 from wktriage.stack import drivers
 
 OPTIONS = {
@@ -190,6 +190,12 @@ class TriageAction(HostAction):
         for line in lines if announce else ():
             self.say(line)
         return found
+
+    def claim_runs_dir(self, values: Mapping[str, Any]) -> None:
+        """Raise UsageError if these variables lead to what may be a stranger's runs."""
+        default, named = runs_dir(), values.get("runs_dir")
+        if not named or runs_dir(str(named)).resolve() == default.resolve():
+            claim(default, named=bool(named))
 
     def remember(self, typed: Mapping[str, Any], *, only_check: bool) -> None:
         """Remember the user's settings for this run. A check only does so if it is asked to."""

@@ -22,6 +22,7 @@ class StepAction(TriageAction):
         extra_vars = {**known_variables(self._templar, task_vars, typed), **typed}
         bench = Bench(root=work_dir(), say=self.say, **self.site(task_vars))
         extra_vars = self.with_remembered(extra_vars, bench.driver, announce=not arguments["last"])
+        self.claim_runs_dir(extra_vars)
         result = self.step(arguments, extra_vars, bench)
         for line in result.pop("say", ()):
             self.say(line)

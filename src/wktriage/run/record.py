@@ -23,6 +23,7 @@ from wktriage.bundle.run_record import RunRecord
 from wktriage.core import receipts
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.json_files import read_object, write_object
+from wktriage.core.paths import PROJECT
 from wktriage.core.private_files import PRIVATE_DIRECTORY, directory, locked, write
 from wktriage.core.times import utc_now
 from wktriage.request.request import Request
@@ -86,6 +87,22 @@ class RunPaths:
     def of(cls, request: Request) -> RunPaths:
         """Return the paths for a request."""
         return cls(Path(request.runs_dir), request.bundle_id)
+
+
+def claim(runs_dir: Path, *, named: bool) -> None:
+    """Note that a directory of runs is the user's. Raises UsageError if it may be a stranger's.
+
+    Its hidden folders have builds and other programs that runs start, and by default it may lie in
+    the current directory. So those must have been made here, or the user has ``named`` it.
+    """
+    if runs_dir.parent == PROJECT or receipts.exists(runs_dir, b""):
+        return
+    if not named and any(path.is_dir() for path in runs_dir.glob(".*")):
+        raise UsageError(
+            f"{runs_dir} may be somebody else's, and runs start programs from there: go to "
+            "another directory, or if it is your own, name it once with --runs-dir"
+        )
+    receipts.keep(runs_dir, b"")
 
 
 def begin(paths: RunPaths, run: Mapping[str, Any], *, pid: int, remote: Sequence[str] = ()) -> None:

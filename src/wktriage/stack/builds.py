@@ -19,7 +19,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from wktriage.bundle.redaction import redact_output
-from wktriage.core import cleanup, git, private_files, receipts, user_environment
+from wktriage.core import cleanup, git, private_files, user_environment
 from wktriage.core.errors import UsageError
 from wktriage.core.terminal import visible
 from wktriage.request.code import COMMAND, COUNTER_FLAGS, Code
@@ -55,10 +55,8 @@ class Build:
 
 
 def there(code: Code, driver: Driver) -> bool:
-    """Return whether the ref is built already, by us: a directory of runs may be a stranger's."""
-    directory = Path(code.directory)
-    ours = directory.is_dir() and receipts.exists(directory, code.image.encode())
-    return ours and driver.unbuilt(code) is None
+    """Return whether the ref is built already."""
+    return Path(code.directory).is_dir() and driver.unbuilt(code) is None
 
 
 def build(
@@ -106,14 +104,9 @@ def build(
                 output,
             )
         private_files.write(fresh / OUTPUT, output)
-        if final.is_symlink():
-            final.unlink()
         shutil.rmtree(final, ignore_errors=True)
         with contextlib.suppress(OSError):  # another process has built it meanwhile
             fresh.rename(final)
-            receipts.keep(final, code.image.encode())
-        if fresh.exists() and not there(code, driver):
-            raise BuildError(f"{final} is in the way of a build: remove it", code.commit, output)
     say(f"built in {time.monotonic() - start:.0f} s")
     return Build(code, output)
 
