@@ -71,7 +71,8 @@ def returns(folder: Path, **result: object) -> None:
 
 
 def environment(playbook: Path, **extra: str) -> dict[str, str]:
-    env = {k: v for k, v in os.environ.items() if k not in ("CI", "NO_COLOR", "WKTRIAGE_PLAIN")}
+    unusual = ("CI", "NO_COLOR", "WKTRIAGE_PLAIN", "PYTHONUNBUFFERED")
+    env = {k: v for k, v in os.environ.items() if k not in unusual}
     return env | {
         "ANSIBLE_CONFIG": str(playbook.with_name("ansible.cfg")),
         "ANSIBLE_STDOUT_CALLBACK": "wktriage",
@@ -83,7 +84,7 @@ def environment(playbook: Path, **extra: str) -> dict[str, str]:
 
 
 def command(playbook: Path) -> list[str]:
-    interpreter = f"ansible_python_interpreter={sys.executable}"
+    interpreter = f"ansible_python_interpreter='{sys.executable}'"
     tool = str(Path(sys.executable).with_name("ansible-playbook"))
     return [tool, str(playbook), "-i", "localhost,", "-c", "local", "-e", interpreter]
 
