@@ -96,6 +96,11 @@ class Bundle(EvidenceFiles):
         """The files that may each have log lines, stacks and pprof's table. A run has none."""
         return []
 
+    @cached_property
+    def execution_traces(self) -> list[str]:
+        """The files with Go's execution trace of a node. A run takes none."""
+        return []
+
     # -- identity and citations ---------------------------------------------------------------
 
     @cached_property
@@ -333,6 +338,11 @@ class PastedFiles(Bundle):
     def texts(self) -> list[str]:
         """The pasted texts in their order."""
         return [file for file in self.files if file.startswith(f"{layout.PASTED}/")]
+
+    @cached_property
+    def execution_traces(self) -> list[str]:
+        """The pasted traces. Unlike the other files, each is of a process of its own."""
+        return [file for file in self.files if file.startswith(f"{layout.TRACES}/")]
 
     def lost(self, silent: Container[str] = ()) -> float:
         """Return 0: no file is expected."""

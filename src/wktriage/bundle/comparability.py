@@ -104,6 +104,9 @@ def refusals(one: Bundle, other: Bundle) -> list[str]:
 
     Raises UsageError if one has no fingerprint.
     """
+    if one.execution_traces or other.execution_traces:
+        both = one.execution_traces and other.execution_traces
+        return [] if both else ["Only one has execution traces: give a folder of them for each."]
     found = list(other_class(fingerprint_of(one), fingerprint_of(other)).values())
     if (one.replay_of is None) != (other.replay_of is None):
         found.append("One is a replay, the other a live run: compare the recording itself.")

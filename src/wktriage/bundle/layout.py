@@ -30,6 +30,9 @@ ROWS = tuple(collected.ROWS)
 PASTED = "logs/pasted"
 """The folder of the texts in a bundle that was made of loose files."""
 
+TRACES = "traces"
+"""The folder of Go's execution traces in such a bundle: ``NODE.trace`` for each node."""
+
 CONTROLLER = "controller"
 """The ``host`` of files that the controller adds to a bundle."""
 

@@ -8,14 +8,14 @@ import re
 import zlib
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
-from itertools import islice
+from itertools import count, islice
 from pathlib import Path
 
 from wktriage.bundle import layout
 from wktriage.core import private_files
 from wktriage.core.errors import UsageError
 from wktriage.core.json_files import write_object
-from wktriage.profiles import pprof
+from wktriage.profiles import execution_trace, pprof
 
 NODE = "node"
 SIZE_CAP, FILES_CAP = 1 << 30, 200
@@ -24,7 +24,10 @@ SIZE_CAP, FILES_CAP = 1 << 30, 200
 DECODED_CAP = 4 * pprof.CAP
 """Bytes of binary files that are tried as profiles: the largest one takes seconds."""
 
-KINDS = "a bundle, logs, goroutine dumps, CPU or heap profiles, or the text of pprof -top"
+KINDS = (
+    "a bundle, logs, goroutine dumps, CPU or heap profiles, execution traces, "
+    "or the text of pprof -top"
+)
 """What can be judged, for error messages."""
 
 _PROFILES = {
@@ -55,9 +58,10 @@ def to_bundle(given: Sequence[Path], target: Path) -> Path:
         try:
             if len(files) > 1 and _NO_EVIDENCE.search(file.name):
                 unread.append(f"{file.name} is no log")
-            elif _is_text(start := next(_blocks(file), b"")[:4096]) and not pprof.TEXT_HEAP.match(
-                start
-            ):
+            elif execution_trace.HEADER.match(start := next(_blocks(file), b"")[:4096]):
+                limit = min(room, execution_trace.CAP_BYTES + 1)
+                room -= _copy(_blocks(file), _trace_path(target, file, files), limit)
+            elif _is_text(start) and not pprof.TEXT_HEAP.match(start):
                 name = _name(file.name, position if len(files) > 1 else None)
                 room -= _copy(_as_utf8(_blocks(file), start), target / layout.PASTED / name, room)
             elif decoded < DECODED_CAP:
@@ -111,9 +115,22 @@ def _in_natural_order(name: str) -> str:
     return re.sub(r"\d+", lambda digits: digits[0].zfill(20), name)
 
 
+def _safe(name: str) -> str:
+    return re.sub(r"[^A-Za-z0-9_.-]+", "_", name.removesuffix(".gz"))[-80:].lstrip(".")
+
+
+def _trace_path(bundle: Path, file: Path, files: Sequence[Path]) -> Path:
+    """Name a trace's node after its file, or after its folder if other files have that name."""
+    shared = sum(other.name == file.name for other in files) > 1
+    node = re.sub(r"\.(?:trace|out)$", "", _safe(file.parent.name if shared else file.name)) or NODE
+    folder = private_files.directory(bundle / layout.TRACES)
+    names = (f"{node}-{n}.trace" if n > 1 else f"{node}.trace" for n in count(1))
+    return next(folder / name for name in names if not (folder / name).exists())
+
+
 def _name(original: str, position: int | None) -> str:
     """Return a safe name that keeps the order, and tells the redaction that this is text."""
-    name = re.sub(r"[^A-Za-z0-9_.-]+", "_", original.removesuffix(".gz"))[-80:].lstrip(".")
+    name = _safe(original)
     name += "" if name.endswith((".log", ".txt")) else ".log"
     return name if position is None else f"{position + 1:03}-{name}"
 

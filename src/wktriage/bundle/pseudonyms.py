@@ -16,7 +16,7 @@ from functools import cache
 from urllib.parse import quote
 
 from wktriage.bundle.redaction import HIDDEN, vocabulary
-from wktriage.profiles import pprof
+from wktriage.profiles import execution_trace, pprof
 
 NOTE_FILE = "pseudonyms.txt"
 NOTE = (
@@ -101,6 +101,8 @@ class Pseudonyms:
         """Note the ids in an uncompressed file. Raises ValueError for a damaged profile."""
         if name.endswith(".pb.gz"):
             self._profile(data)
+        elif execution_trace.HEADER.match(data):
+            self.replace(name, data)
         elif _is_scrape(name):
             # Scrapes repeat the same labels with other values.
             labels = set(_METRIC_LABELS.findall(_decoded(data)))
@@ -113,6 +115,9 @@ class Pseudonyms:
         """Return an uncompressed file with pseudonyms. Raises ValueError for a damaged profile."""
         if name.endswith(".pb.gz"):
             return self._profile(data)
+        if execution_trace.HEADER.match(data):
+            # A pseudonym has another length, which would break the file. No verdict needs labels.
+            return execution_trace.masked(data, lambda _key, _text: True)
         if _is_scrape(name):
             return _encoded(_METRIC_LABELS.sub(lambda m: self._labels(m[0]), _decoded(data)))
         return _encoded(self._text(_decoded(data)))

@@ -6,6 +6,7 @@ from msgspec import Meta
 
 from wktriage.core.categories import CategoryName, ComponentName
 from wktriage.core.model import Cited, Value
+from wktriage.diagnosis.path_document import CriticalPath
 
 Text = Annotated[str, Meta(min_length=1)]
 Time = Annotated[str, Meta(pattern=r"^\d{4}-\d\d-\d\dT[0-9:.]+Z$")]
@@ -387,6 +388,7 @@ class Verdict(TypedDict):
     since_not_before: Time | None
     findings: list[WorthFixing]
     changes: NotRequired[Changes]
+    critical_path: NotRequired[CriticalPath]
     code_locations: list[CodeLocation]
     reasons: Annotated[list[Reason], Meta(min_length=1)]
     alternatives: Annotated[list[Alternative], Meta(min_length=1)]

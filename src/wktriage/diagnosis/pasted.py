@@ -18,6 +18,7 @@ from wktriage.core.categories import ABSTAIN
 from wktriage.core.errors import UsageError
 from wktriage.core.unwrap import unwrap
 from wktriage.diagnosis.decision.drilldown import Diagnosis
+from wktriage.diagnosis.detectors.critical_path import OnPath
 from wktriage.diagnosis.findings.finding import Finding, Proof
 from wktriage.diagnosis.findings.ranking import ranked
 from wktriage.diagnosis.text import counted
@@ -58,15 +59,20 @@ def classified(diagnosis: Diagnosis) -> Diagnosis:
 def understood(bundle: Bundle, findings: Sequence[Finding]) -> list[Finding]:
     """Return the ranked findings in the order in which they answer whoever pasted the files.
 
-    Raises UsageError if there is no profile, and no line that was understood.
+    Raises UsageError if there is no profile or trace, and no line that was understood.
     """
     lines = lines_read(bundle)
     nothing = lines.total() == lines[UNKNOWN] and not (findings or profile_count(bundle))
-    if nothing and not bundle.budget.left_out:
+    if nothing and not (bundle.budget.left_out or bundle.execution_traces):
         raise UsageError(f"{counted(lines.total(), 'line')} read, none understood: give {KINDS}")
     findings = [_of_one_process(f) if f.kind == "panic" else f for f in findings]
     # Whoever sends a heap profile asks what holds the memory, not what made garbage.
     return ranked(findings, lead=next((f for f in findings if f.kind == "heap"), None))
+
+
+def is_on_path(finding: Finding) -> bool:
+    """Return whether execution traces show a finding."""
+    return any(isinstance(fact, OnPath) for fact in finding.facts)
 
 
 def _of_one_process(crash: Finding) -> Finding:

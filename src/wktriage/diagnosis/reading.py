@@ -19,9 +19,11 @@ from wktriage.diagnosis.decision import (
     symptom,
 )
 from wktriage.diagnosis.decision.result import BASELINE, Decision
+from wktriage.diagnosis.decision.worth_fixing import MOST_FINDINGS
 from wktriage.diagnosis.findings import comparison, summary
 from wktriage.diagnosis.findings.evidence import Compared
-from wktriage.diagnosis.findings.finding import WAITS
+from wktriage.diagnosis.findings.finding import WAITS, Finding
+from wktriage.diagnosis.findings.traced import TracedPair, traced_pair
 
 PART = 0.1
 """From this share of the latency on, a stage is part of the symptom."""
@@ -33,6 +35,7 @@ class Reading(Decision):
 
     run: inputs.RunInputs
     compared: Compared | None = None
+    paths: TracedPair | None = None
 
     @property
     def hypothesis(self) -> str:
@@ -119,6 +122,13 @@ class PastedReading(Reading):
         """The line that crashed, if one did."""
         return pasted.classified(rules.decide(self))
 
+    @cached_property
+    def worth_fixing(self) -> list[Finding]:
+        """The crash if there is one, or else the lines on the critical path."""
+        if self.paths is None or any(finding.kind == "panic" for finding in self.findings):
+            return super().worth_fixing
+        return [*self.changes, *filter(pasted.is_on_path, self.findings)][:MOST_FINDINGS]
+
     @property
     def hypothesis(self) -> str:
         """The name of the hypothesis about a crash, or of the one that asks for more."""
@@ -143,9 +153,10 @@ def read(bundle: Bundle, reference: Bundle | None = None) -> Reading:
     """
     signal_set = signals.compute(bundle)
     success = inputs.scenario_of(bundle).success
-    before = summary.of(reference) if reference else summary.carried(bundle)
+    paths = traced_pair(bundle, reference)
+    before = summary.of(reference) if reference and not paths else summary.carried(bundle)
     compared = before and comparison.compare([before], [summary.of(bundle, signal_set.number)])
-    found = detectors.find(bundle, signal_set, compared)
+    found = detectors.find(bundle, signal_set, compared, paths)
     findings = [finding for finding in found if not finding.changed]
     kind, gaps = Reading, list[checks.Gap]()
     if isinstance(bundle, PastedFiles):
@@ -166,4 +177,5 @@ def read(bundle: Bundle, reference: Bundle | None = None) -> Reading:
         changes=[finding for finding in found if finding.changed],
         run=run,
         compared=compared,
+        paths=paths,
     )

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from wktriage.diagnosis.document import Verdict
+from wktriage.report.critical_path import has_grown
 from wktriage.report.verdict_text import pasted_crash
 
 PROBLEM, INCONCLUSIVE, HARD_STOP = 3, 4, 5
@@ -11,7 +12,7 @@ _BY_CATEGORY = {"healthy": 0, "insufficient_evidence": INCONCLUSIVE, "baseline_h
 
 def exit_code(verdict: Verdict, fail_on: str | None = None) -> int:
     """Return the exit code for a verdict. With ``fail_on="findings"``, a finding is a problem."""
-    if pasted_crash(verdict):
+    if pasted_crash(verdict) or has_grown(verdict):
         return PROBLEM
     found = fail_on == "findings" and verdict["findings"]
     return _BY_CATEGORY.get(verdict["category"], PROBLEM) or (PROBLEM if found else 0)

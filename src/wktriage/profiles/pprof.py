@@ -97,6 +97,22 @@ def parse(data: bytes) -> Any:
     return message
 
 
+def varints(data: bytes) -> list[int]:
+    """Decode a series of varints of less than 2 MiB. Raises ValueError if the last one is cut.
+
+    They are wrapped up as the packed locations of a sample, so that protobuf decodes them in C.
+    """
+    size, sample = len(data), _profile_class()().sample.add()
+    try:
+        sample.MergeFromString(
+            bytes([10, size & 127 | 128, size >> 7 & 127 | 128, size >> 14]) + data
+        )
+    except DecodeError as error:
+        raise ValueError("not a series of varints") from error
+    numbers: list[int] = sample.location_id[:]
+    return numbers
+
+
 def of_text(text: bytes) -> bytes | None:
     """Return the binary form of a heap profile in text (``?debug=1``); None if it is none.
 

@@ -33,7 +33,7 @@ _KINDS = {
     "revision and branch, and the names of changed files": r"git\.txt",
     "logs": r"logs/.*",
     "metrics and samples of nodes and hosts": r"metrics/.*|[\w-]+\.jsonl(\.err)?",
-    "profiles and stacks, with the names of functions and source files": r"pprof/.*|"
+    "profiles and stacks, with the names of functions and source files": r"(pprof|traces)/.*|"
     + re.escape(REFERENCE),
     "configuration, without secrets": r"config/.*|compose-config\.\w+|env\.txt",
     "description of the run, with host names and paths": r"references/.*|pseudonyms\.txt"

@@ -21,6 +21,7 @@ from wktriage.diagnosis.document import Verdict
 from wktriage.report import (
     breakdown,
     changes,
+    critical_path,
     evidence,
     flames,
     node_timeline,
@@ -28,6 +29,7 @@ from wktriage.report import (
     rendering,
     screen,
     verdict_text,
+    waterfall,
 )
 from wktriage.report.cited_lines import CitedLines
 from wktriage.report.source import NO_SOURCE, SourceCode
@@ -98,6 +100,8 @@ def render(
         cited=CitedLines(bundle),
         text=verdict_text,
         changes=changes,
+        critical_path=critical_path,
+        waterfalls=lambda: waterfall.read(bundle, verdict, reference),
         screen=screen,
         meaning=categories.MEANINGS.get(verdict["category"], ""),
         cases=cases,

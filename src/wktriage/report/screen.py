@@ -16,7 +16,7 @@ from wktriage.core.tables import TABLE
 from wktriage.core.terminal import visible
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import BEFORE_UNIT, show
-from wktriage.report import changes, verdict_text
+from wktriage.report import changes, critical_path, verdict_text
 from wktriage.report.source import DIFF
 
 Row = tuple[str | None, str]
@@ -88,6 +88,7 @@ def of_verdict(
         finding["text"]
         for position, finding in verdict_text.by_position(verdict).items()
         if not verdict["code_locations"][position]["is_cause"] and not changes.has(verdict, finding)
+        if "critical_path" not in verdict  # Its headline and table have them.
     ]
     compared = changes.rows(*changes.shown(verdict))
     changed = verdict["hypothesis"]["id"] == "changed"
@@ -99,6 +100,7 @@ def of_verdict(
         (0, [("TAMPERED", "; ".join(verdict_text.tampered(verdict)))]),
         (0, _answer(verdict, findings)),
         (2, _source(source)),
+        (0, critical_path.rows(verdict)),
         (0, compared if "changes" in verdict else []),
         (0, [(label, text) for label, text in source if label == DIFF][:1]),
         (0 if verdict["category"] == HEALTHY and not changed else 4, _first("finding", findings)),
@@ -148,6 +150,8 @@ def _answer(verdict: Verdict, findings: Sequence[str]) -> list[Row]:
         headline = re.sub(rf"(?<=\(){re.escape(short)}\b", lambda _: whole, headline, count=1)
     if verdict_text.pasted_crash(verdict):
         return [(None, f"{_IN_CODE['panic']}  {headline}")]
+    if critical_path.has_grown(verdict):
+        state = "SLOWER"
     if category == ABSTAIN:
         return [(None, f"{state}  {headline}")]
     if category == HEALTHY:

@@ -12,7 +12,7 @@ from wktriage.core.errors import UsageError
 from wktriage.core.model import Cited
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import clean
-from wktriage.report import changes, rendering, verdict_text
+from wktriage.report import changes, critical_path, rendering, verdict_text
 from wktriage.report.rendering import CAP
 from wktriage.report.source import NO_SOURCE, SourceCode
 
@@ -64,6 +64,7 @@ def render(
         "source": source.rows(verdict),
         "text": verdict_text,
         "changes": changes,
+        "critical_path": critical_path,
         "reason": reason_line(verdict),
         "step": verdict_text.next_step(verdict).change,
     }

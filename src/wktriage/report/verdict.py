@@ -20,7 +20,7 @@ from wktriage.diagnosis.decision import checks, symptom
 from wktriage.diagnosis.document import HardStop, Measurement, Verdict, WorthFixing
 from wktriage.diagnosis.reading import PastedReading, Reading, read
 from wktriage.diagnosis.text import clean
-from wktriage.report import changes
+from wktriage.report import changes, critical_path
 from wktriage.report.wording import advice, explanation, findings, pasted
 from wktriage.report.wording.sentences import criteria
 
@@ -105,6 +105,8 @@ def judge(bundle: Bundle, reference: Bundle | None = None) -> Verdict:
         plain["changes"] = _plain(changes.document(compared))
         if compared.other_code and compared.changes:
             plain["changes"]["command"] = next_experiment.regression(run)
+    if reading.paths:
+        plain["critical_path"] = _plain(critical_path.document(reading.paths))
     return plain
 
 

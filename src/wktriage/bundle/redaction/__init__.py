@@ -13,7 +13,7 @@ import gzip
 import re
 from collections.abc import Mapping
 from contextlib import suppress
-from functools import lru_cache
+from functools import lru_cache, partial
 from pathlib import Path
 from typing import Annotated, Final, Literal, TypedDict
 
@@ -25,7 +25,7 @@ from wktriage.bundle.redaction.configuration import is_configuration
 from wktriage.bundle.redaction.redactor import NUMERALS, SERIES, Redactor
 from wktriage.core.declarations import Count
 from wktriage.core.text import HIDDEN
-from wktriage.profiles import pprof
+from wktriage.profiles import execution_trace, pprof
 
 __all__ = [
     "HIDDEN",
@@ -98,6 +98,9 @@ def redact_output(output: bytes, command: str, environment: Mapping[str, str]) -
 
 def learn(name: str, text: str, redactor: Redactor) -> None:
     """Teach ``redactor`` the secrets in a configuration file."""
+    # Go's own name for an execution trace is trace.out, which counts as configuration.
+    if execution_trace.HEADER.match(_encoded(text[:16])):
+        return
     with suppress(ValueError):
         configuration.redact(name, text, redactor)
 
@@ -143,7 +146,9 @@ def _rewrite(name: str, path: Path, redactor: Redactor) -> None:
     data = layout.content(path, FILE_CAP + 1)
     if data is None or len(data) > FILE_CAP:
         raise ValueError("too large, or damaged")
-    if is_configuration(name):
+    if path.suffix == ".trace" or execution_trace.HEADER.match(data):
+        fresh = execution_trace.masked(data, partial(_is_secret_annotation, redactor))
+    elif is_configuration(name):
         fresh = _encoded(configuration.redact(name, _decoded(data), redactor))
     elif name.endswith(".pb.gz"):
         fresh = _profile(data, redactor)
@@ -203,6 +208,13 @@ def _encoded(text: str) -> bytes:
         return text.encode("utf-8", "surrogateescape")
     except UnicodeEncodeError:
         return text.encode("utf-8", "backslashreplace")
+
+
+def _is_secret_annotation(redactor: Redactor, key: bytes, text: bytes) -> bool:
+    if vocabulary.names_secret(_decoded(key)) and not vocabulary.is_plain("", _decoded(text)):
+        redactor.counts["named-value"] += 1
+        return True
+    return _lines(text, redactor) != text
 
 
 def _profile(data: bytes, redactor: Redactor) -> bytes:

@@ -15,7 +15,7 @@ from wktriage.bundle.redaction.redactor import Redactor
 from wktriage.core.json_files import object_text
 from wktriage.core.yaml_files import parse_evidence
 
-EVIDENCE = frozenset({".jsonl", ".json", ".log", ".prom", ".gz", ".txt", ".err"})
+EVIDENCE = frozenset({".jsonl", ".json", ".log", ".prom", ".gz", ".txt", ".err", ".trace"})
 _SETTING = re.compile(
     r"""(\s*(?:export\s+)?([\w.-]+)(?:[ \t]*[=:][ \t]*|[ \t]+)["']?)(.*?)(["']?\s*)""", re.S
 )

@@ -13,7 +13,7 @@ import click
 import msgspec
 
 from wktriage.bundle import comparability
-from wktriage.bundle.archive import STDIN, gathered, opened
+from wktriage.bundle.archive import STDIN, gathered
 from wktriage.bundle.bundle import Bundle, is_bundle
 from wktriage.bundle.layout import MANIFEST
 from wktriage.cli.arguments import BUNDLE, DIRECTORY, JSON, RUN, directory, moment
@@ -104,6 +104,9 @@ def classify(
     WuKongIM or of another Go program. Give several, a folder or a zip of them, or - for a pipe:
     docker logs NAME 2>&1 | wktriage classify -
 
+    A folder with an execution trace of each node (/debug/pprof/trace) shows where messages wait.
+    Its --reference is another such folder.
+
     A run is compared with the last healthy one of other code by itself. With --reference, reports
     are only written with --out, because a run's own verdict depends on its evidence alone.
 
@@ -127,12 +130,13 @@ def classify(
         run = load_tools.bundle_of(run, runs_dir, lambda text: say(text, err=True)) or run
     with (
         gathered([run, *more]) as folder,
-        opened(reference) if reference else nullcontext() as other,
+        gathered([reference]) if reference else nullcontext() as other,
     ):
         evidence = Bundle.open(folder, budget.Budget(budget_seconds, budget_mb))
         usual = Bundle.open(other, budget.Budget(budget_seconds, budget_mb)) if other else None
         if usual and (refused := comparability.refusals(usual, evidence)):
-            raise UsageError(f"{usual.bundle_id} can't be the reference. {refused[0]}")
+            named = reference if usual.topology.pasted else usual.bundle_id
+            raise UsageError(f"{named} can't be the reference. {refused[0]}")
         verdict = judge(evidence, usual)
         code = source.read(evidence, verdict, checkout, revision)
         ours = usual is None and verdict_files.is_ours(run, runs_dir)
@@ -243,7 +247,7 @@ def explain(bundle: Path, everything: bool, element: str | None, as_json: bool) 
     come the causes that hold, with values, limits and evidence: + holds, - does not, ? unknown.
     BUNDLE is a directory, a tar archive, a run's id, an incident's name or "latest" (the default).
     """
-    with opened(bundle) as folder:
+    with gathered([bundle]) as folder:
         verdict = verdict_of(folder)
     causes = chosen(verdict["causes"], everything=everything, element=element)
     if as_json:

@@ -8,7 +8,7 @@ from pathlib import Path
 import click
 
 from wktriage.bundle import openmetrics
-from wktriage.bundle.archive import opened
+from wktriage.bundle.archive import gathered, opened
 from wktriage.bundle.bundle import Bundle
 from wktriage.cli.arguments import BUNDLE, CASES, DIRECTORY, RUN
 from wktriage.cli.output import say
@@ -74,7 +74,7 @@ def _write_reports(run: Path) -> Path:
     if run.is_file() or not any(verdict_files.is_ours(out, place) for place in runs_dirs()):
         out = cache_dir() / "reports" / hashlib.sha256(bytes(out)).hexdigest()[:12]
     # The evidence of others may have secrets, so only the reports are kept.
-    with opened(run.resolve()) as directory:
+    with gathered([run.resolve()]) as directory:
         bundle = Bundle.open(directory)
         verdict = judge(bundle)
         verdict_files.write(out, verdict)

@@ -13,6 +13,7 @@ from wktriage.core.model import SignalSet
 from wktriage.diagnosis.findings.evidence import Compared, Evidence
 from wktriage.diagnosis.findings.finding import Finding
 from wktriage.diagnosis.findings.ranking import ranked
+from wktriage.diagnosis.findings.traced import TracedPair
 
 DETECTORS = [
     importlib.import_module(f"{__name__}.{module.name}")
@@ -20,7 +21,12 @@ DETECTORS = [
 ]
 
 
-def find(bundle: Bundle, signals: SignalSet, compared: Compared | None = None) -> list[Finding]:
+def find(
+    bundle: Bundle,
+    signals: SignalSet,
+    compared: Compared | None = None,
+    paths: TracedPair | None = None,
+) -> list[Finding]:
     """Return the findings of all detectors that cite evidence, the largest gain first."""
-    evidence = Evidence(bundle, signals, compared)
+    evidence = Evidence(bundle, signals, compared, paths)
     return ranked(f for detector in DETECTORS for f in detector.find(evidence) if f.citations)

@@ -12,6 +12,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.comparability import CodeVersion
 from wktriage.bundle.profiles import Source
 from wktriage.core.model import Citation, SignalSet
+from wktriage.diagnosis.findings.traced import TracedPair
 from wktriage.diagnosis.signals.hosts import BUSY
 from wktriage.diagnosis.signals.plain import SLOW_S
 from wktriage.profiles import consumers, pprof, waiting
@@ -73,6 +74,7 @@ class Evidence:
     bundle: Bundle
     signals: SignalSet
     compared: Compared | None = None
+    paths: TracedPair | None = None
 
     @property
     def rate(self) -> float | None:

@@ -8,7 +8,6 @@ from collections.abc import Sequence
 from wktriage.bundle import layout, profiles, traces
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import Citation
-from wktriage.diagnosis.decision.result import Decision
 from wktriage.diagnosis.detectors import crashes
 from wktriage.diagnosis.detectors.costs import SAMPLE_TYPES
 from wktriage.diagnosis.detectors.errors import Occurs
@@ -17,19 +16,22 @@ from wktriage.diagnosis.detectors.waits import MayHoldItself
 from wktriage.diagnosis.document import NextExperiment, Reason
 from wktriage.diagnosis.findings.finding import WAITS, Finding, named
 from wktriage.diagnosis.findings.ranking import LISTED, stands_out
+from wktriage.diagnosis.findings.traced import traced
 from wktriage.diagnosis.pasted import (
     LOG,
     TABLE,
     UNKNOWN,
+    is_on_path,
     lines_read,
     only_searched,
     profile_count,
     program_of,
 )
+from wktriage.diagnosis.reading import Reading
 from wktriage.diagnosis.text import clean, counted, show
 from wktriage.profiles import stacks, waiting
 from wktriage.profiles.stacks import Stack
-from wktriage.report.wording import explanation, findings
+from wktriage.report.wording import critical_path, explanation, findings
 from wktriage.report.wording.evidence_summary import evidence_lines
 from wktriage.report.wording.templates import say
 
@@ -63,14 +65,20 @@ _CONSUMERS = {
 """The step for what a profile shows: whoever gave one is not asked for it."""
 
 
-def answer(decision: Decision, proposed: NextExperiment) -> explanation.Wording:
+def answer(decision: Reading, proposed: NextExperiment) -> explanation.Wording:
     """Return what is said about pasted files."""
     bundle, listed, read = decision.bundle, decision.listed, _how_read(decision.bundle)
     of_runs = evidence_lines(bundle, decision.signals, listed)
+    first = next(iter(decision.worth_fixing or listed), None)
+    if decision.paths and (first is None or is_on_path(first)):
+        headline, action = critical_path.answer(decision.paths, first)
+        step = _by_hand(proposed, action)
+    else:
+        headline, step = _headline(bundle, listed), _next_step(bundle, listed, proposed)
     return explanation.Wording(
-        _headline(bundle, listed),
-        _reasons(bundle, listed),
-        _next_step(bundle, listed, proposed),
+        headline,
+        _reasons(bundle, listed, headline),
+        step,
         dict.fromkeys(of_runs, "none")
         | {"read": read, "app_logs" if bundle.texts else "pprof": read},
     )
@@ -80,6 +88,10 @@ def _how_read(bundle: Bundle) -> str:
     """Say how many lines were read as what, and what was left out."""
     lines, binary = lines_read(bundle), profile_count(bundle)
     parts = [counted(binary, "profile")] if binary else []
+    if bundle.execution_traces:
+        found = traced(bundle)
+        messages = {journey: len(costs.paths) for journey, costs in found.costs.items()}
+        parts.append(say("path_read", read=found.files, unread=found.unread, messages=messages))
     if lines:
         files = f" in {len(bundle.texts)} files" if bundle.texts[1:] else ""
         kinds = ", ".join(f"{show(number)} {kind}" for kind, number in lines.items())
@@ -136,7 +148,7 @@ def _headline(bundle: Bundle, listed: Sequence[Finding]) -> str:
     )
 
 
-def _reasons(bundle: Bundle, listed: Sequence[Finding]) -> list[Reason]:
+def _reasons(bundle: Bundle, listed: Sequence[Finding], headline: str) -> list[Reason]:
     """Return what was found, with its citations."""
     cited: dict[str, tuple[Citation, ...]] = {}
     for finding in listed:
@@ -144,7 +156,7 @@ def _reasons(bundle: Bundle, listed: Sequence[Finding]) -> list[Reason]:
     texts = list(cited)
     if not texts:
         files = [file for file in bundle.files if layout.is_evidence(file) or file in bundle.texts]
-        texts = [_headline(bundle, listed)]
+        files, texts = [*bundle.execution_traces, *files], [headline]
         cited[texts[0]] = tuple(bundle.cite(file) for file in files[:LISTED] if bundle.sha256(file))
     return [
         Reason(
@@ -192,6 +204,10 @@ def _next_step(
         action += f" {say('report_v2')}"
     if attach:
         return {**proposed, "action": action}
+    return _by_hand(proposed, action)
+
+
+def _by_hand(proposed: NextExperiment, action: str) -> NextExperiment:
     return {**proposed, "action": action, "command": None, "check": None, "experiment": None}
 
 

@@ -19,6 +19,7 @@ FILES = (
     "findings.yml",
     "sentences.yml",
     "pasted.yml",
+    "critical_path.yml",
     "growth.yml",
     "gaps.yml",
     "advice.yml",

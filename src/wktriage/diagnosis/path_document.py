@@ -1,0 +1,60 @@
+"""The types of ``critical_path`` in verdict.json. Times are seconds per message."""
+
+from typing import TypedDict
+
+from wktriage.profiles.critical_path import Journey, PieceKind
+from wktriage.profiles.path_costs import Measure
+
+
+class PathTimes(TypedDict):
+    """The mean time of the slowest 2 % of the messages, and that of the others."""
+
+    typical: float
+    slowest: float
+
+
+class PathLine(TypedDict):
+    """The time of one kind in a function, and the line with most of it.
+
+    Without a function, it is that kind's time in all functions that are not listed.
+    """
+
+    kind: PieceKind
+    function: str
+    file: str
+    line: int
+    now: PathTimes
+    before: PathTimes | None
+
+
+class ChangedWait(TypedDict):
+    """A function whose time, time in the slowest messages (tail), or count of waits changed."""
+
+    function: str
+    kind: PieceKind
+    measure: Measure
+    before: float
+    now: float
+
+
+class JourneyPath(TypedDict):
+    """The critical path of sends or of deliveries. Its lines add up to its time.
+
+    It is slower if the typical time rose beyond its scatter, which the machine can cause, too.
+    """
+
+    journey: Journey
+    messages: int
+    now: PathTimes
+    before: PathTimes | None
+    slower: bool
+    unknown_share: float
+    lines: list[PathLine]
+    changes: list[ChangedWait]
+
+
+class CriticalPath(TypedDict):
+    """What execution traces show, and in sentences what they don't."""
+
+    journeys: list[JourneyPath]
+    unknown: list[str]

@@ -1,0 +1,378 @@
+"""Finds what each message waited for: critical path analysis (Yang and Miller, 1988).
+
+The walk starts where a message is done, and goes back in time. While a goroutine ran, was runnable
+or in a system call, the time is its own. If another one woke it, the walk goes on with that one; if
+the network did, with the peer's write; if nobody did, it waited for a timer.
+
+    handler   asks at 0 ms ...................................... woken at 5, answers at 6
+    committer      woken at 0, sleeps until 3, syncs until 5, wakes the handler
+
+Here the path is 3 ms of timer, 2 ms of disk and 1 ms of CPU. It adds up to the latency.
+
+Handing work to a goroutine that is awake leaves no event, so the walk can stray into the past of
+other work. To notice that, each wait for a result is explained on its own, and the explanation must
+lead back to the goroutine that waits, or to one that it is known to hand work to. What does not is
+unknown, and the walk resumes where that wait began. So a wrong turn costs one wait, not the path.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections import Counter
+from collections.abc import Container, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Literal, NamedTuple
+
+from wktriage.profiles.execution_trace import CREATED, FOUND, Trace
+from wktriage.profiles.stacks import Frames
+from wktriage.profiles.timelines import Goroutine, TracedNode, connected, is_timeout
+
+Journey = Literal["send", "delivery"]
+PieceKind = Literal["timer", "lock", "queue", "disk", "network", "cpu", "runnable", "unknown"]
+Ending = Literal["arrived", "tick", "link", "lost"]
+
+HANDLERS: Mapping[Journey, str] = {
+    "send": "gateway.(*Handler).OnSendBatch",
+    "delivery": "delivery.(*Runtime).runPlan",
+}
+ANSWERS, STORES = ".writeSendack", ".AppendBatch"
+"""All that is known of WuKongIM: the functions that handle, acknowledge and store a message."""
+
+MESSAGES_CAP, PIECES_CAP, NESTING_CAP, WORK_CAP = 1000, 2000, 12, 2_000_000
+"""Most messages of a journey that are followed, pieces of one walk, waits within waits, and pieces
+of all walks. A real send has about 100 pieces, nested up to 7 deep."""
+
+
+class Piece(NamedTuple):
+    """A stretch of a path in nanoseconds of its node's clock, with the server's own frames.
+
+    An unknown piece is ``at_link`` if the path ends there at a connection to another process.
+    """
+
+    start: int
+    end: int
+    kind: PieceKind
+    node: str
+    frames: Frames
+    at_link: bool = False
+
+
+class MessagePath(NamedTuple):
+    """The ``pieces`` of a message's time in their order, without gaps or overlaps.
+
+    ``steps`` are its waits for a timer, a sync or a result; that for a result contains others.
+    """
+
+    pieces: Sequence[Piece]
+    steps: Sequence[Piece]
+
+    @property
+    def duration(self) -> int:
+        """The latency in nanoseconds."""
+        return self.pieces[-1].end - self.pieces[0].start
+
+
+@dataclass
+class _Walk:
+    """A walk that has come back to ``time`` on a goroutine. Its pieces are the latest first.
+
+    It is ``sure`` back to the first wait during which more work may have joined unseen.
+    """
+
+    goroutine: Goroutine
+    time: int
+    stack: int = 0
+    pieces: list[Piece] = field(default_factory=list)
+    steps: list[Piece] = field(default_factory=list)
+    visited: list[tuple[int, Goroutine]] = field(default_factory=list)
+    fallback: Frames = ()
+    sure: int | None = None
+
+    def back_to(self, start: int, kind: PieceKind, *, at_link: bool = False) -> Piece:
+        node = self.goroutine.node
+        frames = node.own[self.stack] or self.fallback
+        piece = Piece(start, self.time, kind, node.name, frames, at_link)
+        if start < self.time:
+            self.pieces.append(piece)
+            self.time = start
+        return piece
+
+    def move_to(self, goroutine: Goroutine, stack: int) -> None:
+        self.goroutine, self.stack = goroutine, stack
+        self.visited.append((self.time, goroutine))
+
+    def forget_before(self, time: int) -> None:
+        self.time = max(self.time, time)
+        self.pieces, self.steps = (
+            [p if p.start >= time else p._replace(start=time) for p in pieces if p.end > time]
+            for pieces in (self.pieces, self.steps)
+        )
+
+
+class _Walker:
+    """Walks back through the traces of a cluster, and explains each wait only once."""
+
+    def __init__(self) -> None:
+        self._explained: dict[tuple[Goroutine, int], _Walk] = {}
+        self._nesting = 0
+        self._work_left = WORK_CAP
+
+    def walk(
+        self, walk: _Walk, floor: int, goal: Goroutine | None = None, stops: Container[int] = ()
+    ) -> Ending:
+        """Go back until the walk arrives at the ``goal``, or at a wait in one of the ``stops``.
+
+        It is lost if it gets to the time ``floor`` first.
+        """
+        node = walk.goroutine.node
+        for _ in range(PIECES_CAP):
+            goroutine, index = walk.goroutine, walk.goroutine.index_at(walk.time)
+            if goroutine is goal and walk.visited:
+                return "arrived"
+            self._work_left -= 1
+            if index < 0 or walk.time <= floor or self._work_left < 0:
+                break
+            state = goroutine.transitions[index]
+            if state.state != "waiting":
+                ending = _active(walk, index)
+            elif goroutine.node is node and state.stack in stops:
+                ending = "arrived"
+            else:
+                ending = self._waiting(walk, index)
+            if ending:
+                return ending
+        return "lost"
+
+    def _waiting(self, walk: _Walk, index: int) -> Ending | None:
+        goroutine, node = walk.goroutine, walk.goroutine.node
+        if index + 1 == len(goroutine.transitions):
+            return "lost"
+        wait, woken = goroutine.transitions[index : index + 2]
+        walk.stack = wait.stack
+        if wait.stack in node.locks:
+            walk.back_to(wait.time, "lock")
+        elif wait.reason == "chan send":
+            walk.back_to(wait.time, "queue")
+        elif wait.reason.startswith(("GC ", "preempted")):
+            walk.back_to(wait.time, "runnable")
+        elif goroutine.is_idle(wait):
+            return _to_waker(walk, index)
+        elif is_timeout(wait, woken):
+            began = goroutine.transitions[self._series(goroutine, index)[-1]].time
+            walk.steps.append(walk.back_to(began, "timer"))
+            walk.sure = walk.sure or walk.time
+        else:
+            if (goroutine, index) not in self._explained:
+                self._explained[goroutine, index] = self._explain(goroutine, index)
+            inner = self._explained[goroutine, index]
+            self._work_left -= len(inner.pieces) + len(inner.steps)
+            walk.pieces += inner.pieces
+            walk.steps += inner.steps
+            walk.time = inner.time
+        return None
+
+    def _explain(self, waiter: Goroutine, index: int) -> _Walk:
+        """Return the path of a wait for a result, back to when that was asked for."""
+        node, series = waiter.node, self._series(waiter, index)
+        wait, woken = waiter.transitions[index : index + 2]
+        began = waiter.transitions[series[-1]].time
+        walk = _Walk(waiter, woken.time, wait.stack, fallback=node.own[wait.stack])
+        ending = _to_waker(walk, index) if self._nesting < NESTING_CAP else "lost"
+        self._nesting += 1
+        ending = ending or self.walk(walk, waiter.busy_since(began), waiter)
+        self._nesting -= 1
+        if ending != "arrived" or walk.time > wait.time:
+            _salvage(walk, ending, waiter, wait.stack, began)
+        for each in series:
+            start, end = (t.time for t in waiter.transitions[each : each + 2])
+            if end > walk.time:
+                walk.steps.append(Piece(start, end, "queue", node.name, walk.fallback))
+        return walk
+
+    def _series(self, goroutine: Goroutine, index: int) -> list[int]:
+        """Return a wait and those just before it at its line, as of a loop that collects answers.
+
+        A loop that asks anew in each round, or whose timer fired, has begun another wait.
+        """
+        transitions, series = goroutine.transitions, [index]
+        for earlier in range(index - 1, max(-1, index - PIECES_CAP), -1):
+            wait = transitions[earlier]
+            self._work_left -= 1
+            if earlier + 1 in goroutine.asked or wait.state == "syscall":
+                break
+            if wait.state == "waiting" and wait.stack not in goroutine.node.locks:
+                fired = is_timeout(wait, transitions[earlier + 1])
+                if fired or wait.stack != transitions[index].stack:
+                    break
+                series.append(earlier)
+        return series
+
+
+def _active(walk: _Walk, index: int) -> Ending | None:
+    """Go back over a time in which the goroutine was not blocked."""
+    node, state = walk.goroutine.node, walk.goroutine.transitions[index]
+    if state.state == "running":
+        walk.back_to(state.time, "cpu")
+    elif state.state == "syscall":
+        if state.stack in node.pollers:
+            return "lost"
+        walk.stack = state.stack
+        other: PieceKind = "network" if state.stack in node.sockets else "cpu"
+        piece = walk.back_to(state.time, "disk" if state.stack in node.files else other)
+        if state.stack in node.syncs:
+            walk.steps.append(piece)
+    else:
+        walk.back_to(state.time, "runnable")
+        if state.reason == CREATED:
+            if state.waker not in node.goroutines:
+                return "tick"  # time.AfterFunc
+            walk.move_to(node.goroutines[state.waker], state.waker_stack)
+    return None
+
+
+def _to_waker(walk: _Walk, index: int) -> Ending | None:
+    """Go on with whoever ended a wait."""
+    goroutine = walk.goroutine
+    wait, woken = goroutine.transitions[index : index + 2]
+    if wait.reason == "network" or (
+        wait.reason == FOUND and goroutine.is_reader and not woken.waker
+    ):
+        peer = goroutine.peer
+        written = bisect_left(peer.written, woken.time) if peer else 0
+        if not peer or not written:
+            return "link"
+        write = peer.index_at(peer.written[written - 1] + 1)
+        # A write that was over before the reader last looked is not what woke it.
+        looked = goroutine.transitions[max(0, index - 2)].time
+        if any(over.time < looked for over in peer.transitions[write + 1 : write + 2]):
+            return "link"
+        walk.back_to(peer.written[written - 1], "network")
+        walk.move_to(peer, peer.transitions[write].stack)
+    elif is_timeout(wait, woken):
+        return "tick"
+    else:
+        walk.move_to(goroutine.node.goroutines[woken.waker], woken.waker_stack)
+    return None
+
+
+def _salvage(walk: _Walk, ending: Ending, waiter: Goroutine, stack: int, began: int) -> None:
+    """Keep what is certain of a walk that did not lead back to a wait which ``began`` then."""
+    helpers = waiter.node.helpers.get(waiter.node.site[stack], ())
+    visited = [(time, goroutine) for time, goroutine in walk.visited if time > began]
+    rest: PieceKind = "unknown"
+    if ending == "tick" and walk.time > began and walk.goroutine in helpers:
+        # An event loop took the request, and put it off until its own timer.
+        walk.steps.append(walk.back_to(began, "timer"))
+    elif ending == "tick" and walk.time > began and len(visited) == 1:
+        # Nothing lies between the timer and the waiter, so it chose to wait for that.
+        rest = "timer"
+    elif visited and visited[-1][1] in helpers and walk.time <= began:
+        # The helper was awake. What it had asked for earlier, it did for others.
+        earlier = (s.end for s in walk.steps if s.start < began and s.kind != "timer")
+        walk.forget_before(max(earlier, default=began))
+        rest = "queue"
+    elif ending != "link" or walk.time <= began:
+        walk.forget_before(walk.sure or max((time for time, _ in visited[1:]), default=began))
+    at_link = ending == "link"
+    walk.forget_before(began)
+    walk.move_to(waiter, stack)
+    walk.back_to(began, rest, at_link=at_link)
+
+
+class _Turn(NamedTuple):
+    """The time in which a goroutine handled a message, or a batch of one client's messages."""
+
+    goroutine: Goroutine
+    start: int
+    end: int
+
+
+def _turns(node: TracedNode, journey: Journey) -> Iterator[_Turn]:
+    """Yield each time that a goroutine was in the journey's handler, from when it got the work."""
+    inside, answers = node.stacks_in(HANDLERS[journey]), node.stacks_in(ANSWERS)
+    for goroutine in node.goroutines.values() if inside else ():
+        entered, previous = None, node.trace.start
+        for state in goroutine.transitions:
+            handles = state.stack in inside
+            answered = state.stack in answers and state.state == "syscall"
+            if entered is None:
+                # Each send waits for its append. What follows an answer without that is no new one.
+                waits = state.state == "waiting" and state.stack not in node.locks
+                if handles and state.stack not in answers and (waits or journey != "send"):
+                    entered = state.time
+            elif answered or state.state == "gone" or (state.stack and not handles):
+                yield _Turn(goroutine, max(previous, goroutine.busy_since(entered)), state.time)
+                entered, previous = None, state.time
+
+
+def _covered(nodes: Sequence[TracedNode], journey: Journey) -> tuple[list[_Turn], float]:
+    """Return the turns in the time that all traces of a host cover, and how many in a second."""
+    turns, rate = list[_Turn](), 0.0
+    for node in nodes:
+        traces = [node.trace, *(other.trace for other in nodes if other.trace.overlaps(node.trace))]
+        start, end = max(t.start for t in traces), min(t.end for t in traces)
+        own = [turn for turn in _turns(node, journey) if start < turn.start < turn.end <= end]
+        turns, rate = turns + own, rate + len(own) * 1e9 / max(1, end - start)
+    return sorted(turns, key=lambda turn: turn.end + turn.goroutine.node.trace.booted), rate
+
+
+def _handled(walker: _Walker, turn: _Turn) -> _Walk:
+    last = turn.goroutine.transitions[turn.goroutine.index_at(turn.end) + 1]
+    walk = _Walk(turn.goroutine, turn.end, last.stack)
+    walker.walk(walk, turn.start)
+    walk.forget_before(turn.start)
+    walk.back_to(turn.start, "unknown")
+    return walk
+
+
+def _since_stored(walker: _Walker, nodes: Sequence[TracedNode], walks: Sequence[_Walk]) -> None:
+    """Extend the walks of deliveries back to when their message was stored, where that is seen.
+
+    A tick that sets off most deliveries is no stray: they do wait for it, at least since the last
+    message was stored on their node.
+    """
+    stores = {node: node.stacks_in(STORES) - node.locks for node in nodes}
+    stored = {
+        node: sorted(
+            woken.time
+            for goroutine in node.goroutines.values()
+            for wait, woken in goroutine.waits()
+            if wait.stack in stores[node]
+        )
+        for node in nodes
+    }
+    ticked = []
+    for walk in walks:
+        node, taken = walk.goroutine.node, walk.time
+        if walk.goroutine.busy_since(taken + 1) != taken:
+            continue  # The worker came straight from another delivery, whose past this would be.
+        ending = walker.walk(walk, node.trace.start, stops=stores[node])
+        local = all(goroutine.node is node for _, goroutine in walk.visited)
+        if ending == "tick" and local and (earlier := bisect_left(stored[node], walk.time)):
+            ticked.append((walk, taken, walk.back_to(stored[node][earlier - 1], "timer")))
+        elif ending != "arrived" or not local:
+            walk.forget_before(taken)
+    ticks = Counter(tick.frames for _, _, tick in ticked)
+    for walk, taken, tick in ticked:
+        walk.steps.append(tick)
+        if ticks[tick.frames] <= len(walks) / 2:
+            walk.forget_before(taken)
+
+
+def follow(traces: Mapping[str, Trace]) -> tuple[dict[Journey, list[MessagePath]], float]:
+    """Return the paths of a cluster's messages in the order of time, and its sends per second.
+
+    A send lasts from when a worker of the gateway gets it until its acknowledgement is written. A
+    delivery lasts from when the message is stored until the nodes of all receivers have taken it.
+    """
+    nodes, walker = connected(traces), _Walker()
+    walks, rates = {}, {}
+    for journey in HANDLERS:
+        turns, rates[journey] = _covered(nodes, journey)
+        walks[journey] = [_handled(walker, t) for t in turns[:: 1 + len(turns) // MESSAGES_CAP]]
+    _since_stored(walker, nodes, walks["delivery"])
+    paths = {
+        journey: [MessagePath(walk.pieces[::-1], walk.steps) for walk in found]
+        for journey, found in walks.items()
+    }
+    return paths, rates["send"]

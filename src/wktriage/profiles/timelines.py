@@ -1,0 +1,178 @@
+"""What the execution traces of a cluster show about its goroutines, before any message is followed.
+
+That is where each one waits for work, whom it hands work to, and which goroutine of another node
+writes to the connection that it reads. All is learned from the traces, not from the server's names.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+from itertools import pairwise
+from operator import attrgetter
+
+from wktriage.profiles.execution_trace import Trace, Transition
+from wktriage.profiles.stacks import Frames
+
+IDLE_SHARE = 0.1
+"""A goroutine waits for work at a line that has at least this share of its waiting time."""
+
+HOP_NS, HOP_CANDIDATES, LEAST_AGREEMENT = 100_000_000, 24, 0.5
+"""To find the two ends of a connection: the longest time from a write to the reader's wake-up, the
+most writes that are tried for one, and the share of both that must fit."""
+
+_TIME = attrgetter("time")
+
+
+class TracedNode:
+    """The trace of one process. Stacks are given by their index in it."""
+
+    def __init__(self, name: str, trace: Trace) -> None:
+        self.name, self.trace = name, trace
+        self.own: list[Frames] = [tuple(f for f in stack if f.own) for stack in trace.stacks]
+        # Stacks that differ only in Go's or a library's frames are the same call site.
+        first: dict[Frames, int] = {}
+        self.site = [first.setdefault(own, index) for index, own in enumerate(self.own)]
+        self.locks = self.stacks_in("Mutex).Lock", "Mutex).RLock")
+        self.pollers = self.stacks_in(".EpollWait", ".epollWait", ".Kevent")
+        self.syncs = self.stacks_in(".Fdatasync", ".Fsync")
+        self.files = self.syncs | self.stacks_in("os.(*File).Write", "os.(*File).ReadAt")
+        self.writes = self.stacks_in("net.(*netFD).Write", "net.(*netFD).writeBuffers")
+        self.sockets = self.writes | self.stacks_in("net.(*netFD).Read")
+        self.goroutines = {n: Goroutine(self, each) for n, each in trace.goroutines.items()}
+        self.waited: Counter[int] = Counter()
+        self.timed_out: Counter[int] = Counter()
+        self.helpers: dict[int, set[Goroutine]] = defaultdict(set)
+        for goroutine in self.goroutines.values():
+            self._learn_from(goroutine)
+
+    def stacks_in(self, *functions: str) -> set[int]:
+        """Return the stacks that pass a function whose name ends like one of these."""
+        stacks = enumerate(self.trace.stacks)
+        return {n for n, stack in stacks if any(f.function.endswith(functions) for f in stack)}
+
+    def _learn_from(self, goroutine: Goroutine) -> None:
+        """Add up the waits by call site, and note whom a goroutine wakes before it waits there."""
+        for wait, woken in goroutine.waits():
+            site = self.site[wait.stack]
+            self.waited[site] += woken.time - wait.time
+            if is_timeout(wait, woken):
+                self.timed_out[site] += woken.time - wait.time
+            elif wait.stack not in self.locks and (waker := self.goroutines.get(woken.waker)):
+                following = waker.index_at(woken.time) + 1
+                waker.asked.add(following)
+                for then in waker.transitions[following : following + 1]:
+                    self.helpers[self.site[then.stack]].add(goroutine)
+
+
+@dataclass(eq=False)
+class Goroutine:
+    """A goroutine of a node. ``asked`` are the transitions just before which it woke another one.
+
+    If it reads a connection between nodes, ``peer`` is the goroutine that writes to it.
+    """
+
+    node: TracedNode
+    transitions: Sequence[Transition]
+    asked: set[int] = field(default_factory=set)
+    peer: Goroutine | None = None
+
+    def index_at(self, time: int) -> int:
+        """Return the index of the last transition before ``time``; -1 if there is none."""
+        return bisect_left(self.transitions, time, key=_TIME) - 1
+
+    def waits(self) -> Iterator[tuple[Transition, Transition]]:
+        """Yield the transitions with which each wait began and ended."""
+        return (pair for pair in pairwise(self.transitions) if pair[0].state == "waiting")
+
+    def is_idle(self, wait: Transition) -> bool:
+        """Return whether it had no work in hand during a wait."""
+        return self.node.site[wait.stack] in (0, self._idle_site)
+
+    def busy_since(self, time: int) -> int:
+        """Return when it last got work before ``time``, or was first seen."""
+        return self._got_work[max(0, bisect_left(self._got_work, time) - 1)]
+
+    @cached_property
+    def is_reader(self) -> bool:
+        """Whether it ever waits for the network. A wait from before the trace has no reason."""
+        return any(transition.reason == "network" for transition in self.transitions)
+
+    @cached_property
+    def written(self) -> list[int]:
+        """When it began to write to a connection."""
+        writes = self.node.writes
+        return [t.time for t in self.transitions if t.stack in writes and t.state == "syscall"]
+
+    @cached_property
+    def _got_work(self) -> list[int]:
+        woken = (woken.time for wait, woken in self.waits() if self.is_idle(wait))
+        return [self.transitions[0].time, *woken]
+
+    @cached_property
+    def _idle_site(self) -> int:
+        """Of the call sites with much waiting, the one nearest to the goroutine's loop.
+
+        It is 0, the site without a frame of the server, for a worker of a library's pool, and for
+        a goroutine that ends with its task. The window of a batch may be as near to the loop as
+        the wait for its first item, but it ends by a timer.
+        """
+        node = self.node
+        stacks = {t.stack for t in self.transitions if t.state == "waiting" and t.stack}
+        sites = {node.site[stack] for stack in stacks - node.locks}
+        if not sites or 0 in sites or self.transitions[-1].state == "gone":
+            return 0
+        least = IDLE_SHARE * max(node.waited[site] for site in sites)
+        return min(
+            (site for site in sorted(sites) if node.waited[site] >= least),
+            key=lambda site: (len(node.own[site]), node.timed_out[site], -node.waited[site]),
+        )
+
+
+def is_timeout(wait: Transition, woken: Transition) -> bool:
+    """Return whether a timer ended a wait: neither a goroutine did, nor the network."""
+    return wait.reason == "sleep" or not (woken.waker or wait.reason == "network")
+
+
+def connected(traces: Mapping[str, Trace]) -> list[TracedNode]:
+    """Return the nodes of traces by name, with the ``peer`` of each reader that has one.
+
+    A trace names no connection. But the two ends of one keep the same rhythm: the reader wakes
+    after each write, and only then. So pairs are chosen greedily by Dice's coefficient. If a reader
+    woke 40 times, 38 of them just after one of a writer's 42 writes, they agree by 76 / 82.
+    """
+    nodes = [TracedNode(name, trace) for name, trace in traces.items()]
+    pairs = []
+    for node in nodes:
+        others = (
+            other for other in nodes if other is not node and other.trace.overlaps(node.trace)
+        )
+        writers = [writer for other in others for writer in other.goroutines.values()]
+        writes = sorted((time, n) for n, writer in enumerate(writers) for time in writer.written)
+        for reader in node.goroutines.values():
+            waits = [pair for pair in reader.waits() if pair[0].reason == "network"]
+            for number, votes in _votes(waits, writes).most_common(HOP_CANDIDATES):
+                agreement = 2 * votes / (len(waits) + len(writers[number].written))
+                if agreement >= LEAST_AGREEMENT:
+                    pairs.append((agreement, reader, writers[number]))
+    taken = set()
+    for _, reader, writer in sorted(pairs, key=lambda pair: -pair[0]):
+        if reader.peer is None and writer not in taken:
+            reader.peer = writer
+            taken.add(writer)
+    return nodes
+
+
+def _votes(
+    waits: Sequence[tuple[Transition, Transition]], writes: Sequence[tuple[int, int]]
+) -> Counter[int]:
+    """Count for each writer how many of a reader's waits it may have ended."""
+    votes: Counter[int] = Counter()
+    for wait, woken in waits:
+        last = bisect_left(writes, (woken.time,))
+        first = bisect_left(writes, (max(wait.time, woken.time - HOP_NS),))
+        votes.update({writer for _, writer in writes[max(first, last - HOP_CANDIDATES) : last]})
+    return votes

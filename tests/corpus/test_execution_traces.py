@@ -1,0 +1,146 @@
+"""Loose execution traces of a real cluster get their line, their screen and their picture.
+
+The fixture has the first generation, one second, of each of three nodes at 100 messages/s.
+"""
+
+from __future__ import annotations
+
+import json
+import lzma
+import re
+import shutil
+from collections.abc import Callable
+from dataclasses import replace
+from functools import cache
+from itertools import pairwise
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+from tests.support import schemas, screens
+from tests.support.citations import citations, verify_citation
+from tests.support.wrappings import FIXTURES, real
+from tools import path_score
+
+from wktriage.bundle import comparability, pasted
+from wktriage.bundle.archive import unpack_bundle
+from wktriage.bundle.bundle import Bundle
+from wktriage.cli import main
+from wktriage.core.budget import Budget
+from wktriage.diagnosis.findings.traced import TracedPair, traced
+from wktriage.plugin_support.exit_codes import exit_code
+from wktriage.report import page, screen
+from wktriage.report.verdict import judge
+
+Opened = Callable[..., Bundle]
+
+
+@pytest.fixture(scope="module")
+def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    return unpack_bundle(FIXTURES / "traces.tar.xz", tmp_path_factory.mktemp("traces") / "all")
+
+
+@pytest.fixture(scope="module")
+def opened(folder: Path, tmp_path_factory: pytest.TempPathFactory) -> Opened:
+    @cache
+    def bundle(*names: str | Path) -> Bundle:
+        target = tmp_path_factory.mktemp("bundle")
+        given = [folder / name for name in names]
+        return Bundle.open(pasted.to_bundle(given, target), Budget(seconds=float("inf")))
+
+    return bundle
+
+
+def test_each_label_gets_its_answer_and_no_tick_is_blamed(folder: Path, opened: Opened) -> None:
+    for row in map(json.loads, (folder / "labels.jsonl").read_text().splitlines()):
+        label = path_score.TraceLabel(row["traces"], row["reference"], row["functions"])
+        now, before = opened(label.traces), opened(label.reference)
+        result, _, ticks, unknown, _ = path_score.ours(now, before, label)
+        assert result == "right"
+        assert float(ticks.rstrip("%")) < 1
+        assert float(unknown.rstrip("%")) < 10
+        verdict = judge(now, before)
+        assert exit_code(verdict) == (3 if label.functions else 4)
+        assert not any(verify_citation(now, citation) for citation in citations(verdict))
+        screens.assert_as_read(f"traces-{label.traces}", screen.of_verdict(verdict))
+
+
+def test_a_mended_defect_is_a_gain(opened: Opened) -> None:
+    verdict = judge(opened("unchanged"), opened("commitlinger"))
+    assert not verdict["findings"]
+    screens.assert_as_read("traces-gain", screen.of_verdict(verdict))
+
+
+def test_paths_cross_the_nodes_and_add_up(opened: Opened) -> None:
+    verdict = judge(bundle := opened("unchanged"))
+    sends, deliveries = verdict["critical_path"]["journeys"]
+    for journey in (sends, deliveries):
+        paths = traced(bundle).costs[journey["journey"]].paths
+        assert len(paths) == pytest.approx(100, abs=5)
+        assert all(a.end == b.start for path in paths for a, b in pairwise(path.pieces))
+        assert max(len({piece.node for piece in path.pieces}) for path in paths) == 3
+        lines = sum(line["now"]["typical"] for line in journey["lines"])
+        assert lines == pytest.approx(journey["now"]["typical"], rel=1e-4)
+    assert any(
+        finding["function"].endswith("Coordinator).collect") for finding in verdict["findings"]
+    )
+    screens.assert_as_read("traces-alone", screen.of_verdict(verdict))
+
+
+def test_the_command_draws_both_sides_and_links_each_piece(folder: Path, tmp_path: Path) -> None:
+    given = [folder / "commitlinger", "--reference", folder / "unchanged", "--out", tmp_path]
+    CliRunner().invoke(main.group, ["classify", *map(str, given)], catch_exceptions=False)
+    html = (tmp_path / "report.html").read_text()
+    assert html.count('title="node2"') == 8
+    links = set(re.findall(r'href="#(path-[\w-]+)"', html))
+    assert len(links) > 10
+    assert links <= set(re.findall(r'<tr id="([\w-]+)"', html))
+    schemas.validate("verdict", json.loads((tmp_path / "verdict.json").read_text()))
+
+
+def test_names_in_a_trace_are_escaped(folder: Path, opened: Opened, tmp_path: Path) -> None:
+    data = (folder / "unchanged/node1.trace").read_bytes()
+    (tmp_path / "trace?seconds=4").write_bytes(data.replace(b"collectBatch", b"<img src=xy>"))
+    html = page.render(opened(tmp_path), judge(opened(tmp_path)))
+    assert "&lt;img" in html
+    assert "<img src" not in html
+
+
+def test_a_cut_trace_ends_the_paths_and_the_comparison(
+    folder: Path, opened: Opened, tmp_path: Path
+) -> None:
+    shutil.copytree(folder / "equal", tmp_path, dirs_exist_ok=True)
+    (tmp_path / "node3.trace").write_bytes((tmp_path / "node3.trace").read_bytes()[:99_999])
+    assert not judge(opened("unchanged"), opened(tmp_path))["findings"]
+    verdict = judge(opened(tmp_path), opened("unchanged"))
+    screens.assert_as_read("traces-cut", screen.of_verdict(verdict))
+
+
+def test_traces_of_different_times_say_so(opened: Opened) -> None:
+    mixed = opened("unchanged/node1.trace", "equal/node2.trace", "localfirst/node3.trace")
+    screens.assert_as_read("traces-in-turn", screen.of_verdict(judge(mixed, opened("unchanged"))))
+
+
+def test_another_load_is_not_compared(opened: Opened) -> None:
+    usual = traced(opened("unchanged"))
+    assert TracedPair(replace(usual, rate=2 * usual.rate), usual).mismatch == "load"
+
+
+def test_a_trace_beyond_the_budget_is_unknown(opened: Opened) -> None:
+    found = traced(Bundle.open(opened("equal/node1.trace").root, Budget(megabytes=1)))
+    assert (list(found.unread), found.costs) == (["node1"], {})
+
+
+def test_another_program_has_no_messages(opened: Opened, tmp_path: Path) -> None:
+    data = lzma.decompress((FIXTURES / "go-trace/go1.25.trace.xz").read_bytes())
+    (tmp_path / "trace.out").write_bytes(data)
+    screens.assert_as_read("traces-foreign", screen.of_verdict(judge(opened(tmp_path))))
+
+
+def test_a_crash_beside_traces_comes_first_and_is_no_reference(
+    opened: Opened, tmp_path: Path
+) -> None:
+    (tmp_path / "panic.log").write_text(real("go/panic.log"))
+    both = opened("equal/node1.trace", tmp_path)
+    assert judge(both)["headline"] == judge(opened(tmp_path))["headline"]
+    assert comparability.refusals(opened(tmp_path), both)

@@ -1,0 +1,64 @@
+"""Which differences between two sets of critical paths name a function."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Callable
+
+import pytest
+
+from wktriage.profiles.critical_path import MessagePath, Piece, PieceKind
+from wktriage.profiles.path_costs import PathCosts, grown, is_slower
+from wktriage.profiles.stacks import frame
+
+Waits = list[tuple[PieceKind, str, float]]
+COMMIT: Waits = [("timer", "collect", 1.3), ("disk", "sync", 1)]
+REST: Waits = [("timer", "write", 1), ("cpu", "encode", 2), ("runnable", "encode", 1)]
+USUAL = COMMIT + REST
+
+
+def costs(waits_of: Callable[[int], Waits]) -> PathCosts:
+    """Return 200 messages, 10 ms apart, each with its milliseconds and some scatter."""
+    chance, paths = random.Random(1), []
+    for number in range(200):
+        time, pieces = number * 10**7, []
+        for kind, function, milliseconds in waits_of(number):
+            start, time = time, time + round(milliseconds * 1e6 * chance.uniform(0.8, 1.2))
+            pieces.append(Piece(start, time, kind, "node", (frame(function, "a.go", 1),)))
+        paths.append(MessagePath(pieces, [p for p in pieces if p.kind in ("timer", "disk")]))
+    return PathCosts(paths)
+
+
+CASES: dict[str, tuple[Callable[[int], Waits], set[str]]] = {
+    "a longer timer": (lambda _: [("timer", "collect", 4), *USUAL[1:]], {"collect time"}),
+    "a new sleep": (lambda _: [*USUAL, ("timer", "nap", 1)], {"nap time"}),
+    "a lock with bursts": (
+        lambda n: USUAL + [("lock", "append", 30 if n < 14 else 3)] * (n < 14 or n % 5 == 0),
+        {"append time"},
+    ),
+    "two commits in a row": (lambda _: USUAL + COMMIT, {"collect count", "sync count"}),
+    "a rare backoff": (lambda n: USUAL + [("timer", "retry", 99)] * (n % 40 == 0), {"retry tail"}),
+    "one stall": (lambda n: USUAL + [("lock", "metrics", 99)] * (50 < n < 58), set()),
+    "a slower machine": (lambda _: [(kind, at, 2 * ms) for kind, at, ms in USUAL], set()),
+    "a renamed function": (lambda _: [("timer", "gather", 1.3), *USUAL[1:]], set()),
+    "a cache that expires": (lambda n: USUAL + [("timer", "write", 1)] * 3 * (n % 3 == 0), set()),
+}
+
+
+@pytest.mark.parametrize("case", CASES)
+def test_only_a_change_of_the_code_names_a_function(case: str) -> None:
+    waits_of, expected = CASES[case]
+    changes = grown(costs(lambda _: USUAL), costs(waits_of))
+    assert {f"{change.place.function} {change.measure}" for change in changes} == expected
+
+
+def test_the_few_messages_that_could_be_followed_are_no_reference_for_counts() -> None:
+    starved = costs(lambda n: [*USUAL, ("unknown", "call", 50)] if n % 3 else REST)
+    assert not grown(starved, costs(lambda _: USUAL))
+
+
+def test_latency_that_rose_is_noticed_without_an_explanation() -> None:
+    usual, slow = costs(lambda _: USUAL), costs(CASES["a slower machine"][0])
+    assert is_slower(usual, slow)
+    assert not is_slower(slow, usual)
+    assert not is_slower(usual, usual)
