@@ -20,6 +20,7 @@ FILES = (
     "findings.yml",
     "sentences.yml",
     "pasted.yml",
+    "critical_path.yml",
     "growth.yml",
     "gaps.yml",
     "deliveries.yml",
