@@ -10,6 +10,7 @@ from collections.abc import Iterable, Sequence
 
 from wktriage.core.categories import HEALTHY
 from wktriage.core.tables import table
+from wktriage.diagnosis.decision.symptom import MISCOUNTED
 from wktriage.diagnosis.document import ChangedCost, ChangedFunction, Changes, Verdict, WorthFixing
 from wktriage.diagnosis.findings.evidence import Compared, Total
 from wktriage.diagnosis.findings.summary import HEAP, RATE
@@ -156,7 +157,8 @@ def shown(verdict: Verdict) -> tuple[str, list[list[str]]]:
         return heading(changes), cells(changes)
     rows = consumers(verdict)
     healthy, ours = verdict["category"] == HEALTHY, verdict["manifest_sha256"] is not None
-    if not rows[1:] or not (healthy or verdict["decided_by"] == "unexplained"):
+    is_open = verdict["decided_by"] == "unexplained" and verdict["symptom"]["kind"] != MISCOUNTED
+    if not rows[1:] or not (healthy or is_open):
         return "", []
     repeated = ours and verdict["scenario"]["mode"] != "attached" and not verdict["replay_of"]
     return say("no_reference") if healthy and repeated else "", rows

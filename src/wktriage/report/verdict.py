@@ -20,8 +20,8 @@ from wktriage.diagnosis.decision import checks, symptom
 from wktriage.diagnosis.document import HardStop, Measurement, Verdict, WorthFixing
 from wktriage.diagnosis.reading import PastedReading, Reading, read
 from wktriage.diagnosis.text import clean
-from wktriage.report.wording import advice, deliveries, explanation, findings, pasted
 from wktriage.report import changes, critical_path
+from wktriage.report.wording import advice, deliveries, explanation, findings, pasted
 from wktriage.report.wording.sentences import criteria
 
 SCHEMA_VERSION: Final = 2

@@ -133,6 +133,15 @@ def test_a_backlog_is_late_and_not_lost(step: str, gauge: str) -> None:
     assert found(cluster.set([40], **{gauge: 100}).account()) == []
 
 
+def test_an_absent_user_or_a_steady_queue_excuses_no_more_than_it_holds() -> None:
+    always = range(0, 50, 10)
+    absent = Cluster().set(always, "1", connections=99, routes=99).plant("bound", -0.005)
+    assert found(absent.account()) == []
+    assert found(absent.plant("bound", -0.015).account()) == [("bound", -0.02, None)]
+    queue = Cluster().set(always, queued=30).plant("bound", -0.02)
+    assert found(queue.account()) == [("bound", -0.02, None)]
+
+
 def test_clients_may_fall_behind_at_the_end_but_not_for_seconds() -> None:
     assert found(Cluster().plant("received", -0.05, during=(30, 40)).account()) == []
     assert found(Cluster().plant("received", -0.3, during=(30, 40)).account())
@@ -194,7 +203,7 @@ def test_what_is_not_known_of_the_load_leaves_steps_unchecked() -> None:
     offline = Cluster().plant("bound", -0.5)
     assert found(offline.account(None)) == []
     assert offline.account(None).unchecked == ["recipients", "bound", "received"]
-    assert offline.account(LOAD._replace(users=600)).unchecked == ["bound", "received"]
+    assert offline.account(LOAD._replace(users=600)).unchecked == list(DELIVERIES)
     assert found(offline.plant("written", -0.01).account(None)) == [("written", -0.02, None)]
     overloaded = Cluster().plant("recipients", -0.3).account(LOAD._replace(group_rate=120))
     assert (found(overloaded), overloaded.unchecked) == ([], ["recipients"])

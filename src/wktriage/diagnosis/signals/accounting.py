@@ -23,7 +23,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 from itertools import pairwise
-from math import inf
+from math import inf, sqrt
 from typing import NamedTuple
 
 from wktriage.bundle.readers.jsonl import exact_sum
@@ -47,6 +47,9 @@ MIX_SHORTFALL_SHARE = 0.05
 COARSE_SHARE = 0.05
 """A step counts as not checked if so much can be in flight: ten times as much as is usual."""
 
+UNEVEN_USERS_FACTOR = 2.0
+"""Some users may be owed so many times their share of the deliveries: they are in more groups."""
+
 MAIN_SHARE = 0.8
 """A node is named if it holds this share of a difference, and no other more than the rest."""
 
@@ -58,13 +61,17 @@ PERIOD_SHARE = 0.95
 
 
 class Traffic(NamedTuple):
-    """A known load: offered messages per second, and how many members of a group are ``online``."""
+    """A known load: offered messages per second, and how many members of a group are ``online``.
+
+    All channels together have ``seats`` for so many receivers.
+    """
 
     users: float
     person_rate: float
     group_rate: float
     members: float
     online: float
+    seats: float = inf
 
     @property
     def rate(self) -> float:
@@ -254,20 +261,33 @@ class Balance:
         return self._rate * max(apart, _spread(self.first), _spread(self.last))
 
     @cached_property
+    def _absent_users(self) -> float:
+        connected = min(_level(cut, "connections") for cut in (self.first, self.last))
+        return max(0.0, self.traffic.users - connected) if self.traffic else 0.0
+
+    @property
     def all_online(self) -> bool:
         """Whether the load's users were all connected, so that each delivery was owed."""
-        connected = min(_level(cut, "connections") for cut in (self.first, self.last))
-        return self.traffic is not None and connected >= self.traffic.users
+        return self.traffic is not None and not self._absent_users
 
     @cached_property
     def _missed_by_leavers(self) -> float:
-        """The deliveries that were on their way to connections that closed."""
+        """The most deliveries that were meant for users without a connection."""
         before, after = (_level(cut, "connections") for cut in (self.first, self.last))
         closed = max(0.0, self.grown.get("opened", 0.0) + before - after)
         # The routes of a node that was killed outlive its connections, and still draw deliveries.
         stale = max(_level(self.first, "routes") - before, _level(self.last, "routes") - after, 0)
-        per_user = self._rate / max(min(before, after), 1.0)
-        return per_user * (closed * RECONNECT_SECONDS + 2 * stale * self.seconds)
+        away = UNEVEN_USERS_FACTOR * max(stale, self._absent_users)
+        receivers = min(before, after, self.traffic.seats if self.traffic else inf)
+        return self._rate / max(receivers, 1.0) * (closed * RECONNECT_SECONDS + away * self.seconds)
+
+    def _in_delivery(self, cut: Cut, other: Cut) -> float:
+        """Return the most deliveries that the workers hold at a cut, beyond those at the other."""
+        queued = _level(cut, "queued")
+        # Equally long queues only differ in their messages to groups, by three standard deviations.
+        in_both = min(queued, _level(other, "queued"))
+        batches = queued - in_both + min(in_both, 3 * sqrt(in_both / 2)) + _level(cut, "delivering")
+        return batches * self._largest_fanout
 
     def _in_handover(self) -> StepTolerance:
         """Return the messages that are stored and not yet handed over, or not yet answered."""
@@ -298,10 +318,8 @@ class Balance:
     @cached_property
     def _in_flight(self) -> Mapping[DeliveryStep, StepTolerance]:
         """What can be between each step and the one before it."""
-        queued_before, queued_after = (
-            (_level(cut, "queued") + _level(cut, "delivering")) * self._largest_fanout
-            for cut in (self.first, self.last)
-        )
+        queued_before = self._in_delivery(self.first, self.last)
+        queued_after = self._in_delivery(self.last, self.first)
         left, mix = self._missed_by_leavers, self._mix_error()
         # Who is offline is only known for each kind of channel.
         offline = mix if self._online_share < 1 else 0.0
@@ -311,12 +329,12 @@ class Balance:
             "recipients": StepTolerance(mix, mix),
             # Other users than ours may be offline, or have several devices.
             "bound": StepTolerance(
-                queued_after + left + offline if self.all_online else inf,
+                queued_after + left + offline if self.traffic else inf,
                 queued_before + offline if self.traffic else inf,
             ),
             "written": StepTolerance(left, 0.0),
             # To acknowledge twice, or to catch up, is the client's affair.
-            "received": StepTolerance(at_clients if self.all_online else inf, inf),
+            "received": StepTolerance(at_clients if self.traffic else inf, inf),
         }
 
     def tolerance(self, previous: DeliveryStep, step: DeliveryStep) -> StepTolerance:
@@ -405,7 +423,7 @@ class Balance:
         self, previous: DeliveryStep, step: DeliveryStep, difference: float, node: str | None
     ) -> Miscount:
         got = max(self.deliveries[previous], 1.0)
-        whole = max(self.deliveries["owed"], 1.0) if self.all_online else got
+        whole = max(self.deliveries["owed"], 1.0) if self.traffic else got
         size = abs(difference)
         return Miscount(previous, step, difference, size / whole, size / got, node)
 

@@ -17,6 +17,7 @@ from wktriage.core.times import parse_time
 from wktriage.diagnosis.document import DeliveryStep
 from wktriage.diagnosis.signals import presence
 from wktriage.diagnosis.signals.accounting import (
+    UNEVEN_USERS_FACTOR,
     Delays,
     MessageAccount,
     Miscount,
@@ -38,9 +39,6 @@ UNROUTED = "users_without_route_ratio"
 
 SERIES_SECONDS = 10.0
 """The collector's usual interval between two scrapes of a node."""
-
-UNEVEN_USERS_FACTOR = 2.0
-"""Users without a route may be owed so many times their share, as some are in more groups."""
 
 
 class Deliveries(NamedTuple):
@@ -123,15 +121,16 @@ def _traffic(ctx: Context) -> Traffic | None:
     shape = pointed(ctx.bundle.read_json("fingerprint.json"), "/inputs/load")
     if not ctx.value("sim_ever_running") or pointed(shape, "/file"):
         return None
+    channels = {k: max(0.0, number(ctx.asked(f"{k}_channels")) or 0.0) for k in ("person", "group")}
     person_rate, group_rate = (
-        max(0.0, number(ctx.asked(f"{kind}_channels")) or 0.0)
-        * (parse_rate(ctx.asked(f"{kind}_rate_per_channel", "rate")) or 0.0)
-        for kind in ("person", "group")
+        count * (parse_rate(ctx.asked(f"{kind}_rate_per_channel", "rate")) or 0.0)
+        for kind, count in channels.items()
     )
     users = number(ctx.asked("total_users", "users")) or 0.0
     members = (number(ctx.asked("group_members")) or 0.0) if group_rate else 2.0
     online = members * (number(pointed(shape, "/members_online")) or 1.0)
-    traffic = Traffic(users, person_rate, group_rate, members, online)
+    seats = channels["person"] + channels["group"] * online
+    traffic = Traffic(users, person_rate, group_rate, members, online, seats)
     plausible = users > 0 and 0 < traffic.rate < 1e9 and 2 <= online <= members < 1e9
     # How wkbench rounds a fraction of a member is its own affair.
     return traffic if plausible and round(online, 6).is_integer() else None

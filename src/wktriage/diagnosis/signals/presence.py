@@ -7,6 +7,7 @@ any, and a route only comes back with its client's next heartbeat.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from math import inf
 from typing import NamedTuple
 
 import msgspec
@@ -28,13 +29,14 @@ ten slots has ten times as many users."""
 class Outage(NamedTuple):
     """At the ``worst`` cut, so many ``users`` of those ``connected`` had no route.
 
-    Some lacked one from ``first_seen`` to ``last_seen``; all had one again at ``back``, if ever.
-    Times are epoch seconds. ``only_at_start``: no cut but the first shows it.
+    It began ``not_before``, and showed from ``first_seen`` to ``last_seen``; all routes were
+    ``back`` then, if ever. Times are epoch seconds. ``only_at_start``: only the first cut shows it.
     """
 
     users: float
     connected: float
     worst: Cut
+    not_before: float
     first_seen: float
     last_seen: float
     back: float | None
@@ -91,9 +93,19 @@ def find_outage(cuts: Sequence[Cut]) -> Outage | None:
         last += 1
     times = [max(counts.time for counts in cut.values()) for cut in cuts]
     back = times[last + 1] if last + 1 < len(cuts) else None
+    not_before = times[0] - HEARTBEAT_SECONDS
+    if first:
+        not_before = min(counts.time for counts in cuts[first - 1].values()) - 1
     connected = total(cuts[worst], "connections") or 0.0
     return Outage(
-        lacking[worst], connected, cuts[worst], times[first], times[last], back, last == 0
+        lacking[worst],
+        connected,
+        cuts[worst],
+        not_before,
+        times[first],
+        times[last],
+        back,
+        last == 0,
     )
 
 
@@ -112,6 +124,4 @@ def moves_behind(bundle: Bundle, outage: Outage) -> list[LeaderMove]:
                 latest[slot.slot_id] = slot
                 leaders = known.leader_id, slot.leader_id
                 moves.append(LeaderMove(slot.slot_id, *leaders, row.time, row.line))
-    # Both a move and its missing routes are only seen with their next sample.
-    since, until = outage.first_seen - HEARTBEAT_SECONDS, outage.back or float("inf")
-    return [move for move in moves if since <= move.time <= until]
+    return [move for move in moves if outage.not_before <= move.time <= (outage.back or inf)]

@@ -11,7 +11,7 @@ miscount: >-
   {{ share }} of the deliveries were {{ 'lost' if miscount.difference < 0 else 'repeated' }} between the steps
   "{{ delivery_steps[miscount.previous] }}" and "{{ delivery_steps[miscount.step] }}"
   {%- else %}{{ share }} of the {{ (lost_at if miscount.difference < 0 else repeated_at)[miscount.step] }}{% endif %}
-  {%- if miscount.node %} on {{ miscount.node }}{% endif %}
+  {%- if miscount.node %} (all on {{ miscount.node }}){% endif %}
 miscount_in_window: >-
   {% include 'miscount' %},
   {% if whole %}for the whole {{ seconds[1] }} s{% else %}from second {{ seconds[0] }} to {{ seconds[1] }}{% endif %}.
@@ -22,7 +22,9 @@ missing_routes: >-
   {% set slots = moves | map(attribute='slot') | unique | sort | map('string') | list %}
   {% set ends = moves | map(attribute='old') | unique | list + moves | map(attribute='new') | unique | list %}
   {% include 'unrouted_users' %}
-  {%- if moves %} after the {{ 'leaders of slots' if slots[1:] else 'leader of slot' }} {{ slots | some(4) }}
+  {%- if moves %} after the
+  {% if slots[4:] %}leaders of {{ slots | length }} slots
+  {% else %}{{ 'leaders of slots' if slots[1:] else 'leader of slot' }} {{ slots | listing }}{% endif %}
   {% if ends | length == 2 and ends[0] != ends[1] %}moved from {{ names.get(ends[0], 'node %d' % ends[0]) }} to
   {{ names.get(ends[1], 'node %d' % ends[1]) }}{% else %}changed{% endif %}
   (first seen at {{ moves[0].time | clock }}){% endif %}.

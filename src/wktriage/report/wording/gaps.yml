@@ -19,7 +19,7 @@ no_late_scrape: there is no scrape from the second half of the window
 load_unknown: the members of the channels, and who is online, are not known
 users_offline: not all users were connected
 mix_unknown: the number of messages that went to groups is not known exactly enough
-counts_too_coarse: counters are missing, or the window is too short for what can be in flight
+counts_too_coarse: over 5 % of them can be in flight in a window this short, or a counter is missing
 not_profiled: no profiles were requested
 replayed: a replay has only the profiles that were recorded
 no_pprof: the nodes do not serve /debug/pprof to us
