@@ -188,6 +188,13 @@ def test_scrapes_of_unequal_age_raise_no_alarm() -> None:
     assert found(account_for(cuts, LOAD, Delays(scrapes=0.0)))
 
 
+def test_a_late_first_scrape_does_not_hide_a_missing_member() -> None:
+    _, late, *_, last = Cluster().plant("recipients", -0.1).cuts()
+    first = {node: replace(counts, time=0) for node, counts in late.items()}
+    account = account_for([first, last], LOAD._replace(sent_rate=120), Delays())
+    assert found(account) == [("recipients", -0.1, None)]
+
+
 def test_a_restart_leaves_no_account() -> None:
     assert account_for(Cluster().set([40], "2", started=35).cuts(), LOAD, Delays()) is None
 

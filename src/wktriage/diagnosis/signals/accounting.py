@@ -63,7 +63,8 @@ PERIOD_SHARE = 0.95
 class Traffic(NamedTuple):
     """A known load: offered messages per second, and how many members of a group are ``online``.
 
-    All channels together have ``seats`` for so many receivers.
+    All channels together have ``seats`` for so many receivers. The ``sent_rate`` that the load
+    generator measured is given if the times of the scrapes are not known.
     """
 
     users: float
@@ -72,6 +73,7 @@ class Traffic(NamedTuple):
     members: float
     online: float
     seats: float = inf
+    sent_rate: float | None = None
 
     @property
     def rate(self) -> float:
@@ -151,6 +153,8 @@ class Balance:
     @cached_property
     def seconds(self) -> float:
         """The time between the cuts."""
+        if self.traffic and self.traffic.sent_rate and self.acknowledged:
+            return self.acknowledged / self.traffic.sent_rate
         return max(time_of(self.last) - time_of(self.first), SCRAPE_SECONDS)
 
     @property

@@ -130,7 +130,10 @@ def _traffic(ctx: Context) -> Traffic | None:
     members = (number(ctx.asked("group_members")) or 0.0) if group_rate else 2.0
     online = members * (number(pointed(shape, "/members_online")) or 1.0)
     seats = channels["person"] + channels["group"] * online
-    traffic = Traffic(users, person_rate, group_rate, members, online, seats)
+    # The first scrape of a quiet window waits for the heap profiles, on a busy host for seconds.
+    quiet = ctx.document("fingerprint.json", "/inputs/quiet_window")[0]
+    sent_rate = ctx.number("sent_rate") if quiet else None
+    traffic = Traffic(users, person_rate, group_rate, members, online, seats, sent_rate)
     plausible = users > 0 and 0 < traffic.rate < 1e9 and 2 <= online <= members < 1e9
     # How wkbench rounds a fraction of a member is its own affair.
     return traffic if plausible and round(online, 6).is_integer() else None
