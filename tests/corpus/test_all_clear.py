@@ -102,10 +102,10 @@ def due(verdict: Verdict) -> set[str | None]:
     ("name", "damage", "check"),
     [
         ("ticker-leak", dropped("pprof/series/*/1*", keep=3), "goroutine_leaks"),
-        ("rpc-buffer-leak", dropped("pprof/node1-heap-before.pb.gz"), "heap_leaks"),
-        in_full("heapleak", dropped("pprof/*"), "heap_leaks"),
+        ("healthy", dropped("pprof/node1-heap.pb.gz"), "heap_leaks"),
+        in_full("ticker-leak", dropped("pprof/*"), "heap_leaks"),
         ("slowdelivery", renamed("wukongim_delivery"), "deliveries"),
-        ("rpc-buffer-leak", embedded, "heap_leaks"),
+        ("healthy", embedded, "heap_leaks"),
         in_full("ticker-leak", embedded, "goroutine_leaks"),
         ("baseline", dropped("window.json"), "run"),
         ("baseline", dropped("metrics/node2-before.prom"), "sends"),
@@ -122,6 +122,12 @@ def test_a_check_that_was_due_and_not_made_is_inconclusive(
     assert check in due(verdict)
 
 
+def test_a_leak_check_is_still_due_in_a_run_that_lost_deliveries(tmp_path: Path) -> None:
+    damage = dropped("pprof/node1-heap-before.pb.gz")
+    verdict = verdict_of(damaged("rpc-buffer-leak", damage, tmp_path))
+    assert (verdict["category"], due(verdict)) == ("delivery_path", {"heap_leaks"})
+
+
 @pytest.mark.parametrize("name", ["healthy", in_full("rpc-buffer-leak"), in_full("ticker-leak")])
 def test_a_fork_gets_the_verdict_of_the_original(name: str, tmp_path: Path) -> None:
     fork, original = verdict_of(damaged(name, forked, tmp_path)), incidents.verdict(name)
@@ -136,7 +142,7 @@ def test_a_file_that_is_not_as_the_manifest_says_forbids_an_all_clear(tmp_path: 
 
 
 def test_a_bundle_of_ours_without_its_record_is_not_taken_for_another_tools(tmp_path: Path) -> None:
-    bundle = damaged("rpc-buffer-leak", dropped("pprof/**/*"), tmp_path)
+    bundle = damaged("ticker-leak", dropped("pprof/**/*"), tmp_path)
     for name in ("manifest", "fingerprint", "window", "topology"):
         (bundle / f"{name}.json").unlink()
     assert exit_code(verdict_of(bundle)) == 4

@@ -454,7 +454,7 @@ def test_a_function_that_fills_the_host_is_the_cause_of_failures_too(tmp_path: P
 
 
 def test_the_first_finding_of_a_healthy_run_is_what_to_test_next() -> None:
-    verdict = incidents.verdict("accumulated")
+    verdict = incidents.verdict("users-250-for-20s")
     first = verdict["findings"][0]
     name = first["function"].rpartition("/")[2]
     assert (verdict["category"], first["kind"]) == ("healthy", "allocated_bytes")
@@ -473,7 +473,7 @@ def test_the_first_finding_of_a_healthy_run_is_what_to_test_next() -> None:
 
 
 def test_classify_fails_on_findings_only_if_asked() -> None:
-    bundle = recorded("accumulated")
+    bundle = recorded("users-250-for-20s")
     assert wktriage("classify", bundle)[0] == 0
     assert wktriage("classify", bundle, "--fail-on", "findings")[0] == 3
 

@@ -44,6 +44,7 @@ ALTERNATING = (Side.CONTROL, Side.TREATMENT, Side.TREATMENT, Side.CONTROL)
 """The sides swap places in every pair, so that a place or a steady drift affects both alike."""
 
 KEPT = (
+    "deliveries_per_message",
     *LIMITS,
     *WEAK,
     "offered_rate",
@@ -194,7 +195,9 @@ def _finished(bundle: Bundle, verdict: Verdict, expect: str | None = None) -> Ru
     # A build that drops deliveries is cheap. Latency on a full host is only compared.
     failed = shown.get("run_failed") or category not in (HEALTHY, "local_capacity")
     failure = verdict["headline"] if measured and failed else None
-    if measured and not failed and flaw and flaw.kind != "missing_evidence":
+    # A full host explains errors, but no lost delivery.
+    lost = flaw and flaw.kind == "lost_deliveries" and category == "local_capacity"
+    if measured and (lost or not failed) and flaw and flaw.kind != "missing_evidence":
         failure = f"It {flaw.text}."
     values = {name: number(shown.get(name)) for name in KEPT} if measured else {}
     if expect is not None and category != ABSTAIN:

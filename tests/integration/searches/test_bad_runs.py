@@ -217,3 +217,13 @@ def test_the_engine_guards_a_search_that_does_not_look(
     ended, _ = ending("careless", lab, request, lambda _: BAD.get(kind or "", {}))
     assert ended["answer"]["outcome"] == (flaws.UNUSABLE if kind else "fine")
     assert ended["exit_code"] == (4 if kind else 0)
+
+
+def test_a_build_that_delivers_less_is_worse_although_no_run_shows_a_loss(lab: Lab) -> None:
+    repository = Repository(lab.root / "repository", 2)
+    base, head = repository.commits[0], repository.commits[-1]
+    lab.shows = lambda run: {
+        **dict.fromkeys(COSTS, 1.0),
+        "deliveries_per_message": 4.5 if run["code"] == head else 5.0,
+    }
+    assert lab.play("regress", **repository.asked(base=base, head=head))["outcome"] == "worse"

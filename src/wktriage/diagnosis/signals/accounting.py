@@ -287,7 +287,8 @@ class Balance:
 
     def _in_delivery(self, cut: Cut, other: Cut) -> float:
         """Return the most deliveries that the workers hold at a cut, beyond those at the other."""
-        queued = _level(cut, "queued")
+        if (queued := total(cut, "queued")) is None:
+            return inf
         # Equally long queues only differ in their messages to groups, by three standard deviations.
         in_both = min(queued, _level(other, "queued"))
         batches = queued - in_both + min(in_both, 3 * sqrt(in_both / 2)) + _level(cut, "delivering")

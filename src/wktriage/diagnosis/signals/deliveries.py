@@ -31,6 +31,7 @@ from wktriage.diagnosis.signals.message_counts import (
     Cut,
     NodeCounts,
     read_counts,
+    time_of,
     total,
 )
 
@@ -81,7 +82,10 @@ def _read(ctx: Context) -> Deliveries:
         # a loss that ends with the outage tells missing routes from a gauge that is behind.
         ended = (outage.back or inf) + interval
         confirmed = account is not None and any(each.until <= ended for each in account.lost)
-        outage = outage if confirmed else presence.find_outage(complete[1:])
+        later = [
+            cut for cut in complete if time_of(cut) > outage.last_seen + presence.GAUGE_SECONDS
+        ]
+        outage = outage if confirmed else presence.find_outage(later)
     return Deliveries(cuts, account, outage)
 
 

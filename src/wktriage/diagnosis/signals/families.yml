@@ -17,8 +17,6 @@ after_first_event:
 
   wukongim_message_append_errors_total: ['wukongim_message_append_total\{.*result="error"']
   wukongim_channelappend_effect_duration_seconds: [&appended 'wukongim_message_append_total\{.*result="ok"']
-  wukongim_channelappend_effect_items: [wukongim_channelappend_effect_duration_seconds]
-  wukongim_channelappend_writer_state_items: [*appended]
   wukongim_channelv2_append_duration_seconds: [*appended]
   # Each channelv2_ family has a copy named channel_. That of the one above is there from the start.
   wukongim_channelv2_append_stage_duration_seconds: [*appended, wukongim_channel_append_stage_duration]

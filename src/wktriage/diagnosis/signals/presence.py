@@ -21,6 +21,9 @@ CLUSTER_VIEWS = "cluster.jsonl"
 HEARTBEAT_SECONDS = 30.0
 """How often the clients of both load generators send a heartbeat."""
 
+GAUGE_SECONDS = 1.0
+"""How often a node updates the gauge of its routes."""
+
 STRAY_SHARE = 0.01
 """So many of a cluster's connections may never log in, such as a load balancer's probes. One of
 ten slots has ten times as many users."""
@@ -30,7 +33,8 @@ class Outage(NamedTuple):
     """At the ``worst`` cut, so many ``users`` of those ``connected`` had no route.
 
     It began ``not_before``, and showed from ``first_seen`` to ``last_seen``; all routes were
-    ``back`` then, if ever. Times are epoch seconds. ``only_at_start``: only the first cut shows it.
+    ``back`` then, if ever. Times are epoch seconds.
+    ``only_at_start``: only the scrapes of the first second show it.
     """
 
     users: float
@@ -95,7 +99,8 @@ def find_outage(cuts: Sequence[Cut]) -> Outage | None:
     back = times[last + 1] if last + 1 < len(cuts) else None
     not_before = times[0] - HEARTBEAT_SECONDS
     if first:
-        not_before = min(counts.time for counts in cuts[first - 1].values()) - 1
+        not_before = min(counts.time for counts in cuts[first - 1].values()) - GAUGE_SECONDS
+    at_start = min(counts.time for counts in cuts[last].values()) <= times[0] + GAUGE_SECONDS
     connected = total(cuts[worst], "connections") or 0.0
     return Outage(
         lacking[worst],
@@ -105,7 +110,7 @@ def find_outage(cuts: Sequence[Cut]) -> Outage | None:
         times[first],
         times[last],
         back,
-        last == 0,
+        at_start,
     )
 
 

@@ -13,6 +13,7 @@ from typing import Final
 
 from wktriage.case.document import LATENCY, LIMITS, MOVED, WEAK, Answer, Run, SignalChange
 from wktriage.case.results import Effect, known
+from wktriage.diagnosis.signals.accounting import COARSE_SHARE
 from wktriage.diagnosis.text import join, show
 from wktriage.trials import flaws
 from wktriage.trials.decisions import noise, ranks, sequential
@@ -78,6 +79,8 @@ def answer(pairs: Pairs, compared: Sequence[SignalChange], deciding: Collection[
         by_signals = Answer("same", "Both sides meet the expectation.")
     else:
         by_signals = Answer(UNCLEAR, "Too few runs have finished.")
+    if by_signals.outcome in ("same", "better") and _delivers_less(carried):
+        by_signals = Answer("worse", "Head delivers a message to fewer receivers, in every pair.")
     if len(carried) == len(pairs):
         return by_signals
     found = by_signals if by_signals.outcome == "worse" else _by_failures(pairs) or by_signals
@@ -88,6 +91,12 @@ def answer(pairs: Pairs, compared: Sequence[SignalChange], deciding: Collection[
 
 def _carried(pairs: Pairs) -> Pairs:
     return [(base, head) for base, head in pairs if base.passed and head.passed]
+
+
+def _delivers_less(pairs: Pairs) -> bool:
+    """Return whether head always delivers less, which a starved run's account can miss."""
+    delivered = _values("deliveries_per_message", pairs)
+    return all(base and head and head < (1 - COARSE_SHARE) * base for base, head in delivered)
 
 
 def _values(name: str, pairs: Pairs) -> list[tuple[float | None, float | None]]:
