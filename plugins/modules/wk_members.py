@@ -11,6 +11,7 @@ import os
 import re
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from typing import Any
 from urllib.parse import urlsplit
@@ -107,7 +108,8 @@ def await_settled(nodes: list[dict[str, Any]], end: float) -> str | None:
 def settle(clusters: list[list[dict[str, Any]]], timeout: float) -> dict[str, Any]:
     """Wait ``timeout`` seconds, at most, for the leaders of all clusters."""
     began = time.monotonic()
-    reasons = [await_settled(nodes, began + timeout) for nodes in clusters]
+    with ThreadPoolExecutor() as pool:
+        reasons = list(pool.map(lambda nodes: await_settled(nodes, began + timeout), clusters))
     return {
         "unsettled": next(filter(None, reasons), None),
         "settling_seconds": round(time.monotonic() - began, 1),

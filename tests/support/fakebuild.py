@@ -133,16 +133,21 @@ class Node:
         return None
 
 
+def _summed(recording: Path, scrapes: str) -> dict[str, float]:
+    """Return all nodes' series as those of the first: only together they deliver what they take."""
+    sums: dict[str, float] = {}
+    for file in sorted((recording / "metrics").glob(scrapes)):
+        text = re.sub(r'(node_id="|node_name="[a-z-]*)\d', r"\g<1>1", file.read_text())
+        for line in (line for line in text.splitlines() if line[0] != "#"):
+            name, _, value = line.rpartition(" ")
+            sums[name] = sums.get(name, 0.0) + float(value)
+    return sums
+
+
 def _series(recording: Path, factor: int) -> Iterator[tuple[str, float, float]]:
     """Yield each series with its first value and its growth per message, or else a whole line."""
-    before, after = (
-        (recording / "metrics" / name).read_text().splitlines()
-        for name in ("node1-before.prom", "node1.prom")
-    )
-    first, last = (
-        {name: float(value) for name, _, value in (line.rpartition(" ") for line in samples)}
-        for samples in ((line for line in lines if line[0] != "#") for lines in (before, after))
-    )
+    after = (recording / "metrics/node1.prom").read_text().splitlines()
+    first, last = _summed(recording, "node?-before.prom"), _summed(recording, "node?.prom")
     acks = next(name for name in last if name.startswith("wukongim_gateway_sendacks_total"))
     kind = ""
     for line in after:
@@ -151,12 +156,14 @@ def _series(recording: Path, factor: int) -> Iterator[tuple[str, float, float]]:
             kind = value
         if name == "process_start_time_seconds":
             yield f"{name} {time.time()}\n", 0, 0
+        elif re.match("wukongim_(gateway_connections_active|presence_expiry_index_routes)", name):
+            yield f"{name} {last[name]}\n", 0, 0
         elif line[0] == "#" or kind == "gauge" or "quantile=" in name:
             yield f"{line}\n", 0, 0
         else:
             each = (last[name] - first.get(name, 0)) / (last[acks] - first[acks])
             each *= factor if name == "go_memstats_mallocs_total" else 1
-            yield (name, first.get(name, 0), each) if each else (f"{line}\n", 0, 0)
+            yield (name, first.get(name, 0), each) if each else (f"{name} {last[name]}\n", 0, 0)
 
 
 def profile(values: dict[str, int], *stack: str) -> bytes:

@@ -16,7 +16,7 @@ def view(leaders: str, term: int = 2, nodes: int = 3) -> dict[str, Any]:
 
 def test_leaders_in_the_controllers_order_need_no_wait() -> None:
     assert Leaders().why_unsettled([view("2132132132")] * 3, 100) is None
-    assert Leaders().why_unsettled([view("1111111111", nodes=1)], 100) is None
+    assert Leaders().why_unsettled([view("1", nodes=1)], 100) is None
 
 
 @pytest.mark.parametrize("order", ["2133132132", "2122122122", "2132132133", "213"])
