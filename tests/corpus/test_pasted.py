@@ -256,9 +256,9 @@ def test_secrets_in_fields_are_not_quoted() -> None:
 @pytest.mark.parametrize(
     ("text", "attach"),
     [
-        (entries(6, msg="【Server】send", error="EOF"), False),
-        (entries(6, msg="send", error="EOF"), False),
-        (entries(6, msg="send", error="EOF", event="internal.app.send"), True),
+        (entries(6, msg="【Server】send", error="timeout"), False),
+        (entries(6, msg="send", error="timeout"), False),
+        (entries(6, msg="send", error="timeout", event="internal.app.send"), True),
     ],
     ids=["v2", "another server", "main"],
 )
@@ -436,6 +436,14 @@ def test_a_crash_only_gets_the_category_that_its_stack_shows(function: str, cate
             "a.go:7",
             "find_holder",
         ),
+        ("exec /home/app: exec format error\n", "exec format", "binary"),
+        (entries(1, msg="no a.yml") + entries(1, "info", msg="ready"), "a.yml", "survived"),
+        (
+            "goos: linux\nBenchmarkSend-2 \t 3000\t 2011 ns/op\t 0 errors\nPASS\n",
+            "1 result",
+            "benchstat",
+        ),
+        (stack("goroutine 9 [select, 77 minutes]:", "main.main"), "77", "second_dump"),
         (entries(3, "debug", msg="handshake error: tls: bad record"), "bad record", "certificate"),
         (entries(1, msg="dial tcp 10.0.0.4:6379: i/o timeout"), "6379", "unreachable"),
         (
@@ -478,3 +486,41 @@ def test_nothing_is_said_about_a_run(tmp_path: Path) -> None:
     page = (tmp_path / "out/report.html").read_text()
     assert re.findall(r'<section id="(\w+)"', page) == ["code"]
     assert not re.search(r"(?i)impact|attached|simulator|breakdown", shown)
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "| Invalid token is refused | ERROR frame | Pass |",
+        '  "status": "failed",',
+        '{"status": "unavailable", "errors": 3, "error": null}',
+        '  "invalid_observation",',
+        "## Why it failed",
+        "We could not repeat the failure on a second machine.",
+        "1. Start three nodes and wait for the ERROR",
+        "sent=900 errors=0 failed: 0",
+    ],
+)
+def test_prose_and_json_that_is_no_log_are_no_errors(line: str) -> None:
+    assert not of_text(f"{INFO}\n{line}\n")["code_locations"]
+
+
+@pytest.mark.parametrize("lost", [1, 2, 12, 30, 51, 55, 62])
+def test_an_entry_without_its_start_is_quoted_by_its_message(lost: int) -> None:
+    entry = entries(1, msg="the last signature is invalid", want="aa11")
+    headline = of_text(entry[lost:])["headline"]
+    assert 'signature is invalid"' in headline
+    assert not re.search("aa11|msg", headline)
+
+
+@pytest.mark.parametrize(("message", "profiles"), [("bad epoch", False), ("queue is full", True)])
+def test_profiles_are_only_advised_for_a_delay(message: str, profiles: bool) -> None:
+    verdict = of_text(entries(2, msg=message, epoch=71))
+    assert "epoch=71" in verdict["headline"]
+    assert ("pprof" in str(verdict["next_experiment"]["action"])) is profiles
+
+
+def test_an_error_long_before_a_restart_is_not_called_harmless() -> None:
+    restart = entries(1, "info", msg="ready", time="2026-03-04T11:00:00Z")
+    verdict = of_text(entries(1, msg="bad epoch") + restart)
+    assert verdict["next_experiment"]["action"] != say("survived")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import re
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from functools import lru_cache
 from itertools import islice
@@ -44,6 +45,13 @@ _NAMES_A_PART = re.compile(
     r"|channel|topic|stream|table|path|file|uid|user|^to$|^from$"
 )
 """Fields whose value tells which part of a cluster an error is about."""
+_ABOUT_CREDENTIALS = re.compile(rb"(?i)sign|token|key|secret|passw|auth|credential|crypt")
+"""With such a message, a field of any name may hold a secret, such as "want" and "got"."""
+_QUOTABLE = re.compile(r"(?!.*[\w+/=-]{20}).{1,60}")
+"""A short value without a long run of characters that might be a key."""
+_FIELDS_KEPT = 10
+_LONGEST_START_S = 60
+"""An error longer before "ready" is of the process before a restart. A node starts in about 6 s."""
 
 _CRASHES = (b"panic: ", b"fatal error: ", b"SIGSEGV: ")
 _CANCELED = b"append waiter canceled"
@@ -71,14 +79,18 @@ class Repeats:
     """What the entries of one error have in common, and when they were logged (as written).
 
     ``shared`` has words such as "slot 4" by the text that all entries have. ``last_words``: the
-    text ends with it, and it is what a program prints when it exits.
+    text ends with it, and it is what a program prints when it exits. ``details`` has the other
+    fields that all entries share, as "name=value". ``survived``: the error only occurs before the
+    program says that it is ready.
     """
 
     entry: Entry
     first: bytes
     last: bytes
     shared: dict[bytes, str]
+    details: dict[bytes, str]
     last_words: bool = False
+    survived: bool = False
 
     @classmethod
     def of(cls, entry: Entry, stamp: bytes) -> Repeats:
@@ -91,16 +103,26 @@ class Repeats:
             and 0 < len(value) <= 80
         }
         shared |= {a: _text(a) for a in _ADDRESS.findall(entry.message + b" " + entry.error)}
-        return cls(entry, stamp, stamp, dict(islice(shared.items(), 10)))
+        details = {
+            written: f"{name}={value}"
+            for name, value, written in log_entries.fields(entry.fields)
+            if name.lower() not in log_entries.STANDARD_FIELDS and _QUOTABLE.fullmatch(value)
+            if written not in shared and written not in entry.message + entry.error
+            if not _ABOUT_CREDENTIALS.search(entry.message + entry.error + written)
+        }
+        shared, details = (dict(islice(each.items(), _FIELDS_KEPT)) for each in (shared, details))
+        return cls(entry, stamp, stamp, shared, details)
 
     def add(self, entry: Entry, stamp: bytes) -> None:
         """Take another entry into account."""
         if stamp:
             self.first, self.last = min(self.first or stamp, stamp), max(self.last, stamp)
-        for written in list(self.shared):
-            _, found, after = (entry.fields + b" " + entry.message).partition(written)
-            if not found or after[:1].isalnum():
-                del self.shared[written]
+        self.survived = False
+        for common in (self.shared, self.details):
+            for written in list(common):
+                _, found, after = (entry.fields + b" " + entry.message).partition(written)
+                if not found or after[:1].isalnum():
+                    del common[written]
 
 
 @dataclass
@@ -190,16 +212,17 @@ def errors_in_texts(bundle: Bundle) -> list[Template]:
 
     for file in bundle.texts:
         in_stacks, here, number = traces.read(bundle, file).lines, set[int](), 0
-        ending = _last_words(bundle.tail(file) or b"")
+        ending, starting = _last_words(bundle.tail(file) or b""), True
         for number, line in bundle.grep(file, *_PASTED_TEXTS, *ending, wants_next=wants_next):
             text, _, stamp = unwrap(line)
             # What a server prints, it also writes into its files.
             if number in in_stacks or hash(text) in earlier:
                 continue
-            entry = log_entries.parse(text)
-            if entry.level in ("DEBUG", "INFO") and log_entries.WRAPPED.search(entry.message):
-                entry = entry._replace(level=GUESSED)
+            entry = _pasted_entry(text)
             if entry.level not in (*SEVERE, GUESSED):
+                if starting and log_entries.READY.search(entry.message):
+                    starting = False
+                    _mark_survived(errors.values(), file, entry.stamp)
                 continue
             # Beyond the counted lines, one without a level may be a part of a stack.
             if entry.level == GUESSED and not wants_next() and b"(0x" in text:
@@ -221,6 +244,20 @@ def errors_in_texts(bundle: Bundle) -> list[Template]:
                 repeats.last_words = True
         earlier |= here
     return list(errors.values())
+
+
+def _pasted_entry(text: bytes) -> Entry:
+    """Parse a line; an error inside its message counts even at a harmless level."""
+    entry = log_entries.parse(text)
+    hidden = entry.level in ("DEBUG", "INFO") and log_entries.WRAPPED.search(entry.message)
+    return entry._replace(level=GUESSED) if hidden else entry
+
+
+def _mark_survived(errors: Iterable[Template], file: str, ready_at: bytes) -> None:
+    """Mark the errors of a file that were logged during the start that ended at ``ready_at``."""
+    for repeats in (each.repeats for each in errors if each.file == file and each.repeats):
+        first, ready = _time(repeats.first), _time(ready_at)
+        repeats.survived = first is None or ready is None or ready - first <= _LONGEST_START_S
 
 
 def _last_words(tail: bytes) -> list[bytes]:

@@ -25,6 +25,11 @@ from wktriage.diagnosis.text import counted
 from wktriage.profiles.stacks import MODULE
 
 LOG, STACK, TABLE, UNKNOWN = "as log", "as stacks", "as pprof's table", "not understood"
+BENCHMARK = "as benchmark results"
+
+_BENCHMARK_RESULT = re.compile(rb"(?:Benchmark\S*+\s++)?\d++\s++[\d.]++ ns/op")
+"""A result of ``go test -bench``. If the benchmark logs, its name is in an earlier line."""
+
 _START = 256 * 1024
 _PROGRAMS = {
     "main": re.compile(
@@ -85,7 +90,7 @@ def lines_read(bundle: Bundle) -> Counter[str]:
     """Count the lines that were read one by one, by what they were read as; blank ones are not."""
 
     def count() -> Counter[str]:
-        kinds = Counter(dict.fromkeys((LOG, STACK, TABLE, UNKNOWN), 0))
+        kinds = Counter(dict.fromkeys((LOG, STACK, TABLE, BENCHMARK, UNKNOWN), 0))
         for file in bundle.texts:
             in_stacks, in_table = (
                 traces.read(bundle, file).lines,
@@ -96,7 +101,8 @@ def lines_read(bundle: Bundle) -> Counter[str]:
                     kinds[STACK if number in in_stacks else TABLE] += 1
                 elif text := unwrap(line).text.strip(b" \t\r`"):
                     entry = log_entries.parse(text)
-                    kinds[LOG if entry.level or entry.stamp else UNKNOWN] += 1
+                    kind = LOG if entry.level or entry.stamp else UNKNOWN
+                    kinds[BENCHMARK if _BENCHMARK_RESULT.match(text) else kind] += 1
         return +kinds
 
     return bundle.once("lines read", count)

@@ -24,9 +24,6 @@ DUMPS_CAP, CRASHES_CAP, SOURCES_CAP = 8, 1000, 12
 """Dumps that are kept of a text, crashes after which it is not read on, and containers whose
 lines are kept apart."""
 
-MINUTES = " minutes"
-"""Ends the state of goroutines that have been blocked for a minute or more."""
-
 UNSTATED = "blocked or running"
 """The state in a ``debug=1`` dump, which omits it along with the frames of the runtime."""
 
@@ -50,7 +47,7 @@ _SOURCE = re.compile(
 )
 _GIN_CALL = re.compile(rb"\s*+([\w.()*\[\]]{1,200}): ")
 _GROUPED = re.compile(rb"#\s+0x\w+\s+(\S+)\+0x\w+\s+(\S.*):(\d{1,9})$")
-_ONE = re.compile(rb"\bgoroutine (\d{1,18}) [^\[]{0,80}\[([^,\]]{1,60})(?:, \d+( minutes))?")
+_ONE = re.compile(rb"\bgoroutine (\d{1,18}) [^\[]{0,80}\[([^,\]]{1,60})(?:, (\d{1,9}) min)?")
 _MANY = re.compile(rb"\s*+(\d{1,12}) @ 0x")
 _NEW_DUMP = re.compile(rb"goroutine profile: total \d|SIGQUIT: quit")
 _CRASH = re.compile(
@@ -167,6 +164,7 @@ class _Entry:
     count: int = 1
     ignored: bool = False
     interruptions: int = 0
+    minutes: int = 0
     frames: list[Frame] = field(default_factory=list)
 
 
@@ -186,6 +184,7 @@ class _Stream:
         self._after_blank = self._after_gin = False
         self._counts: Counter[tuple[str, Frames]] = Counter()
         self._first_lines: dict[tuple[str, Frames], int] = {}
+        self._minutes: Counter[tuple[str, Frames]] = Counter()
         self._ids: set[int] = set()
         self._functions: set[bytes] = set()
         self._known: dict[tuple[bytes, bytes], Frame] = {}
@@ -279,7 +278,7 @@ class _Stream:
             # Middleware that recovers a panic may print its value in the same line.
             if not self._crash and _alarms(before := text[: one.start()].rstrip()):
                 self._other(number, before)
-            self._goroutine(number, int(one[1]), _decoded(one[2] + (one[3] or b"")))
+            self._goroutine(number, int(one[1]), _decoded(one[2]), int(one[3] or 0))
         elif call := _CALL.match(text):
             self._call, self._call_line = b"" if call[2] else call[1] or call[3], number
         elif many := _MANY.match(text):
@@ -323,14 +322,14 @@ class _Stream:
                 self._functions.add(function)
         return True
 
-    def _goroutine(self, number: int, ident: int, state: str) -> None:
+    def _goroutine(self, number: int, ident: int, state: str, minutes: int) -> None:
         self._end_stack()
         if ident in self._ids:
             self._end_dump()
         # Number 0 is not a goroutine, but the scheduler's stack on any thread.
         if ident and len(self._ids) < _IDS_CAP:
             self._ids.add(ident)
-        self._entry = _Entry(number, state, ignored=not ident)
+        self._entry = _Entry(number, state, ignored=not ident, minutes=minutes)
 
     def _announce(self, number: int, message: bytes) -> None:
         self._end_stack()
@@ -407,6 +406,7 @@ class _Stream:
         if key in self._counts or len(self._counts) < STACKS_CAP:
             self._counts[key] += entry.count
             self._first_lines.setdefault(key, entry.line)
+            self._minutes[key] = max(self._minutes[key], entry.minutes)
 
     def _end_crash(self) -> None:
         self._end_stack()
@@ -415,12 +415,16 @@ class _Stream:
 
     def _end_dump(self) -> None:
         if self._counts:
-            lines = self._first_lines
-            dump = [Stack(key[1], n, key[0], lines[key]) for key, n in self._counts.items()]
+            lines, minutes = self._first_lines, self._minutes
+            dump = [
+                Stack(key[1], n, key[0], lines[key], minutes[key])
+                for key, n in self._counts.items()
+            ]
             self.dumps.append(Profile(stacks.with_main_module(dump)))
             # The first one shows what has grown since.
             del self.dumps[1 : 1 + max(0, len(self.dumps) - DUMPS_CAP)]
         self._counts, self._first_lines, self._ids = Counter(), {}, set()
+        self._minutes.clear()
 
 
 def _alarms(text: bytes) -> bool:

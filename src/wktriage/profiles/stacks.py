@@ -102,13 +102,14 @@ class Stack(NamedTuple):
     """Frames from the innermost outwards, with their nanoseconds, bytes, objects or goroutines.
 
     From a text dump, ``state`` is Go's word for what the goroutines do, and ``line`` is where the
-    first of them is in the file.
+    first of them is in the file. ``minutes`` is the longest that one of them has been blocked.
     """
 
     frames: Frames
     value: float
     state: str = ""
     line: int | None = None
+    minutes: int = 0
 
 
 @dataclass(frozen=True)

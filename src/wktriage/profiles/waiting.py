@@ -13,7 +13,7 @@ from itertools import pairwise, takewhile
 from typing import Literal
 
 from wktriage.profiles.consumers import FORCED_COLLECTION, observes
-from wktriage.profiles.dumps import MINUTES, UNSTATED
+from wktriage.profiles.dumps import UNSTATED
 from wktriage.profiles.stacks import Frame, Frames, Profile, Stack, launchers
 
 Activity = Literal[
@@ -64,14 +64,14 @@ class CallSite:
     goroutines of a node that run the same loops, idle or not. ``stacks`` has the mean number for
     each way to this line. ``depth`` counts the server's functions on the first of them.
     ``samples`` has node and position of the samples in which each way was seen.
-    ``for_minutes``: a text dump says that one has been there for at least a minute.
+    ``minutes`` is the longest that one has been blocked there, if a text dump says so.
     ``takes_work``: they are workers, and not a periodic job that pauses in its loop.
     """
 
     frame: Frame
     activity: Activity
     depth: int
-    for_minutes: bool = False
+    minutes: int = 0
     takes_work: bool = False
     counts: dict[str, list[float]] = field(default_factory=dict)
     workers: dict[str, float] = field(default_factory=dict)
@@ -142,7 +142,7 @@ def call_sites(samples: Mapping[str, Sequence[Profile]], idle: Iterable[Profile]
                     continue
                 site = found.setdefault((own[0], doing), CallSite(own[0], doing, len(own)))
                 site.counts.setdefault(node, [0.0] * len(profiles))[position] += stack.value
-                site.for_minutes |= stack.state.endswith(MINUTES)
+                site.minutes = max(site.minutes, stack.minutes)
                 site.takes_work |= loop in with_queue or len(own) >= LOOP_DEPTH
                 site.stacks[stack.frames] += stack.value / len(profiles)
                 site.samples[stack.frames].add((node, position))

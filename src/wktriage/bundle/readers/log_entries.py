@@ -35,6 +35,12 @@ OS_ERRORS = {
     "code=killed, status=9": "killed",
     "exited with code 137": "killed",
     " Killed     ": "killed",  # a shell, about its child
+    "exec format error": "binary",
+    "cannot execute binary file": "binary",
+    "error while loading shared libraries": "binary",
+    "version `GLIBC": "binary",
+    "bad CPU type in executable": "binary",
+    "not a valid Win32 application": "binary",
 }
 """Errors of Linux and Windows, each with the name of its remedy."""
 
@@ -130,6 +136,34 @@ SUPERVISOR = re.compile(
 )
 """systemd, Compose and go run say that a program has ended, but not why."""
 
+READY = re.compile(
+    rb"(?i)(?<!not )\b(?:ready|listening (?:on|at)|serving|started|start-?up (?:is )?complete)\b|"
+    + "启动成功|启动完成".encode()
+)
+"""How a server says that its start has succeeded."""
+
+_JSON_PART = re.compile(rb'[\s,{\[]*+"[^"]{1,80}": ?|[^{\t]{0,400}?["\d], ?"[\w.-]{1,40}": ?')
+"""A line of a JSON document, or the rest of a JSON entry whose start was lost in the paste."""
+_JSON_ITEM = re.compile(rb'"[\w.-]*+",?$')
+_MARKUP = re.compile(rb"\|.*\|$|#{1,6} |[-*] \[[ xX]\] |// |(?:if|func|for) .*\{$|return ")
+"""A table row, heading or check box of Markdown, or a line of Go source."""
+_SENTENCE = re.compile(
+    rb"(?:[-*+]|\d{1,2}[.)]) (?!.*\w: [a-z].*\w: )"
+    rb"|(?!.*: [a-z])[A-Z][a-z']*+,?(?: \S++){5,}(?<=[^.][.?:])$"
+    + "|[^:]*(?:。|\N{FULLWIDTH QUESTION MARK})".encode()
+)
+"""An item of a list, or a whole sentence. Go's errors are in lower case and joined by colons."""
+_DENIED_TROUBLE = re.compile(
+    rb"(?i)\b(?:no|zero|without|0) (?:\w+ ){0,2}(?:errors?|fail\w*)\b(?!:)"
+    rb"|\b(?:err|fail)\w{0,20}(?: rate)? ?[:=] ?(?:0(?:\.0+)?(?![.\w])|none|null|<nil>|false)"
+)
+"""Words such as "no delivery errors" and "failed=0", which say that all went well."""
+STANDARD_FIELDS = frozenset(
+    {"time", "ts", "timestamp", "t", "level", "lvl", "severity", "l", "msg", "message", "m"}
+    | {"caller", "linenum", "source", "logger", "error", "err", "stack", "stacktrace"}
+)
+"""The fields that an :class:`Entry` has by itself, or that only describe the logger."""
+
 
 class Entry(NamedTuple):
     """A log entry; what it lacks is empty. ``fields`` is the text that has its other fields.
@@ -165,6 +199,10 @@ def parse(text: bytes) -> Entry:
         return entry._replace(structured=True)
     if (b"level=" in text or b"lvl=" in text) and (entry := _of_fields(text, _TEXT_FIELD)).level:
         return entry
+    if _MARKUP.match(text) or _JSON_ITEM.match(text):
+        return Entry(message=text)
+    if _JSON_PART.match(text):
+        return _of_json_part(text)
     return _of_text(text)
 
 
@@ -214,6 +252,25 @@ def _of_fields(text: bytes, pattern: re.Pattern[bytes]) -> Entry:
     )
 
 
+def _of_json_part(text: bytes) -> Entry:
+    """Read a piece of JSON. Only its message or error can make it an error, never another key."""
+    first_key = _JSON_FIELD.search(text)
+    start = text[: first_key.start()] if first_key else b""
+    entry = _of_fields(b'"' + text if b'":' in start else text, _JSON_FIELD)
+    # If the paste begins inside the message, what is left of it comes before the first key.
+    message = entry.message or start.rpartition(b'":')[2].strip(b' ",{[')
+    if entry.level and (message or entry.error):
+        return entry._replace(message=message, structured=True)
+    failed = entry.error.lower() not in (b"", b"0", b"false", b"none") or _says_trouble(message)
+    if not (failed or os_error(message)):
+        return Entry(entry.stamp if entry.message else b"", message=text)
+    return entry._replace(level=GUESSED, message=message, structured=True)
+
+
+def _says_trouble(text: bytes) -> bool:
+    return bool(_TROUBLE.search(text) and _TROUBLE.search(_DENIED_TROUBLE.sub(b"", text)))
+
+
 def _of_text(text: bytes) -> Entry:
     if klog := _KLOG.match(text):
         stamp, level, rest = klog[2], _LEVELS[klog[1]], text[klog.end() :]
@@ -222,11 +279,12 @@ def _of_text(text: bytes) -> Entry:
         stamp, rest = (_stamp(time[0]), text[time.end() :]) if time else (b"", text)
         if text.startswith(b"[GIN]") and (request := _FAILED_REQUEST.match(rest)):
             return Entry(stamp, "WARN", b"", b"HTTP %s for %s %s" % request.groups(), b"", rest)
-        if word := _LEVEL.search(text, 0, _LEVEL_WITHIN):
+        prose = not stamp and _SENTENCE.match(text)
+        if not prose and (word := _LEVEL.search(text, 0, _LEVEL_WITHIN)):
             level = _LEVELS[word[word.lastindex or 0].upper()]
             rest = min(rest, text[word.end() :], key=len)
         else:
-            reads_so = _TROUBLE.search(rest) and not SUPERVISOR.match(rest)
+            reads_so = not prose and _says_trouble(rest) and not SUPERVISOR.match(rest)
             level = GUESSED if reads_so or os_error(rest) or EXITED.search(rest) else ""
     site = _SITE.match(rest)
     rest = rest[site.end() :] if site else rest.removeprefix(b"]")

@@ -55,7 +55,8 @@ class Occurs(Fact, frozen=True):
 
     ``words`` are those of the first entry, ``shared`` the values that all have, and ``only_first``
     its others. With ``has_error``, they are grouped by a field for the error, and their messages
-    may differ.
+    may differ. ``details`` are the other fields that all have. ``survived``: it was only logged
+    during a start that succeeded.
     """
 
     level: str
@@ -66,6 +67,8 @@ class Occurs(Fact, frozen=True):
     last: str
     shared: tuple[str, ...]
     only_first: tuple[str, ...]
+    details: tuple[str, ...] = ()
+    survived: bool = False
 
 
 def find(evidence: Evidence) -> Iterator[Finding]:
@@ -129,6 +132,7 @@ def _by_gravity(bundle: Bundle) -> Iterator[Finding]:
         and (template.file, template.line) not in crashes
         and template.repeats.entry.words not in messages
     ]
+    errors = [error for error in errors if not _is_harmless(*error)] or errors
     logged = sum(template.count for template, _ in errors)
     weighed = [
         (_weigh(template, repeats, logged), template, repeats) for template, repeats in errors
@@ -176,9 +180,27 @@ def _weigh(template: Template, repeats: Repeats, logged: int) -> tuple[float, st
     return max(share * weight, CONSEQUENCE * (template.level == "ERROR") * (1 + share)), ""
 
 
+def _is_harmless(template: Template, repeats: Repeats) -> bool:
+    """Return whether a rare error without a known remedy was followed by a successful start."""
+    grave = template.level in ("PANIC", "FATAL") or log_entries.remedy(repeats.entry.words)
+    return repeats.survived and template.count < LEAST_ERRORS and not grave
+
+
 def _occurs(template: Template, repeats: Repeats) -> Occurs:
     first, last = (stamp[:19].decode(errors="replace") for stamp in (repeats.first, repeats.last))
     words, has_error = clean(repeats.entry.words, 300), bool(repeats.entry.error)
     shared = tuple(dict.fromkeys(repeats.shared.values()))
     own = tuple(v for v in Repeats.of(repeats.entry, b"").shared.values() if v not in shared)
-    return Occurs(template.level, template.count, words, has_error, first, last, shared, own)
+    details, survived = tuple(repeats.details.values()), _is_harmless(template, repeats)
+    return Occurs(
+        template.level,
+        template.count,
+        words,
+        has_error,
+        first,
+        last,
+        shared,
+        own,
+        details,
+        survived,
+    )

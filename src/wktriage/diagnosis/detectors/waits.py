@@ -81,7 +81,7 @@ class WaitedInDumps(Fact, frozen=True):
 
     activity: Activity
     counts: tuple[float, ...]
-    for_minutes: bool
+    minutes: int
 
 
 class WorkersWait(Fact, frozen=True):
@@ -384,12 +384,12 @@ class _Dumps(_Waits):
         if Unserved() in finding.facts and self._may_idle(site):
             facts = tuple(fact for fact in finding.facts if fact != Unserved())
             return replace(finding, facts=facts, proof=Proof.NONE, gain=None)
-        if site.activity == "lock" and site.for_minutes and not self._holder_of(site):
+        if site.activity == "lock" and site.minutes and not self._holder_of(site):
             same = (f for f in site.frames if f.receiver == site.frame.receiver)
             for outer in islice((f for f in same if f.declaration != site.frame.declaration), 1):
                 facts = tuple(fact for fact in finding.facts if fact != MayBeStuck())
                 finding = replace(finding, facts=(*facts, MayHoldItself(outer)))
-        held_up = site.for_minutes or any(counts[-1] > 1 for counts in site.counts.values())
+        held_up = site.minutes or any(counts[-1] > 1 for counts in site.counts.values())
         jam = Gain("worker_time", JAM + LEAST_GAIN * finding.share)
         larger = finding.gain and finding.gain.sure > jam.sure
         jammed = site.activity in ("lock", "full_channel") and held_up and not larger
@@ -409,7 +409,7 @@ class _Dumps(_Waits):
     def _waited(self, waiters: list[CallSite], delivers: bool, whole: float | None) -> Fact:
         series = (counts for site in waiters for counts in site.counts.values())
         totals = tuple(map(sum, zip(*series, strict=True)))
-        return WaitedInDumps(waiters[0].activity, totals, any(s.for_minutes for s in waiters))
+        return WaitedInDumps(waiters[0].activity, totals, max(s.minutes for s in waiters))
 
 
 def _polls(site: CallSite) -> bool:
@@ -457,7 +457,7 @@ def _never_leave(site: CallSite, samples: int) -> bool:
 
 def _stuck(site: CallSite, evidence: Evidence) -> Proof:
     """Return how sure it is that goroutines never leave a line."""
-    if site.for_minutes or _never_leave(site, STUCK_SAMPLES + 2 * evidence.host_busy):
+    if site.minutes or _never_leave(site, STUCK_SAMPLES + 2 * evidence.host_busy):
         return Proof.FIRM
     # Single dumps: a lone waiter at the same lock on several nodes, while messages are held up.
     dumps = [counts for counts in site.counts.values() if counts == [1]]

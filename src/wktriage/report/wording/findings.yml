@@ -65,6 +65,9 @@ Occurs: >-
   {%- if first != last %}, from {{ first }} to {{ last.removeprefix(first.rpartition(' ')[0] ~ ' ') }}
   {%- elif first %}, on {{ first }}{% endif %}.
   {% if count > 1 and shared %}All are about {{ shared[:3] | listing }}.{% endif %}
+  {% set fields = (shared | reject('in', words) | list if count == 1 else []) + details | list %}
+  {% if fields %}{{ 'Fields' if count == 1 else 'Fields of all' }}: {{ fields[:6] | join(', ') }}.{% endif %}
+  {% if survived %}The program got ready after that.{% endif %}
   {% if grouped %}It began with "{{ words }}"{% if only_first %} ({{ only_first[:3] | listing }}){% endif %}.
   {% endif %}
 
@@ -95,7 +98,7 @@ Waited: >-
   {% endif %}
 WaitedInDumps: >-
   {{ counts[-1] | goroutines }} waited {{ activities[activity].waiter }} in {{ finding.frame | named }}
-  {%- if for_minutes %}, {{ 'some of them ' if counts[-1] > 1 }}for minutes{% endif %}
+  {%- if minutes %}, for {{ 'up to ' if counts[-1] > 1 }}{{ minutes | counted('minute') }}{% endif %}
   {%- if counts[1:] %}, in the last of {{ counts | length }} dumps. Their number
   {% if counts[-1] == counts[0] %}was {{ counts[0] | show }} in the first, too
   {%- else %}{{ 'grew' if counts[-1] > counts[0] else 'fell' }} from {{ counts[0] | show }} to {{ counts[-1] | show }}

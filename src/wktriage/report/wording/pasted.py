@@ -18,6 +18,7 @@ from wktriage.diagnosis.findings.finding import WAITS, Finding, named
 from wktriage.diagnosis.findings.ranking import LISTED, stands_out
 from wktriage.diagnosis.findings.traced import traced
 from wktriage.diagnosis.pasted import (
+    BENCHMARK,
     LOG,
     TABLE,
     UNKNOWN,
@@ -64,6 +65,21 @@ _CONSUMERS = {
 }
 """The step for what a profile shows: whoever gave one is not asked for it."""
 
+_DELAY = re.compile(
+    r"(?i)deadline|time ?out|timed out|\bslow|took too long|busy|backpressur|\bfull\b|too many"
+    r"|overload|exhausted|blocked|超时"
+)
+"""Errors that say that something was too slow. Only for these can profiles show the reason."""
+_NO_CONNECTION = re.compile(
+    r"(?i)\b(?:dial|link|route|conn|connect\w*|(?:un)?reach\w*|offline|forward\w*)\b"
+    r"|(?:node|peer|member) (?:is |does )?not (?:found|exist|online)|连接|节点不"
+)
+_PEER_FIELD = re.compile(
+    r"(?i)(?:to|(?:to|target|remote|leader|peer|dest)?[_-]?(?:node|peer|member|leader|target))"
+    r"[_-]?(?:id)? ([\w.:-]{1,60})"
+)
+"""A field that names another node, as "name value". The value is safe to show in a step."""
+
 
 def answer(decision: Reading, proposed: NextExperiment) -> explanation.Wording:
     """Return what is said about pasted files."""
@@ -73,6 +89,9 @@ def answer(decision: Reading, proposed: NextExperiment) -> explanation.Wording:
     if decision.paths and (first is None or is_on_path(first)):
         headline, action = critical_path.answer(decision.paths, first)
         step = _by_hand(proposed, action)
+    elif (results := lines_read(bundle)[BENCHMARK]) and (not first or first.kind == "error"):
+        headline = say("pasted_benchmarks", results=results, error=first and findings.text(first))
+        step = _by_hand(proposed, say("benchstat"))
     else:
         headline, step = _headline(bundle, listed), _next_step(bundle, listed, proposed)
     return explanation.Wording(
@@ -127,6 +146,9 @@ def _headline(bundle: Bundle, listed: Sequence[Finding]) -> str:
         for stack in (picked if seen else [Stack(frames, 1) for frames in logged[:EXCERPT]])
         for frame in stacks.blamed(stack.frames, "")[:1]
     ]
+    if blocked := _longest_blocked(bundle):
+        frame = stacks.blamed(blocked.frames, "")[0]
+        return say("pasted_long_wait", stack=blocked, frame=frame, goroutines=goroutines)
     if groups:
         return say("pasted_stack", groups=groups[:2], goroutines=goroutines)
     tables = (profiles.table(bundle, file) for file in bundle.texts)
@@ -175,8 +197,8 @@ def _next_step(
     program, first = program_of(bundle, listed), next(iter(listed), None)
     if first and first.remedy:
         name = first.remedy
-    elif first and first.kind == "error" and program == "other" and _cannot_connect(first):
-        name = "unreachable"
+    elif first and first.kind == "error" and (step := _step_without_profiles(first)):
+        return _by_hand(proposed, step)
     elif first and first.kind == "panic":
         name = "race" if first.error == crashes.RACE else "panic" if first.frames else "no_stack"
         misuse = (step for step, words in _MISUSE.items() if words.search(first.error or ""))
@@ -187,6 +209,8 @@ def _next_step(
         name = "locks_twice"
     elif first is None and _lone_running(bundle):
         name = "no_message"
+    elif first is None and _longest_blocked(bundle):
+        name = "second_dump"
     else:
         name = f"profiles_{program}"
     words = explanation.step_words(bundle, (), named(first.frame) if first else "", "")
@@ -197,7 +221,7 @@ def _next_step(
         action = f"{say('stderr')} {action}"
     elif first and first.kind == "error" and name.startswith("profiles_"):
         warns = any(isinstance(fact, Occurs) and fact.level == "WARN" for fact in first.facts)
-        action = f"{say('warning' if warns else 'error')} {action}"
+        action = f"{say('delay', warns=warns)} {action}"
     elif first and first.kind in _BLOCKED and name.startswith("profiles_"):
         action = f"{say(_BLOCKED[first.kind], line=words['call_site'])} {action}"
     elif name == "panic" and program == "v2":
@@ -211,8 +235,31 @@ def _by_hand(proposed: NextExperiment, action: str) -> NextExperiment:
     return {**proposed, "action": action, "command": None, "check": None, "experiment": None}
 
 
-def _cannot_connect(error: Finding) -> bool:
-    return bool(crashes.UNREACHABLE.search(error.error or ""))
+def _step_without_profiles(error: Finding) -> str:
+    """Return what to do about a logged error; "" if it reports a delay, which profiles explain."""
+    logged = next(fact for fact in error.facts if isinstance(fact, Occurs))
+    fields = (_PEER_FIELD.fullmatch(field) for field in (*logged.shared, *logged.only_first))
+    # A field that is just called "node" may be the one that wrote the log, so others come first.
+    peers = sorted(filter(None, fields), key=lambda field: field[0].lower().startswith("node"))
+    if logged.survived:
+        return say("survived")
+    if peers and _NO_CONNECTION.search(logged.words):
+        return say("peer_unreachable", peer=peers[0][1])
+    if crashes.UNREACHABLE.search(logged.words):
+        return say("unreachable")
+    return "" if _DELAY.search(logged.words) else say("unknown_error", warns=logged.level == "WARN")
+
+
+def _longest_blocked(bundle: Bundle) -> Stack | None:
+    """Return the largest group of a dump's excerpt, if Go says for how long it has been blocked.
+
+    A whole dump always has such goroutines, which idle. In an excerpt, somebody has picked them.
+    """
+    samples = profiles.read(bundle)[bundle.nodes[0]].samples
+    seen = [stack for sample in samples[-1:] for stack in sample.profile.stacks]
+    own = [stack for stack in seen if len(seen) <= EXCERPT and stacks.blamed(stack.frames, "")]
+    largest = max(own, key=lambda stack: (stack.value, stack.minutes), default=None)
+    return largest if largest and largest.minutes else None
 
 
 def _error_before(crash: Finding, others: Sequence[Finding]) -> str | None:

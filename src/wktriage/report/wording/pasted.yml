@@ -14,6 +14,14 @@ pasted_stack: >-
   {% else %}
   There is a stack in {{ frame | named }}{{ ' that waits for a lock' if activity == 'lock' }}, but no message.
   {% endif %}
+pasted_long_wait: >-
+  {% if goroutines > stack.value %}Of {{ goroutines | counted('goroutine') }}, {{ stack.value | show }}
+  {% else %}{{ stack.value | counted('goroutine') }}{% endif %} {{ 'has' if stack.value == 1 else 'have' }} been blocked
+  ({{ stack.state | clean(60) }}) in {{ frame | named }} for {{ 'up to' if stack.value > 1 }}
+  {{ stack.minutes | counted('minute') }}: a suspected leak, unless that is a loop without work.
+pasted_benchmarks: >-
+  This is the output of "go test -bench", with {{ results | counted('result') }}, which we don't judge.
+  {{ error or '' }}
 pasted_table: A table of {{ kind or 'unknown' }} samples has no stacks, so it can't be judged.
 pasted_unread: Not all of it could be read, so a problem may have been missed.
 pasted_unknown: >-
@@ -56,6 +64,9 @@ memory: >-
 killed: >-
   It was killed from outside, mostly for using too much memory, or for not stopping in time. Look for "out of memory" in
   "journalctl -k", or for OOMKilled in "docker inspect" or "kubectl describe pod".
+binary: >-
+  The program never started: it was built for another system, or lacks a library. Compare "file BINARY" with
+  "uname -sm", and look at "ldd BINARY". Use the build or image for this platform, or build with CGO_ENABLED=0.
 
 # For other errors whose cause is outside the code.
 certificate: >-
@@ -67,6 +78,10 @@ damaged_data: >-
 unreachable: >-
   It can't reach something that it needs. Check that this runs, and that its address is right from where the
   process is: in a container, localhost is the container itself.
+peer_unreachable: >-
+  It is about the connection to node {{ peer }}. Check that this node runs, that the cluster's configuration has its
+  right address, and that the network lets the other nodes reach that port.
+survived: That did not stop the start, so it is probably harmless. If something fails, classify the log of that time.
 gave_up: The process ended itself with this error. Correct the setting, file or peer that it names, and start it again.
 panic: >-
   Read {{ line }} in the version that ran. Write a test that repeats the crash, then fix it, or send this log and
@@ -88,12 +103,24 @@ holder: Read {{ line }}, and find what keeps its memory. A second heap profile, 
 consumer: Read {{ line }}, and check whether it is called too often or does too much in one call.
 no_message: That is most likely a panic without its first line. Get the lines above it, and classify them with it.
 warning: >-
-  A warning ends no process. If it exited, get its stderr, and look for a kill in "journalctl -k". If it runs, find out
-  what it is doing.
+  A warning ends no process. If it exited, get its stderr, and look for a kill in "journalctl -k".
 no_stack: Get the lines that follow this message on stderr, such as with "docker logs NAME 2>&1", and classify them.
-error: If it exits or does not start, correct what this error names. If it runs, find out what it is doing.
+unknown_error: >-
+  We don't know this message. Search the source of the version that ran for it, and check what it names.
+  {% if warns %}{% include 'warning' %}{% endif %}
+delay: >-
+  {% if warns %}{% include 'warning' %}{% endif %}
+  Something was too slow. If the message names another service, check that one first. Otherwise profiles can show why.
+second_dump: >-
+  Check what ends that wait, such as a closed channel or a cancelled context. If a later dump has more goroutines there,
+  they leak.
+benchstat: >-
+  Run the old and the new code with -count=10, and compare them with "benchstat old.txt new.txt"
+  (golang.org/x/perf/cmd/benchstat). If one is slower, add -cpuprofile, and classify that profile.
 report_v2: A later release may have the fix already.
-stderr: If it crashed, check that this has its stderr, where Go prints panics ("docker logs NAME 2>&1").
+stderr: >-
+  If it crashed or never started, check that this has its stderr, where Go prints panics ("docker logs NAME 2>&1").
+  Profiles only help if it runs, and is slow or hangs.
 profiles_v2: >-
   On WuKongIM v2, which this seems to be, set "pprofOn: true" in wk.yaml (or WK_PPROFON=true) and restart the node.
   While the problem lasts, save http://NODE:5001/debug/pprof/goroutine?debug=2 twice, a minute apart, and
