@@ -48,7 +48,7 @@ coverage: $(VENV)/.dev ## Show the line coverage of src and plugins by make test
 	$(BIN)/coverage report --skip-covered --precision 1
 
 mutants: $(VENV)/.dev ## Break the hard stops and the statistics, and check that tests notice
-	$(BIN)/python -m tools.mutants
+	$(BIN)/python -m tools.stress.mutants
 
 lint: $(VENV)/.dev ## Run the static gates: ruff, mypy, rooms, yamllint, ansible-lint
 	@$(MAKE) --no-print-directory --keep-going --jobs=$(JOBS) --output-sync=target \
@@ -89,10 +89,10 @@ format: $(VENV)/.dev ## Put Python files into the project's form
 	$(BIN)/ruff format .
 
 docs: $(VENV)/.dev ## Write the generated pages and examples again
-	$(BIN)/python -m tools.gen_docs
+	$(BIN)/python -m tools.docs.gen_docs
 
 samples: $(VENV)/.dev ## Run the README's first command again, with new screenshots (needs Chromium)
-	$(BIN)/python -m tools.doc_samples
+	$(BIN)/python -m tools.docs.doc_samples
 
 lock: $(VENV)/.dev ## Resolve the dependencies again, newest that pyproject.toml allows
 	$(COMPILE) --upgrade --output-file requirements.lock
@@ -102,7 +102,7 @@ wheel: $(VENV)/.run ## Build dist/*.whl, which runs without a checkout: pipx ins
 	$(BIN)/hatchling build --target wheel
 
 release: $(VENV)/.dev ## Build and try the wheel and the collection of the last commit, into dist/VERSION
-	tools/release.sh
+	tools/release/release.sh
 
 clean: ## Remove what make setup and the tests made (runs/ stays)
 	rm -rf $(VENV) .cache .ansible .mypy_cache .pytest_cache .ruff_cache .hypothesis build dist

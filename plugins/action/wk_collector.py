@@ -17,7 +17,7 @@ from typing import Any
 
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure, AnsibleError
 
-from wkcollect import errands
+from wkcollect import host_tasks
 from wkcollect.start import FAILED_START
 from wktriage.bundle.clocks import SUFFIX, ClockReading
 from wktriage.bundle.host_evidence import PROBLEM, fell_silent
@@ -85,7 +85,7 @@ class ActionModule(TriageAction):
             return {"changed": False}
         clock = self._read_clock("before")
         spec = json.dumps(collector.spec(self.request, stack, self._host, clock, settings))
-        self._errand(errands.start, zipapps.content("wkcollect"), spec)
+        self._run_on_host(host_tasks.start, zipapps.content("wkcollect"), spec)
         self._spec.write_text(spec)
         return {"changed": True}
 
@@ -115,7 +115,7 @@ class ActionModule(TriageAction):
             self._watch(watch, lead=spec["lead"], seconds=collector.deadline_seconds(spec))
         except KeyboardInterrupt:
             reason = record.facts(self.paths).interrupted or CONTROLLER_GONE
-            stop = [f"{self._out}/{errands.PROGRAM}", "stop", self._out, "--reason", reason]
+            stop = [f"{self._out}/{host_tasks.PROGRAM}", "stop", self._out, "--reason", reason]
             self._low_level_execute_command(shlex.join([self._python, *stop]))
             raise
         finally:
@@ -162,10 +162,12 @@ class ActionModule(TriageAction):
 
         The host waits up to ``seconds`` for the end, since each connection is expensive.
         """
-        # Not an errand where it is asked every second, beside the cluster that is measured.
+        # Not a host task where it is asked every second, beside the cluster that is measured.
         command, data = shlex.join(["cat", f"{self._out}/state.json"]), None
         if seconds:
-            command, data = collector.errand(self._python, errands.await_end, self._out, seconds)
+            command, data = collector.host_task_command(
+                self._python, host_tasks.await_end, self._out, seconds
+            )
         if self.paths.failed_start.exists():
             command = f"touch {shlex.quote(self._out)}/{FAILED_START}; {command}"
         try:
@@ -194,18 +196,20 @@ class ActionModule(TriageAction):
         # Long after the run, a clock says nothing about it.
         if arrived and not self.paths.waiting_file.exists():
             self._read_clock("after")
-        self._errand(errands.remove)
+        self._run_on_host(host_tasks.remove)
         cleared.touch()
         return {"changed": archive.exists()}
 
     def _fetch(self, archive: Path, reason: str) -> bool:
         """Fetch this host's evidence; return False if it has none."""
-        offer = self._errand(errands.pack, zipapps.content("wkcollect"), reason)
-        ask = partial(self._errand, errands.send)
+        offer = self._run_on_host(host_tasks.pack, zipapps.content("wkcollect"), reason)
+        ask = partial(self._run_on_host, host_tasks.send)
         return collector.fetch(offer, ask, archive, AnsibleError) > 0
 
-    def _errand(self, function: Callable[..., None], *arguments: object) -> str:
-        return self._shell(*collector.errand(self._python, function, self._out, *arguments))
+    def _run_on_host(self, function: Callable[..., None], *arguments: object) -> str:
+        return self._shell(
+            *collector.host_task_command(self._python, function, self._out, *arguments)
+        )
 
     def _shell(self, command: str, data: bytes | None = None) -> str:
         done = self._low_level_execute_command(command, in_data=data)

@@ -12,7 +12,7 @@ from wktriage.core import settings
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import work_dir
 from wktriage.plugin_support.action_base import TriageAction
-from wktriage.report import case_page, finding
+from wktriage.report.cases import case_page, finding
 
 
 class ActionModule(TriageAction):

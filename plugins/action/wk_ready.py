@@ -37,7 +37,7 @@ class ActionModule(TriageAction):
             if nodes and not request.start_at_once:
                 clusters.append(nodes)
             # Only the controller hears what happens on other hosts.
-            failed[file] = RunPaths.of(request).failed_start
+            failed[file] = RunPaths.from_request(request).failed_start
         # The collector measures the nodes without load first, if that was asked for.
         delay = self.request.idle_seconds and self.request.idle_seconds + 1
         simulators = arguments["simulators"]
@@ -63,7 +63,7 @@ class ActionModule(TriageAction):
             self.say(f"The load starts on a cluster that may not have settled: {why}.")
         if "settling_seconds" in result:
             for stack in filter(None, (arguments, arguments["beside"])):
-                paths = RunPaths.of(from_dict(stack["request"]))
+                paths = RunPaths.from_request(from_dict(stack["request"]))
                 record.note_settling(paths, result["settling_seconds"], why)
         gave_up = self.paths.failed_start.exists()
         # Their errors are evidence, too.

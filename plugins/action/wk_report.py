@@ -17,8 +17,9 @@ from wktriage.diagnosis import verdict_files
 from wktriage.incidents.run_names import run_path
 from wktriage.plugin_support.action_base import TriageAction
 from wktriage.plugin_support.exit_codes import exit_code
-from wktriage.report import case_page, source
-from wktriage.report.verdict_text import headline
+from wktriage.report import source
+from wktriage.report.cases import case_page
+from wktriage.report.text.verdict_text import headline
 from wktriage.run.verdicts import cached_summary, cached_verdict, judged_bundle
 
 NAMES = ("verdict.json", "summary.md", "report.html")

@@ -66,7 +66,7 @@ class ActionModule(TriageAction):
         if arguments["attached"]:
             facts["request"] = request.as_dict()  # for wktriage watch
         elif runs:
-            facts["bundle"] = str(RunPaths.of(request).bundle)
+            facts["bundle"] = str(RunPaths.from_request(request).bundle)
         return published(**facts) | {
             "changed": built,
             "request": request.as_dict(),

@@ -21,7 +21,7 @@ from wktriage.plugin_support.action_base import (
     stack_hosts,
 )
 from wktriage.plugin_support.extra_vars import typed_variables
-from wktriage.report import verdict_text
+from wktriage.report.text import verdict_text
 from wktriage.run import planning, record, recovery
 from wktriage.stack.driver import Findings
 

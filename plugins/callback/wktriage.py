@@ -46,8 +46,8 @@ from wktriage.core.terminal import visible
 from wktriage.diagnosis import verdict_files
 from wktriage.incidents.run_names import name_of
 from wktriage.plugin_support import answers, console, headings, inventories
-from wktriage.report import screen
-from wktriage.report.verdict_text import completed
+from wktriage.report.text import screen
+from wktriage.report.text.verdict_text import completed
 from wktriage.run.record import RunPaths, interrupt
 
 #: Tasks that only lead to others, and may be skipped with them.
@@ -360,7 +360,7 @@ class CallbackModule(DefaultCallback):
         verdict = verdict_files.read(Path(str(self._report["verdict_file"])))
         healthy = verdict["category"] == "healthy"
         page = self._report.get("report_file") or self._report.get("summary_file")
-        rows = screen.of_verdict(
+        rows = screen.verdict_rows(
             verdict,
             run=name_of(Path(str(self._report["run"]))) if "run" in self._report else None,
             # The next step after a replay needs a real cluster.

@@ -16,7 +16,8 @@ from wktriage.core import paths
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
 from wktriage.incidents.run_names import run_path
-from wktriage.report import case_page, source
+from wktriage.report import source
+from wktriage.report.cases import case_page
 from wktriage.report.summary import render
 from wktriage.run.verdicts import cached_verdict, judged_bundle
 

@@ -4,7 +4,7 @@ A profile taken after a stall shows an idle server; only one taken during the st
 So goroutines are sampled all through the window, and a watch profiles at the onset of a problem.
 Two runs side by side can be profiled during their whole windows, since that disturbs both alike.
 
-A sample of goroutines costs a node about as many allocations as ten messages (tools/sampling.py).
+A sample of goroutines costs a node about as many allocations as ten messages.
 So for a quiet window, most are taken right after it, while the load still runs.
 """
 

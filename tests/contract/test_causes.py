@@ -18,9 +18,9 @@ from wktriage.diagnosis.advice import next_experiment
 from wktriage.diagnosis.advice.inputs import RunInputs
 from wktriage.diagnosis.decision import causes
 from wktriage.diagnosis.signals.hosts import BUSY, FULL
-from wktriage.report.wording import advice
-from wktriage.report.wording.sentences import SentenceFormatter
 from wktriage.request import scenarios
+from wktriage.verdict.wording import advice
+from wktriage.verdict.wording.sentences import SentenceFormatter
 
 HALF = {"achieved_rate_ratio": 0.5, "worst_achieved_rate_ratio": 0.5}
 SLOW = {"send_server_latency_mean": 0.6, "send_server_latency_p99": 2.0, "sends_slow_share": 0.7}
@@ -103,7 +103,7 @@ def test_redaction_leaves_the_advice_for_mixed_traffic_alone() -> None:
 
 
 def test_a_host_is_busy_or_full_from_the_same_usage_everywhere() -> None:
-    files = [*PROJECT.glob("causes/*.yml"), *PROJECT.glob("src/wktriage/report/wording/*.yml")]
+    files = [*PROJECT.glob("causes/*.yml"), *PROJECT.glob("src/wktriage/verdict/wording/*.yml")]
     usage = re.compile(r"host_cpu_busy [<>]=? ([\d.]*\d)")
     limits = {float(limit) for file in files for limit in usage.findall(file.read_text())}
     assert limits == {BUSY, FULL}

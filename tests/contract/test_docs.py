@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 import yaml
-from tools import gen_docs
+from tools.docs import gen_docs
 
 from wktriage import __version__
 from wktriage.core.paths import PROJECT

@@ -7,7 +7,7 @@ import re
 from pathlib import Path
 
 import pytest
-from tools import packing
+from tools.lab import packing
 
 from wktriage.core.paths import cache_dir
 from wktriage.incidents import library

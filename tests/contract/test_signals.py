@@ -23,7 +23,7 @@ READS = ("value", "number", "cites", "signal", "seen")
 def test_every_signal_is_read_by_something() -> None:
     files = [f for room in DATA for f in (PROJECT / room).glob("*.yml")]
     files += [f for f in PACKAGE.rglob("*.py") if SIGNALS not in f.parents]
-    files += PACKAGE.glob("report/wording/*.yml")
+    files += PACKAGE.glob("verdict/wording/*.yml")
     read = {word for f in files for word in re.findall(r"\w+", f.read_text(encoding="utf-8"))}
     for entry in catalogue().values():
         read.update([*entry.get("over", ()), entry.get("beside", "")])

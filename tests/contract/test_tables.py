@@ -16,10 +16,11 @@ import wktriage
 from wktriage.case.results import Outcome
 from wktriage.diagnosis import predicates
 from wktriage.diagnosis.decision import breakdown, drilldown, symptom
-from wktriage.report import breakdown as breakdown_text
-from wktriage.report import case_text, verdict_text
-from wktriage.report.wording import sentences
+from wktriage.report.cases import case_text
+from wktriage.report.text import breakdown as breakdown_text
+from wktriage.report.text import verdict_text
 from wktriage.request import dimensions
+from wktriage.verdict.wording import sentences
 
 SOURCE = Path(wktriage.__file__).parent
 SHARES = (*symptom.FAILURES, symptom.NOT_SENT, symptom.SLOW)

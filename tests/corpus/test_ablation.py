@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from tests.support.incidents import copied, recorded, wktriage
 from tests.support.signalfakes import descent, run
-from tools import ablation
+from tools.accuracy import ablation
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.diagnosis.decision import checks, rules

@@ -13,8 +13,9 @@ from pathlib import Path
 import pytest
 from tests.support import incidents
 from tests.support.incidents import copied, in_full, recorded, wktriage
-from tools import robustness, score
-from tools.robustness import RENAME, Trial
+from tools.accuracy import score
+from tools.stress import robustness
+from tools.stress.robustness import RENAME, Trial
 
 from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
@@ -28,8 +29,8 @@ from wktriage.diagnosis.signals.metrics import DELIVERED, FAMILIES
 from wktriage.diagnosis.text import LIKELY
 from wktriage.plugin_support.exit_codes import exit_code
 from wktriage.profiles import pprof
-from wktriage.report.verdict import verdict_of
-from wktriage.report.wording import templates
+from wktriage.verdict.judging import verdict_of
+from wktriage.verdict.wording import templates
 
 FOLDERS = (PROJECT / "incidents", PROJECT / "incidents" / "shared")
 CASES = {case.name: case for folder in FOLDERS for case in score.cases(folder)}

@@ -26,12 +26,13 @@ from wktriage.diagnosis.signals.metrics import Metrics
 from wktriage.diagnosis.text import show
 from wktriage.profiles import pprof
 from wktriage.profiles.stacks import MODULE
-from wktriage.report import comment, screen
-from wktriage.report.verdict import judge, verdict_of
+from wktriage.report.cases import comment
+from wktriage.report.text import screen
 from wktriage.run.verdicts import cached_summary
 from wktriage.trials import changes, engine
 from wktriage.trials.decisions import costs
 from wktriage.trials.designs import call_site
+from wktriage.verdict.judging import judge, verdict_of
 
 
 def pair_of(case: Case, base: str, head: str) -> list[tuple[Run, Run]]:
@@ -110,7 +111,7 @@ def test_a_run_carries_its_reference_and_shows_what_changed(tmp_path: Path) -> N
     verdict, alone = verdict_of(run), incidents.verdict("healthy")
     assert (verdict["category"], verdict["confidence"]) == ("healthy", alone["confidence"])
     assert [f["line"] for f in verdict["findings"][:1]] == [24]
-    assert_as_read("changed-function", screen.of_verdict(verdict, run="e5b5"))
+    assert_as_read("changed-function", screen.verdict_rows(verdict, run="e5b5"))
     report.write_all(Bundle.open(run), verdict, run)
     assert all("p.derive" in (run / name).read_text() for name in (report.SUMMARY, report.PAGE))
     fixed = judge(Bundle.open(recorded("healthy")), Bundle.open(run))
@@ -125,21 +126,21 @@ def test_the_summary_of_a_run_is_kept_but_a_foreign_one_is_not_trusted(
     (run / layout.COSTS).write_text("{}")
     first = cached_summary(run)
     assert summary.decoded(first)
-    monkeypatch.delattr(summary, "of")
+    monkeypatch.delattr(summary, "summarize")
     assert cached_summary(run) == first
 
 
 def test_a_run_without_a_reference_shows_its_largest_consumers() -> None:
     verdict = incidents.verdict("healthy")
     largest = [site for site in verdict["code_locations"] if site["kind"] == "cpu"]
-    rows = [text for label, text in screen.of_verdict(verdict) if label == TABLE]
+    rows = [text for label, text in screen.verdict_rows(verdict) if label == TABLE]
     assert len(rows[1:]) == len(largest) == 3
     assert all(f".go:{site['line']}" in str(rows) for site in largest)
 
 
 def test_real_runs_of_one_build_have_no_changed_function() -> None:
     one, other = (Bundle.open(recorded(f"users-4000-for-{n}s")) for n in (20, 5))
-    compared = comparison.compare([summary.of(one)], [summary.of(other)])
+    compared = comparison.compare([summary.summarize(one)], [summary.summarize(other)])
     assert {total.kind for total in compared.totals} >= {"cpu", "allocations", "heap"}
     assert compared.changes == []
 
@@ -156,12 +157,12 @@ def test_a_run_without_cpu_profiles_does_not_clear_a_function(tmp_path: Path) ->
 def test_idle_work_is_the_growth_between_two_scrapes_of_every_node(tmp_path: Path) -> None:
     root, family = copied("healthy", tmp_path / "run"), "go_memstats_mallocs_total"
     for node in ("node1", "node2", "node3"):
-        assert Metrics.of(Bundle.open(root)).idle_rate(family) is None
+        assert Metrics.from_bundle(Bundle.open(root)).idle_rate(family) is None
         (root / "metrics/idle" / node).mkdir(parents=True)
         for time, when in ((1_800_000_000_000, "-before"), (1_800_000_004_000, "")):
             scrape = gzip.compress((root / f"metrics/{node}{when}.prom").read_bytes())
             (root / f"metrics/idle/{node}/{time}.prom.gz").write_bytes(scrape)
         manifest.reseal(root)
-    metrics = Metrics.of(Bundle.open(root))
+    metrics = Metrics.from_bundle(Bundle.open(root))
     grown = sum(metrics.increase(node, family)[0] for node in metrics.bundle.nodes)
     assert metrics.idle_rate(family) == pytest.approx(grown / 4)

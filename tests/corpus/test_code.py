@@ -30,11 +30,12 @@ from wktriage.diagnosis.text import LIKELY
 from wktriage.plugin_support.exit_codes import exit_code
 from wktriage.profiles import pprof
 from wktriage.profiles.stacks import MODULE, Frame
-from wktriage.report import summary, verdict_text
-from wktriage.report.verdict import judge, verdict_of
+from wktriage.report import summary
+from wktriage.report.text import verdict_text
 from wktriage.request import knobs
 from wktriage.run import baseline
 from wktriage.trials.designs.call_site import suspect
+from wktriage.verdict.judging import judge, verdict_of
 
 SLOW = {"send_server_latency_mean": 1.0, "send_server_latency_p99": 2.4, "sendack_rate": 100}
 CALLS = {
@@ -331,7 +332,7 @@ def found_in(root: Path, **signals: Any) -> list[str]:
     """Return kind and line of each finding in a bundle's profiles."""
     measured = run(**signals)
     places = detectors.find(Bundle.open(root), measured)
-    found = worth_fixing.of(diagnose(measured, locations=places), places)
+    found = worth_fixing.select(diagnose(measured, locations=places), places)
     return [f"{place.kind} {place.frame.position}" for place in found]
 
 
@@ -450,7 +451,7 @@ def test_a_function_that_fills_the_host_is_the_cause_of_failures_too(tmp_path: P
     places = detectors.find(Bundle.open(tmp_path), run(host_cpu_busy=0.99))
     paused = run({"wk-node2": {"node_paused": True}}, **failing, containers_cpu_of_host=0.95)
     diagnosis = diagnose(paused, locations=places)
-    assert (element(diagnosis), worth_fixing.of(diagnosis, places)) == ("paused", [])
+    assert (element(diagnosis), worth_fixing.select(diagnosis, places)) == ("paused", [])
 
 
 def test_the_first_finding_of_a_healthy_run_is_what_to_test_next() -> None:

@@ -22,8 +22,8 @@ from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import prom, usage
 from wktriage.cli import main
-from wktriage.report.verdict import judge, verdict_of
 from wktriage.request import scenarios
+from wktriage.verdict.judging import judge, verdict_of
 
 FAMILIES = ("a_total", "b_seconds", "c_total", "d")
 SCRAPE = b"""# HELP a_total A.

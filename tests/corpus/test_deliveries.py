@@ -21,7 +21,7 @@ def test_a_planted_repetition_fails_the_run_and_every_search() -> None:
     assert miscount["share"] == pytest.approx(0.04, abs=0.001)
     steps = verdict["deliveries"]["steps"]
     assert [step["adds_up"] for step in steps] == [None, True, True, True, False, True]
-    flaw = flaws.of(verdict)
+    flaw = flaws.worst_flaw(verdict)
     assert (verdict["category"], flaw and flaw.kind) == ("delivery_path", "lost_deliveries")
 
 

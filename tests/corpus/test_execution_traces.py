@@ -20,7 +20,7 @@ from click.testing import CliRunner
 from tests.support import schemas, screens
 from tests.support.citations import citations, verify_citation
 from tests.support.wrappings import FIXTURES, real
-from tools import path_score
+from tools.accuracy import path_score
 
 from wktriage.bundle import comparability, pasted
 from wktriage.bundle.archive import unpack_bundle
@@ -29,8 +29,9 @@ from wktriage.cli import main
 from wktriage.core.budget import Budget
 from wktriage.diagnosis.findings.traced import TracedPair, traced
 from wktriage.plugin_support.exit_codes import exit_code
-from wktriage.report import page, screen
-from wktriage.report.verdict import judge
+from wktriage.report.html import page
+from wktriage.report.text import screen
+from wktriage.verdict.judging import judge
 
 Opened = Callable[..., Bundle]
 
@@ -62,13 +63,13 @@ def test_each_label_gets_its_answer_and_no_tick_is_blamed(folder: Path, opened: 
         verdict = judge(now, before)
         assert exit_code(verdict) == (3 if label.functions else 4)
         assert not any(verify_citation(now, citation) for citation in citations(verdict))
-        screens.assert_as_read(f"traces-{label.traces}", screen.of_verdict(verdict))
+        screens.assert_as_read(f"traces-{label.traces}", screen.verdict_rows(verdict))
 
 
 def test_a_mended_defect_is_a_gain(opened: Opened) -> None:
     verdict = judge(opened("unchanged"), opened("commitlinger"))
     assert not verdict["findings"]
-    screens.assert_as_read("traces-gain", screen.of_verdict(verdict))
+    screens.assert_as_read("traces-gain", screen.verdict_rows(verdict))
 
 
 def test_paths_cross_the_nodes_and_add_up(opened: Opened) -> None:
@@ -84,7 +85,7 @@ def test_paths_cross_the_nodes_and_add_up(opened: Opened) -> None:
     assert any(
         finding["function"].endswith("Coordinator).collect") for finding in verdict["findings"]
     )
-    screens.assert_as_read("traces-alone", screen.of_verdict(verdict))
+    screens.assert_as_read("traces-alone", screen.verdict_rows(verdict))
 
 
 def test_the_command_draws_both_sides_and_links_each_piece(folder: Path, tmp_path: Path) -> None:
@@ -113,12 +114,12 @@ def test_a_cut_trace_ends_the_paths_and_the_comparison(
     (tmp_path / "node3.trace").write_bytes((tmp_path / "node3.trace").read_bytes()[:99_999])
     assert not judge(opened("unchanged"), opened(tmp_path))["findings"]
     verdict = judge(opened(tmp_path), opened("unchanged"))
-    screens.assert_as_read("traces-cut", screen.of_verdict(verdict))
+    screens.assert_as_read("traces-cut", screen.verdict_rows(verdict))
 
 
 def test_traces_of_different_times_say_so(opened: Opened) -> None:
     mixed = opened("unchanged/node1.trace", "equal/node2.trace", "localfirst/node3.trace")
-    screens.assert_as_read("traces-in-turn", screen.of_verdict(judge(mixed, opened("unchanged"))))
+    screens.assert_as_read("traces-in-turn", screen.verdict_rows(judge(mixed, opened("unchanged"))))
 
 
 def test_another_load_is_not_compared(opened: Opened) -> None:
@@ -134,7 +135,7 @@ def test_a_trace_beyond_the_budget_is_unknown(opened: Opened) -> None:
 def test_another_program_has_no_messages(opened: Opened, tmp_path: Path) -> None:
     data = lzma.decompress((FIXTURES / "go-trace/go1.25.trace.xz").read_bytes())
     (tmp_path / "trace.out").write_bytes(data)
-    screens.assert_as_read("traces-foreign", screen.of_verdict(judge(opened(tmp_path))))
+    screens.assert_as_read("traces-foreign", screen.verdict_rows(judge(opened(tmp_path))))
 
 
 def test_a_crash_beside_traces_comes_first_and_is_no_reference(

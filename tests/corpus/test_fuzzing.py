@@ -1,4 +1,4 @@
-"""Bundles damaged at random are judged, or refused in a sentence: tools/fuzz.py runs for longer."""
+"""Bundles damaged at random are judged or refused; tools/stress/fuzz.py runs for longer."""
 
 from __future__ import annotations
 

@@ -24,10 +24,10 @@ from wktriage.bundle import manifest
 from wktriage.core import commands
 from wktriage.core.errors import UsageError
 from wktriage.plugin_support import extra_vars
-from wktriage.report.verdict import verdict_of
 from wktriage.request import knobs, node_settings
 from wktriage.run import reproduce
 from wktriage.run.bench import Bench
+from wktriage.verdict.judging import verdict_of
 
 MARK = "evil"
 TEMPLATE = f' ansible_connection={{{{lookup("pipe","{MARK}")}}}} wk_a={"a" * 80}'

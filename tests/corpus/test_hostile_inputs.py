@@ -18,8 +18,9 @@ from wktriage.bundle.readers.jsonl import rows
 from wktriage.core.budget import Budget
 from wktriage.core.yaml_files import parse_evidence
 from wktriage.profiles import pprof
-from wktriage.report import plots, write_all
-from wktriage.report.verdict import judge
+from wktriage.report import write_all
+from wktriage.report.html import plots
+from wktriage.verdict.judging import judge
 
 SECONDS = 5.0
 """CPU seconds within which each of these is to be judged here: alone they take one or two."""

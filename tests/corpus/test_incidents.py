@@ -9,7 +9,8 @@ from tests.corpus.test_findings import EXPLAINED
 from tests.support import incidents, screens
 from tests.support.citations import citations, verify_citation
 from tests.support.incidents import copied, in_full, mostly_in_full, recorded
-from tools import code_score, robustness, score
+from tools.accuracy import code_score, score
+from tools.stress import robustness
 
 from wktriage.bundle import clocks, collected, fingerprint, manifest, redaction
 from wktriage.bundle.bundle import Bundle
@@ -21,10 +22,10 @@ from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import LIKELY
 from wktriage.diagnosis.verdict_files import decode, dump
 from wktriage.incidents import library
-from wktriage.report import screen
-from wktriage.report.verdict import verdict_of
-from wktriage.report.wording.templates import say
+from wktriage.report.text import screen
 from wktriage.request import scenarios
+from wktriage.verdict.judging import verdict_of
+from wktriage.verdict.wording.templates import say
 
 ROOT = Path(__file__).resolve().parents[2] / "incidents"
 OWN, SHARED = score.cases(ROOT), score.cases(ROOT / "shared")
@@ -85,7 +86,7 @@ def test_verdict_is_right_cited_and_proposes_a_command(name: str) -> None:
 
 @pytest.mark.parametrize("name", mostly_in_full(CASES, USUAL))
 def test_the_screen_is_short_and_the_one_that_was_read(name: str) -> None:
-    rows = screen.of_verdict(incidents.verdict(name), run=name, report=f"wktriage open {name}")
+    rows = screen.verdict_rows(incidents.verdict(name), run=name, report=f"wktriage open {name}")
     assert len(screens.lines(row for row in rows if row[0] != TABLE)) <= screen.LINES
     screens.assert_as_read(name, rows)
 
@@ -94,7 +95,7 @@ def test_a_finding_that_the_headline_quotes_is_shown_once() -> None:
     verdict = incidents.verdict("users-250-for-20s")
     text = verdict["findings"][0]["text"]
     verdict["headline"] = say("healthy", delivered=True, no_leak_check=[], count=1, first=text)
-    assert sum(text in shown for _, shown in screen.of_verdict(verdict)) == 1
+    assert sum(text in shown for _, shown in screen.verdict_rows(verdict)) == 1
 
 
 @pytest.mark.parametrize("name", mostly_in_full(CASES, USUAL))

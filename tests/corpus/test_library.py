@@ -11,7 +11,7 @@ import pytest
 from tests.support.incidents import recorded
 from tests.support.libraryfakes import FIXTURES, incident
 from tests.support.libraryfakes import project as project
-from tools import packing
+from tools.lab import packing
 
 from wktriage.bundle import fingerprint, manifest
 from wktriage.bundle.bundle import Bundle

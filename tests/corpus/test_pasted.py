@@ -19,7 +19,7 @@ from tests.support import schemas, wrappings
 from tests.support.citations import verify_citation
 from tests.support.incidents import copied, recorded, wktriage
 from tests.support.wrappings import FIXTURES, INFO, REAL, real
-from tools import pasted_score
+from tools.accuracy import pasted_score
 
 from wktriage.bundle import manifest, traces
 from wktriage.bundle.archive import gathered, unpack_bundle
@@ -31,8 +31,8 @@ from wktriage.core.errors import UsageError
 from wktriage.core.model import Citation
 from wktriage.diagnosis.document import Verdict
 from wktriage.plugin_support.exit_codes import exit_code
-from wktriage.report.verdict import judge, verdict_of
-from wktriage.report.wording.templates import say
+from wktriage.verdict.judging import judge, verdict_of
+from wktriage.verdict.wording.templates import say
 
 PANIC = real("go/panic.log")
 

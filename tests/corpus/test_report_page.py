@@ -18,10 +18,12 @@ from tests.support.recorded import Scenario, at
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import Citation
 from wktriage.diagnosis.document import Verdict
-from wktriage.report import evidence, node_timeline, page, plots, rendering, screen
-from wktriage.report.cited_lines import CitedLines
-from wktriage.report.verdict import judge
+from wktriage.report import rendering
+from wktriage.report.html import evidence, node_timeline, page, plots
+from wktriage.report.html.cited_lines import CitedLines
+from wktriage.report.text import screen
 from wktriage.run.baseline import reference
+from wktriage.verdict.judging import judge
 
 
 @pytest.fixture(scope="module")
@@ -142,14 +144,14 @@ def test_lane_tells_silent_paused_and_restarted_apart(
         return not (node == "wk-node1" and 60 <= second < 70), 2.0
 
     bundle = Scenario(tmp_path, **{"healthz": answers, **shown}).bundle()
-    axis = plots.Axis.of(bundle)
+    axis = plots.Axis.from_bundle(bundle)
     lane = node_timeline.read(bundle, axis.start, axis.end)["wk-node1"]
     assert " ".join(stretch.state for stretch in lane) == states
 
 
 def test_without_container_states_cpu_shows_from_when_on_a_node_stood_still(p01: Path) -> None:
     bundle = Bundle.open(p01)
-    axis = plots.Axis.of(bundle)
+    axis = plots.Axis.from_bundle(bundle)
     lanes = node_timeline.read(bundle, axis.start, axis.end)
     assert {s.state for n in ("wk-node1", "wk-node3") for s in lanes[n]} == {"up"}
     up, still = lanes["wk-node2"]
@@ -225,7 +227,7 @@ def test_a_rate_that_is_short_from_the_start_is_not_dated_by_a_later_error(in_co
 
 
 def test_the_page_has_the_next_step_of_the_terminal(in_code: str) -> None:
-    rows = dict(screen.of_verdict(incidents.verdict("mutex")))
+    rows = dict(screen.verdict_rows(incidents.verdict("mutex")))
     top = in_code.partition("<nav")[0]
     assert re.findall("<pre.*?</pre>", top)[0].count(rendering.words(rows[screen.COMMAND])) == 1
     assert 'class="stop"' not in top

@@ -7,10 +7,10 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 from tests.support.incidents import copied, recorded, wktriage
-from tools import score
+from tools.accuracy import score
 
 from wktriage.core.errors import UsageError
-from wktriage.report.verdict import verdict_of
+from wktriage.verdict.judging import verdict_of
 
 INCIDENTS = Path(__file__).resolve().parents[2] / "incidents" / "shared"
 

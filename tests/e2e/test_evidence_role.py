@@ -52,7 +52,7 @@ def test_role_makes_a_bundle_of_hosts_of_which_one_fails_and_one_has_a_wrong_clo
     given = {"wukongim_checkout": str(make_checkout(tmp_path / "checkout")), "profile_seconds": 1}
     request = check_request(given, driver="compose", benchmark_host=True, root=tmp_path)
     request = replace(request, duration=2, host_dir=str(tmp_path / "on-host"))
-    paths = RunPaths.of(request)
+    paths = RunPaths.from_request(request)
     paths.work.mkdir(parents=True)
     done = f"{request.host_dir}/.work/{request.bundle_id}/collector/ahead/collectors.json"
     ahead = tmp_path / "python-ahead"

@@ -113,7 +113,7 @@ def proven_place(machine: Machine) -> Case:
     case.keep_verdict(cached_verdict(control.root))
     location = cached_verdict(incidents.recorded("healthy"))["code_locations"][0]
     place = CallSiteTest(
-        BundleRef.of(control),
+        BundleRef.from_bundle(control),
         {**location, "kind": "allocations", "function": fakebuild.ALLOCATING},
         Variable("rate", "workload", "workload.rate", "0.25/s", "0.05/s"),
         least_share=0.1,

@@ -50,7 +50,7 @@ def repository(tmp_path: Path) -> Path:
 
 def code_of(repository: Path, ref: str, command: str = PLAY) -> Code:
     asked = {"stack_build_command": command, "wukongim_checkout": str(repository)}
-    code = codes.of(asked, repository.parent / "runs", ref)
+    code = codes.requested(asked, repository.parent / "runs", ref)
     assert code is not None
     return code
 
@@ -167,9 +167,9 @@ class TestBuild:
 class TestAsked:
     def test_without_a_command_nothing_says_how(self, repository: Path) -> None:
         with pytest.raises(UsageError, match=r"code=old needs stack_build_command.*WK_BUILD_IMAGE"):
-            codes.of({"code": "old", "wukongim_checkout": str(repository)}, Path())
+            codes.requested({"code": "old", "wukongim_checkout": str(repository)}, Path())
         with pytest.raises(UsageError, match="needs the repository"):
-            codes.of({"code": "old", "stack_build_command": "make"}, Path())
+            codes.requested({"code": "old", "stack_build_command": "make"}, Path())
         with pytest.raises(UsageError, match="has no commit 'nope'"):
             code_of(repository, "nope")
 

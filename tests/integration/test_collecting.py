@@ -20,7 +20,7 @@ from ansible.utils.display import Display
 from tests.support.hostprograms import oldest_python
 from tests.support.processfakes import ask, here
 
-from wkcollect import errands
+from wkcollect import host_tasks
 from wkcollect.evidence import compact_json
 from wktriage.core.errors import InfraError
 from wktriage.plugin_support import progress
@@ -162,8 +162,10 @@ def test_what_a_host_said_is_not_hidden_by_the_end_of_its_connection(
         action._shell("pack")
 
 
-def errand(function: Callable[..., None], *arguments: object) -> subprocess.CompletedProcess[bytes]:
-    command, data = collector.errand(oldest_python(), function, *arguments)
+def run_on_host(
+    function: Callable[..., None], *arguments: object
+) -> subprocess.CompletedProcess[bytes]:
+    command, data = collector.host_task_command(oldest_python(), function, *arguments)
     return subprocess.run(["/bin/sh", "-c", command], input=data, capture_output=True)
 
 
@@ -173,21 +175,23 @@ def test_only_what_was_made_for_the_collector_is_removed(tmp_path: Path) -> None
     for there in (False, True):
         if there:
             runs.mkdir()
-        errand(errands.make, str(out)).check_returncode()
+        run_on_host(host_tasks.make, str(out)).check_returncode()
         (out / "file").touch()
         for _ in range(2):
-            errand(errands.remove, str(out)).check_returncode()
+            run_on_host(host_tasks.remove, str(out)).check_returncode()
         assert runs.exists() is there
     assert list(runs.iterdir()) == []
 
 
 def test_a_host_stops_waiting_when_its_collector_is_done(tmp_path: Path) -> None:
     (tmp_path / "state.json").write_text(compact_json({"done": True}))
-    assert json.loads(errand(errands.await_end, str(tmp_path), 3600).stdout) == {"done": True}
+    assert json.loads(run_on_host(host_tasks.await_end, str(tmp_path), 3600).stdout) == {
+        "done": True
+    }
 
 
-def test_a_failed_errand_says_why_in_one_line(tmp_path: Path) -> None:
+def test_a_failed_host_task_says_why_in_one_line(tmp_path: Path) -> None:
     (tmp_path / "file").touch()
-    done = errand(errands.start, str(tmp_path / "file" / "out"), b"", "{}")
+    done = run_on_host(host_tasks.start, str(tmp_path / "file" / "out"), b"", "{}")
     (line,) = done.stderr.splitlines()
     assert (done.returncode, b"Not a directory" in line) == (1, True)

@@ -86,7 +86,7 @@ def test_a_named_binary_does_not_pass_for_a_build(tmp_path: Path, binaries: dict
 
 def test_a_build_is_named_with_its_checkout(checkout: Path, tmp_path: Path) -> None:
     values = variables(code="first", stack_build_command=BUILD)
-    code = codes.of(values, tmp_path / "runs")
+    code = codes.requested(values, tmp_path / "runs")
     assert code
     builds.build(code, DRIVER)
     assert str(checkout) in str(DRIVER.describe_code(ask(tmp_path, here(), **values)))

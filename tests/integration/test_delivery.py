@@ -21,7 +21,7 @@ from tests.support.incidents import in_full, wktriage
 from tests.support.races import overtake
 
 from wkcollect import collector as on_host
-from wkcollect import command, errands
+from wkcollect import command, host_tasks
 from wkcollect.evidence import write_atomic
 from wkreplay.files import write_object
 from wktriage.bundle.bundle import Bundle
@@ -96,7 +96,7 @@ def collected(tmp_path_factory: pytest.TempPathFactory) -> Path:
         until(lambda: run.poll()["window"]["start"])
         run("stop", str(run.out), "--reason", CONTROLLER_GONE)
         until(lambda: not run.poll()["alive"])
-    shutil.copy(run.program, run.out / errands.PROGRAM)
+    shutil.copy(run.program, run.out / host_tasks.PROGRAM)
     shutil.copy(run.spec, run.out)
     return run.out
 
@@ -115,7 +115,7 @@ class Run:
         self.paths.topology_file.write_text(json.dumps(bundlefakes.topology(HOST)))
         self.paths.packed.mkdir()
         self.host_dir.mkdir()
-        errands.make(str(self.out))
+        host_tasks.make(str(self.out))
         shutil.copytree(collected, self.out, dirs_exist_ok=True)
 
     def shell(self, words: str, in_data: bytes | None = None) -> dict[str, Any]:
@@ -165,7 +165,7 @@ def unjudged(monkeypatch: pytest.MonkeyPatch) -> None:
 
 DAMAGED = [
     *("state.json", "collectors.json", "evidence/window.json", "evidence.tar.gz", "made"),
-    *("pid", "stop", "spec.json", errands.PROGRAM, "run_file", "pending_file"),
+    *("pid", "stop", "spec.json", host_tasks.PROGRAM, "run_file", "pending_file"),
     "state.json collectors.json collector.log reserve",
 ]
 
@@ -211,7 +211,7 @@ def test_a_failed_fetch_is_reported_and_the_next_one_completes_the_bundle(run: R
         assert "wktriage runs fetch" in run.read(name)
     # A case knows its bundles by their hashes.
     with pytest.raises(UsageError, match="wktriage runs fetch"):
-        BundleRef.of(Bundle.open(run.paths.bundle))
+        BundleRef.from_bundle(Bundle.open(run.paths.bundle))
     assert (run.finish(), record.interrupted(run.paths.runs_dir)) == ([], [])
     record.note(run.paths, finish=["touch", "tried"], cwd=str(run.host_dir))
     with pytest.raises(InfraError, match=f"collector/{HOST}"):

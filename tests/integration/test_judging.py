@@ -8,8 +8,8 @@ import pytest
 from tests.support import incidents
 
 from wktriage.core.errors import UsageError
-from wktriage.report import verdict
 from wktriage.run.verdicts import cached_verdict, judge_together
+from wktriage.verdict import judging
 
 
 def test_neither_run_of_a_pair_is_judged_again(
@@ -18,7 +18,7 @@ def test_neither_run_of_a_pair_is_judged_again(
     expected = incidents.verdict("refused")
     runs = [incidents.copied("refused", tmp_path / side) for side in ("base", "head")]
     judge_together(*runs)
-    monkeypatch.delattr(verdict, "judge")
+    monkeypatch.delattr(judging, "judge")
     assert [cached_verdict(run) for run in runs] == [expected, expected]
 
 

@@ -19,7 +19,7 @@ from tests.support.topologyfakes import sample
 from tests.support.verdictfakes import verdict_with
 
 from wkcollect import command
-from wkcollect.errands import PROGRAM
+from wkcollect.host_tasks import PROGRAM
 from wktriage.bundle import assembly
 from wktriage.bundle.bundle import Bundle
 from wktriage.core import zipapps

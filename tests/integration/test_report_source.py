@@ -15,8 +15,9 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.core.git import git_state
 from wktriage.diagnosis.document import Verdict
 from wktriage.profiles.stacks import MODULE
-from wktriage.report import screen, source, verdict_text
-from wktriage.report.verdict import judge
+from wktriage.report import source
+from wktriage.report.text import screen, verdict_text
+from wktriage.verdict.judging import judge
 
 FILE = "pkg/app/send.go"
 CODE = """package app
@@ -72,7 +73,7 @@ def test_page_summary_and_terminal_have_the_line_that_ran_and_its_commit(checkou
     code = source.read(bundle, verdict, checkout)
     report.write_all(bundle, verdict, bundle.root, source=code)
     page, summary = ((bundle.root / name).read_text() for name in ("report.html", "summary.md"))
-    assert "a.mu.Lock()" in str(screen.of_verdict(verdict, source=code.rows(verdict)))
+    assert "a.mu.Lock()" in str(screen.verdict_rows(verdict, source=code.rows(verdict)))
     for text in (page, summary):
         assert "a.mu.Lock()" in text
         assert git(checkout, "rev-parse", "wrote")[:12] in text

@@ -20,10 +20,10 @@ from tests.support.standin import StandIn, node_answers, serving
 
 from wkcollect import limits
 from wktriage.core.json_files import read_object
-from wktriage.report.verdict import judge
 from wktriage.request.request import Request, StackHost
 from wktriage.run import watch
 from wktriage.stack import drivers
+from wktriage.verdict.judging import judge
 
 
 def serve(exits: ExitStack) -> StandIn:

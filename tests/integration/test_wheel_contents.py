@@ -5,7 +5,7 @@ from __future__ import annotations
 import subprocess
 from pathlib import Path
 
-from tools import wheel_contents
+from tools.release import wheel_contents
 
 
 def test_only_what_git_tracks_is_inside(tmp_path: Path) -> None:

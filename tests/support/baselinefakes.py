@@ -83,7 +83,7 @@ def gate(
     values = {name: {"value": value} for name, value in (signals or {}).items()}
     request = StandIn("compose", True, runs).check({"scenario": "mixed-highrate", "duration": 60})
     request = replace(request, runs_dir=str(runs))
-    work = RunPaths.of(request).work
+    work = RunPaths.from_request(request).work
     work.mkdir(parents=True)
     (work / "stack.json").write_text(json.dumps(STACK))
     driver = SimpleNamespace(own_baseline=lambda _: own, runs_baselines=runs_baselines)

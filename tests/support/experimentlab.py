@@ -24,7 +24,7 @@ from wktriage.core.times import iso, parse_time
 from wktriage.diagnosis import signals as catalogue_of
 from wktriage.diagnosis.document import Verdict
 from wktriage.plugin_support import search_steps
-from wktriage.report import case_page
+from wktriage.report.cases import case_page
 from wktriage.request import code as codes
 from wktriage.request.request import MEMPROFILERATE, Request, StackHost
 from wktriage.run import baseline as baselines
@@ -186,7 +186,7 @@ class StandIn(Bench):
 
     def check(self, values: Mapping[str, Any], *, built: bool = True) -> Request:
         """Return the request."""
-        code = codes.of(values, self.runs_dir)
+        code = codes.requested(values, self.runs_dir)
         return Request(
             scenario=values.get("scenario", "smoke-default"),
             duration=values.get("duration", 60),
@@ -313,7 +313,7 @@ class Lab:
         inputs["node_env"] = values.get("node_env", {})
         if not values.get("start_at_once"):
             inputs.pop("start_at_once", None)
-        if code := codes.of(values, self.root):
+        if code := codes.requested(values, self.root):
             inputs |= code.inputs()
         self.ran.append(values)
         self.seen[name] = self.shows({**values, **workload})

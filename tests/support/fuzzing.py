@@ -21,7 +21,7 @@ from tests.support import wrappings
 from wktriage.bundle import manifest
 from wktriage.cli import main
 from wktriage.core.errors import TriageError
-from wktriage.report.page import PartFailed
+from wktriage.report.html.page import PartFailed
 
 FIXTURES = Path(__file__).parents[1] / "fixtures"
 SOURCES = ("replay/full", "replay/plain", "signals/paused")

@@ -98,7 +98,7 @@ class Cluster:
         asked["person_channels"] = values.get("person_channels", 0)
         inputs = {**lab.inputs, "workload": asked, "counters": True, "profiled": "during"}
         inputs["node_env"] = self.node_env.get(asked["users"], {})
-        code = codes.of(values, lab.root, counters=True)
+        code = codes.requested(values, lab.root, counters=True)
         root = bundle(lab.root / "runs", name, inputs | (code.inputs() if code else {})).root
         lab.ran.append(values)
         lab.seen[name] = lab.shows(values)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from tools import packing
+from tools.lab import packing
 
 from wktriage.incidents import library
 

@@ -8,7 +8,8 @@ from pathlib import Path
 from unittest import mock
 
 from wktriage.case.store import Case
-from wktriage.report import case_text, screen
+from wktriage.report.cases import case_text
+from wktriage.report.text import screen
 
 SCREENS = Path(__file__).resolve().parents[1] / "fixtures/screens"
 

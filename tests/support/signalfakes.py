@@ -71,8 +71,8 @@ def descent(
     found: SignalSet, success: Mapping[str, Any] = SUCCESS, locations: Sequence[Finding] = ()
 ) -> drilldown.Descent:
     """Return what the rules decide on."""
-    impact, states = symptom.of(found, success), causes.states(found)
-    return drilldown.Descent(impact, breakdown.of(found), found, states, locations)
+    impact, states = symptom.find_symptom(found, success), causes.states(found)
+    return drilldown.Descent(impact, breakdown.latency_breakdown(found), found, states, locations)
 
 
 def diagnose(

@@ -7,7 +7,7 @@ from typing import Any
 
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
-from wktriage.report.wording import advice
+from wktriage.verdict.wording import advice
 
 _BLANK: dict[str, Any] = {
     "schema_version": 2,

@@ -8,8 +8,7 @@ from typing import Any
 
 import msgspec
 
-from tools import packing
-from tools.lab import faults
+from tools.lab import faults, packing
 from tools.lab.faults import Fault, Label
 from tools.lab.injector import Record
 from wktriage.bundle.bundle import Bundle
@@ -20,7 +19,7 @@ from wktriage.core.model import SignalSet, Tri
 from wktriage.diagnosis import predicates, signals
 from wktriage.diagnosis.document import Verdict
 from wktriage.incidents import library
-from wktriage.report.verdict import judge
+from wktriage.verdict.judging import judge
 
 SLOWNESS = ("distributed_lag", "local_capacity", "server_hot_path")
 """Categories that mean slowness without errors."""

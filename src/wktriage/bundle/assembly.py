@@ -64,7 +64,7 @@ def assemble(
     earlier = read_object(bundle_dir / layout.MANIFEST) or {}
     if (bundle_dir / layout.MANIFEST).exists() and not earlier.get(manifest.LEFT):
         raise UsageError(f"{bundle_dir} is a finished bundle: a bundle is written once")
-    run, topology = RunRecord.of(read_object(run_file)), topologies.load(topology_file)
+    run, topology = RunRecord.from_document(read_object(run_file)), topologies.load(topology_file)
     recorded = {name: Path(path) for name, path in run.references.items()}
     references = {**recorded, **(references or {})}
     bundle_dir.parent.mkdir(parents=True, exist_ok=True)

@@ -93,7 +93,7 @@ class Repeats:
     survived: bool = False
 
     @classmethod
-    def of(cls, entry: Entry, stamp: bytes) -> Repeats:
+    def starting_with(cls, entry: Entry, stamp: bytes) -> Repeats:
         """Start with the first entry."""
         shared = {
             written: f"{name} {value}"
@@ -239,7 +239,7 @@ def errors_in_texts(bundle: Bundle) -> list[Template]:
                 errors[key] = Template(key, entry.level, file, number, None, excerpt, 1)
                 # Redact the whole line: only a field's name shows that its value is a secret.
                 shown = log_entries.parse(bundle.shown(_text(text)).encode(errors="replace"))
-                errors[key].repeats = Repeats.of(shown, stamp)
+                errors[key].repeats = Repeats.starting_with(shown, stamp)
             if line in ending and key in errors and (repeats := errors[key].repeats):
                 repeats.last_words = True
         earlier |= here

@@ -89,6 +89,6 @@ class RunRecord(msgspec.Struct, frozen=True):
     ended_early: str | msgspec.UnsetType | None = msgspec.UNSET
 
     @classmethod
-    def of(cls, document: object) -> RunRecord:
+    def from_document(cls, document: object) -> RunRecord:
         """Read a parsed run.json. A damaged field is unknown: it must not cost the evidence."""
         return salvage(document, cls)

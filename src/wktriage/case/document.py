@@ -137,14 +137,16 @@ class Series:
     @property
     def pairs(self) -> list[tuple[Run, Run]]:
         """Control and treatment of each finished pair."""
-        return list(zip(self.of(Side.CONTROL), self.of(Side.TREATMENT), strict=False))
+        return list(
+            zip(self.counted_runs(Side.CONTROL), self.counted_runs(Side.TREATMENT), strict=False)
+        )
 
     @property
     def disturbed_in_a_row(self) -> int:
         """How many of the last trials were disturbed."""
         return len(list(takewhile(lambda trial: trial.disturbed, reversed(self.trials))))
 
-    def of(self, side: Side) -> list[Run]:
+    def counted_runs(self, side: Side) -> list[Run]:
         """Return the runs of a side that count."""
         return [run for trial in self.counted for its, run in trial.by_side if its is side]
 

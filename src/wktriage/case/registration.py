@@ -80,7 +80,7 @@ class BundleRef(msgspec.Struct, frozen=True):
     path: str = ""
 
     @classmethod
-    def of(cls, bundle: Bundle) -> BundleRef:
+    def from_bundle(cls, bundle: Bundle) -> BundleRef:
         """Return the reference to a bundle. Raises UsageError when it has no final manifest."""
         if bundle.manifest is None or bundle.manifest_sha256 is None:
             raise UsageError(f"{bundle.root} has no usable manifest: record the run again")

@@ -23,7 +23,7 @@ class Tri(Enum):
     UNKNOWN = "unknown"
 
     @classmethod
-    def of(cls, value: bool | None) -> Tri:
+    def from_bool(cls, value: bool | None) -> Tri:
         """Map True/False/None to YES/NO/UNKNOWN."""
         return cls.UNKNOWN if value is None else cls.YES if value else cls.NO
 

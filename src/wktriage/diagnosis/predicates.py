@@ -191,7 +191,7 @@ def _evaluate(p: Predicate, signals: SignalSet, node: str | None) -> PredicateRe
     if p.form == "known":
         signal = _lookup(p, p.name, signals, node)
         known = signal is not None and signal.value is not None
-        leaf = _leaf(p, node, True, signal, Tri.of(known))
+        leaf = _leaf(p, node, True, signal, Tri.from_bool(known))
         return PredicateResult(leaf.result, (leaf,))
     parts = [_evaluate(child, signals, node) for child in p.children]
     leaves = tuple(leaf for part in parts for leaf in part.leaves)
@@ -199,7 +199,7 @@ def _evaluate(p: Predicate, signals: SignalSet, node: str | None) -> PredicateRe
         # No nodes: the inner predicate holds for them, not its negation.
         return PredicateResult(~parts[0].tri, leaves, undecided=parts[0].undecided)
     if p.form == "seen":
-        return PredicateResult(Tri.of(parts[0].tri is Tri.YES), leaves, parts[0].nodes)
+        return PredicateResult(Tri.from_bool(parts[0].tri is Tri.YES), leaves, parts[0].nodes)
     tris = [part.tri for part in parts]
     tri = kleene_and(tris) if p.form == "all" else kleene_or(tris)
     names = dict.fromkeys(n for part in parts if part.tri is Tri.YES for n in part.nodes)
@@ -243,7 +243,7 @@ def _test(op: str, signal: Signal | None, right: Value) -> Tri:
         return Tri.UNKNOWN
     if any(isinstance(left, kind) != isinstance(right, kind) for kind in (str, bool)):
         return Tri.UNKNOWN
-    return Tri.of(OPERATORS[op](left, right))
+    return Tri.from_bool(OPERATORS[op](left, right))
 
 
 def _leaf(

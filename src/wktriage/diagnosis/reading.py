@@ -111,7 +111,7 @@ class Reading(Decision):
     @property
     def hard_stops(self) -> list[hard_stops.Stop]:
         """What must not be done after this run."""
-        return hard_stops.of(
+        return hard_stops.applicable(
             self.signals,
             category=self.diagnosis.category,
             scenario=self.run.scenario,
@@ -161,19 +161,21 @@ def read(bundle: Bundle, reference: Bundle | None = None) -> Reading:
     signal_set = signals.compute(bundle)
     success = inputs.scenario_of(bundle).success
     paths = traced_pair(bundle, reference)
-    before = summary.of(reference) if reference and not paths else summary.carried(bundle)
-    compared = before and comparison.compare([before], [summary.of(bundle, signal_set.number)])
+    before = summary.summarize(reference) if reference and not paths else summary.carried(bundle)
+    compared = before and comparison.compare(
+        [before], [summary.summarize(bundle, signal_set.number)]
+    )
     found = detectors.find(bundle, signal_set, compared, paths)
     findings = [finding for finding in found if not finding.changed]
     kind, gaps = Reading, list[checks.Gap]()
     if isinstance(bundle, PastedFiles):
         kind, findings = PastedReading, pasted.understood(bundle, findings)
-        run = inputs.of(bundle, signal_set, attached=True)
+        run = inputs.read_inputs(bundle, signal_set, attached=True)
     else:
-        gaps, run = checks.gaps(bundle, signal_set), inputs.of(bundle, signal_set)
-    impact, states = symptom.of(signal_set, success), causes.states(signal_set)
+        gaps, run = checks.gaps(bundle, signal_set), inputs.read_inputs(bundle, signal_set)
+    impact, states = symptom.find_symptom(signal_set, success), causes.states(signal_set)
     stages = (bundle.read_json(BASELINE) or {}).get("stages")
-    times = breakdown.of(signal_set, stages if isinstance(stages, dict) else {})
+    times = breakdown.latency_breakdown(signal_set, stages if isinstance(stages, dict) else {})
     if compared and compared.other_code:
         run = replace(run, builds=(compared.base, compared.head))
     all_checked = not any(gap.due for gap in gaps)

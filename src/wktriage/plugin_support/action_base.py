@@ -152,7 +152,7 @@ class TriageAction(HostAction):
         try:
             if "request" in arguments:
                 self.request = from_dict(arguments["request"])
-                self.paths = RunPaths.of(self.request)
+                self.paths = RunPaths.from_request(self.request)
             # Evidence may contain secrets until it becomes a bundle.
             with umask(0o077):
                 return self.act(arguments, dict(task_vars or {}))

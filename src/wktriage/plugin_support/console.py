@@ -10,7 +10,7 @@ from typing import Any
 from wktriage.bundle.redaction import redact_text
 from wktriage.core.commands import options, runnable
 from wktriage.core.terminal import visible
-from wktriage.report import screen
+from wktriage.report.text import screen
 
 #: Keys of a task's result that may explain a failure, in the order to show them.
 CAUSE_KEYS = (

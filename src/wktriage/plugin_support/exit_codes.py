@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 from wktriage.diagnosis.document import Verdict
-from wktriage.report.critical_path import has_grown
-from wktriage.report.verdict_text import pasted_crash
+from wktriage.verdict.queries import has_grown, pasted_crash
 
 PROBLEM, INCONCLUSIVE, HARD_STOP = 3, 4, 5
 _BY_CATEGORY = {"healthy": 0, "insufficient_evidence": INCONCLUSIVE, "baseline_health": HARD_STOP}

@@ -12,7 +12,7 @@ from wktriage import searches
 from wktriage.case.document import Answer, Trial
 from wktriage.case.store import Case
 from wktriage.plugin_support.exit_codes import INCONCLUSIVE
-from wktriage.report import case_page
+from wktriage.report.cases import case_page
 from wktriage.run.bench import Bench
 from wktriage.run.verdicts import judge_together, judged_bundle
 from wktriage.stack import drivers

@@ -27,13 +27,16 @@ SMALL = 0.02
 """Below this share of a profile, a change must go on after the window. How much of the warm-up's
 work reaches into the window is chance: between equal builds, up to 0.6 % of the bytes."""
 
-WAYS, CALLS, EXAMINED, FOUND = 4000, 40, 100, 12
-"""Most ways through the program, calls kept of each, candidates examined and changes found. They
-bound the time for hostile input; a real profile has about 1000 ways of up to 30 calls."""
+# These limits bound the time for hostile input. A real profile has about 1000 call paths of up to
+# 30 calls.
+MAX_CALL_PATHS = 4000
+MAX_CALLS_PER_PATH = 40
+MAX_CANDIDATES = 100
+MAX_CHANGES = 12
 
 
 class PathCost(NamedTuple):
-    """The samples of one way through the program: their sum, and the variance of that sum.
+    """The samples of one call path: their sum, and the variance of that sum.
 
     ``calls`` are the program's own functions from the outermost on, then the function of a library
     that the last one calls, or "". ``later`` is the sum in the seconds after the window, if they
@@ -96,7 +99,7 @@ def calls_of(frames: Frames) -> tuple[str, ...]:
     A wrapper that passes a call on to a library's function of the same name counts as that library:
     its caller decides how often it runs.
     """
-    own = [frame.declaration for frame in frames if frame.own][: CALLS - 1]
+    own = [frame.declaration for frame in frames if frame.own][: MAX_CALLS_PER_PATH - 1]
     if not own:
         return ()
     library = library_call(frames)
@@ -121,7 +124,7 @@ def folded(samples: Iterable[PathCost]) -> list[PathCost]:
             sums = old.value + cost.value, old.variance + cost.variance, old.later + cost.later
             cost = PathCost(cost.calls, *sums, old.frames)
         costs[cost.calls] = cost
-    return sorted(costs.values(), key=lambda cost: -cost.value)[:WAYS]
+    return sorted(costs.values(), key=lambda cost: -cost.value)[:MAX_CALL_PATHS]
 
 
 def pooled(profiles: Sequence[Sampled]) -> Sampled:
@@ -155,7 +158,7 @@ class ProfileDiff:
         self._needed = math.log(2 * max(1, len(self._stacks)) / ALPHA)
         self._left = set(range(len(self._costs)))
         self._ratio, self._total = self._usual_ratio(), sum(cost.value for cost in now.costs)
-        found = list(islice(self._search(), FOUND))
+        found = list(islice(self._search(), MAX_CHANGES))
         self.changes = sorted((self._change(*each) for each in found), key=lambda c: -c.evidence)
 
     @property
@@ -170,14 +173,14 @@ class ProfileDiff:
 
     def _search(self) -> Iterator[tuple[Key, set[int]]]:
         queue = self._candidates(self._stacks)
-        for _ in range(EXAMINED):
+        for _ in range(MAX_CANDIDATES):
             if not queue:
                 return
             first = queue.pop(0)
             if self._only_moved(first):
                 continue
             key = self._entry(self._deepest(first))
-            stacks = self._of(key)
+            stacks = self._unexplained_stacks(key)
             if self._goes_on(stacks):
                 yield key, stacks
             self._left -= stacks
@@ -187,33 +190,42 @@ class ProfileDiff:
 
     def _candidates(self, keys: Iterable[Key]) -> list[Key]:
         """Return the keys whose change is no chance, the strongest evidence first."""
-        scored = sorted((-self._evidence(self._of(key)), len(key), key) for key in keys)
+        scored = sorted(
+            (-self._evidence(self._unexplained_stacks(key)), len(key), key) for key in keys
+        )
         return [key for evidence, _, key in scored if -evidence > self._needed]
 
     def _deepest(self, key: Key) -> Key:
         """Follow a change down to the last function that has most of it, and of its evidence."""
-        stacks = self._of(key)
+        stacks = self._unexplained_stacks(key)
         whole, least = self._excess(stacks), max(self._needed, MOST * self._evidence(stacks))
         calls = self._heaviest(stacks).calls
         for call in reversed(list(pairwise(calls[calls.index(key[0]) :]))):
             # The whole function, unless one of its calls shows the change more clearly.
-            evidence, deeper = max((self._evidence(self._of(k)), k) for k in (call, call[:1]))
-            if evidence >= least and self._excess(self._of(deeper) & stacks) / whole >= MOST:
+            evidence, deeper = max(
+                (self._evidence(self._unexplained_stacks(k)), k) for k in (call, call[:1])
+            )
+            if (
+                evidence >= least
+                and self._excess(self._unexplained_stacks(deeper) & stacks) / whole >= MOST
+            ):
                 return deeper
         return key
 
     def _entry(self, key: Key) -> Key:
         """Follow new or removed code up to where it is called: a diff adds it there."""
-        calls = self._heaviest(self._of(key)).calls
+        calls = self._heaviest(self._unexplained_stacks(key)).calls
         callers = calls[: calls.index(key[0])]
         entry = next((name for name in callers if name in self._unmatched), None)
         return key if entry is None else (entry,)
 
     def _only_moved(self, key: Key) -> bool:
         """Return whether a caller has the opposite change elsewhere, as after a renaming."""
-        stacks = self._of(key)
+        stacks = self._unexplained_stacks(key)
         calls, excess = self._heaviest(stacks).calls, self._excess(stacks)
-        others = (self._of((name,)) - stacks for name in calls[: calls.index(key[0]) + 1])
+        others = (
+            self._unexplained_stacks((name,)) - stacks for name in calls[: calls.index(key[0]) + 1]
+        )
         return any(
             self._excess(rest) / excess < -0.5 and self._evidence(rest) > THREE_SIGMA
             for rest in others
@@ -247,7 +259,7 @@ class ProfileDiff:
             cost.frames if excess > 0 else (),
         )
 
-    def _of(self, key: Key) -> set[int]:
+    def _unexplained_stacks(self, key: Key) -> set[int]:
         return self._stacks[key] & self._left
 
     def _sums(self, stacks: Iterable[int]) -> tuple[float, float, float]:
@@ -264,12 +276,12 @@ class ProfileDiff:
         return now - self._ratio * before
 
     def _heaviest(self, stacks: set[int]) -> PathCost:
-        """Return the one of these ways that changed most in the direction of their sum."""
-        ways = defaultdict(list)
+        """Return the one of these call paths that changed most in the direction of their sum."""
+        by_path = defaultdict(list)
         for number in sorted(stacks):
-            ways[self._costs[number].calls].append(number)
+            by_path[self._costs[number].calls].append(number)
         sign = math.copysign(1, self._excess(stacks))
-        return self._costs[max(ways.values(), key=lambda way: sign * self._excess(way))[-1]]
+        return self._costs[max(by_path.values(), key=lambda path: sign * self._excess(path))[-1]]
 
     def _usual_ratio(self) -> float:
         """Return by what the values of an unchanged function are multiplied in the later run."""

@@ -62,8 +62,8 @@ class CallSite:
 
     ``counts`` has their number in each sample of a node. ``workers`` is the mean number of all
     goroutines of a node that run the same loops, idle or not. ``stacks`` has the mean number for
-    each way to this line. ``depth`` counts the server's functions on the first of them.
-    ``samples`` has node and position of the samples in which each way was seen.
+    each call path to this line. ``depth`` counts the server's functions on the first of them.
+    ``samples`` has node and position of the samples in which each call path was seen.
     ``minutes`` is the longest that one has been blocked there, if a text dump says so.
     ``takes_work``: they are workers, and not a periodic job that pauses in its loop.
     """
@@ -90,7 +90,7 @@ class CallSite:
 
     @cached_property
     def frames(self) -> Frames:
-        """The most frequent way to this line."""
+        """The most frequent call path to this line."""
         return max(self.stacks, key=lambda frames: self.stacks[frames])
 
     @property
@@ -208,7 +208,7 @@ def holder(waiters: CallSite, others: Iterable[CallSite]) -> CallSite | None:
         frames = [frame for frame in other.frames if frame.own]
         active = other.activity not in (*PASSIVE, "lock")
         # A select may be a semaphore, but mostly it is just one of several steps.
-        passed = [way for way in other.stacks if any(frame.follows(line) for frame in way)]
+        passed = [path for path in other.stacks if any(frame.follows(line) for frame in path)]
         inside = bool(passed) and (active or waiters.activity not in PASSIVE)
         beside = active and waiters.activity == "lock" and any(map(nearby, frames[:LOOP_DEPTH]))
         if (
@@ -220,8 +220,8 @@ def holder(waiters: CallSite, others: Iterable[CallSite]) -> CallSite | None:
     return max(ranked, key=lambda entry: entry[0])[1] if ranked else None
 
 
-def _meanwhile(waiters: CallSite, other: CallSite, ways: Iterable[Frames]) -> float:
-    """Return the share of the waiters that were seen with a goroutine on a way to ``other``."""
-    samples = {sample for way in ways for sample in other.samples[way]}
+def _meanwhile(waiters: CallSite, other: CallSite, call_paths: Iterable[Frames]) -> float:
+    """Return the share of the waiters that were seen with a goroutine on a path to ``other``."""
+    samples = {sample for path in call_paths for sample in other.samples[path]}
     together = sum(waiters.counts[node][n] for node, n in samples if node in waiters.counts)
     return together / sum(map(sum, waiters.counts.values()))

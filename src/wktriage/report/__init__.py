@@ -134,7 +134,7 @@ def _page(
     reference: Bundle | None = None,
 ) -> str:
     # Imported late: nothing else needs plots and flame graphs.
-    from wktriage.report import page
+    from wktriage.report.html import page
 
     return page.render(bundle, verdict, cases, source, reference)
 

@@ -22,7 +22,7 @@ from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.findings.summary import REFERENCE
 from wktriage.diagnosis.text import clean, counted
 from wktriage.report import source, write_all
-from wktriage.report.verdict import judge
+from wktriage.verdict.judging import judge
 
 _LEVEL = 6
 """gzip's own default; Python's 9 is much slower for a few percent."""

@@ -28,8 +28,8 @@ from wktriage.core.errors import TriageError, UsageError
 from wktriage.diagnosis.document import Changes, Verdict
 from wktriage.diagnosis.text import clean
 from wktriage.profiles.stacks import MODULE, frame
-from wktriage.report.changes import first_of, short
-from wktriage.report.wording.templates import say
+from wktriage.verdict.changes import first_of, short
+from wktriage.verdict.wording.templates import say
 
 CALL_SITES, ORIGINS, CONTEXT = 3, 3, 4
 """Findings that are looked up, lines listed that create one error, and lines on each side."""
@@ -216,7 +216,7 @@ def _read(
 
 
 def _edits(now: _Tree, changes: Changes | None) -> list[Edit]:
-    """Say of each changed function whether the diff touches it, or else a function on its way."""
+    """Say of each changed function whether the diff touches it, or else one of its callers."""
     if not (changes and changes["functions"] and (commit := changes["commit"])):
         return []
     try:
@@ -232,12 +232,12 @@ def _edits(now: _Tree, changes: Changes | None) -> list[Edit]:
     edits = []
     for each, functions in zip(shown, suspects, strict=True):
         name = next((f for f in functions if old[_name_of(f)].lines != new[_name_of(f)].lines), "")
-        way = [each["function"], *each["callers"]]
-        path = way[: way.index(name) + 1][::-1] if name in way else [way[0], name]
+        stack = [each["function"], *each["callers"]]
+        path = stack[: stack.index(name) + 1][::-1] if name in stack else [stack[0], name]
         last = now.last_edit(before, old[_name_of(name)], new[_name_of(name)]) if name else None
         text = say(
             "edited",
-            function=short(way[0]),
+            function=short(stack[0]),
             edited=short(name),
             path=[short(step) for step in path],
             commit=last and clean(f"{last} ({last.day})"),

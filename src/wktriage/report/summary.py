@@ -12,9 +12,11 @@ from wktriage.core.errors import UsageError
 from wktriage.core.model import Cited
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import clean
-from wktriage.report import changes, critical_path, rendering, verdict_text
+from wktriage.report import rendering
 from wktriage.report.rendering import CAP
 from wktriage.report.source import NO_SOURCE, SourceCode
+from wktriage.report.text import changes, critical_path, verdict_text
+from wktriage.verdict import queries
 
 
 def location(citation: Cited) -> str:
@@ -63,6 +65,7 @@ def render(
         "left": left,
         "source": source.rows(verdict),
         "text": verdict_text,
+        "queries": queries,
         "changes": changes,
         "critical_path": critical_path,
         "reason": reason_line(verdict),

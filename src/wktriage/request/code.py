@@ -57,7 +57,7 @@ class Code(Declared, frozen=True):
         return inputs_of(self.commit, self.image)
 
 
-def of(
+def requested(
     values: Mapping[str, Any], runs_dir: Path, ref: str | None = None, *, counters: bool = False
 ) -> Code | None:
     """Return the code that the extra vars (or ``ref``) name; None if they name none.

@@ -377,7 +377,7 @@ class Asked:
         if not self.needs_stack:
             return None
         runs_dir = self.path("runs_dir", self.root / "runs")
-        return codes.of(self.values, runs_dir, counters=self.boolean("counters"))
+        return codes.requested(self.values, runs_dir, counters=self.boolean("counters"))
 
     def shared(self, scenario: str, *, project: str) -> dict[str, Any]:
         """Return the fields of a Request that are the same for every driver.
@@ -408,7 +408,7 @@ class Asked:
         """Return the request for a live stack, as opposed to a replay."""
         if "incident" in self.values:
             raise UsageError("incident only works with the replay inventory (-i inventory/replay)")
-        own = scenario_file.of(self.values)
+        own = scenario_file.requested(self.values)
         usual = scenario_file.SCENARIO if own else "smoke-default"
         scenario = scenarios.load(str(self.values.get("scenario", usual)))
         mode = self.choice("mode", MODES, scenario.mode)

@@ -184,7 +184,7 @@ class ScenarioFile:
         return {**own, **chosen}
 
 
-def of(values: Mapping[str, Any]) -> ScenarioFile | None:
+def requested(values: Mapping[str, Any]) -> ScenarioFile | None:
     """Return the scenario that extra vars give as a path or as JSON, if any. Raises UsageError."""
     given, name = values.get(VARIABLE), values.get("scenario")
     if given is None:

@@ -108,7 +108,7 @@ def gate(request: Request, boot_id: str | None, ran: Sequence[str]) -> Gate:
     A baseline that missed its criteria only slightly is repeated once before it counts as failed. A
     replay uses the recorded baseline.
     """
-    driver, paths = drivers.named(request.driver), RunPaths.of(request)
+    driver, paths = drivers.named(request.driver), RunPaths.from_request(request)
     own = driver.own_baseline(request)
     if own is not None:
         verdict = cached_verdict(own)

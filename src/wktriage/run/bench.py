@@ -117,7 +117,7 @@ class Bench:
         request = self.check(values)
         document = planning.run_document(request, purpose="experiment", boot_id=None)
         hosts = [host.name for host in self.hosts] or control.get("hosts") or ["localhost"]
-        predicted = fingerprint.inputs_of(RunRecord.of(document), request.driver, hosts)
+        predicted = fingerprint.inputs_of(RunRecord.from_document(document), request.driver, hosts)
         for name in ("image", "git_revision", "git_diff_sha256", "node_config_sha256"):
             predicted[name] = control.get(name)
         if drivers.named(self.driver).applies_settings:
@@ -131,7 +131,7 @@ class Bench:
 
     def code(self, ref: str, *, counters: bool = False) -> Code:
         """Resolve a git ref and how to build it. Raises UsageError when that isn't possible."""
-        code = codes.of(self.stack, self.runs_dir, ref, counters=counters)
+        code = codes.requested(self.stack, self.runs_dir, ref, counters=counters)
         if code is None:
             raise UsageError("no git ref given")
         return code

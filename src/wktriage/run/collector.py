@@ -15,7 +15,7 @@ from typing import Annotated, Any, Literal, NotRequired, TypedDict
 
 from msgspec import Meta
 
-from wkcollect import errands
+from wkcollect import host_tasks
 from wktriage.bundle.clocks import ClockReading, correction
 from wktriage.bundle.host_evidence import LIMITS
 from wktriage.core.declarations import Amount, Positive, Timestamp, checked
@@ -167,12 +167,14 @@ def deadline_seconds(document: Mapping[str, Any]) -> float:
     return float(document["ready_timeout"]) + SETTLE_SECONDS + window + profiles + SLACK_SECONDS
 
 
-def errand(python: str, function: Callable[..., None], *arguments: object) -> tuple[str, bytes]:
-    """Return the command and the input with which a host calls a function of ``errands``."""
+def host_task_command(
+    python: str, function: Callable[..., None], *arguments: object
+) -> tuple[str, bytes]:
+    """Return the command and the input with which a host calls a function of ``host_tasks``."""
     call = f"main({function.__name__!r}, *{arguments!r})\n"
     # The name in the command is only for those who read a log or a list of processes.
     command = shlex.join([python, "-IS", "-", function.__name__])
-    return command, Path(errands.__file__).read_bytes() + call.encode()
+    return command, Path(host_tasks.__file__).read_bytes() + call.encode()
 
 
 def read_clock(ask: Callable[[], str]) -> ClockReading:
@@ -204,13 +206,13 @@ def last_line(printed: str) -> str:
 def fetch(offer: str, ask: Callable[[int, int], str], target: Path, broken: type[Exception]) -> int:
     """Fetch the packed evidence of a host to ``target``; return its size, 0 if there is none.
 
-    ``offer`` is the output of the errand ``pack``. ``ask`` runs ``send`` with an offset and a
+    ``offer`` is the output of the host task ``pack``. ``ask`` runs ``send`` with an offset and a
     length, and raises ``broken`` if the connection fails; after the last of the ``PAUSES``, this is
     passed on. An interrupted transfer is resumed from the partial file next to ``target``. Raises
     InfraError for damaged or oversized evidence.
     """
     line = last_line(offer)
-    if line == errands.NOTHING:
+    if line == host_tasks.NOTHING:
         return 0
     packed = parse_object(line) or {}
     size, sha256 = packed.get("bytes"), str(packed.get("sha256"))

@@ -18,8 +18,9 @@ from wktriage.core.tables import aligned
 from wktriage.diagnosis.document import Changes, Verdict
 from wktriage.diagnosis.findings import comparison, summary
 from wktriage.diagnosis.text import show
-from wktriage.report import changes
-from wktriage.report.verdict import judge
+from wktriage.report.text import changes
+from wktriage.verdict.changes import document as changes_document
+from wktriage.verdict.judging import judge
 
 
 class Difference(msgspec.Struct, frozen=True):
@@ -57,7 +58,9 @@ def compare(one: Bundle, other: Bundle) -> Differences:
     refused = tuple(refusals(one, other))
     changed = None
     if not refused:
-        changed = changes.document(comparison.compare([summary.of(one)], [summary.of(other)]))
+        changed = changes_document(
+            comparison.compare([summary.summarize(one)], [summary.summarize(other)])
+        )
     verdicts = tuple(_verdicts(judge(one), judge(other)))
     remarks = tuple(_remarks(left, right, inputs))
     return Differences(one.bundle_id, other.bundle_id, verdicts, inputs, refused, changed, remarks)

@@ -84,7 +84,7 @@ class RunPaths:
         return self.packed / f"{host}.cleared"
 
     @classmethod
-    def of(cls, request: Request) -> RunPaths:
+    def from_request(cls, request: Request) -> RunPaths:
         """Return the paths for a request."""
         return cls(Path(request.runs_dir), request.bundle_id)
 
@@ -138,7 +138,7 @@ def _files(paths: RunPaths) -> tuple[Path, Path]:
 
 def facts(paths: RunPaths) -> RunRecord:
     """Return all that was recorded about a run; an empty record once it is finished."""
-    return RunRecord.of(_document(paths))
+    return RunRecord.from_document(_document(paths))
 
 
 def may_finish(paths: RunPaths, run: RunRecord) -> bool:
@@ -170,7 +170,7 @@ def note(paths: RunPaths, **news: Any) -> bool:
             return False
         document = _document(paths) | news
         if "finish" in news:
-            receipts.keep(paths.run_file, _finishing(RunRecord.of(document)))
+            receipts.keep(paths.run_file, _finishing(RunRecord.from_document(document)))
         for file in (run, mark) if mark.exists() else (run,):
             try:
                 write_object(file, document)

@@ -39,13 +39,13 @@ from wktriage.core.json_files import read_object, write_object
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.findings import summary
-from wktriage.report.verdict import verdict_of
 from wktriage.run import record
 from wktriage.run.baseline import ACCEPTED_PURPOSES, find_reference, find_twin, in_short, reference
 from wktriage.run.collector import directory_in
 from wktriage.run.record import CONTROLLER_GONE, RunPaths, process_start
 from wktriage.run.verdicts import cached_summary, cached_verdict
 from wktriage.stack import drivers
+from wktriage.verdict.judging import verdict_of
 
 WATCH_SECONDS = 1.0
 HUNG_SECONDS = 60.0

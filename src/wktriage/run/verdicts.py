@@ -21,7 +21,7 @@ from wktriage.core.paths import PROJECT
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.findings import summary
-from wktriage.report import verdict
+from wktriage.verdict import judging
 
 RULES = (Path(__file__).parents[1], *(PROJECT / name for name in ("causes", "knobs", "scenarios")))
 """The folders that a verdict depends on, besides its bundle."""
@@ -75,7 +75,7 @@ def cached_summary(bundle: Path) -> bytes:
         stored = private_files.read(file, summary.CAP)
         if stored and receipts.exists(file, state + stored):
             return stored
-    fresh = summary.encoded(summary.of(_opened(bundle, state)))
+    fresh = summary.encoded(summary.summarize(_opened(bundle, state)))
     with suppress(OSError, TriageError):
         private_files.write(file, fresh, synced=False)
         receipts.keep(file, state + fresh)
@@ -100,7 +100,7 @@ def _opened(directory: Path, _state: bytes) -> Bundle:
 
 
 def _judged(bundle: Path, state: bytes) -> bytes:
-    return verdict_files.dump(verdict.judge(_opened(bundle, state)))
+    return verdict_files.dump(judging.judge(_opened(bundle, state)))
 
 
 _judged_once = lru_cache(maxsize=8)(_judged)

@@ -54,13 +54,13 @@ from wktriage.diagnosis.signals.servers import SENDS
 from wktriage.diagnosis.text import join, show
 from wktriage.profiles import pprof
 from wktriage.profiles.stacks import Profile
-from wktriage.report.wording.templates import say
 from wktriage.request import scenarios
 from wktriage.request.request import Request, new_bundle_id
 from wktriage.run import collector, planning, record, recovery
 from wktriage.run.record import RunPaths
 from wktriage.stack import drivers
 from wktriage.stack.driver import Site
+from wktriage.verdict.wording.templates import say
 
 MINUTE, HOUR, DAY = 60.0, 3600.0, 86_400.0
 
@@ -252,7 +252,10 @@ class Watch:
 
     def __init__(self, request: Request, ring_bytes: int, an_hour: int) -> None:
         self._request, self._an_hour = request, an_hour
-        driver, work = drivers.named(request.driver), directory(RunPaths.of(request).work.parent)
+        driver, work = (
+            drivers.named(request.driver),
+            directory(RunPaths.from_request(request).work.parent),
+        )
         for left in work.glob("watch-*"):  # left by a killed process
             if record.process_start(int(left.name.split("-")[1])) is None:
                 shutil.rmtree(left, ignore_errors=True)
@@ -512,7 +515,7 @@ class Watch:
         request = msgspec.structs.replace(
             asked, bundle_id=new_bundle_id(asked.scenario), limits=asked.limits | limits
         )
-        paths = RunPaths.of(request)
+        paths = RunPaths.from_request(request)
         try:
             document = planning.run_document(request, purpose="target", boot_id=None)
             record.begin(paths, document, pid=os.getpid())

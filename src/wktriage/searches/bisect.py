@@ -19,7 +19,7 @@ from wktriage.case.results import Effect
 from wktriage.case.store import Case, find_or_create
 from wktriage.core import git
 from wktriage.core.errors import UsageError
-from wktriage.report import case_text
+from wktriage.report.cases import case_text
 from wktriage.request.options import described
 from wktriage.stack.builds import BuildError
 from wktriage.trials import changes
@@ -133,7 +133,10 @@ def _check_good(case: Case, expect: str | None) -> None:
 
 def _fails(case: Case, compared: Comparison, side: Side) -> bool:
     """Return whether most runs of a side failed."""
-    return fmean(bool(run.failure) for run in case.document.series(compared.series).of(side)) > 0.5
+    return (
+        fmean(bool(run.failure) for run in case.document.series(compared.series).counted_runs(side))
+        > 0.5
+    )
 
 
 def _clearest(case: Case, whole: Comparison) -> Effect | None:

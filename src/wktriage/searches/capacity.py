@@ -21,14 +21,15 @@ from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.findings.evidence import usage
 from wktriage.diagnosis.findings.finding import GARBAGE
 from wktriage.diagnosis.text import clean, join, show
-from wktriage.report import comment, page
-from wktriage.report.verdict import judge
+from wktriage.report.cases import comment
+from wktriage.report.html import page
 from wktriage.request.load import P99
 from wktriage.request.options import LOAD, described
 from wktriage.run.verdicts import judged_bundle
 from wktriage.trials import flaws, search
 from wktriage.trials.designs import rates
 from wktriage.trials.engine import Plan
+from wktriage.verdict.judging import judge
 
 QUESTION = "How much can it take, and what is the bottleneck?"
 

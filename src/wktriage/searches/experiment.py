@@ -7,8 +7,8 @@ from collections.abc import Iterable
 from wktriage.case.document import Answer, Run, experiment_series
 from wktriage.case.store import Case
 from wktriage.core.errors import UsageError
-from wktriage.report import case_page, case_text
-from wktriage.report.screen import Row
+from wktriage.report.cases import case_page, case_text
+from wktriage.report.text.screen import Row
 from wktriage.trials.designs import experiment
 from wktriage.trials.designs.hypothesis import Options
 from wktriage.trials.engine import Plan

@@ -119,7 +119,7 @@ def _row(
         run
         for each in compared
         for commit, side in zip((each.base, each.head), Side, strict=True)
-        for run in case.document.series(each.series).of(side)
+        for run in case.document.series(each.series).counted_runs(side)
         if commit == revision.hash
     ]
     if not runs:

@@ -33,8 +33,7 @@ from wktriage.core.durations import parse_duration
 from wktriage.core.errors import UsageError
 from wktriage.core.suggestions import did_you_mean
 from wktriage.diagnosis.text import counted
-from wktriage.report import verdict_text
-from wktriage.report.verdict import judge
+from wktriage.report.text import verdict_text
 from wktriage.request import code as codes
 from wktriage.request import knobs
 from wktriage.request.options import RECORDED, described
@@ -44,6 +43,7 @@ from wktriage.trials.designs import call_site, experiment, hypothesis, sizes
 from wktriage.trials.engine import Plan
 from wktriage.trials.proposals import Part, Proposal, parts, proposals
 from wktriage.trials.search import Search
+from wktriage.verdict.judging import judge
 
 FIRST, REPEAT = "first", "repeat"
 """The series of the run that is investigated, and of the same run again."""

@@ -112,7 +112,7 @@ class Regress(Search[Options]):
 
     def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
         """The base may fail: that can be why the head is better."""
-        return case.document.counted.of(Side.TREATMENT)
+        return case.document.counted.counted_runs(Side.TREATMENT)
 
     def _measures_noise(self, base: str, head: str) -> bool:
         """Return whether the user named one commit twice. A clean working tree doesn't count."""

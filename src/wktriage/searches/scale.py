@@ -16,8 +16,7 @@ from wktriage.case.registration import BundleRef
 from wktriage.case.store import Case
 from wktriage.core import commands, git
 from wktriage.core.errors import UsageError
-from wktriage.report import growth as growth_page
-from wktriage.report.wording import growth as growth_words
+from wktriage.report.cases import growth as growth_page
 from wktriage.request import code as codes
 from wktriage.request.dimensions import DIMENSIONS, Along
 from wktriage.request.options import RECORDED, described
@@ -27,6 +26,7 @@ from wktriage.trials import duet, engine, search
 from wktriage.trials.designs import sizes
 from wktriage.trials.engine import Plan
 from wktriage.trials.search import Search
+from wktriage.verdict.wording import growth as growth_words
 
 DEFAULT = "users"
 GROWS, AS_EXPECTED = "grows", "as_expected"
@@ -148,7 +148,7 @@ class Scale(Search[Options]):
         growth = Growth(
             case.document.request.run["along"],
             tuple(ladder.planned),
-            BundleRef.of(largest),
+            BundleRef.from_bundle(largest),
             fit,
             at,
         )

@@ -23,13 +23,13 @@ from wktriage.diagnosis import scaling
 from wktriage.diagnosis.findings.finding import LEAKS
 from wktriage.diagnosis.text import clean, join
 from wktriage.report import written_here
-from wktriage.report.wording import growth as growth_words
 from wktriage.request import code as codes
 from wktriage.request.options import RECORDED, described
 from wktriage.run.bench import window_of
 from wktriage.trials.designs import commits, sizes
 from wktriage.trials.engine import Plan
 from wktriage.trials.search import Search
+from wktriage.verdict.wording import growth as growth_words
 
 FIX_TEST = "regression-fix.json"
 VERIFIED = "verified"
@@ -232,7 +232,7 @@ class VerifyFix(Search[Options]):
         free = expect is None and cause in (*LEAKS, "error", "panic")
         if compared.result.outcome not in (("better", "same") if free else ("better",)):
             return _no(f"The fix is no improvement. {compared.result.why}")
-        fixed = case.document.series(compared.series).of(Side.TREATMENT)
+        fixed = case.document.series(compared.series).counted_runs(Side.TREATMENT)
         if bad := [run for run in fixed if run.category not in (categories.HEALTHY, *UNUSABLE)]:
             return _unhealthy(bad[0])
         return Answer(VERIFIED, compared.result.why, details=compared.findings)

@@ -15,10 +15,10 @@ from wktriage.diagnosis.findings import comparison, summary
 from wktriage.diagnosis.findings.evidence import Compared, Total
 from wktriage.diagnosis.text import clean, show
 from wktriage.profiles.changes import FunctionChange
-from wktriage.report import comment
-from wktriage.report.changes import TITLES, short
+from wktriage.report.cases import comment
 from wktriage.run.verdicts import cached_verdict, judged_bundle
 from wktriage.trials.decisions.costs import Pairs
+from wktriage.verdict.changes import TITLES, short
 
 FUNCTIONS = 3
 """Most functions that are named for a signal."""
@@ -60,11 +60,13 @@ def lead(pairs: Pairs, runs_dir: Path) -> tuple[str, ...]:
 
 
 def _compared(pairs: Pairs, runs_dir: Path) -> Compared:
-    def of(run: Run) -> summary.Summary:
+    def summarize(run: Run) -> summary.Summary:
         # This process may have read its profiles already.
-        return summary.of(judged_bundle(run.bundle.unchanged(runs_dir).root), run.values.get)
+        return summary.summarize(judged_bundle(run.bundle.unchanged(runs_dir).root), run.values.get)
 
-    return comparison.compare([of(base) for base, _ in pairs], [of(head) for _, head in pairs])
+    return comparison.compare(
+        [summarize(base) for base, _ in pairs], [summarize(head) for _, head in pairs]
+    )
 
 
 def _functions(row: SignalChange, compared: Compared) -> tuple[str, ...]:

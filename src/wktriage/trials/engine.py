@@ -189,7 +189,7 @@ def too_disturbed(case: Case, trial: Trial) -> Answer | None:
 
 def _finished(bundle: Bundle, verdict: Verdict, expect: str | None = None) -> Run:
     shown = {name: signal["value"] for name, signal in verdict["signals"].items()}
-    category, flaw = verdict["category"], flaws.of(verdict)
+    category, flaw = verdict["category"], flaws.worst_flaw(verdict)
     # Neither of these tells about the servers.
     measured = category not in (ABSTAIN, "client_bottleneck")
     # A build that drops deliveries is cheap. Latency on a full host is only compared.
@@ -207,9 +207,11 @@ def _finished(bundle: Bundle, verdict: Verdict, expect: str | None = None) -> Ru
     # A cluster that crashed has no receive errors, either: that meets no expectation.
     measured &= flaw is None or failure is not None
     counters = (name for name in LIMITS if name.startswith("cost_"))
-    idle = {name: Metrics.of(bundle).idle_rate(sources()[name].family) for name in counters}
+    idle = {
+        name: Metrics.from_bundle(bundle).idle_rate(sources()[name].family) for name in counters
+    }
     return Run(
-        BundleRef.of(bundle),
+        BundleRef.from_bundle(bundle),
         category,
         failure=failure,
         measured=measured,

@@ -45,7 +45,7 @@ def value(verdict: Verdict, signal: str) -> float | None:
     return number(verdict["signals"][signal]["value"]) if signal in verdict["signals"] else None
 
 
-def of(verdict: Verdict) -> Flaw | None:
+def worst_flaw(verdict: Verdict) -> Flaw | None:
     """Return the worst flaw of a run; None if it can support a passing answer."""
     category, signals = verdict["category"], verdict["signals"]
     if category == NEVER_RAN:

@@ -14,9 +14,9 @@ from wktriage.diagnosis.advice.next_experiment import UNEXPLAINED, of_setting
 from wktriage.diagnosis.advice.settings import Setting
 from wktriage.diagnosis.document import Hypothesis, NextExperiment
 from wktriage.diagnosis.reading import Reading, read
-from wktriage.report.wording import advice
-from wktriage.report.wording.explanation import step_formatter
 from wktriage.request import scenarios
+from wktriage.verdict.wording import advice
+from wktriage.verdict.wording.explanation import step_formatter
 
 
 @dataclass(frozen=True)

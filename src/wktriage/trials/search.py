@@ -15,8 +15,8 @@ from wktriage.case.document import Answer, Run, Subject, Trial
 from wktriage.case.registration import FOREIGN_LOAD
 from wktriage.case.store import Case
 from wktriage.core.paths import work_dir
-from wktriage.report import case_text
-from wktriage.report.screen import Row
+from wktriage.report.cases import case_text
+from wktriage.report.text.screen import Row
 from wktriage.request import code as codes
 from wktriage.request.options import LOAD, RunOptions, described
 from wktriage.run.bench import Bench

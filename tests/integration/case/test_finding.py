@@ -14,7 +14,7 @@ from wktriage.case import store
 from wktriage.case.store import Case
 from wktriage.core import commands
 from wktriage.core.errors import UsageError
-from wktriage.report import finding
+from wktriage.report.cases import finding
 
 LIST = """# WKSIM Stress Findings
 

@@ -22,7 +22,7 @@ from wktriage.case.document import Answer
 from wktriage.case.registration import Variable
 from wktriage.case.store import Case
 from wktriage.core.errors import UsageError
-from wktriage.report import case_page
+from wktriage.report.cases import case_page
 from wktriage.searches.investigate import Investigate, Options
 
 

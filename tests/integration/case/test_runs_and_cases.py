@@ -147,7 +147,9 @@ def test_compare_says_inputs_first_and_refuses_other_modes(tmp_path: Path) -> No
 
 def test_a_quiet_window_is_not_compared_with_a_scraped_one(tmp_path: Path) -> None:
     for name, quiet in (("a", False), ("b", True)):
-        inputs = fingerprint.inputs_of(RunRecord.of({"quiet_window": quiet}), "compose", [])
+        inputs = fingerprint.inputs_of(
+            RunRecord.from_document({"quiet_window": quiet}), "compose", []
+        )
         bundle(tmp_path, name, {**inputs, **INPUTS})
     refused = CliRunner().invoke(
         group, ["runs", "compare", "a", "b", "--runs-dir", str(tmp_path)], standalone_mode=False

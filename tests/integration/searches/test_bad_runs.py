@@ -27,7 +27,7 @@ from wktriage.core.commands import SEARCHES
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.scaling import window
-from wktriage.report import case_page
+from wktriage.report.cases import case_page
 from wktriage.request import scenarios
 from wktriage.trials import changes, flaws, search
 from wktriage.trials.decisions import noise

@@ -16,7 +16,7 @@ from wktriage.case.document import Subject
 from wktriage.case.registration import TamperedError
 from wktriage.case.store import Case
 from wktriage.core.errors import TriageError, UsageError
-from wktriage.report import case_page, case_text
+from wktriage.report.cases import case_page, case_text
 from wktriage.request import code
 from wktriage.stack.builds import BuildError
 from wktriage.trials.designs import validation
@@ -273,7 +273,7 @@ def test_an_experiment_on_code_runs_the_two_registered_builds(lab: Lab) -> None:
     lab.control("not-built")
     with pytest.raises(UsageError, match="--code "):
         lab.step("experiment", {}, **{**asked, "control": "not-built"})
-    lab.inputs |= code.of(stack, lab.root, "old").inputs()
+    lab.inputs |= code.requested(stack, lab.root, "old").inputs()
     lab.control()
     with pytest.raises(UsageError, match="--code "):
         lab.step("experiment", {}, **{**asked, "stack_build_command": "make faster"})

@@ -17,9 +17,9 @@ from wktriage.case.store import Case
 from wktriage.core.git import GitState
 from wktriage.core.paths import PROJECT
 from wktriage.diagnosis.text import POSSIBLE, confidence_word
-from wktriage.report.wording import advice
 from wktriage.request.code import CLEAN_DIFF
 from wktriage.trials.designs import validation
+from wktriage.verdict.wording import advice
 
 SYNC, REPLICAS = "WK_CLUSTER_COMMIT_COORDINATOR_SYNC", "WK_CLUSTER_GROUP_REPLICA_N"
 CONFIG, CODE = {"variable": ("gateway_workers", "512")}, {"variable": ("code", "b" * 40)}

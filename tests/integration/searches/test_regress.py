@@ -22,8 +22,8 @@ from wktriage.case.store import Case
 from wktriage.core import git as checkouts
 from wktriage.core.errors import UsageError
 from wktriage.plugin_support import search_steps
-from wktriage.report import comment
-from wktriage.report.case_text import next_steps
+from wktriage.report.cases import comment
+from wktriage.report.cases.case_text import next_steps
 from wktriage.request import workload
 from wktriage.request.request import StackHost
 from wktriage.run.bench import Bench

@@ -25,11 +25,11 @@ from wktriage.core.model import Citation
 from wktriage.diagnosis import scaling
 from wktriage.diagnosis.scaling import window
 from wktriage.diagnosis.scaling.document import Fit
-from wktriage.report import finding
-from wktriage.report.wording import growth
+from wktriage.report.cases import finding
 from wktriage.request import workload
 from wktriage.request.dimensions import DIMENSIONS
 from wktriage.trials.designs import sizes
+from wktriage.verdict.wording import growth
 
 Work = Mapping[str, tuple[float, ...]]
 

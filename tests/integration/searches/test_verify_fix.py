@@ -23,7 +23,7 @@ from wktriage.case import eligibility, gotest
 from wktriage.case.gotest import Result, TestRun
 from wktriage.core.errors import UsageError
 from wktriage.core.model import Citation
-from wktriage.report import finding
+from wktriage.report.cases import finding
 from wktriage.stack.builds import BuildError
 from wktriage.trials.designs import call_site
 from wktriage.trials.proposals import Proposal

@@ -45,7 +45,7 @@ RUN: dict[str, Any] = {
 
 def test_three_parts_and_measured_mode(tmp_path: Path) -> None:
     facts = {"here": {"kernel": "Linux 6", "cpu_model": "m", "ncpu": 2, "boot_id": "b"}}
-    made = fingerprint.build(RunRecord.of(RUN), TOPOLOGY, tmp_path, facts)
+    made = fingerprint.build(RunRecord.from_document(RUN), TOPOLOGY, tmp_path, facts)
     assert made["inputs"]["mode"] == "accumulated"
     assert made["inputs"]["profiled"] == "after"
     assert "uid_prefix" not in made["inputs"]["workload"]
@@ -63,13 +63,15 @@ def test_bundles_that_only_say_whether_they_were_profiled_are_compared_all_the_s
 
 
 def test_unknown_stays_unknown(tmp_path: Path) -> None:
-    made = fingerprint.build(RunRecord.of({**RUN, "profile_seconds": None}), TOPOLOGY, tmp_path, {})
+    made = fingerprint.build(
+        RunRecord.from_document({**RUN, "profile_seconds": None}), TOPOLOGY, tmp_path, {}
+    )
     assert made["observed"]["kernel"] is None
     assert made["inputs"]["profiled"] is None
 
 
 def test_compare_names_each_input_that_differs(tmp_path: Path) -> None:
-    one = fingerprint.build(RunRecord.of(RUN), TOPOLOGY, tmp_path, {})
+    one = fingerprint.build(RunRecord.from_document(RUN), TOPOLOGY, tmp_path, {})
     other = copy.deepcopy(one)
     assert fingerprint.compare(one, other) == []
     other["inputs"]["workload"]["rate"] = "2/s"
@@ -90,14 +92,14 @@ def test_compare_names_each_input_that_differs(tmp_path: Path) -> None:
 def test_it_says_when_profiles_were_asked_for(
     tmp_path: Path, asked: dict[str, Any], profiled: str | None
 ) -> None:
-    made = fingerprint.build(RunRecord.of({**RUN, **asked}), TOPOLOGY, tmp_path, {})
+    made = fingerprint.build(RunRecord.from_document({**RUN, **asked}), TOPOLOGY, tmp_path, {})
     assert made["inputs"]["profiled"] == profiled
 
 
 def test_replay_shows_what_was_observed_then(tmp_path: Path) -> None:
     recorded = {"observed": {"kernel": "Linux 5", "ncpu": 5, "boot_id": "then"}}
     made = fingerprint.build(
-        RunRecord.of(RUN),
+        RunRecord.from_document(RUN),
         replace(TOPOLOGY, driver="replay"),
         tmp_path,
         {"here": {"kernel": "now"}},
@@ -110,5 +112,7 @@ def test_replay_shows_what_was_observed_then(tmp_path: Path) -> None:
 
 
 def test_unknown_inputs_are_not_equal(tmp_path: Path) -> None:
-    one = fingerprint.build(RunRecord.of({**RUN, "git_diff_sha256": None}), TOPOLOGY, tmp_path, {})
+    one = fingerprint.build(
+        RunRecord.from_document({**RUN, "git_diff_sha256": None}), TOPOLOGY, tmp_path, {}
+    )
     assert fingerprint.compare(one, copy.deepcopy(one)) == ["git_diff_sha256"]

@@ -116,6 +116,6 @@ def test_no_line_takes_long(piece: bytes) -> None:
     dumps.parse(enumerate(lines))
     top.parse(enumerate(lines))
     for line in lines:
-        logs.Repeats.of(log_entries.parse(line), b"")
+        logs.Repeats.starting_with(log_entries.parse(line), b"")
     # It takes a tenth of this; a search that is quadratic takes ten times as long.
     assert time.process_time() - began < 2

@@ -14,8 +14,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from msgspec import Meta, field
 from tests.support.topologyfakes import sample
-from tools import packing
-from tools.lab import faults
+from tools.lab import faults, packing
 
 from wktriage.core import topology as topologies
 from wktriage.core.declarations import Declared, convert

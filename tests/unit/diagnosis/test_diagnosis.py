@@ -12,7 +12,7 @@ from wktriage.core.model import Signal, SignalSet, Tri
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.decision import breakdown, causes, symptom
 from wktriage.diagnosis.text import show
-from wktriage.report.wording.sentences import SentenceFormatter
+from wktriage.verdict.wording.sentences import SentenceFormatter
 
 HALF = {"messages_sent": 6000, "achieved_rate_ratio": 0.5, "worst_achieved_rate_ratio": 0.4}
 FAILING = {"send_errors": 900, "send_error_ratio": 0.07}
@@ -23,24 +23,30 @@ SLOW = {"send_server_latency_mean": 0.9, "send_server_latency_p99": 2.4}
 
 
 def test_failures_dominate_only_when_they_are_most_of_the_symptom() -> None:
-    one = symptom.of(run(send_errors=1, **HALF), SUCCESS)
-    many = symptom.of(run(send_errors=2000, **HALF), SUCCESS)
+    one = symptom.find_symptom(run(send_errors=1, **HALF), SUCCESS)
+    many = symptom.find_symptom(run(send_errors=2000, **HALF), SUCCESS)
     assert (one.kind, many.kind) == ("capacity", "failed_sends")
-    alone = symptom.of(run(send_errors=1), SUCCESS)
+    alone = symptom.find_symptom(run(send_errors=1), SUCCESS)
     assert (alone.kind, alone.dominant["capacity"]) == ("failed_sends", Tri.NO)
-    assert symptom.of(run(recv_errors=9, send_errors=1), SUCCESS).kind == "failed_receives"
-    assert symptom.of(run(), SUCCESS).kind == "none"
-    uncounted = symptom.of(run(send_errors=1, **(HALF | {"messages_sent": None})), SUCCESS)
+    assert (
+        symptom.find_symptom(run(recv_errors=9, send_errors=1), SUCCESS).kind == "failed_receives"
+    )
+    assert symptom.find_symptom(run(), SUCCESS).kind == "none"
+    uncounted = symptom.find_symptom(
+        run(send_errors=1, **(HALF | {"messages_sent": None})), SUCCESS
+    )
     assert (uncounted.kind, uncounted.dominant["capacity"]) == ("unknown", Tri.UNKNOWN)
 
 
 def test_timeouts_account_for_what_they_displaced() -> None:
     # 600 failed of 12 000 held 128 places for 5 s each: so many could not be sent meanwhile.
-    shares = symptom.of(run(send_errors=600, **HALF), SUCCESS).shares
+    shares = symptom.find_symptom(run(send_errors=600, **HALF), SUCCESS).shares
     assert shares["displaced"] == pytest.approx(600 / 12000 * 5 * 200 / 128)
     assert shares["failed_sends"] == pytest.approx(600 / 12000)
     # Half of the offer came after the quorum was lost: a few senders wait out one timeout each.
-    lost = symptom.of(run(send_errors=120, unsent_beside_failures_ratio=0.44, **HALF), SUCCESS)
+    lost = symptom.find_symptom(
+        run(send_errors=120, unsent_beside_failures_ratio=0.44, **HALF), SUCCESS
+    )
     assert lost.shares["displaced"] == pytest.approx(0.44)
     assert lost.kind == "failed_sends"
 
@@ -59,7 +65,9 @@ APPEND = {
 
 def test_stages_sum_to_the_measured_cycle() -> None:
     cycle = {"send_cycle_time": 1.2, "cycle_share_outside_servers": 0.33}
-    account = breakdown.of(run(send_server_latency_mean=0.8, **APPEND, **cycle)).cluster
+    account = breakdown.latency_breakdown(
+        run(send_server_latency_mean=0.8, **APPEND, **cycle)
+    ).cluster
     assert account.whole == pytest.approx(1.2)
     assert sum(s for s in account.stages.values() if s is not None) == pytest.approx(1.2)
     assert account.stages["append_rest"] == pytest.approx(0.05)
@@ -67,7 +75,9 @@ def test_stages_sum_to_the_measured_cycle() -> None:
     # A rest of something unknown is unknown.
     less = {**APPEND, "local_store_mean": None}
     assert (
-        breakdown.of(run(send_server_latency_mean=0.8, **less)).cluster.stages["append_rest"]
+        breakdown.latency_breakdown(run(send_server_latency_mean=0.8, **less)).cluster.stages[
+            "append_rest"
+        ]
         is None
     )
 
@@ -76,7 +86,7 @@ def test_the_slowest_stage_stays_first_if_the_baseline_was_slow_there_too() -> N
     shares = dict.fromkeys(breakdown.STAGES, 0.0) | {"route": 0.9, "own_store": "much"}
     times = {"send_server_latency_mean": 1.0, "append_mean": 0.2, "append_pool_wait_mean": 0.0}
     own = {"dispatch_wait_mean": 0.02, "local_store_mean": 0.18, "quorum_wait_mean": 0.01}
-    found = breakdown.of(run(channel_create_mean=0.0, **times, **own), shares)
+    found = breakdown.latency_breakdown(run(channel_create_mean=0.0, **times, **own), shares)
     assert found.slowest() == ["route", "own_store"]
     assert "own_store" not in found.baseline
 
@@ -309,19 +319,21 @@ def test_a_sentence_with_an_unknown_figure_is_not_said() -> None:
 
 
 def test_what_cannot_be_counted_leaves_it_open_what_dominates() -> None:
-    open_ = symptom.of(run(send_errors=1, **(HALF | {"messages_sent": None})), SUCCESS)
+    open_ = symptom.find_symptom(run(send_errors=1, **(HALF | {"messages_sent": None})), SUCCESS)
     assert open_.kind == "unknown"
     assert open_.dominant["capacity"] is Tri.UNKNOWN
 
 
 def test_receives_that_fail_more_than_sends_are_of_the_deliveries() -> None:
-    assert symptom.of(run(recv_errors=9, send_errors=1), SUCCESS).kind == "failed_receives"
+    assert (
+        symptom.find_symptom(run(recv_errors=9, send_errors=1), SUCCESS).kind == "failed_receives"
+    )
 
 
 @pytest.mark.parametrize("gone", ["local_store_mean", "dispatch_wait_mean", "append_mean"])
 def test_a_rest_of_something_unknown_is_unknown(gone: str) -> None:
     known = {name: value for name, value in APPEND.items() if name != gone}
-    stages = breakdown.of(run(send_server_latency_mean=0.8, **known)).cluster.stages
+    stages = breakdown.latency_breakdown(run(send_server_latency_mean=0.8, **known)).cluster.stages
     assert None in (stages["route"], stages["append_rest"])
 
 

@@ -22,8 +22,8 @@ from wktriage.core.model import Citation, Signal
 from wktriage.diagnosis.advice import eligibility, hard_stops
 from wktriage.diagnosis.document import StopName
 from wktriage.diagnosis.signals.window import NO_TWIN
-from wktriage.report.wording import advice
 from wktriage.run import differences
+from wktriage.verdict.wording import advice
 
 RUN = {"category": "send_path", "scenario": "custom", "client_limited": False, "isolate": False}
 Stopped = Callable[..., bool]
@@ -33,7 +33,7 @@ Stopped = Callable[..., bool]
 def verdict_states(name: str) -> Stopped:
     def stopped(_lab: Lab, **case: Any) -> bool:
         run = {key: case.pop(key, usual) for key, usual in RUN.items()}
-        stops = [stop.name for stop in hard_stops.of(signalfakes.run(**case), **run)]
+        stops = [stop.name for stop in hard_stops.applicable(signalfakes.run(**case), **run)]
         assert stops in ([], [name])
         return bool(stops)
 
@@ -343,7 +343,7 @@ def test_a_stop_cites_the_counter_that_rose() -> None:
     for name, value, lines in (("send_errors", 0, (1, 2)), ("recv_errors", 5, (3, 4, 5))):
         citations = tuple(Citation("status.jsonl", "", line) for line in lines)
         signals.add(Signal(name, "count", value, citations=citations))
-    (stop,) = hard_stops.of(signals, **RUN)
+    (stop,) = hard_stops.applicable(signals, **RUN)
     assert [citation["line"] for citation in advice.hard_stop(stop)["citations"]] == [3, 4]
 
 
@@ -354,7 +354,7 @@ def test_a_failure_on_old_data_asks_for_a_clean_run(
     category: str, twin: bool | None, asked: bool
 ) -> None:
     signals = signalfakes.run(mode_accumulated=True, clean_twin_passed=twin)
-    (stop,) = hard_stops.of(signals, **{**RUN, "category": category})
+    (stop,) = hard_stops.applicable(signals, **{**RUN, "category": category})
     assert (stop.name, stop.needs_clean_run) == ("evidence_class", asked)
     assert (NO_TWIN in advice.hard_stop(stop)["text"]) is asked
 

@@ -11,8 +11,8 @@ from tests.support import signalfakes
 from tests.support.recorded import NODES, T0, Scenario, at, gateway
 from tests.support.verdictfakes import verdict_with
 
-from wktriage.report.verdict import judge
-from wktriage.report.verdict_text import IMPACTS, impact
+from wktriage.report.text.verdict_text import IMPACTS, impact
+from wktriage.verdict.judging import judge
 
 START, END = 40, 100
 

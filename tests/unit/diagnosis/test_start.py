@@ -16,7 +16,7 @@ from tests.support.recorded import NODES, Scenario, at
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import Citation
 from wktriage.diagnosis.document import Verdict
-from wktriage.report.verdict import judge
+from wktriage.verdict.judging import judge
 
 NODE, SIM = "wk-node2", "wk-sim"
 TOML = """\

@@ -18,10 +18,10 @@ from wktriage.diagnosis.advice import next_experiment, settings
 from wktriage.diagnosis.advice.inputs import RunInputs
 from wktriage.diagnosis.advice.settings import Setting
 from wktriage.diagnosis.verdict_files import decode, dump, write
-from wktriage.report.verdict import judge, verdict_of
-from wktriage.report.wording import advice
-from wktriage.report.wording.sentences import SentenceFormatter
 from wktriage.request import knobs, scenarios
+from wktriage.verdict.judging import judge, verdict_of
+from wktriage.verdict.wording import advice
+from wktriage.verdict.wording.sentences import SentenceFormatter
 
 RUN = signals_of_run()
 

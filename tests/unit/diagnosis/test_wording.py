@@ -18,7 +18,7 @@ from wktriage.diagnosis.findings import comparison
 from wktriage.diagnosis.findings.finding import Fact, Finding, MeterKind
 from wktriage.profiles.stacks import Frame
 from wktriage.profiles.waiting import Activity
-from wktriage.report.wording import findings, templates
+from wktriage.verdict.wording import findings, templates
 
 FACTS = [
     fact

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 from tests.support.libraryfakes import FIXTURES, incident
 from tests.support.libraryfakes import project as project
-from tools import packing
+from tools.lab import packing
 
 from wkreplay.__main__ import main
 from wktriage.bundle import manifest

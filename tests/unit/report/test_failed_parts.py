@@ -17,8 +17,9 @@ from wktriage.cli.ansible import PlaybookOutcome
 from wktriage.core.errors import InfraError, TriageError
 from wktriage.diagnosis.findings.evidence import call_sites
 from wktriage.profiles.waiting import Activity
-from wktriage.report import breakdown, cited_lines, evidence, flames, page, plots, verdict_text
-from wktriage.report.verdict import judge
+from wktriage.report.html import cited_lines, evidence, flames, page, plots
+from wktriage.report.text import breakdown, verdict_text
+from wktriage.verdict.judging import judge
 
 REASONS = (Path(__file__).parents[2] / "fixtures/go-wait-reasons.txt").read_text().splitlines()
 CALLS = [(reason, "runtime.gopark") for reason in REASONS if not reason.startswith("#")]

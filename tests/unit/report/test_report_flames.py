@@ -11,8 +11,8 @@ from tests.support import fakebuild
 from tests.support.recorded import Scenario
 
 from wktriage.profiles.stacks import Frame, Stack
-from wktriage.report import flames, page, plots
-from wktriage.report.verdict import judge
+from wktriage.report.html import flames, page, plots
+from wktriage.verdict.judging import judge
 
 
 def measured(calls: dict[str, float], factor: float | None = 1, nodes: int = 3) -> flames.Measured:
@@ -79,7 +79,7 @@ def test_heap_collections_and_goroutines_are_plotted(tmp_path: Path) -> None:
         return {**gauges, "go_gc_duration_seconds_count": collections}
 
     bundle = Scenario(tmp_path, scrape=scrape).bundle()
-    drawn = plots.read(bundle, plots.Axis.of(bundle), None)
+    drawn = plots.read(bundle, plots.Axis.from_bundle(bundle), None)
     last = {plot["key"]: [line["y"][-1] for line in plot["lines"]] for plot in drawn}
     assert (last["heap"], last["goroutines"]) == ([50] * 3, [700] * 3)
     # Node 2 was restarted.

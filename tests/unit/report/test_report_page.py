@@ -14,8 +14,10 @@ from tests.support.recorded import Scenario
 from wktriage.bundle import logs
 from wktriage.bundle.bundle import Bundle
 from wktriage.diagnosis.decision.breakdown import STAGES
-from wktriage.report import breakdown, evidence, page, plots, rendering
-from wktriage.report.verdict import judge
+from wktriage.report import rendering
+from wktriage.report.html import evidence, page, plots
+from wktriage.report.text import breakdown
+from wktriage.verdict.judging import judge
 
 
 def rendered(bundle: Path) -> str:

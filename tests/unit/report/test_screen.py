@@ -8,7 +8,7 @@ import pytest
 from tests.support.verdictfakes import verdict_with
 
 from wktriage.core.tables import table
-from wktriage.report import screen, verdict_text
+from wktriage.report.text import screen, verdict_text
 
 STEP = {"variable": "users", "from": 1, "to": 2, "command": "wktriage triage --like run --users 2"}
 
@@ -26,7 +26,9 @@ def test_the_next_command_is_one_line_that_can_be_run_here(
     monkeypatch.setattr("sys.executable", str(ours.with_name("python")))
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("PATH", "/nonexistent")
-    rows = screen.of_verdict(verdict_with(next_experiment=STEP), run="my run", stack={"i": "-i x"})
+    rows = screen.verdict_rows(
+        verdict_with(next_experiment=STEP), run="my run", stack={"i": "-i x"}
+    )
     assert commands(rows) == [".venv/bin/wktriage triage --like 'my run' --users 2 -i x"]
     monkeypatch.setenv("PATH", str(ours.parent))
     assert commands(rows)[0].startswith("wktriage ")
@@ -34,11 +36,13 @@ def test_the_next_command_is_one_line_that_can_be_run_here(
 
 def test_a_command_on_old_data_says_which_data_it_goes_on_with() -> None:
     step = STEP | {"command": "wktriage triage --mode accumulated"}
-    assert "--data-root" in str(screen.of_verdict(verdict_with(next_experiment=step)))
+    assert "--data-root" in str(screen.verdict_rows(verdict_with(next_experiment=step)))
 
 
 def test_a_healthy_verdict_needs_no_step_and_gets_no_command() -> None:
-    assert commands(screen.of_verdict(verdict_with(category="healthy", next_experiment=STEP))) == []
+    assert (
+        commands(screen.verdict_rows(verdict_with(category="healthy", next_experiment=STEP))) == []
+    )
 
 
 @pytest.mark.parametrize("category", ["healthy", "insufficient_evidence"])
@@ -49,7 +53,7 @@ def test_what_limits_the_answer_stays_however_long_the_rest_is(category: str) ->
         mismatches=["window.json was changed"],
         missing_metrics={"wukongim_gone_total": ["n1"]},
     )
-    shown = str(screen.of_verdict(verdict))
+    shown = str(screen.verdict_rows(verdict))
     assert "window.json" in shown
     assert "wukongim_gone_total" in shown
 

@@ -44,7 +44,7 @@ def made(tmp_path: Path, hosts: list[StackHost] | None, **asked: Any) -> Bundle:
     """The bundle of a smoke-default: of processes on ``hosts``, of containers without any."""
     tmp_path.mkdir()
     request = ask(tmp_path, hosts or here(), scenario="smoke-default", **asked)
-    names = Layout.of(request).hosts
+    names = Layout.from_request(request).hosts
     run = Run(tmp_path, *(names if hosts else ["localhost"]))
     if hosts:
         driver = drivers.named(request.driver)

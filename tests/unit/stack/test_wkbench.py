@@ -45,7 +45,7 @@ def rendered(request: Request, work: Path) -> dict[str, Any]:
 
 def inputs(request: Request) -> dict[str, Any]:
     document = planning.run_document(request, purpose="target", boot_id=None)
-    return fingerprint.inputs_of(RunRecord.of(document), "processes", ["localhost"])
+    return fingerprint.inputs_of(RunRecord.from_document(document), "processes", ["localhost"])
 
 
 def test_workers_divide_the_load_and_share_no_user_or_channel(

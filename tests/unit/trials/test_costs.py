@@ -8,8 +8,8 @@ from pathlib import Path
 from random import Random
 
 import pytest
-from tools import error_rates
-from tools.error_rates import LEARNED, NEW, OUTDATED, Machine
+from tools.noise import error_rates
+from tools.noise.error_rates import LEARNED, NEW, OUTDATED, Machine
 
 from wktriage.case.document import LIMITS, MOVED, Run
 from wktriage.case.registration import BundleRef
@@ -57,7 +57,7 @@ def test_at_the_end_of_an_interval_the_published_e_value_is_one_over_alpha(
 ) -> None:
     random = Random(count)
     logs = [random.gauss(0.1, 0.01) for _ in range(count)]
-    variance = Variance.of(logs).value
+    variance = Variance.from_sample(logs).value
     shift, low, high = sequential.interval(logs, 0.01, Variance(variance, degrees))
     assert math.log1p(shift) == pytest.approx(sum(logs) / count)
     assert low < shift < high

@@ -177,20 +177,20 @@ def _sample(row: Row, cores: float | None) -> UsageSample:
         cpu_cores=cores,
         memory=number(row.data.get("memory_bytes")),
         memory_limit=number(row.data.get("memory_limit_bytes")),
-        state=_of(str, row, "state"),
+        state=_typed_column(str, row, "state"),
         cpu_limit=number(row.data.get("cpu_limit_cores")),
-        cpu_limited=_of(bool, row, "cpu_limited"),
+        cpu_limited=_typed_column(bool, row, "cpu_limited"),
         periods=number(row.data.get("periods")),
         throttled_periods=number(row.data.get("throttled_periods")),
-        started_at=_of(str, row, "started_at"),
-        oom_killed=_of(bool, row, "oom_killed"),
-        restart_count=_of(int, row, "restart_count"),
-        exit_code=_of(int, row, "exit_code"),
+        started_at=_typed_column(str, row, "started_at"),
+        oom_killed=_typed_column(bool, row, "oom_killed"),
+        restart_count=_typed_column(int, row, "restart_count"),
+        exit_code=_typed_column(int, row, "exit_code"),
         counters=_counters(row),
     )
 
 
-def _of(kind: type[T], row: Row, column: str) -> T | None:
+def _typed_column(kind: type[T], row: Row, column: str) -> T | None:
     value = row.data.get(column)
     return value if isinstance(value, kind) else None
 
@@ -203,7 +203,7 @@ def _counter_names() -> dict[str, str]:
 
 def _counters(row: Row) -> dict[str, float]:
     """Return the counters of a row. Every fifth row has them."""
-    values = _of(dict, row, "kernel") or {}
+    values = _typed_column(dict, row, "kernel") or {}
     # Use the type's strings for the names, so that they are in memory only once.
     known = ((_counter_names().get(k), number(v)) for k, v in values.items())
     return {name: value for name, value in known if name is not None and value is not None}

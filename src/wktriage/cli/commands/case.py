@@ -29,7 +29,7 @@ def list_command(cases_dir: Path, as_json: bool) -> None:
     """List the cases, newest first."""
     from wktriage.case.store import Case, cases
     from wktriage.diagnosis.text import clean
-    from wktriage.report.case_text import status
+    from wktriage.report.cases.case_text import status
 
     rows = []
     for name, found in cases(cases_dir):
@@ -64,7 +64,8 @@ def show_command(case_id: str, cases_dir: Path, as_json: bool) -> None:
     """Show a case, and update its case.html and case.md."""
     from wktriage.case.store import Case
     from wktriage.diagnosis.text import clean
-    from wktriage.report import case_page, case_text, screen
+    from wktriage.report.cases import case_page, case_text
+    from wktriage.report.text import screen
 
     opened = Case.load(cases_dir, case_id)
     document = opened.document
@@ -111,7 +112,8 @@ def eligible_command(
     from wktriage.case import eligibility
     from wktriage.case.store import Case
     from wktriage.plugin_support.extra_vars import read
-    from wktriage.report import case_page, screen
+    from wktriage.report.cases import case_page
+    from wktriage.report.text import screen
     from wktriage.request.request import given
 
     opened = Case.load(cases_dir, case_id)

@@ -26,8 +26,10 @@ from wktriage.diagnosis.document import CheckedCause, Verdict
 from wktriage.diagnosis.text import clean, counted, show
 from wktriage.incidents.run_names import LATEST, name_of, run_path
 from wktriage.plugin_support import console, exit_codes
-from wktriage.report import breakdown, screen, source, verdict_text
-from wktriage.report.verdict import judge, verdict_of
+from wktriage.report import source
+from wktriage.report.text import breakdown, screen, verdict_text
+from wktriage.verdict import queries
+from wktriage.verdict.judging import judge, verdict_of
 
 MARKS = {"cause": "+", "holds": "+", "no": "-", "unknown": "?"}
 COMPARISONS = 30
@@ -170,7 +172,9 @@ def _show(
     other = checkout and str(checkout.absolute()) != settings.checkout()
     attached = verdict["scenario"]["mode"] == "attached"
     stack = console.variable_options(wukongim_checkout=other and not attached and checkout)
-    rows = screen.of_verdict(verdict, run=name, stack=stack, source=code.rows(verdict), report=page)
+    rows = screen.verdict_rows(
+        verdict, run=name, stack=stack, source=code.rows(verdict), report=page
+    )
     say("\n".join(screen.lines((r for r in rows if alone or r[0] != "more"), console.width())))
 
 
@@ -224,7 +228,7 @@ def _write(
 ) -> None:
     # Imported late: without reports, templates and plots are not needed.
     from wktriage import report
-    from wktriage.report import case_page
+    from wktriage.report.cases import case_page
 
     verdict_files.write(where, verdict)
     cases = case_page.links(where, runs_dir) if where.resolve() == bundle.root.resolve() else []
@@ -255,7 +259,7 @@ def explain(bundle: Path, everything: bool, element: str | None, as_json: bool) 
         return 0
     if element is None:
         say("\n".join(screen.lines(verdict_text.details(verdict), console.width())) + "\n")
-        if verdict_text.is_pasted(verdict):
+        if queries.is_pasted(verdict):
             return 0
         say("\n".join(breakdown.lines(verdict)) + "\n")
     say("\n".join(compared(causes)))

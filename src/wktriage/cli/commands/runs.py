@@ -19,7 +19,7 @@ from wktriage.core.paths import runs_dirs, work_dir
 from wktriage.core.tables import aligned
 from wktriage.diagnosis.text import confidence_word, counted, show
 from wktriage.incidents.run_names import LATEST, run_path
-from wktriage.report.verdict_text import left_on_hosts
+from wktriage.report.text.verdict_text import left_on_hosts
 
 PURPOSES = ("target", "baseline", "experiment", "lab")
 CLASSES = (*CATEGORIES, "not classified")

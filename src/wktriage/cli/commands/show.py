@@ -50,7 +50,7 @@ def open_command(bundle: str, cases_dir: Path) -> None:
 def _case_page(name: str, cases_dir: Path) -> Path | None:
     """Write the page of the case that the user means; None if there is none. Raises UsageError."""
     from wktriage.case.store import NAME, Case
-    from wktriage.report import case_page
+    from wktriage.report.cases import case_page
 
     ids = sorted(file.parent.name for file in cases_dir.glob(f"*/{NAME}"))
     fitting = [name] if name in ids else [each for each in ids if name and name in each]
@@ -68,7 +68,7 @@ def _write_reports(run: Path) -> Path:
     from wktriage import report
     from wktriage.diagnosis import verdict_files
     from wktriage.report import source
-    from wktriage.report.verdict import judge
+    from wktriage.verdict.judging import judge
 
     out = run.resolve()
     if run.is_file() or not any(verdict_files.is_ours(out, place) for place in runs_dirs()):

@@ -19,8 +19,8 @@ from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import clean
 from wktriage.diagnosis.verdict_files import NAME
-from wktriage.report import verdict_text
-from wktriage.report.verdict import judge
+from wktriage.report.text import verdict_text
+from wktriage.verdict.judging import judge
 
 WRONG = 3
 SHOWN = 200

@@ -25,7 +25,7 @@ class Stop(NamedTuple):
     needs_clean_run: bool = False
 
 
-def of(
+def applicable(
     signals: SignalSet, *, category: str, scenario: str, client_limited: bool, isolate: bool
 ) -> list[Stop]:
     """Return the hard stops that apply to a run.

@@ -89,7 +89,7 @@ class RunInputs:
         return value if type(value) is int else 0
 
 
-def of(bundle: Bundle, signal_set: SignalSet, *, attached: bool = False) -> RunInputs:
+def read_inputs(bundle: Bundle, signal_set: SignalSet, *, attached: bool = False) -> RunInputs:
     """Return what was run. ``attached``: it is known that this tool did not start it."""
     scenario = scenario_of(bundle)
     accumulated = signal_set.value("mode_accumulated")

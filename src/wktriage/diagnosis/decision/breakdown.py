@@ -139,7 +139,9 @@ class Breakdown:
         }
 
 
-def of(signal_set: SignalSet, baseline: Mapping[str, Any] | None = None) -> Breakdown:
+def latency_breakdown(
+    signal_set: SignalSet, baseline: Mapping[str, Any] | None = None
+) -> Breakdown:
     """Return the breakdown of a run from its signals.
 
     ``baseline`` has the shares of its baseline as recorded in the bundle; invalid ones are ignored.

@@ -49,7 +49,7 @@ _AWAY = ("node_unreachable", "node_never_up", "node_host_silent", "node_restarte
 
 
 class Lack(NamedTuple):
-    """Why something is unknown; ``report/wording/gaps.yml`` has a template for each ``code``.
+    """Why something is unknown; ``verdict/wording/gaps.yml`` has a template for each ``code``.
 
     ``names`` are files, metric families or functions. ``have`` falls short of ``want``.
     """
@@ -88,7 +88,7 @@ def gaps(bundle: Bundle, signal_set: SignalSet) -> list[Gap]:
         if whys:
             yield Gap(check, whys[(present or list(whys))[0]], tuple(whys), due, bool(present))
 
-    evidence = _Evidence(bundle, Metrics.of(bundle))
+    evidence = _Evidence(bundle, Metrics.from_bundle(bundle))
     of_run: Mapping[Check, Lack | None] = {"run": evidence.record(), "sends": evidence.clients()}
     found = [Gap(check, why, due=True, may_hide=True) for check, why in of_run.items() if why]
     if (bundle.read_json("load.json") or {}).get("failed") is True:
@@ -130,7 +130,7 @@ def missing_metrics(bundle: Bundle) -> dict[str, list[str]]:
     """Return the metric families that we read and the servers don't have, each with its nodes."""
     nodes: dict[str, list[str]] = {}
     for node in bundle.nodes:
-        for family in Metrics.of(bundle).missing(node).values():
+        for family in Metrics.from_bundle(bundle).missing(node).values():
             nodes.setdefault(family, []).append(node)
     return dict(sorted(nodes.items()))
 

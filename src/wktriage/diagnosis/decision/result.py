@@ -54,7 +54,7 @@ class Decision(Descent):
     @cached_property
     def worth_fixing(self) -> list[Finding]:
         """The findings that are worth fixing, the cause first."""
-        return worth_fixing.of(self.diagnosis, [*self.changes, *self.findings])
+        return worth_fixing.select(self.diagnosis, [*self.changes, *self.findings])
 
     @property
     def lead(self) -> Finding | None:

@@ -2,7 +2,7 @@
 
 A rule's name goes into the verdict, and its docstring into ``wktriage explain`` and the reference
 page. There is no cause by elimination: if nothing is proven, the path ends where the time is.
-``python -m tools.ablation`` shows which recordings each rule decides.
+``python -m tools.accuracy.ablation`` shows which recordings each rule decides.
 """
 
 from __future__ import annotations

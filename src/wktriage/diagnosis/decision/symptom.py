@@ -142,7 +142,7 @@ class Symptom:
         }
 
 
-def of(signal_set: SignalSet, success: Mapping[str, Any]) -> Symptom:
+def find_symptom(signal_set: SignalSet, success: Mapping[str, Any]) -> Symptom:
     """Return the symptom of a run, according to a scenario's success criteria."""
     missed = {
         kind: _missed(kind, success, signal_set)
@@ -298,7 +298,7 @@ def _receives(missed: Mapping[str, Tri], signal_set: SignalSet) -> Tri:
     if Tri.NO in (missed[FAILED_SENDS], missed[FAILED_RECEIVES]):
         return missed[FAILED_RECEIVES]
     received, failed = signal_set.number("recv_errors"), signal_set.number("send_errors")
-    return Tri.of(None if received is None or failed is None else received > failed)
+    return Tri.from_bool(None if received is None or failed is None else received > failed)
 
 
 def _most(shares: Mapping[str, float | None]) -> Tri:
@@ -315,7 +315,7 @@ def _most(shares: Mapping[str, float | None]) -> Tri:
         return failures > 0 and failures >= _HALF * (failures + rest)
 
     least, most = answer(0.0, left), answer(left, 0.0)
-    return Tri.of(least if least == most else None)
+    return Tri.from_bool(least if least == most else None)
 
 
 def _or(share: float | None, unknown: float) -> float:

@@ -13,7 +13,7 @@ MOST_FINDINGS = 5
 """Most of them that a verdict lists."""
 
 
-def of(diagnosis: Diagnosis, findings: Sequence[Finding]) -> list[Finding]:
+def select(diagnosis: Diagnosis, findings: Sequence[Finding]) -> list[Finding]:
     """Return those ranked findings that are worth fixing and no mere consequence, the cause first.
 
     There are none if an event, a limit, a link or a disk is the cause: profiles then show its

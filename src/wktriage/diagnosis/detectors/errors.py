@@ -190,7 +190,9 @@ def _occurs(template: Template, repeats: Repeats) -> Occurs:
     first, last = (stamp[:19].decode(errors="replace") for stamp in (repeats.first, repeats.last))
     words, has_error = clean(repeats.entry.words, 300), bool(repeats.entry.error)
     shared = tuple(dict.fromkeys(repeats.shared.values()))
-    own = tuple(v for v in Repeats.of(repeats.entry, b"").shared.values() if v not in shared)
+    own = tuple(
+        v for v in Repeats.starting_with(repeats.entry, b"").shared.values() if v not in shared
+    )
     details, survived = tuple(repeats.details.values()), _is_harmless(template, repeats)
     return Occurs(
         template.level,

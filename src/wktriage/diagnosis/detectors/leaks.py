@@ -73,7 +73,7 @@ def find(evidence: Evidence) -> Iterator[Finding]:
     """Yield the leaks. Nodes that gained connections are left out: these need memory, too."""
     bundle, nodes = evidence.bundle, []
     for node in bundle.nodes:
-        connections = Metrics.of(bundle).levels(node, ACTIVE)
+        connections = Metrics.from_bundle(bundle).levels(node, ACTIVE)
         if not connections or connections[-1] <= 1.1 * connections[0]:
             nodes.append(node)
     seconds = bundle.window[1] - bundle.window[0] if bundle.window else 0.0
@@ -101,7 +101,7 @@ def span(samples: Sequence[Source]) -> float:
 def _goroutines(evidence: Evidence, nodes: list[str], seconds: float) -> Iterator[Finding]:
     of = profiles.read(evidence.bundle)
     grown: dict[Frame, dict[str, float]] = defaultdict(dict)
-    ways: dict[Frame, Frames] = {}
+    call_paths: dict[Frame, Frames] = {}
     for node in nodes:
         samples, counts = of[node].through_window, dict[Frame, list[float]]()
         if span(samples) < SHORTEST_LEAK_S:
@@ -110,7 +110,7 @@ def _goroutines(evidence: Evidence, nodes: list[str], seconds: float) -> Iterato
             for stack in sample.profile.stacks:
                 if frame := owner(stack.frames):
                     counts.setdefault(frame, [0.0] * len(samples))[position] += stack.value
-                    ways[frame] = stack.frames
+                    call_paths[frame] = stack.frames
         for frame, series in counts.items():
             large = series[-1] - series[0] >= _least(GOROUTINES, evidence)
             grew = large or _beyond_chance(series[0], series[-1], evidence)
@@ -131,7 +131,7 @@ def _goroutines(evidence: Evidence, nodes: list[str], seconds: float) -> Iterato
             Proof.FIRM if large else Proof.NONE,
             per_message,
             evidence.affected(by_node),
-            ways[frame],
+            call_paths[frame],
             gain=Gain("goroutines", share, per_message),
         )
 
@@ -175,7 +175,9 @@ def _heap(evidence: Evidence, nodes: list[str], seconds: float) -> Iterator[Find
         if len(heaps) == 3:
             growing = _by_profiles({node: heaps})
         else:
-            growing = _by_metrics(heaps, Metrics.of(evidence.bundle).levels(node, HEAP), seconds)
+            growing = _by_metrics(
+                heaps, Metrics.from_bundle(evidence.bundle).levels(node, HEAP), seconds
+            )
         for consumer, speed in growing:
             if speed * seconds < _least(BYTES, evidence):
                 continue

@@ -219,11 +219,11 @@ class _Waits:
         """Return whether others wait at a later line of one of its innermost functions."""
         own = [frame for frame in site.frames if frame.own][:depth]
         later = sum(
-            len(other.samples[way])
+            len(other.samples[path])
             for other in self.examined
             if other is not site and other.activity in (*PASSIVE, "sleep", "http")
-            for way in other.stacks
-            if any(frame.follows(line) for line in own for frame in way if frame.own)
+            for path in other.stacks
+            if any(frame.follows(line) for line in own for frame in path if frame.own)
         )
         return later >= STUCK_SAMPLES and site.depth > waiting.LOOP_DEPTH
 

@@ -94,7 +94,7 @@ class PowerLaw(NamedTuple):
 
 
 class Fact(msgspec.Struct, frozen=True):
-    """Something that a detector saw. ``report/wording/`` has a template for each subclass."""
+    """Something that a detector saw. ``verdict/wording/`` has a template for each subclass."""
 
 
 @dataclass(frozen=True)
@@ -103,10 +103,10 @@ class Finding:
 
     ``share`` (0 to 1) is of a message's time, of the CPU, of the memory or of the failures,
     depending on ``kind``. ``per_message`` is in seconds, bytes or a count. ``nodes`` is empty if
-    all are affected. ``frames`` is the most frequent way to the line. For an error, ``frame`` is
+    all are affected. ``frames`` is the most frequent path to the line. For an error, ``frame`` is
     where it was logged, and ``error`` its text. ``gain`` is None if the line only shows the
     consequences of another one, or if removing it saves nothing per message. ``remedy`` names what
-    to do about an error that is no defect in the code (``report/wording/pasted.yml``).
+    to do about an error that is no defect in the code (``verdict/wording/pasted.yml``).
     ``law`` says how a finding of the kind "growth" grows; its ``frames`` end with its helpers.
     ``changed`` is its place among the changes since the reference, from 1; 0 if it is none.
     """

@@ -58,7 +58,7 @@ class Summary(NamedTuple):
     profiles: Mapping[ProfileKind, Sampled]
 
 
-def of(bundle: Bundle, signal: Callable[[str], float | None] | None = None) -> Summary:
+def summarize(bundle: Bundle, signal: Callable[[str], float | None] | None = None) -> Summary:
     """Return the summary of a run. ``signal`` has the values of its signals, if at hand."""
     return bundle.once(
         "summary", lambda: _summary(bundle, signal or signals.compute(bundle).number)
@@ -154,7 +154,7 @@ def _waiting(bundle: Bundle, rate: float) -> Sampled | None:
 _LEAST, _MOST = 1e-30, 1e40
 _Amount = Annotated[float, Meta(ge=_LEAST, le=_MOST)]
 _Name = Annotated[str, Meta(max_length=NAME_CAP)]
-_Calls = Annotated[list[Annotated[int, Meta(ge=0)]], Meta(max_length=changes.CALLS)]
+_Calls = Annotated[list[Annotated[int, Meta(ge=0)]], Meta(max_length=changes.MAX_CALLS_PER_PATH)]
 _Row = tuple[_Calls, _Amount, _Amount, Annotated[float, Meta(ge=0, le=_MOST)]]
 
 
@@ -170,7 +170,7 @@ class _Stored(msgspec.Struct):
     totals: dict[_Name, _Amount]
     functions: list[tuple[_Name]]
     profiles: dict[
-        ProfileKind, tuple[_Amount, Annotated[list[_Row], Meta(max_length=changes.WAYS)]]
+        ProfileKind, tuple[_Amount, Annotated[list[_Row], Meta(max_length=changes.MAX_CALL_PATHS)]]
     ]
 
 

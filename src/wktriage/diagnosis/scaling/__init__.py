@@ -44,7 +44,7 @@ class Scaling(NamedTuple):
 def shortfall(bundle: Bundle) -> str | None:
     """Say how much of its load a run lacked; None if it had it. Latency doesn't matter here."""
     # The simulator's own counters don't move in a short window.
-    metrics, acknowledged = Metrics.of(bundle), 0.0
+    metrics, acknowledged = Metrics.from_bundle(bundle), 0.0
     for node in bundle.nodes:
         by_reason = metrics.growth_by(node, SENDACKS, "reason")
         acknowledged += by_reason.get("success", 0.0) / (metrics.seconds(node) or math.inf)

@@ -392,7 +392,7 @@ class Statements:
 
 def _warmed_up(bundle: Bundle) -> float:
     """Return how many messages the warm-up sent, which is one for each channel that it reached."""
-    scrapes = filter(None, map(Metrics.of(bundle).before, bundle.nodes))
+    scrapes = filter(None, map(Metrics.from_bundle(bundle).before, bundle.nodes))
     sent = sum(point.value for scrape in scrapes for point in scrape.points(SENDACKS))
     start, _ = bundle.window or (0.0, 0.0)
     return sent - offered(bundle) * (start - running_since(bundle))

@@ -122,7 +122,7 @@ def _counted(
     bundle: Bundle, family: str, label: str, stage: str | None = None
 ) -> MeasuredCost | None:
     """Return the growth of a counter, or of a histogram's count, per second and by a label."""
-    metrics, measured = Metrics.of(bundle), MeasuredCost()
+    metrics, measured = Metrics.from_bundle(bundle), MeasuredCost()
     for node in bundle.nodes:
         ends, seconds = metrics.ends(node, family), metrics.seconds(node)
         if isinstance(ends, str) or not seconds:
@@ -141,7 +141,7 @@ def _counted(
 
 @dataclass(frozen=True)
 class Meter:
-    """One kind of cost, and how it is read. Its words are in ``report/wording/growth.yml``."""
+    """One kind of cost, and how it is read. Its words are in ``verdict/wording/growth.yml``."""
 
     kind: MeterKind
     unit: str

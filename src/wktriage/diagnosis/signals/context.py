@@ -137,7 +137,7 @@ class Context:
     @cached_property
     def metrics(self) -> Metrics:
         """Scrapes before, during and after the window."""
-        return Metrics.of(self.bundle)
+        return Metrics.from_bundle(self.bundle)
 
     @cached_property
     def usage(self) -> dict[str, usage.Usage]:

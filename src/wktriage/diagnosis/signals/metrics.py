@@ -132,7 +132,7 @@ class Metrics:
         self.missing = cache(self._missing)
 
     @classmethod
-    def of(cls, bundle: Bundle) -> Metrics:
+    def from_bundle(cls, bundle: Bundle) -> Metrics:
         """Return the scrapes of a bundle; they are parsed only once."""
         return bundle.once("metrics", lambda: cls(bundle))
 

@@ -66,7 +66,7 @@ class Cluster(Declared, frozen=True):
     nodes: dict[str, tuple[str, str]]
 
     @classmethod
-    def of(cls, request: Request) -> Cluster:
+    def from_request(cls, request: Request) -> Cluster:
         """Return what was stored when the request was checked."""
         return convert(request.own, cls, "wk_request")
 
@@ -119,9 +119,9 @@ class AttachDriver(Driver):
     def identify(self, request: Request, site: Site) -> dict[str, Any]:
         """Return what is known about the cluster without access to its hosts."""
         facts = {"driver": self.name, "project": request.project, "mode": "attached"}
-        if Cluster.of(request).nodes:
+        if Cluster.from_request(request).nodes:
             return {**facts, "workload": {}}
-        found = self._containers(Cluster.of(request).project, request.scenario)
+        found = self._containers(Cluster.from_request(request).project, request.scenario)
         nodes = numbers(found)
         first, sim = found[next(iter(nodes))], found.get(SIM_SERVICE)
         env = _environment(first)
@@ -139,10 +139,10 @@ class AttachDriver(Driver):
     def create(self, request: Request, site: Site) -> dict[str, Any]:
         """Write the topology of the running cluster."""
         sim = None
-        if urls := Cluster.of(request).nodes:
+        if urls := Cluster.from_request(request).nodes:
             nodes = [api_node(int(number), host, url) for number, (host, url) in urls.items()]
         else:
-            found = self._containers(Cluster.of(request).project, request.scenario)
+            found = self._containers(Cluster.from_request(request).project, request.scenario)
             nodes = []
             for name, number in numbers(found).items():
                 url, data = _url(found[name], API_PORT), _mounted(found[name], DATA_TARGET)

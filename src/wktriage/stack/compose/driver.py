@@ -70,7 +70,7 @@ class Project(Declared, frozen=True):
     remote: bool = False
 
     @classmethod
-    def of(cls, request: Request) -> Project:
+    def from_request(cls, request: Request) -> Project:
         """Return what was stored when the request was checked."""
         return convert(request.own, cls, "wk_request")
 
@@ -116,7 +116,7 @@ class ComposeDriver(Driver):
         """Name the checkout only if the image is built from it."""
         if request.code:
             return super().describe_code(request)
-        own = Project.of(request)
+        own = Project.from_request(request)
         buildable = not own.remote and _services(request)[own.nodes[0]].get("build")
         if buildable and request.stack_build != "never":
             return f"a build of the working tree of {request.checkout}"
@@ -154,7 +154,10 @@ class ComposeDriver(Driver):
     def place(self, request: Request, site: Site) -> dict[str, Any]:
         """Return the variables for tasks and templates, which docs/automation.md lists."""
         checkout, services = Path(str(request.checkout)), _services(request)
-        top, remote = _directory(request.host_dir, request.project), Project.of(request).remote
+        top, remote = (
+            _directory(request.host_dir, request.project),
+            Project.from_request(request).remote,
+        )
         copies = [{"src": str(checkout / COMPOSE_FILE), "dest": str(top / COMPOSE_FILE)}]
         nodes = []
         for name, config in _configs(request).items():
@@ -261,7 +264,7 @@ class ComposeDriver(Driver):
     @as_our_errors()
     def snapshot(self, request: Request, name: str) -> dict[str, Any]:
         """Take a snapshot of the data of all nodes, which must be stopped."""
-        if Project.of(request).remote:
+        if Project.from_request(request).remote:
             raise UsageError(NO_SNAPSHOTS)
         if wk_docker.containers(request.project, running_only=True):
             raise UsageError(
@@ -305,7 +308,7 @@ def _counts_dir(request: Request, service: str) -> str | None:
 
 
 def _data_names(request: Request) -> list[str]:
-    return [_data_dir(request, service).name for service in Project.of(request).nodes]
+    return [_data_dir(request, service).name for service in Project.from_request(request).nodes]
 
 
 def _check_remote(request: Request, asked: Asked) -> None:
@@ -319,7 +322,7 @@ def _check_remote(request: Request, asked: Asked) -> None:
 
 
 def _missing_image(request: Request, host: str, findings: Findings) -> None:
-    image, own = _image(request), Project.of(request)
+    image, own = _image(request), Project.from_request(request)
     missing = f"image {image} is not present"
     if own.remote:
         remedy = f"build it, and copy it there with `docker save {image} | ssh {host} docker load`"

@@ -68,7 +68,7 @@ class Layout(Declared, frozen=True):
     workers: tuple[Place, ...] = ()
 
     @classmethod
-    def of(cls, request: Request) -> Layout:
+    def from_request(cls, request: Request) -> Layout:
         """Return the layout that was stored when the request was checked."""
         return convert(request.own, cls, "wk_request")
 
@@ -139,18 +139,18 @@ class ProcessesDriver(Driver):
         """Name the server's binary, unless it is built for the run."""
         if request.code:
             return super().describe_code(request)
-        server = Layout.of(request).programs["wukongim"]
+        server = Layout.from_request(request).programs["wukongim"]
         where = "" if server.sha256 else " of their hosts"
         return f"the binary {server.file}{where} as it is; nothing is built"
 
     def ports(self, request: Request) -> list[int]:
         """Return the ports of all processes on all hosts."""
-        places = Layout.of(request).listening(request) if request.own else ()
+        places = Layout.from_request(request).listening(request) if request.own else ()
         return sorted({port for place in places for port in place.ports.values()})
 
     def peers(self, request: Request) -> list[str]:
         """Return one port per host. A refused connection also shows that a host can be reached."""
-        return list(peers(Layout.of(request).listening(request))) if request.own else []
+        return list(peers(Layout.from_request(request).listening(request))) if request.own else []
 
     def preflight(
         self, request: Request, probes: Mapping[str, Mapping[str, Any]], findings: Findings
@@ -158,7 +158,7 @@ class ProcessesDriver(Driver):
         """Check that hosts are declared as benchmark hosts, that directories have our marker, that
         ports are free, and that hosts reach each other.
         """
-        own = Layout.of(request)
+        own = Layout.from_request(request)
         for host in own.undeclared:
             findings.add(host, UsageError(UNDECLARED))
         for host, probe in probes.items():
@@ -174,7 +174,7 @@ class ProcessesDriver(Driver):
 
     def identify(self, request: Request, site: Site) -> dict[str, Any]:
         """Return the facts of the stack, given the configuration that the role has recorded."""
-        own = Layout.of(request)
+        own = Layout.from_request(request)
         settings = {
             node.name: _settings(request, own, site.config(node.name)) for node in own.nodes
         }
@@ -207,7 +207,7 @@ class ProcessesDriver(Driver):
         By host, ``processes`` has the arguments of wk_processes, and ``copies`` the binaries to
         copy there (``src``, ``dest``). ``on_hosts`` has the binaries that are there already.
         """
-        own = Layout.of(request)
+        own = Layout.from_request(request)
         top = _directory(request.host_dir, request.project)
         processes: dict[str, list[dict[str, Any]]] = {host: [] for host in own.hosts}
         copies: dict[str, list[dict[str, str]]] = {}
@@ -266,7 +266,7 @@ class ProcessesDriver(Driver):
 
     def create(self, request: Request, site: Site) -> dict[str, Any]:
         """Write the topology. Raises InfraError for hosts without processes."""
-        own = Layout.of(request)
+        own = Layout.from_request(request)
         silent = [host for host in own.hosts if not site.reports.get(host, HostReport()).python]
         if silent:
             raise InfraError(f"{', '.join(silent)}: no processes were created")

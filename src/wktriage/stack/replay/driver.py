@@ -38,7 +38,7 @@ class RecordingFiles(Declared, frozen=True):
     baseline_dir: str | None
 
     @classmethod
-    def of(cls, request: Request) -> RecordingFiles:
+    def from_request(cls, request: Request) -> RecordingFiles:
         """Return what was stored when the request was checked."""
         return convert(request.own, cls, "wk_request")
 
@@ -115,7 +115,11 @@ class ReplayDriver(Driver):
         for index, arguments in enumerate(listen.values()):
             arguments.append(f"--control={site.address}:{PREFERRED_CONTROL_PORT + index}")
         program = str(zipapps.build("wkreplay"))
-        return {"program": program, "archive": RecordingFiles.of(request).archive, "hosts": listen}
+        return {
+            "program": program,
+            "archive": RecordingFiles.from_request(request).archive,
+            "hosts": listen,
+        }
 
     def create(self, request: Request, site: Site) -> dict[str, Any]:
         """Write the topology of the replay servers, which are listening by now."""
@@ -153,16 +157,18 @@ class ReplayDriver(Driver):
 
     def opens_window_at_once(self, request: Request) -> bool:
         """Return how the recorded window opened, since the recorded scrapes belong to that."""
-        window = read_object(Path(RecordingFiles.of(request).bundle_dir, "window.json")) or {}
+        window = (
+            read_object(Path(RecordingFiles.from_request(request).bundle_dir, "window.json")) or {}
+        )
         return window.get("opened_at_once") is True
 
     def recording(self, request: Request) -> Path | None:
         """Return the unpacked incident."""
-        return Path(RecordingFiles.of(request).bundle_dir)
+        return Path(RecordingFiles.from_request(request).bundle_dir)
 
     def own_baseline(self, request: Request) -> Path | None:
         """Return the recorded baseline, whatever its age."""
-        baseline = RecordingFiles.of(request).baseline_dir
+        baseline = RecordingFiles.from_request(request).baseline_dir
         return None if baseline is None else Path(baseline)
 
     def unbuilt(self, code: Code) -> str | None:
@@ -182,7 +188,7 @@ class ReplayDriver(Driver):
 
 
 def _recording(request: Request) -> library.Recorded:
-    return library.recorded(Path(RecordingFiles.of(request).bundle_dir))
+    return library.recorded(Path(RecordingFiles.from_request(request).bundle_dir))
 
 
 def _played(code: Code) -> str | None:

@@ -2,7 +2,7 @@
 
 Equal builds are called worse or better in at most 5 %, and a change as large as its limit is called
 the same or better in at most 10 %, with every look and every signal counted.
-``python -m tools.error_rates`` simulates that.
+``python -m tools.noise.error_rates`` simulates that.
 """
 
 from __future__ import annotations
@@ -46,7 +46,7 @@ _TRIAGE = ("Triage a failed run, and start again with a new --case <id>.",)
 def variances(pairs: Pairs) -> Noise:
     """Return the noise of the deciding signals, in the pairs that carried their load."""
     logs = {name: sequential.log_ratios(_values(name, _carried(pairs))) for name in LIMITS}
-    return {name: Variance.of(each) for name, each in logs.items() if each}
+    return {name: Variance.from_sample(each) for name, each in logs.items() if each}
 
 
 def rows(pairs: Pairs, learned: Noise) -> tuple[SignalChange, ...]:

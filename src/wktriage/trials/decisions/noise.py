@@ -31,7 +31,7 @@ REMEMBERED = 30
 TRUSTED = 8
 """Degrees of freedom that this estimate counts for at most, since a machine's noise changes from
 day to day. With more, a machine that got twice as noisy raises too many false alarms
-(``python -m tools.error_rates``)."""
+(``python -m tools.noise.error_rates``)."""
 
 SIMILAR_RATE = 2.0
 """Comparisons at up to this many times the rate, or as many times less, have a similar noise."""
@@ -53,7 +53,7 @@ class Memory:
     rate: float
 
     @classmethod
-    def of(cls, root: Path, first: Bundle, rate: float, *setup: object) -> Memory:
+    def for_comparison(cls, root: Path, first: Bundle, rate: float, *setup: object) -> Memory:
         """Return the memory for a comparison with this first run. Raises UsageError.
 
         ``setup`` is whatever else the noise depends on, such as the length of the window.

@@ -27,7 +27,7 @@ class Variance(NamedTuple):
     degrees: int = 0
 
     @classmethod
-    def of(cls, logs: Sequence[float]) -> Variance:
+    def from_sample(cls, logs: Sequence[float]) -> Variance:
         """Return the variance around the mean; without degrees of freedom below two values."""
         if len(logs) < 2:
             return cls()
@@ -60,7 +60,7 @@ def interval(
     are None while there are too few. One pair never has any: it can't tell the sides from their
     places.
     """
-    count, mean, own = len(logs), math.fsum(logs) / len(logs), Variance.of(logs)
+    count, mean, own = len(logs), math.fsum(logs) / len(logs), Variance.from_sample(logs)
     variance = Variance.pooled([own, earlier])
     shrinkage = PRECISION / (PRECISION + count)
     bound = (alpha**2 * shrinkage) ** (-1 / (variance.degrees + 1))

@@ -27,7 +27,6 @@ from wktriage.diagnosis.findings.finding import WAITS
 from wktriage.diagnosis.signals.hosts import BUSY
 from wktriage.diagnosis.text import join, show
 from wktriage.profiles.stacks import Frame
-from wktriage.report import verdict_text
 from wktriage.request import workload
 from wktriage.run import baseline
 from wktriage.run.bench import Bench, window_of
@@ -35,6 +34,7 @@ from wktriage.trials import duet, flaws, variables
 from wktriage.trials.designs.validation import other_inputs, without_baseline
 from wktriage.trials.engine import Plan
 from wktriage.trials.proposals import proposals
+from wktriage.verdict import queries
 
 RUNS, SECONDS = 2, 30
 REMAINS = 1 / 3
@@ -61,7 +61,7 @@ def suspect(verdict: Verdict, function: str | None) -> CodeLocation | None:
     sites = verdict["code_locations"]
     first = hard_stops.before_code(verdict["hard_stops"])
     cause = next((site for site in sites if site["is_cause"]), None)
-    for position, finding in verdict_text.by_position(verdict).items():
+    for position, finding in queries.by_position(verdict).items():
         if not first and function in (finding["function"], finding["function"].rpartition("/")[2]):
             return sites[position]
     if function is None or (cause and function in cause["function"]):
@@ -99,7 +99,7 @@ def register(
     case.keep_verdict(verdict)
     case.save(
         call_site=CallSiteTest(
-            control=BundleRef.of(control),
+            control=BundleRef.from_bundle(control),
             location=site,
             variable=variable,
             least_share=REMAINS * site["share"],
@@ -154,7 +154,7 @@ def step(case: Case, test: CallSiteTest, bench: Bench) -> Plan | CallSiteTest:
 
 def supporting(case: Case) -> list[Run]:
     """Return the runs that must have no flaw. They may fail as the run that is investigated did."""
-    flaw = flaws.of(case.verdict)
+    flaw = flaws.worst_flaw(case.verdict)
     again = flaw.kind if flaw and flaw.kind != "missing_evidence" else None
     runs = case.document.series(CALL_SITE_SERIES).runs
     return [run for run in runs if not (run.flaw and run.flaw.kind == again)]

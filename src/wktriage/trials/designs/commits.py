@@ -24,7 +24,7 @@ from wktriage.case.document import (
 from wktriage.case.registration import DISTURBED, Side, Variable, exclusion_rule
 from wktriage.case.store import Case
 from wktriage.core.paths import cache_dir
-from wktriage.report import case_text
+from wktriage.report.cases import case_text
 from wktriage.request import code as codes
 from wktriage.request import scenarios, workload
 from wktriage.request.options import described
@@ -40,7 +40,7 @@ PROFILE_SECONDS = 5
 """The length of the CPU profile after a window, if the sides run in turn."""
 FEWEST_PAIRS, MOST_PAIRS = 2, 12
 """Each side has been in both places after two pairs. Twelve decide half of the comparisons on a
-machine with twice our noise (``python -m tools.error_rates``)."""
+machine with twice our noise (``python -m tools.noise.error_rates``)."""
 MOST_PROBES = 2
 IDLE_SECONDS = 4
 """How long the clusters of the first pair are measured without load."""
@@ -154,7 +154,7 @@ def _decided(
         root = Path(options.noise_dir or cache_dir() / "noise").expanduser()
         setup = current.together, str(question.values["duration"])
         first, rate = pairs[0][0].bundle, pairs[-1][0].values.get("offered_rate", 0.0)
-        memory = noise.Memory.of(root, first.open(bench.runs_dir), rate, *setup)
+        memory = noise.Memory.for_comparison(root, first.open(bench.runs_dir), rate, *setup)
         learned, own = memory.recall(), costs.variances(pairs)
         memory.remember(own)
         current = replace(current, learning=not noise.is_known(learned, own))
@@ -223,7 +223,7 @@ def _rules(current: Comparison, series: Series, options: Options) -> Rules:
     if current.base != current.head:
         variable = Variable(codes.CODE, "code", codes.CODE, current.base, current.head)
     rules = Rules(None, variable, current.snapshot, DISTURBED, current.expect)
-    started = (run for run in series.of(Side.CONTROL) if run.category != flaws.NEVER_RAN)
+    started = (run for run in series.counted_runs(Side.CONTROL) if run.category != flaws.NEVER_RAN)
     # Side by side, each pair has its own reference, and other programs disturb both alike.
     if current.together or (first := next(started, None)) is None:
         return rules

@@ -21,8 +21,7 @@ from wktriage.core.json_files import read_object
 from wktriage.core.model import SignalSet, Tri
 from wktriage.diagnosis import signals
 from wktriage.incidents.run_names import lasting_directory, run_path
-from wktriage.report import case_text
-from wktriage.report.verdict import judge
+from wktriage.report.cases import case_text
 from wktriage.request import code as codes
 from wktriage.run.bench import Bench, window_of
 from wktriage.trials import changes, engine, flaws, variables
@@ -31,6 +30,7 @@ from wktriage.trials.decisions.evaluation import evaluate
 from wktriage.trials.designs.hypothesis import Options, registration_of
 from wktriage.trials.designs.validation import Control, refusals
 from wktriage.trials.engine import Plan
+from wktriage.verdict.judging import judge
 
 MOST_EQUAL_RUNS = 24
 """Maximum number of earlier runs read to measure the host's noise; each takes a second."""
@@ -184,7 +184,7 @@ def _stop(registration: Registration, series: Series, bench: Bench) -> str | Non
 
 def _evaluation(experiment: Experiment, series: Series, bench: Bench) -> Evaluation:
     control, treatment = (
-        [signals.compute(run.bundle.unchanged(bench.runs_dir)) for run in series.of(side)]
+        [signals.compute(run.bundle.unchanged(bench.runs_dir)) for run in series.counted_runs(side)]
         for side in (Side.CONTROL, Side.TREATMENT)
     )
     most = 0 if experiment.registration.together else MOST_EQUAL_RUNS
@@ -203,8 +203,8 @@ def _evaluation(experiment: Experiment, series: Series, bench: Bench) -> Evaluat
 
 def supporting(series: Series) -> list[Run]:
     """Return the runs that must have no flaw. The control may fail: it shows the problem."""
-    blind = (run for run in series.of(Side.CONTROL) if run.lacks_evidence)
-    return [*series.of(Side.TREATMENT), *blind]
+    blind = (run for run in series.counted_runs(Side.CONTROL) if run.lacks_evidence)
+    return [*series.counted_runs(Side.TREATMENT), *blind]
 
 
 def _case_of(options: Options, registration: Registration) -> Case | None:

@@ -107,7 +107,7 @@ def registration_of(options: Options, bench: Bench, control: Control) -> Registr
         question=options.question or f"Why did {scenario} come out as {category}?",
         statement=options.statement or statement or f"{variable.knob} causes it.",
         cause=options.cause or cause,
-        control=BundleRef.of(control.bundle),
+        control=BundleRef.from_bundle(control.bundle),
         variable=variable,
         expected=expected,
         falsified_if=falsified_if,

@@ -362,7 +362,7 @@ def _stages(bundle: Bundle, point: RatePoint) -> dict[str, float]:
                 if not (data := bundle.read_bytes(name, prom.SCRAPE_CAP)):
                     return {}
                 (metrics / f"node{index}{suffix}.prom").write_bytes(data)
-        servers = breakdown.of(signals.compute(Bundle.open(Path(directory)))).cluster
+        servers = breakdown.latency_breakdown(signals.compute(Bundle.open(Path(directory)))).cluster
     if servers.whole is None or point.mean is None:
         return {}
     stages = {**servers.stages, "client": max(0.0, point.mean - servers.whole)}

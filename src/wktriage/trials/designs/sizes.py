@@ -180,7 +180,7 @@ def not_carried(bundle: Bundle) -> str | None:
     """Return why a run is of no use for a fit, as the end of a sentence; None if it is."""
     verdict = cached_verdict(bundle.root)
     if (short := scaling.shortfall(bundle) or _undelivered(bundle, verdict)) is None:
-        flaw = flaws.of(verdict)
+        flaw = flaws.worst_flaw(verdict)
         return f"run {bundle.bundle_id} {flaw.text}." if flaw else None
     why = f"{short} ({bundle.bundle_id})."
     # Some windows are too short for a verdict, which is not why their load was not carried.

@@ -1,0 +1,1 @@
+"""The page of one run, report.html: ``page.py`` puts it together from the other modules."""

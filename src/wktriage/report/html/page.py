@@ -1,0 +1,141 @@
+"""Renders report.html, a self-contained page about one bundle."""
+
+from __future__ import annotations
+
+import traceback
+import warnings
+from collections.abc import Callable, Sequence
+from pathlib import Path
+from typing import Any
+
+from jinja2 import UndefinedError
+from markupsafe import Markup
+
+from wktriage.bundle import pseudonyms
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.manifest import LEFT
+from wktriage.bundle.readers.jsonl import number
+from wktriage.core import categories
+from wktriage.core.times import iso
+from wktriage.diagnosis.document import Verdict
+from wktriage.report import rendering
+from wktriage.report.html import evidence, flames, node_timeline, plots, waterfall
+from wktriage.report.html.cited_lines import CitedLines
+from wktriage.report.source import NO_SOURCE, SourceCode
+from wktriage.report.text import breakdown, changes, critical_path, screen, verdict_text
+from wktriage.verdict import queries
+
+SCRIPTS = ("uPlot.iife.min.js", "d3-flame-graph.min.js", "report.js", "flames.js")
+STYLES = ("uPlot.min.css", "d3-flame-graph.min.css", "report.css")
+
+_FAILED = Markup(
+    '<section id="{}"><h2>{}</h2><p class="stop"><strong>This part failed.</strong> {}. That is a '
+    "bug in wktriage: please report it. The verdict and summary.md still hold.</p></section>\n"
+)
+
+
+class PartFailed(RuntimeWarning):
+    """A part of a page could not be made. Tests and tools turn this warning into an error."""
+
+
+class _Parts:
+    """Makes the parts of a page, so that a bug in one costs no other."""
+
+    def __init__(self) -> None:
+        self._unread: list[str] = []
+
+    def variables(self, read: Callable[[], dict[str, Any]]) -> dict[str, Any]:
+        """Return the template variables of a reader, or none: then the parts that use them fail."""
+        try:
+            return read()
+        except Exception as error:  # noqa: BLE001 (shown on the page)
+            self._unread.append(_reported(error))
+            return {}
+
+    def render(self, anchor: str, title: str, caller: Callable[[], str]) -> str:
+        """Return the body of a ``call`` block of the template, or a notice that it failed."""
+        try:
+            return caller()
+        except Exception as error:  # noqa: BLE001 (shown on the page)
+            follows = isinstance(error, UndefinedError) and self._unread
+            why = "; ".join(self._unread) if follows else _reported(error)
+            return _FAILED.format(anchor, title, why)
+
+
+def _reported(error: Exception) -> str:
+    """Warn of an error, and return its type and place. Its message may quote a secret."""
+    frame = traceback.extract_tb(error.__traceback__)[-1]
+    where = f"{type(error).__name__} in {Path(frame.filename).name}:{frame.lineno}"
+    warnings.warn(f"a part of the page failed, which is a bug: {where}", PartFailed, stacklevel=1)
+    return where
+
+
+def render(
+    bundle: Bundle,
+    verdict: Verdict,
+    cases: Sequence[Any] = (),
+    source: SourceCode = NO_SOURCE,
+    reference: Bundle | None = None,
+) -> str:
+    """Return report.html for a bundle and its verdict. Deterministic; needs no network.
+
+    ``cases`` are :class:`wktriage.report.CaseLink`. Profiles are compared with ``reference``.
+    A part that fails says so on the page, and warns with :class:`PartFailed`.
+    """
+    parts = _Parts()
+    script, script_hash = rendering.assets(*SCRIPTS)
+    style, style_hash = rendering.assets(*STYLES)
+    environment = rendering.templates("html")
+    return environment.get_template("report.html.j2").render(
+        v=verdict,
+        cited=CitedLines(bundle),
+        text=verdict_text,
+        queries=queries,
+        changes=changes,
+        critical_path=critical_path,
+        waterfalls=lambda: waterfall.read(bundle, verdict, reference),
+        screen=screen,
+        meaning=categories.MEANINGS.get(verdict["category"], ""),
+        cases=cases,
+        source=source,
+        script=script,
+        script_hash=script_hash,
+        style=style,
+        style_hash=style_hash,
+        breakdown=breakdown,
+        nodes=bundle.nodes,
+        windowed=bundle.window is not None,
+        left=(bundle.manifest or {}).get(LEFT),
+        pseudonyms=pseudonyms.NOTE if bundle.exists(pseudonyms.NOTE_FILE) else "",
+        part=parts.render,
+        ended=lambda: node_timeline.ended(bundle, verdict["nodes"]),
+        **parts.variables(lambda: _over_time(bundle, verdict)),
+        **parts.variables(lambda: flames.read(bundle, verdict, reference)),
+        **parts.variables(lambda: evidence.read(bundle, verdict)),
+    )
+
+
+def _over_time(bundle: Bundle, verdict: Verdict) -> dict[str, Any]:
+    """Return the template variables of the timeline: plots, marks and node states."""
+    offered = queries.signal(verdict, "offered_rate")
+    axis = plots.Axis.from_bundle(bundle)
+    drawn = plots.read(bundle, axis, number(offered))
+    shown = [plot for plot in drawn if plot["lines"]]
+    moments, ends = plots.moments(axis, verdict), (axis.seconds(axis.start), axis.seconds(axis.end))
+    lanes = node_timeline.read(bundle, axis.start, axis.end)
+    data = {
+        "plots": shown,
+        "marks": moments,
+        "range": ends,
+        "window": [axis.seconds(moment) for moment in bundle.window] if bundle.window else None,
+    }
+    return {
+        "panels": [{**plot, "rows": plots.table(plot, *ends)} for plot in shown],
+        "missing": [plot["title"] for plot in drawn if not plot["lines"]],
+        "moments": moments,
+        "lanes": lanes,
+        "states": {stretch.state for stretches in lanes.values() for stretch in stretches},
+        "axis": axis,
+        "began": (iso(axis.zero) or "")[:16].replace("T", " "),
+        "data": data,
+    }

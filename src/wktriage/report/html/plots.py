@@ -1,0 +1,356 @@
+"""The data of the report's plots, which share one time axis, and the moments marked on it."""
+
+from __future__ import annotations
+
+import itertools
+import math
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.readers import health, host_cpu, prom, status, usage
+from wktriage.bundle.readers.jsonl import exact_sum, number
+from wktriage.core.times import parse_time
+from wktriage.diagnosis.document import Verdict
+from wktriage.diagnosis.signals.metrics import ACTIVE, COLLECTIONS, GOROUTINES, HEAP, SEND, Metrics
+from wktriage.diagnosis.text import clean, show
+
+LEAD_S, TAIL_S = 10, 5
+"""Seconds shown before and after the window."""
+
+POINTS = 600
+"""Maximum points per line, about one for each pixel column."""
+
+ROWS = 12
+"""Maximum time steps in the table below a plot."""
+
+HUES = 4
+"""Number of colours for nodes; if there are more nodes, they share them."""
+
+BANDS = (
+    ("latency", "send_server_latency_p99", 1000.0),
+    ("latency", "sendack_p99", 1000.0),  # former name, in older bundles
+    ("health", "node_healthz_p99_ms", 1.0),
+    ("cpu", "node_cpu_max_cores", 1.0),
+)
+"""Plots that show a baseline value: its name in the baseline, and the factor between the units."""
+
+FIRST = {"send_errors": "a failed send was counted", "recv_errors": "a failed receive was counted"}
+"""Labels for the start of a symptom, by its signal."""
+
+Line = Sequence[tuple[float, float | None]]
+"""Points of (epoch s, value). The line has a gap where a value is None (no answer)."""
+
+
+@dataclass(frozen=True)
+class Axis:
+    """The common time axis (epoch s). ``zero`` is the start of the window."""
+
+    start: float
+    end: float
+    zero: float
+
+    @classmethod
+    def from_bundle(cls, bundle: Bundle) -> Axis:
+        """Return the window with some time around it, or the whole run if it has no window."""
+        if bundle.window:
+            return cls(bundle.window[0] - LEAD_S, bundle.window[1] + TAIL_S, bundle.window[0])
+        times = [sample.time for sample in status.samples(bundle)] or [0.0]
+        return cls(times[0], max(times[-1], times[0] + 1), times[0])
+
+    def seconds(self, moment: float) -> float:
+        """Return a moment (epoch s) in seconds since the window began."""
+        return round(moment - self.zero, 2)
+
+    def percent(self, moment: float) -> float:
+        """Return the position of a moment (epoch s) in percent of the width."""
+        return round(100 * (moment - self.start) / (self.end - self.start), 2)
+
+
+def read(bundle: Bundle, axis: Axis, offered: float | None) -> list[dict[str, Any]]:
+    """Return the data of all plots for the page's script. Plots without data have no lines.
+
+    ``offered`` is the offered rate in msg/s.
+    """
+    samples, metrics, healthy = status.samples(bundle), Metrics.from_bundle(bundle), bands(bundle)
+    published = _published(samples)
+    asked = samples if offered is not None else []
+    used = usage.read(bundle, bundle.nodes)
+    probes = {
+        node: [
+            (p.time, p.took * 1000 if p.ok and p.took else None)
+            for p in of_node
+            if p.kind == "healthz"
+        ]
+        for node, of_node in sorted(health.read(bundle).items())
+    }
+
+    def plot(
+        key: str,
+        title: str,
+        unit: str,
+        lines: Mapping[str, Line],
+        note: str = "",
+        holds: str = "at",
+    ) -> dict[str, Any]:
+        """``holds``: values are for a moment ("at") or the time since the last one ("since")."""
+        drawn = [_drawn(name, line, axis, bundle.nodes) for name, line in lines.items()]
+        return {
+            "key": key,
+            "title": title,
+            "unit": unit,
+            "note": note,
+            "holds": holds,
+            "band": healthy.get(key),
+            "lines": [line for line in drawn if line],
+        }
+
+    return [
+        plot(
+            "traffic",
+            "Messages sent",
+            "msg/s",
+            {
+                "sent": _rate(published, "sent"),
+                "offered": [(s.time, offered if s.state == "running" else None) for s in asked],
+            },
+            "The simulator updates its counters every 10 s.",
+            "since",
+        ),
+        plot(
+            "errors",
+            "Messages failed",
+            "msg/s",
+            {
+                "failed sends": _rate(published, "send_errors"),
+                "failed receives": _rate(published, "recv_errors"),
+            },
+            holds="since",
+        ),
+        plot(
+            "connections",
+            "Client connections",
+            "",
+            {
+                **{node: _levels(metrics, node, ACTIVE) for node in bundle.nodes},
+                "users, counted by the simulator": [(s.time, s.active_users) for s in samples],
+            },
+            "The simulator does not notice lost connections.",
+        ),
+        plot(
+            "latency",
+            "Send latency of each node",
+            "ms, p99",
+            {node: _latency(metrics, node) for node in bundle.nodes},
+        ),
+        plot(
+            "cpu",
+            "CPU",
+            "cores",
+            {name: [(s.time, s.cpu_cores) for s in used[name].samples] for name in sorted(used)}
+            | _hosts(bundle),
+        ),
+        plot("health", "Health-check latency of each node", "ms", probes),
+        plot(
+            "heap",
+            "Heap in use",
+            "MB",
+            {node: _levels(metrics, node, HEAP, 1e-6) for node in bundle.nodes},
+            "Includes garbage that is not yet collected.",
+        ),
+        plot(
+            "collections",
+            "Garbage collections",
+            "per minute",
+            {node: _collections(metrics, node) for node in bundle.nodes},
+            holds="since",
+        ),
+        plot(
+            "goroutines",
+            "Goroutines",
+            "",
+            {node: _levels(metrics, node, GOROUTINES) for node in bundle.nodes},
+        ),
+    ]
+
+
+def _published(samples: Sequence[status.Sample]) -> list[status.Sample]:
+    """Return the samples in which the simulator's counters changed; it updates them every 10 s.
+
+    Zeros before the first update are left out, since they would look like a slow start.
+    """
+    published: list[status.Sample] = []
+    for sample in samples:
+        counts = (sample.run_id, sample.total)
+        last = (published[-1].run_id, published[-1].total) if published else None
+        if sample.state is not None and sample.total and counts != last:
+            published.append(sample)
+    return published
+
+
+def _rate(samples: Sequence[status.Sample], counter: str) -> Line:
+    """Return a counter's rate per second between samples; None where it was reset."""
+    rates: list[tuple[float, float | None]] = [(s.time, None) for s in samples[:1]]
+    for before, after in itertools.pairwise(samples):
+        grown = getattr(after, counter) - getattr(before, counter)
+        if after.time > before.time:
+            rates.append((after.time, grown / (after.time - before.time) if grown >= 0 else None))
+    return rates
+
+
+def _scrapes(metrics: Metrics, node: str) -> list[tuple[float, prom.Scrape]]:
+    """Return a node's scrapes in the window and at both its ends, with their times."""
+    ends = metrics.before(node), metrics.after(node)
+    timed = [*metrics.series(node), *zip(metrics.bundle.window or (), ends, strict=False)]
+    return sorted(((moment, s) for moment, s in timed if s), key=lambda entry: entry[0])
+
+
+def _levels(metrics: Metrics, node: str, family: str, factor: float = 1.0) -> Line:
+    """Return the sum of a gauge's series, multiplied."""
+    return [
+        (moment, factor * sum(point.value for point in points))
+        for moment, scrape in _scrapes(metrics, node)
+        if (points := scrape.points(family))
+    ]
+
+
+def _collections(metrics: Metrics, node: str) -> Line:
+    """Return the garbage collections per minute between scrapes; None across a restart."""
+    counts: list[tuple[float, float]] = []
+    for moment, scrape in _scrapes(metrics, node):
+        # The scrape at an end of the window may be too close to its neighbour for a rate.
+        if not counts or moment - counts[-1][0] >= 2:
+            points = scrape.points(COLLECTIONS)
+            counts += [(moment, p.value) for p in points if p.name.endswith("_count")][:1]
+    return [(moment, None) for moment, _ in counts[:1]] + [
+        (end, 60 * (after - before) / (end - start) if after >= before else None)
+        for (start, before), (end, after) in itertools.pairwise(counts)
+    ]
+
+
+def _latency(metrics: Metrics, node: str) -> Line:
+    """Return the p99 latency (ms) between scrapes; None where there were too few sends."""
+    line = []
+    for (_, before), (moment, after) in itertools.pairwise(metrics.series(node)):
+        handled = prom.histogram(before, after, SEND, {"frame_type": "SEND"})
+        p99 = handled.quantile(0.99) if handled else None
+        line.append((moment, None if p99 is None else p99 * 1000))
+    return line
+
+
+def _hosts(bundle: Bundle) -> dict[str, Line]:
+    """Return the busy cores of each host between samples."""
+    hosts = host_cpu.read(bundle, None)
+    return {
+        "whole host" if len(hosts) == 1 else f"host {host.name}": [
+            (after.time or 0.0, host_cpu.HostSamples(host.name, [before, after]).busy_cores())
+            for before, after in itertools.pairwise(host.rows)
+        ]
+        for host in hosts
+    }
+
+
+def bands(bundle: Bundle) -> dict[str, float]:
+    """Return the highest value of any node in the healthy baseline, for plots that have one."""
+    figures = (bundle.read_json("references/baseline.json") or {}).get("figures")
+    highest: dict[str, float] = {}
+    for plot, name, factor in BANDS:
+        figure = figures.get(name) if isinstance(figures, dict) else None
+        nodes = figure.get("nodes") if isinstance(figure, dict) else None
+        values = [number(v) or 0.0 for v in nodes.values()] if isinstance(nodes, dict) else []
+        if max(values, default=0.0) > 0:
+            highest[plot] = max(values) * factor
+    return highest
+
+
+def _drawn(name: str, line: Line, axis: Axis, nodes: Sequence[str]) -> dict[str, Any] | None:
+    """Return the data of a line for the page's script; None if it has no values."""
+    inside = thin([point for point in line if axis.start <= point[0] <= axis.end])
+    points = {axis.seconds(moment): _rounded(value) for moment, value in inside}
+    if all(value is None for value in points.values()):
+        return None
+    x, y = list(points), list(points.values())
+    return {"name": clean(name, 60), "hue": _hue(name, nodes), "x": x, "y": y}
+
+
+def thin(points: Line) -> Line:
+    """Reduce a line to at most POINTS points without losing peaks or gaps.
+
+    Each bucket keeps its highest value and one unknown value.
+    """
+    if len(points) <= POINTS:
+        return points
+    size = -(-2 * len(points) // POINTS)
+    buckets = (points[begin : begin + size] for begin in range(0, len(points), size))
+    return [
+        point
+        for bucket in buckets
+        for point in sorted(
+            {
+                max(bucket, key=lambda p: -math.inf if p[1] is None else p[1]),
+                min(bucket, key=lambda p: p[1] is not None),
+            }
+        )
+    ]
+
+
+def _hue(name: str, nodes: Sequence[str]) -> int:
+    """Return the colour of a line. Nodes have the same in all plots; references are grey (0)."""
+    if name in nodes:
+        return 1 + nodes.index(name) % HUES
+    return {"sent": 1, "failed sends": 1, "failed receives": 2, usage.SIM: HUES + 1}.get(name, 0)
+
+
+def _rounded(value: float | None) -> float | None:
+    return None if value is None or not math.isfinite(value) else float(f"{value:.4g}")
+
+
+def table(plot: Mapping[str, Any], begin: float, end: float) -> list[tuple[str, list[str]]]:
+    """Return a plot as table rows: the lowest, mean and highest value, then the mean of each step.
+
+    ``begin`` and ``end`` are the ends of the axis in seconds.
+    """
+    step = math.ceil((end - begin) / ROWS)
+    spans: list[tuple[str, float, float, Callable[[Sequence[float]], float]]] = [
+        ("lowest", begin, end + 1, min),
+        ("mean", begin, end + 1, _mean),
+        ("highest", begin, end + 1, max),
+    ]
+    for first in range(math.floor(begin / step) * step, math.ceil(end), step):
+        spans.append((f"{first} to {first + step} s", first, first + step, _mean))
+    lines = [list(zip(line["x"], line["y"], strict=True)) for line in plot["lines"]]
+    rows = []
+    for label, low, high, figure in spans:
+        known = [[y for x, y in line if y is not None and low <= x < high] for line in lines]
+        if any(known):
+            rows.append((label, [show(figure(values)) if values else "–" for values in known]))
+    return rows
+
+
+def _mean(values: Sequence[float]) -> float:
+    return exact_sum(values) / len(values)
+
+
+def moments(axis: Axis, verdict: Verdict) -> list[dict[str, Any]]:
+    """Return the moments to mark on all plots: the start of the problem, and of failures.
+
+    The problem began between ``earliest`` and ``at``, both in seconds since the window began.
+    """
+    since = parse_time(verdict["since"])
+    earliest = parse_time(verdict["since_not_before"])
+    found = {since: "the problem began"}
+    for name, text in FIRST.items():
+        if name in verdict["symptom"]["signs"] and name in verdict["signals"]:
+            found.setdefault(parse_time(verdict["signals"][name].get("since")), text)
+    return [
+        {
+            "at": axis.seconds(moment),
+            "earliest": axis.seconds(earliest if earliest and moment == since else moment),
+            "left": axis.percent(moment),
+            "kind": "since" if moment == since else "sign",
+            "text": text,
+            "time": moment,
+        }
+        for moment, text in sorted((m, text) for m, text in found.items() if m is not None)
+    ]

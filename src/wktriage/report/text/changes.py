@@ -1,0 +1,119 @@
+"""The table of what changed since a run's reference.
+
+Without a reference, the table has the functions that use most CPU time. Names come from evidence,
+so callers must escape them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from wktriage.core.categories import HEALTHY
+from wktriage.core.tables import table
+from wktriage.diagnosis.decision.symptom import MISCOUNTED
+from wktriage.diagnosis.document import Changes, Verdict, WorthFixing
+from wktriage.diagnosis.findings.summary import HEAP, RATE
+from wktriage.diagnosis.text import clean, show
+from wktriage.verdict.changes import NAME_CAP, TITLES, first_of, short
+from wktriage.verdict.wording.templates import say
+
+CONSUMERS_SHOWN = 3
+"""Functions in the table of a run without a reference."""
+
+
+_ALWAYS = ("send_server_latency_mean", "cost_cpu", "cost_allocated", "cost_calls")
+_MOVED = {RATE: 0.05, "cost_allocations": 0.05}
+"""Other totals are shown if they changed by this share, or if a function did."""
+
+
+def cells(changes: Changes) -> list[list[str]]:
+    """Return the table with its header: what a message costs, and under it the functions."""
+    functions, rows = first_of(changes["functions"]), [["per message", "before", "now", ""]]
+    for cost in changes["costs"]:
+        name, before, now = cost["name"], cost["before"], cost["now"]
+        title, unit = TITLES[name]
+        own = [each for each in functions if each["cost"] == name]
+        if own or name in _ALWAYS or abs(now - before) > _MOVED.get(name, float("inf")) * before:
+            rows.append([title, _amount(before, unit), _amount(now, unit), ""])
+        for each in own:
+            amounts = (_amount(each[side], unit) for side in ("before", "now"))
+            callee = each["callee"] and f"in {short(each['callee'])}"
+            where = ", ".join(filter(None, (_position(each["file"], each["line"]), callee)))
+            rows.append([f"  {short(each['function'])}", *amounts, where])
+    return rows
+
+
+def _amount(value: float, unit: str) -> str:
+    return show(float(f"{value:.3g}"), unit) if value else "0"
+
+
+def _position(file: str, line: int) -> str:
+    return f"{clean(file.rpartition('/')[2], NAME_CAP)}:{line}" if file else ""
+
+
+def heading(changes: Changes) -> str:
+    """Return in a sentence or two what changed, or how large a change would have been seen."""
+    functions = first_of(changes["functions"])
+    named = {
+        word: [short(each["function"]) for each in functions if (each["change"] > 0) == grew]
+        for word, grew in (("more", True), ("less", False))
+    }
+    seen = {cost["name"]: cost["resolution"] for cost in changes["costs"] if cost["by_function"]}
+    return say(
+        "changes",
+        reference=changes["reference"],
+        commit=changes["commit"],
+        edited=changes["edited"],
+        others=len({each["function"] for each in changes["functions"]}) - len(functions),
+        removed=[(short(f["function"]), -f["change"], *TITLES[f["cost"]]) for f in functions[:1]],
+        compared=bool(seen.keys() - {HEAP}) or bool(functions),
+        cpu=seen.get("cost_cpu"),
+        allocated=seen.get("cost_allocated"),
+        **named,
+    )
+
+
+def consumers(verdict: Verdict) -> list[list[str]]:
+    """Return the table of the functions that use most CPU time, with its header."""
+    sites = [site for site in verdict["code_locations"] if site["kind"] == "cpu"]
+    rows = [
+        [
+            short(site["function"]),
+            show(float(f"{site['share']:.2g}"), "share"),
+            _amount(site["per_message"], "s") if site["per_message"] else "",
+            _position(site["file"], site["line"]),
+        ]
+        for site in sorted(sites, key=lambda site: -site["share"])[:CONSUMERS_SHOWN]
+    ]
+    return [["most CPU time", "share", "per message", ""], *rows]
+
+
+def shown(verdict: Verdict) -> tuple[str, list[list[str]]]:
+    """Return a verdict's sentence and table. Consumers say little of a run that has a cause."""
+    if changes := verdict.get("changes"):
+        return heading(changes), cells(changes)
+    rows = consumers(verdict)
+    healthy, ours = verdict["category"] == HEALTHY, verdict["manifest_sha256"] is not None
+    is_open = verdict["decided_by"] == "unexplained" and verdict["symptom"]["kind"] != MISCOUNTED
+    if not rows[1:] or not (healthy or is_open):
+        return "", []
+    repeated = ours and verdict["scenario"]["mode"] != "attached" and not verdict["replay_of"]
+    return say("no_reference") if healthy and repeated else "", rows
+
+
+def has(verdict: Verdict, finding: WorthFixing) -> bool:
+    """Return whether a finding is one of the changes, and so in their table."""
+    functions = verdict["changes"]["functions"] if "changes" in verdict else []
+    line = finding["file"], finding["line"]
+    return not finding["command"] and any((f["file"], f["line"]) == line for f in functions)
+
+
+def proof(verdict: Verdict) -> str | None:
+    """Return the command that proves the changes, unless it is the next step anyway."""
+    command = verdict["changes"]["command"] if "changes" in verdict else None
+    return None if command == verdict["next_experiment"]["command"] else command
+
+
+def rows(text: str, cells: Sequence[Sequence[str]]) -> list[tuple[str, str]]:
+    """Return a sentence and a table as rows of a screen."""
+    return [("compared", text), *(table(cells[0], cells[1:], right=(1, 2)) if cells else ())]

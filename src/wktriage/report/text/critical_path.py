@@ -1,0 +1,96 @@
+"""The table of a verdict's critical path.
+
+Names come from evidence, so callers must escape them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from wktriage.core.tables import table
+from wktriage.diagnosis.document import Verdict
+from wktriage.diagnosis.path_document import (
+    JourneyPath,
+    PathLine,
+    PathTimes,
+)
+from wktriage.diagnosis.text import show
+from wktriage.profiles.path_costs import CHOSEN_WAITS
+from wktriage.verdict.changes import short
+from wktriage.verdict.queries import journeys
+from wktriage.verdict.wording.templates import say
+
+SCREEN_LINES = 3
+"""Most functions of a journey in the table on the screen."""
+
+
+def milliseconds(seconds: float) -> str:
+    """Format a time for a column, in which all have one decimal."""
+    return f"{seconds * 1000:.1f} ms"
+
+
+def cells(verdict: Verdict) -> list[list[str]]:
+    """Return the table with its header: what changed, or without a reference the largest waits."""
+    paths = journeys(verdict)
+    if compared := [row for path in paths for row in _compared_cells(path)]:
+        return [["critical path", "before", "now", ""], *compared]
+    alone = [row for path in paths for row in _largest_cells(path)]
+    return [["critical path", "typical", "slowest", ""], *alone] if alone else []
+
+
+def _largest_cells(path: JourneyPath) -> Iterator[list[str]]:
+    def share(line: PathLine) -> float:
+        own, whole = line["now"], path["now"]
+        return max(own["typical"] / whole["typical"], own["slowest"] / whole["slowest"] / 2)
+
+    def row(name: str, times: list[PathTimes], kind: str = "") -> list[str]:
+        sums = sum(t["typical"] for t in times), sum(t["slowest"] for t in times)
+        return [name, *map(milliseconds, sums), kind]
+
+    yield row(f"a {path['journey']}", [path["now"]])
+    waits = (line for line in path["lines"] if line["function"] and line["kind"] in CHOSEN_WAITS)
+    for line in sorted(waits, key=share, reverse=True)[:SCREEN_LINES]:
+        yield row(f"  {short(line['function'])}", [line["now"]], line["kind"])
+    yield row(f"  {say('path_machine')}", [line["now"] for line in _of_machine(path["lines"])])
+
+
+def _compared_cells(path: JourneyPath) -> Iterator[list[str]]:
+    before, now = path["before"], path["now"]
+    if before is None:
+        return
+
+    def changed(*measures: str) -> Iterator[list[str]]:
+        for change in (c for c in path["changes"][:SCREEN_LINES] if c["measure"] in measures):
+            name, values = f"  {short(change['function'])}", (change["before"], change["now"])
+            if change["measure"] == "count":
+                yield [name, *(show(round(value, 1)) for value in values), "waits"]
+            else:
+                yield [name, *map(milliseconds, values), change["kind"]]
+
+    def row(name: str, *seconds: float) -> list[str]:
+        return [name, *map(milliseconds, seconds), ""]
+
+    yield row(f"a typical {path['journey']}", before["typical"], now["typical"])
+    yield from changed("time", "count")
+    if path["slower"]:
+        lines = _of_machine(path["lines"])
+        was = sum(line["before"]["typical"] for line in lines if line["before"])
+        yield row(f"  {say('path_machine')}", was, sum(line["now"]["typical"] for line in lines))
+    yield row(f"a slow {path['journey']}", before["slowest"], now["slowest"])
+    yield from changed("tail")
+
+
+def _of_machine(lines: Iterable[PathLine]) -> list[PathLine]:
+    return [line for line in lines if line["kind"] not in (*CHOSEN_WAITS, "unknown")]
+
+
+def unknown(verdict: Verdict) -> str:
+    """Return what the traces don't show, unless the headline says it."""
+    sentences = verdict["critical_path"]["unknown"] if "critical_path" in verdict else []
+    return " ".join(text for text in sentences if text not in verdict["headline"])
+
+
+def rows(verdict: Verdict) -> list[tuple[str, str]]:
+    """Return the table and what is unknown as rows of a screen."""
+    header, *body = cells(verdict) or [[]]
+    return [*table(header, body, right=(1, 2)), ("unknown", unknown(verdict))]

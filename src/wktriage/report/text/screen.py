@@ -1,0 +1,277 @@
+"""What the terminal shows of a verdict: the answer, the cause, the next step and the report.
+
+A screen is a list of rows, each a label and a text. ``explain`` and the page have the rest.
+"""
+
+from __future__ import annotations
+
+import re
+import textwrap
+from collections.abc import Iterable, Mapping, Sequence
+from pathlib import Path
+
+from wktriage.core import commands
+from wktriage.core.categories import ABSTAIN, HEALTHY
+from wktriage.core.tables import TABLE
+from wktriage.core.terminal import visible
+from wktriage.diagnosis.document import Verdict
+from wktriage.diagnosis.text import BEFORE_UNIT, show
+from wktriage.report.source import DIFF
+from wktriage.report.text import changes, critical_path, verdict_text
+from wktriage.verdict import queries
+
+Row = tuple[str | None, str]
+"""A text without a label starts at the margin."""
+
+COMMAND, REPORT = "$", "report"
+"""Labels of rows to copy, which are never wrapped. That of a command is not shown."""
+_UNWRAPPED = (COMMAND, REPORT, "comment")
+
+LIGHT_CAPACITY = "wktriage capacity --max-rate 240"
+"""A search that needs no healthy baseline, as it stays below the baseline's 250 messages/s."""
+
+LINES, WIDTH = 8, 100
+"""A verdict has so many lines of so many columns. Only tables, and what can't be left out without
+changing the answer, make it longer."""
+
+_STATES = {HEALTHY: "HEALTHY", ABSTAIN: "INCONCLUSIVE", "baseline_health": "NOT READY"}
+_SYMPTOMS = {
+    **dict.fromkeys(("failed_sends", "failed_receives", "miscounted_deliveries"), "FAILING"),
+    **dict.fromkeys(("capacity", "deliveries"), "SLOW"),
+}
+_IN_CODE = {"panic": "CRASH", "heap_leak": "LEAK", "goroutine_leak": "LEAK"}
+_OLD_DATA = "history_sensitive"
+_LEAD = "One run is a lead, not a proof. This proves it:"
+_LATENCIES = {
+    "send_server_latency_mean": "a send takes",
+    "client_latency_p99": "p99",
+    "send_server_latency_p99": "p99",
+}
+
+
+def lines(rows: Iterable[Sequence[str | None]], width: int = WIDTH) -> list[str]:
+    """Return rows as lines of at most ``width`` columns (at least 40), but for those to copy.
+
+    Control characters are made visible, since texts may come from evidence.
+    """
+    rows = list(rows)
+    indent = 2 + max(len(label or "") for label, _ in (*rows, (REPORT, "")))
+    found: list[str] = []
+    for label, text in rows:
+        shown = visible(commands.runnable(text or "")).replace("\n", " ")
+        lead = "" if label is None else ("" if label in (COMMAND, TABLE) else label).ljust(indent)
+        if label in (*_UNWRAPPED, TABLE):
+            found.append(lead + shown)
+            continue
+        wrapped = textwrap.wrap(
+            BEFORE_UNIT.sub("\0", shown),
+            max(40, width),
+            initial_indent=lead,
+            subsequent_indent=" " * len(lead),
+            break_on_hyphens=False,
+            break_long_words=len(shown.partition(" ")[0]) > WIDTH or "/" not in shown,
+        )
+        found += [line.replace("\0", " ") for line in wrapped]
+    return found
+
+
+def verdict_rows(
+    verdict: Verdict,
+    *,
+    run: str | None = None,
+    stack: Mapping[str, str] | None = None,
+    source: Sequence[Sequence[str]] = (),
+    report: str = "",
+) -> list[Row]:
+    """Return the screen of a verdict.
+
+    ``run`` and ``stack`` are as in :func:`verdict_text.next_step`, ``source`` are the rows of
+    ``Source.rows``, and ``report`` is the page's path, or says how to get it.
+    """
+    findings = [
+        finding["text"]
+        for position, finding in queries.by_position(verdict).items()
+        if not verdict["code_locations"][position]["is_cause"] and not changes.has(verdict, finding)
+        if "critical_path" not in verdict  # Its headline and table have them.
+    ]
+    compared = changes.rows(*changes.shown(verdict))
+    changed = verdict["hypothesis"]["id"] == "changed"
+    blind = verdict["category"] in (HEALTHY, ABSTAIN)
+    step = verdict_text.next_step(verdict, stack, run)
+    explain = commands.line("wktriage", "explain", run) if run else ""
+    # Each with its rank: 0 is always shown, and the others while there is room.
+    ranked: list[tuple[int, Sequence[Row]]] = [
+        (0, [("TAMPERED", "; ".join(verdict_text.tampered(verdict)))]),
+        (0, _answer(verdict, findings)),
+        (2, _source(source)),
+        (0 if verdict["component"] == "presence" else 4, _reason(verdict, "deliveries", "step")),
+        (2 if verdict["component"] == "node_process" else 4, _reason(verdict, "routes", "also")),
+        (0, _first("unknown", _uncounted(verdict))),
+        (0, critical_path.rows(verdict)),
+        (0, compared if "changes" in verdict else []),
+        (0, [(label, text) for label, text in source if label == DIFF][:1]),
+        (0 if verdict["category"] == HEALTHY and not changed else 4, _first("finding", findings)),
+        (2, [] if "changes" in verdict else compared),
+        (0, _first("unknown", verdict_text.unchecked(verdict))),
+        (0 if blind else 5, [("unknown", verdict_text.missing_metrics(verdict))]),
+        (0, [("read", verdict["evidence"].get("read", ""))]),
+        (1, _stops(verdict)),
+        (0, _next(verdict, step)),
+        (3, _proof(verdict, stack or {}, run)),
+        (3, _capacity(verdict, stack or {})),
+        (0, [(REPORT, report)]),
+        (6, [("more", explain)]),
+    ]
+    kept = {at for at, (rank, _) in enumerate(ranked) if rank == 0}
+
+    def rows(chosen: Iterable[int]) -> list[Row]:
+        return [row for at in sorted(chosen) for row in ranked[at][1] if row[1]]
+
+    for at in sorted(range(len(ranked)), key=lambda at: ranked[at][0]):
+        if len(lines(row for row in rows({*kept, at}) if row[0] != TABLE)) <= LINES:
+            kept.add(at)
+    return rows(kept)
+
+
+def _first(label: str, texts: Sequence[str]) -> list[Row]:
+    more = f" The report has {len(texts) - 1} more." if texts[1:] else ""
+    return [(label, text + more) for text in texts[:1]]
+
+
+def _reason(verdict: Verdict, rule: str, label: str) -> list[Row]:
+    """Return the first reason of this rule that the headline does not have."""
+    texts = (reason["text"] for reason in verdict["reasons"] if reason["rule"] == rule)
+    return [(label, next((text for text in texts if text not in verdict["headline"]), ""))]
+
+
+def _uncounted(verdict: Verdict) -> list[str]:
+    """Return where a healthy run may have lost deliveries unseen."""
+    return [
+        f"{row['what']}: {row['why']}"
+        for row in (verdict["unknown"] if verdict["category"] == HEALTHY else ())
+        if row["check"] == "delivery_steps" or row["signal"] in ("unsettled", "routes_awaited")
+    ]
+
+
+def _answer(verdict: Verdict, findings: Sequence[str]) -> list[Row]:
+    """Return the state with what users noticed, and the cause. The findings have their own row."""
+    category, place, headline = (
+        verdict["category"],
+        queries.cause(verdict),
+        verdict["headline"],
+    )
+    state = (
+        _STATES.get(category)
+        or _IN_CODE.get(place["kind"] if place else "")
+        or _SYMPTOMS.get(verdict["symptom"]["kind"], "PROBLEM")
+    )
+    if replay := verdict["replay_of"]:
+        state = f"REPLAY of {replay}: {state}"
+    if place and place["file"]:
+        short, whole = (f"{f}:{place['line']}" for f in (Path(place["file"]).name, place["file"]))
+        headline = re.sub(rf"(?<=\(){re.escape(short)}\b", lambda _: whole, headline, count=1)
+    if queries.pasted_crash(verdict):
+        return [(None, f"{_IN_CODE['panic']}  {headline}")]
+    if queries.has_grown(verdict):
+        state = "SLOWER"
+    if category == ABSTAIN:
+        return [(None, f"{state}  {headline}")]
+    if category == HEALTHY:
+        headline = headline.removesuffix(findings[0]) if findings else headline
+        return [(None, f"{state}  {_achieved(verdict)}{headline}")]
+    unexplained = verdict["decided_by"] == "unexplained"
+    if not unexplained and (sure := verdict_text.how_sure(verdict)) != verdict_text.CERTAIN:
+        headline += f" ({sure})"
+    unnamed = any(node not in headline for node in verdict["nodes"])
+    where: Row = ("where", verdict_text.nodes(verdict) if unnamed else "")
+    if category == _OLD_DATA and verdict["reasons"]:  # its headline doesn't say how it fails
+        where = ("seen", verdict["reasons"][0]["text"])
+    impact = verdict_text.impact(verdict)
+    noticed = [impact] if impact not in ("none", "unknown") else []
+    if noticed := noticed + _latency(verdict):
+        seen = "step" if verdict["symptom"]["kind"] == "miscounted_deliveries" else "seen"
+        label = seen if unexplained else "cause"
+        return [(None, f"{state}  {'; '.join(noticed)}"), (label, headline), where]
+    return [(None, f"{state}  {headline}"), where]
+
+
+def _achieved(verdict: Verdict) -> str:
+    """Return the rate and the p99 of a healthy run as a sentence, if both are known."""
+    rate, server, client = (
+        queries.signal(verdict, name)
+        for name in ("sent_rate", "send_server_latency_p99", "client_latency_p99")
+    )
+    if not isinstance(rate, int | float) or not (p99 := client or server):
+        return ""
+    return f"{float(f'{rate:.3g}'):g} messages/s, p99 {show(p99, 's')}. "
+
+
+def _latency(verdict: Verdict) -> list[str]:
+    """Return the first limit on latency that a slow run missed."""
+    criteria = verdict["scenario"]["success_criteria"]
+    missed = {each["signal"]: each for each in criteria if each["met"] is False}
+    return [
+        f"{words} {show(queries.signal(verdict, name), 's')} "
+        f"(limit: {missed[name]['limit'].removeprefix('at most ')})"
+        for name, words in _LATENCIES.items()
+        if name in missed and verdict["symptom"]["kind"] == "capacity"
+    ][:1]
+
+
+def _source(source: Sequence[Sequence[str]]) -> list[Row]:
+    """Return the line of code that the headline names, or that which creates its error."""
+    for label, text in source:
+        if label == "line":
+            return [(label, text.partition(": ")[2] or text)]
+        if label == "created at":
+            return [("from", text)]
+    return []
+
+
+def _stops(verdict: Verdict) -> list[Row]:
+    """Return the hard stops that change what to do, and that the next step does not tell."""
+    category, stops = verdict["category"], {s["id"]: s["text"] for s in verdict["hard_stops"]}
+    matters = {
+        "client_is_the_limit": True,
+        "baseline_failed": category == "baseline_health",
+        "evidence_class": category not in (HEALTHY, _OLD_DATA),
+    }
+    return _first("stop", [text for name, text in stops.items() if matters.get(name)][:1])
+
+
+def _next(verdict: Verdict, step: verdict_text.NextStep) -> list[Row]:
+    if verdict["category"] == HEALTHY and not verdict["findings"]:
+        return []
+    proposed, place = verdict["next_experiment"], queries.cause(verdict)
+    text, command = step.change, step.command
+    if verdict["hypothesis"]["id"] == "changed":
+        text = _LEAD
+    elif verdict["category"] == HEALTHY and proposed["command"] == proposed["experiment"]:
+        text = "Before you fix it, check that a light load shows it, too:"
+    elif verdict["hypothesis"]["id"] == "accumulated_data":
+        text = "Keep the old data: it repeats the failure. One more clean run rules out chance:"
+    elif place and proposed["by"] == "person" and step.experiment:
+        text = "Not proven yet. Before you change code, check that a light load shows it, too:"
+        command = step.experiment
+    elif command:
+        unproven = "Not proven yet. " if place and place["kind"] != "panic" else ""
+        then = ". Then:" if proposed["by"] == "person" else ":"
+        text = f"{unproven}{text.removesuffix('.')}{then}"
+    note = verdict_text.note(verdict, command or "")
+    return [("next", text), (COMMAND, command or ""), ("note", note)]
+
+
+def _proof(verdict: Verdict, stack: Mapping[str, str], run: str | None) -> list[Row]:
+    command = verdict_text.naming(changes.proof(verdict) or "", verdict["bundle"], run)
+    return [("proof", _LEAD), (COMMAND, verdict_text.completed(command, stack))] if command else []
+
+
+def _capacity(verdict: Verdict, stack: Mapping[str, str]) -> list[Row]:
+    """Offer to find the limit of a full host, unless other programs filled it."""
+    isolates = verdict["next_experiment"]["kind"] == "isolate"
+    by_the_load = isolates or verdict["hypothesis"]["id"] == "more_cpu"
+    if verdict["category"] != "local_capacity" or not by_the_load:
+        return []
+    stopped = any(stop["id"] == "baseline_failed" for stop in verdict["hard_stops"])
+    command = verdict_text.completed(LIGHT_CAPACITY if stopped else "wktriage capacity", stack)
+    return [("or", "Find the rate that this host carries:"), (COMMAND, command)]

@@ -1,0 +1,80 @@
+"""``changes`` of verdict.json: the costs and functions that differ from a run's reference."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from wktriage.diagnosis.document import ChangedCost, ChangedFunction, Changes
+from wktriage.diagnosis.findings.evidence import Compared, Total
+from wktriage.diagnosis.findings.summary import HEAP, RATE
+from wktriage.diagnosis.text import clean
+from wktriage.profiles.changes import FunctionChange, calls_of
+
+FUNCTIONS_SHOWN = 4
+"""Changed functions that a report names."""
+
+NAME_CAP = 70
+"""Characters that are shown of the name of a function or a file."""
+
+TITLES = {
+    RATE: ("messages sent", "1/s"),
+    "send_server_latency_mean": ("time of a send", "s"),
+    "delivery_delay": ("time of a delivery", "s"),
+    "cost_cpu": ("CPU time", "s"),
+    "cost_allocated": ("bytes allocated", "bytes"),
+    "cost_allocations": ("allocations", "count"),
+    "cost_calls": ("calls between nodes", "count"),
+    HEAP: ("live heap, in all", "bytes"),
+}
+"""Title and unit of each total."""
+
+
+def short(function: str) -> str:
+    """Return a function as Go programmers write it, safe to print."""
+    return clean(function.rpartition("/")[2].replace("[...]", ""), NAME_CAP)
+
+
+def document(compared: Compared, command: str | None = None) -> Changes:
+    """Return ``changes`` of verdict.json. ``command`` proves them."""
+    return {
+        "reference": clean(compared.reference, 130),
+        "commit": compared.base.commit,
+        "edited": compared.base.edited,
+        "costs": [
+            ChangedCost(
+                name=total.name,
+                before=total.before,
+                now=total.now,
+                by_function=total.kind is not None,
+                resolution=total.resolution,
+            )
+            for total in compared.totals
+        ],
+        "functions": [_function(total, change) for total, change in compared.changes],
+        "command": command,
+    }
+
+
+def _function(total: Total, change: FunctionChange) -> ChangedFunction:
+    calls = calls_of(change.frames)
+    callers = calls[: calls.index(change.function)] if change.frames else change.callers
+    return {
+        "cost": total.name,
+        "function": clean(change.function),
+        "file": clean(change.frame.file) if change.frame else "",
+        "line": change.frame.line if change.frame else 0,
+        "callee": clean(change.callee),
+        "callers": [clean(caller) for caller in reversed(callers)],
+        "before": change.before,
+        "now": change.now,
+        "change": change.amount,
+        "error": change.error,
+    }
+
+
+def first_of(functions: Iterable[ChangedFunction]) -> list[ChangedFunction]:
+    """Return the first few functions, each with the first cost in which it changed."""
+    first: dict[str, ChangedFunction] = {}
+    for each in functions:
+        first.setdefault(each["function"], each)
+    return list(first.values())[:FUNCTIONS_SHOWN]

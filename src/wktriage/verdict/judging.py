@@ -1,0 +1,171 @@
+"""Judges a bundle: reads it (``diagnosis/reading.py``), and words that as verdict.json.
+
+The verdict depends only on the bundle, not on time, network or directory names. So the same bundle
+gives the same bytes anywhere.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import Any, Final
+
+from wktriage.bundle.bundle import Bundle
+from wktriage.core.model import Citation, SignalSet
+from wktriage.core.times import parse_time
+from wktriage.diagnosis import signals
+from wktriage.diagnosis.advice import hard_stops, inputs, next_experiment
+from wktriage.diagnosis.decision import checks, symptom
+from wktriage.diagnosis.document import HardStop, Measurement, Verdict, WorthFixing
+from wktriage.diagnosis.reading import PastedReading, Reading, read
+from wktriage.diagnosis.text import clean
+from wktriage.verdict import changes, critical_path
+from wktriage.verdict.wording import advice, deliveries, explanation, findings, pasted
+from wktriage.verdict.wording.sentences import criteria
+
+SCHEMA_VERSION: Final = 2
+_CITATION = frozenset(Citation("", "").as_dict())
+MISMATCHES = 20
+"""Most differences from the manifest that a verdict lists."""
+
+
+def judge(bundle: Bundle, reference: Bundle | None = None) -> Verdict:
+    """Return the verdict of a bundle. A ``reference`` replaces the one that the bundle has."""
+    reading = read(bundle, reference)
+    signal_set, diagnosis, run = reading.signals, reading.diagnosis, reading.run
+    hypothesis, proposed = advice.next_step(reading.next_step, explanation.step_formatter(reading))
+    since, not_before = reading.since
+    # A running cluster may have had its problem long before the window's first sample.
+    began = bundle.window[0] + 1 if bundle.window else 0.0
+    if run.mode == inputs.ATTACHED and (parse_time(not_before) or 0.0) <= began:
+        not_before = None
+    success = {"all": [inputs.scenario_of(bundle).success, symptom.delivery_criteria(signal_set)]}
+    locations = explanation.code_locations(reading)
+    if isinstance(reading, PastedReading):
+        asked, unknown, answer = [], [], pasted.answer(reading, proposed)
+    else:
+        asked = criteria(success, signal_set, signals.catalogue())
+        unknown = explanation.unknowns(reading)
+        answer = explanation.answer(reading, proposed, asked)
+    verdict: Verdict = {
+        "schema_version": SCHEMA_VERSION,
+        "bundle": bundle.bundle_id,
+        "manifest_sha256": bundle.manifest_sha256,
+        "mismatches": _first_of(bundle.mismatches),
+        "driver": bundle.driver,
+        "replay_of": bundle.replay_of,
+        "headline": answer.headline,
+        "category": diagnosis.category,
+        "component": reading.component,
+        "confidence": reading.confidence,
+        "nodes": list(reading.nodes),
+        "since": since,
+        "since_not_before": not_before,
+        "findings": [],
+        "code_locations": locations,
+        "reasons": answer.reasons,
+        "alternatives": explanation.alternatives(reading),
+        "unknown": unknown,
+        "missing_metrics": checks.missing_metrics(bundle),
+        "hard_stops": [advice.hard_stop(stop) for stop in reading.hard_stops],
+        "hypothesis": hypothesis,
+        "next_experiment": answer.next_step,
+        "fix_eligibility": advice.eligibility(
+            diagnosis.category,
+            reading.component,
+            reading.confidence,
+            reading.nodes,
+            locations[0] if diagnosis.code else None,
+            by_environment=bool(diagnosis.code and diagnosis.code.remedy),
+        ),
+        "symptom": reading.symptom.as_dict(),
+        "breakdown": reading.breakdown.as_dict(),
+        "walk": explanation.walk(reading),
+        "decided_by": diagnosis.rule,
+        "causes": explanation.causes_table(diagnosis, reading.states),
+        "scenario": {
+            "name": run.scenario,
+            "workload": dict(run.workload),
+            "mode": run.mode,
+            "duration_s": signal_set.number("window_seconds"),
+            "success_criteria": asked,
+        },
+        "settings": [setting.as_dict() for setting in reading.differing],
+        "evidence": answer.evidence,
+        "inferred": [*bundle.inferred, *bundle.problems, *bundle.budget.statements()],
+        "signals": _signal_table(signal_set),
+    }
+    if not isinstance(reading, PastedReading):
+        verdict["deliveries"] = deliveries.document(bundle)
+    plain: Verdict = _plain(verdict)
+    # It has only typed values, and must not be cut off like other long texts.
+    plain["next_experiment"]["command"] = answer.next_step["command"]
+    plain["next_experiment"]["experiment"] = answer.next_step["experiment"]
+    plain["findings"] = _worth_fixing(reading, verdict["hard_stops"])
+    if compared := reading.compared:
+        plain["changes"] = _plain(changes.document(compared))
+        if compared.other_code and compared.changes:
+            plain["changes"]["command"] = next_experiment.regression(run)
+    if reading.paths:
+        plain["critical_path"] = _plain(critical_path.document(reading.paths))
+    return plain
+
+
+def verdict_of(path: Path) -> Verdict:
+    """Return the verdict of the bundle at ``path``. Raises UsageError if it is not a bundle."""
+    return judge(Bundle.open(path))
+
+
+# -- parts of a verdict ---------------------------------------------------------------------------
+
+
+def _worth_fixing(reading: Reading, stops: Sequence[HardStop]) -> list[WorthFixing]:
+    """Return the findings that are worth fixing, each with its whole command."""
+    testable = reading.run.repeatable and not hard_stops.before_code(stops)
+    entries: list[WorthFixing] = _plain(
+        [findings.worth_fixing(f, f.gain) for f in reading.worth_fixing if f.gain]
+    )
+    for entry, finding in zip(entries, reading.worth_fixing, strict=True):
+        if testable and not finding.changed and finding.kind not in ("error", "panic"):
+            entry["command"] = next_experiment.investigation(reading.run, finding.frame.name)
+    return entries
+
+
+def _signal_table(signal_set: SignalSet) -> dict[str, Measurement]:
+    """Return every signal by name, with unit, value, and the values by node."""
+    entries = {}
+    for name, meta in signals.catalogue().items():
+        whole = signal_set.get(name)
+        entry: Measurement = {"unit": meta["unit"], "value": whole.value if whole else None}
+        if whole is not None and whole.since:
+            entry["since"] = whole.since
+        if whole is not None and whole.value is None and whole.why_unknown:
+            entry["why_unknown"] = whole.why_unknown
+        nodes = {n: s.value for n, s in signal_set.per_node(name).items()}
+        if nodes:
+            entry["nodes"] = nodes
+        entries[name] = entry
+    return entries
+
+
+def _first_of(mismatches: Sequence[str]) -> list[str]:
+    """Return the first differences from the manifest, and how many more there are."""
+    more = len(mismatches) - MISMATCHES
+    return [*mismatches[:MISMATCHES], *([f"and {more} more"] if more > 0 else [])]
+
+
+def _plain(value: Any) -> Any:
+    """Return a copy for JSON, the same on any machine: rounded, finite, printable."""
+    if isinstance(value, bool) or value is None or isinstance(value, int):
+        return value
+    if isinstance(value, float):
+        return float(f"{value:.6g}") if math.isfinite(value) else None
+    if isinstance(value, Mapping):
+        if set(value) == _CITATION:
+            # Unchanged, so that it can be compared with the file.
+            return value
+        return {str(k): _plain(v) for k, v in value.items()}
+    if isinstance(value, (list, tuple)):
+        return [_plain(v) for v in value]
+    return clean(value)

@@ -1,0 +1,47 @@
+"""Looks up facts in a verdict, for searches, exit codes and reports alike."""
+
+from __future__ import annotations
+
+from operator import itemgetter
+
+from wktriage.core.model import Value
+from wktriage.diagnosis.document import CodeLocation, Verdict, WorthFixing
+from wktriage.diagnosis.path_document import JourneyPath
+
+
+def signal(verdict: Verdict, name: str) -> Value:
+    """Return the value of a signal for the whole run; None if it is unknown."""
+    return verdict["signals"][name]["value"] if name in verdict["signals"] else None
+
+
+def is_pasted(verdict: Verdict) -> bool:
+    """Return whether a verdict is about loose files, of which nothing about a run is said."""
+    return "read" in verdict["evidence"]
+
+
+def pasted_crash(verdict: Verdict) -> bool:
+    """Return whether loose files show a crash. That is a problem, even without a category."""
+    return is_pasted(verdict) and any(p["kind"] == "panic" for p in verdict["code_locations"][:1])
+
+
+def cause(verdict: Verdict) -> CodeLocation | None:
+    """Return the line of code that is the cause, if one is."""
+    return next((p for p in verdict["code_locations"] if p["is_cause"]), None)
+
+
+def by_position(verdict: Verdict) -> dict[int, WorthFixing]:
+    """Return the findings in their order, by the index of their entry in ``code_locations``."""
+    key = itemgetter("kind", "function", "line")
+    # One line may log several errors; the finding is the first of them.
+    positions = {key(p): n for n, p in reversed(list(enumerate(verdict["code_locations"])))}
+    return {positions[key(f)]: f for f in verdict["findings"] if key(f) in positions}
+
+
+def journeys(verdict: Verdict) -> list[JourneyPath]:
+    """Return the paths of a verdict; none if it has no traces."""
+    return verdict["critical_path"]["journeys"] if "critical_path" in verdict else []
+
+
+def has_grown(verdict: Verdict) -> bool:
+    """Return whether messages wait more in some function than in the reference."""
+    return any(c["now"] > c["before"] for path in journeys(verdict) for c in path["changes"])

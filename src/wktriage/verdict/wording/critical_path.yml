@@ -1,0 +1,72 @@
+---
+# What is said about the critical path in execution traces (Jinja).
+
+# detectors/critical_path.py
+OnPath: >-
+  {{ 'The slowest %s wait' | format(journeys[journey]) if measure == 'tail' else 'A %s waits' | format(journey) }}
+  {% if measure != 'count' %}{{ now | show('s') }}
+  {{ {'timer': 'for a timer', 'lock': 'for a lock', 'queue': 'for its turn'}[kind] }}
+  {% elif 0.85 < now < 1.15 %}about once{% else %}{{ now | round(1) | show }} times{% endif %}
+  in {{ finding.frame | named }}
+  {%- if before is none %}: {{ finding.share | round(2) | show('share') }} of the time.
+  {% elif not before %}. That is new.
+  {% else %}. In the reference, it was {{ before | round(1) | show if measure == 'count' else before | show('s') }}.
+  {% endif %}
+
+# The headline, if no line is named.
+path_slower: >-
+  A {{ journey }} takes {{ now | show('s') }} instead of {{ before | show('s') }}, but no timer, lock or new step
+  explains that. A busier machine looks like this, and so does code that computes more.
+path_gain: >-
+  A {{ journey }} waits {{ 'less often' if measure == 'count' else 'less' }} in {{ function }} than in the reference,
+  and no function was found in which it waits more.
+path_same: No function was found in which a {{ compared | join(' or a ') }} waits more than in the reference.
+path_no_wait: No timer, lock or queue has much of the time that could be followed.
+path_machine: CPU, scheduler, disk and network
+path_read: >-
+  {% if unread %}{{ read | length }} of{% endif %} {{ (read | length + unread | length) | counted('execution trace') }}
+  {% for journey, count in messages.items() %}{{ 'with' if loop.first else 'and' }} {{ count }} {{ journeys[journey] }}
+  {% endfor %}
+
+# What is unknown (report/text/critical_path.py).
+path_unread: The {{ "reference's" if of_reference }} trace {{ node | clean(80) }} {{ why }}.
+path_no_messages: >-
+  {% if missing[1:] %}
+  The traces show next to no messages: take them from WuKongIM's main branch, while it is under load.
+  {% else %}The traces show next to no {{ journeys[missing[0]] }}: there were none, or their handler has another name.
+  {% endif %}
+path_mismatch: >-
+  The paths can't be compared:
+  {% if paths.mismatch == 'nodes' %}
+  these have {{ paths.now.files | length | counted('node') }}, the reference has {{ paths.reference.files | length }}.
+  {% elif paths.mismatch == 'messages' %}each side needs at least {{ least }} messages.
+  {% elif paths.mismatch == 'links' %}one side ends at links between nodes much more than the other.
+  {% else %}these have {{ paths.now.rate | round | show }} sends a second, the reference has
+  {{ paths.reference.rate | round | show }}.{% endif %}
+path_too_few: The {{ journeys[journey] }} were not compared, since a side has fewer than {{ least }}.
+path_uncounted: The numbers of steps were not compared, since too few messages of one side could be followed.
+path_unknown: >-
+  {% for journey, share in shares.items() %}{{ 'and' if not loop.first }}
+  {{ share | round(3) | show('share') }} of a {{ journey }}'s {{ 'time' if loop.first }} {% endfor %}
+  could not be followed.
+path_ends: >-
+  Paths end at links between nodes:
+  {% if not one_clock %}the traces are from hosts with different clocks.
+  {% elif not simultaneous %}the traces were not taken at the same time.
+  {% else %}no trace has the write at the other end. Give one for each node.{% endif %}
+
+# The next step.
+path_read_change: >-
+  Read what changed at that line. Undoing it saves such a message at most {{ gain | show('s') }}. One pair of traces is
+  a lead, not a proof: trace again without the change.
+path_shorten: >-
+  Shortening it saves such a message at most {{ gain | show('s') }}, and may cost throughput. Try it, trace again, and
+  give these traces as --reference.
+path_profile: >-
+  If messages are too slow, trace again on a quiet host, and classify a CPU profile (/debug/pprof/profile), too.
+path_trace_again: >-
+  Save /debug/pprof/trace?seconds=4 from all nodes at once, under {{ 'the same' if reference }} load, and classify their
+  folder.
+
+words:
+  journeys: {send: sends, delivery: deliveries}

@@ -1,0 +1,567 @@
+"""Explains a verdict in sentences with citations."""
+
+from __future__ import annotations
+
+import itertools
+import re
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from functools import cache
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import msgspec
+
+from wktriage.bundle.bundle import Bundle
+from wktriage.core import commands
+from wktriage.core.categories import ABSTAIN, HEALTHY
+from wktriage.core.model import Citation, SignalSet, Tri
+from wktriage.core.unwrap import unwrap
+from wktriage.core.yaml_files import read_mapping
+from wktriage.diagnosis import signals
+from wktriage.diagnosis.decision import causes
+from wktriage.diagnosis.decision.breakdown import Breakdown
+from wktriage.diagnosis.decision.causes import Clause, State
+from wktriage.diagnosis.decision.checks import Gap
+from wktriage.diagnosis.decision.drilldown import DELIVERY, TITLES, Diagnosis, Hop
+from wktriage.diagnosis.decision.result import BASELINE, Decision
+from wktriage.diagnosis.decision.symptom import (
+    Symptom,
+)
+from wktriage.diagnosis.document import (
+    Alternative,
+    CheckedCause,
+    CodeLocation,
+    Criterion,
+    NextExperiment,
+    Reason,
+    SignalComparison,
+    Unknown,
+    WalkStep,
+)
+from wktriage.diagnosis.findings.finding import WAITS, named
+from wktriage.diagnosis.findings.ranking import first_of, is_worth_fixing, stands_out
+from wktriage.diagnosis.text import clean
+from wktriage.request import knobs
+from wktriage.verdict.wording import deliveries, findings
+from wktriage.verdict.wording.evidence_summary import evidence_lines
+from wktriage.verdict.wording.sentences import Sentence, SentenceFormatter
+from wktriage.verdict.wording.templates import lacking, say
+
+CITATIONS = 4
+"""Citations of one reason: enough to check it, few enough to read."""
+
+SKEWED = 1.15
+"""From this ratio of appends to its peers on, a node leads too many channels."""
+
+OTHERS = 3
+"""Most alternatives that are listed."""
+
+GROWTH = (
+    "node_heap_growth",
+    "node_data_growth",
+    "node_descriptors_growth",
+    "node_goroutines_growth",
+    "node_queue_growth",
+    "node_cost_growth",
+)
+"""Signals for slow growth on a node."""
+
+DETAILS = {
+    "worst_achieved_rate_ratio": "achieved_rate_ratio",
+    "send_server_latency_p99": "send_server_latency_mean",
+}
+"""Criteria that are not listed if the other one was missed, too."""
+
+
+@cache
+def _templates(part: str) -> Any:
+    """Return a part of explanation.yml."""
+    return read_mapping(Path(__file__).with_suffix(".yml"))[part]
+
+
+_CALL_SITE = re.compile(r"[\w./*()\[\]-]+(?::\d+| \([\w.-]*(?::\d+)?\))")
+_NOT_QUOTED = re.compile(r'[^\w :.,/=*()<>"…-]+')
+_MESSAGE_OR_ERROR = re.compile(r'\.go:\d+\t([^\t…]+)|"error": ?"([^"]+)')
+
+
+class Wording(NamedTuple):
+    """The parts of a verdict that are worded differently for a run and for pasted files."""
+
+    headline: str
+    reasons: list[Reason]
+    next_step: NextExperiment
+    evidence: dict[str, str]
+
+
+def answer(decision: Decision, proposed: NextExperiment, criteria: Sequence[Criterion]) -> Wording:
+    """Return what is said about a run with these success criteria."""
+    missed = [row for row in criteria if row["met"] is False]
+    return Wording(
+        _headline(decision),
+        [
+            *_reasons(decision, missed),
+            *_of_account(decision),
+            *_worth_a_look(decision),
+            *_growing(decision.signals),
+        ],
+        {**proposed, "action": _step_of_baseline(decision) or proposed["action"]},
+        evidence_lines(decision.bundle, decision.signals, decision.listed),
+    )
+
+
+def step_formatter(decision: Decision) -> SentenceFormatter:
+    """Return what fills a next step: with the cause, or in a healthy run the first finding."""
+    formatter = _formatter(decision.signals, decision.diagnosis.cause)
+    code = decision.lead
+    call_site, error = (named(code.frame), code.error or "") if code else ("", "")
+    words = step_words(decision.bundle, formatter.nodes, call_site, error)
+    words["function"] = code.frame.name if code else ""
+    return replace(formatter, words={**formatter.words, **words})
+
+
+def step_words(bundle: Bundle, nodes: Sequence[str], call_site: str, error: str) -> dict[str, str]:
+    """Return what the sentences about the next step take from evidence.
+
+    People copy commands from these sentences, so each word must have the form of what it stands
+    for. ``call_site`` is a line of code, ``error`` a logged text that the sentence puts in quotes.
+    """
+    words = {
+        "call_site": call_site
+        if _CALL_SITE.fullmatch(call_site)
+        else "the code that the report names",
+        "error": _NOT_QUOTED.sub("…", error),
+    }
+    if not all(map(commands.is_name, nodes)):
+        words["nodes"] = "the affected node" + "s" * (len(nodes) > 1)
+    recorded = {node.name: node.handle for node in bundle.topology.nodes}
+    handles = [recorded.get(node) for node in nodes]
+    if any(handle and handle.kind == "process" for handle in handles):
+        return words | {"unpause": "kill -CONT PID", "start": "the command that started it before"}
+    containers = [
+        commands.name((handle and handle.name) or node, "CONTAINER")
+        for node, handle in zip(nodes, handles, strict=True)
+    ]
+    return words | {
+        verb: commands.line("docker", verb, *containers or ["CONTAINER"])
+        for verb in ("unpause", "start")
+    }
+
+
+def _step_of_baseline(decision: Decision) -> str:
+    """Return what a person has to do about the failed baseline; "" if that is not known.
+
+    The bundle only chooses one of our own sentences.
+    """
+    hypothesis = knobs.hypotheses().get(str(decision.failed_baseline.get("hypothesis")))
+    plan = hypothesis.experiment if hypothesis else None
+    if not isinstance(plan, knobs.StateChange) or plan.person is None:
+        return ""
+    cause = next((p for p in _code_of_baseline(decision) if p["is_cause"]), None)
+    call_site, error = (f"{cause['file']}:{cause['line']}", cause["error"]) if cause else ("", "")
+    words = step_words(decision.bundle, decision.nodes, call_site, error or "")
+    sentence = SentenceFormatter(decision.signals, decision.nodes, words).format(plan.person)
+    return sentence.text if sentence else ""
+
+
+def _formatter(signal_set: SignalSet, state: State | None) -> SentenceFormatter:
+    """Return a formatter for a cause, with its nodes and start time."""
+    nodes = () if state is None else state.nodes or (signal_set.nodes if state.everywhere else ())
+    host = signal_set.value("busiest_host")
+    words = {"host": f"Host {clean(host, 80)}" if host else "The host", "at": ""}
+    if state is not None:
+        moment = min((m for m, _ in state.moments), default=None)
+        words["at"] = f" at {moment[11:19]}" if moment else ""
+    return SentenceFormatter(signal_set, nodes, words)
+
+
+def _message(state: State, signal_set: SignalSet) -> list[Sentence]:
+    """Return the sentences about a cause, without those with unknown values."""
+    formatter = _formatter(signal_set, state)
+    sentences = []
+    for part in state.cause.entry.message:
+        if isinstance(part, Clause):
+            applies = causes.condition(part.if_, "message").evaluate(signal_set).tri is Tri.YES
+            sentences.append(formatter.format(part.say) if applies else None)
+        else:
+            sentences.append(formatter.format(part))
+    return [s for s in sentences if s is not None] or [
+        Sentence(say("cause", title=state.cause.entry.title), state.citations)
+    ]
+
+
+def _said(part: Iterable[str], formatter: SentenceFormatter) -> list[Sentence]:
+    """Return those of these sentences whose values are known."""
+    return [sentence for sentence in map(formatter.format, part) if sentence]
+
+
+def _headline(decision: Decision) -> str:
+    """Return what happened in one sentence; for a failed baseline, add its own headline."""
+    diagnosis, signal_set = decision.diagnosis, decision.signals
+    if diagnosis.cause is None and decision.bundle.only_clients:
+        return _of_clients(decision.symptom, signal_set)
+    if decision.unchecked:
+        return say("unchecked", gaps=[say("Gap", gap=gap) for gap in decision.unchecked])
+    others = [_message(state, signal_set)[0].text for state in diagnosis.other_failures]
+    if diagnosis.code is not None:
+        return " ".join([findings.text(diagnosis.code), *others])
+    account = deliveries.document(decision.bundle)
+    if diagnosis.miscounted:
+        return " ".join(each["text"] for each in account["miscounts"][:2])
+    if diagnosis.component == "presence" and (routes := account["missing_routes"]):
+        return routes["text"]
+    if diagnosis.cause is not None:
+        own = clean(decision.failed_baseline.get("headline") or "")
+        return " ".join([_message(diagnosis.cause, signal_set)[0].text, *others, own]).strip()
+    if diagnosis.category == HEALTHY:
+        return say(
+            "healthy",
+            delivered=signal_set.value("delivery_delay") is not None,
+            no_leak_check=[lacking(gap.why) for gap in decision.gaps if gap.check == "heap_leaks"],
+            count=len(decision.worth_fixing),
+            first=next(map(findings.text, decision.worth_fixing), ""),
+        )
+    return _without_cause(decision) if diagnosis.path else say("undecided")
+
+
+def _of_clients(symptom: Symptom, signal_set: SignalSet) -> str:
+    """Return the headline of a report of the clients alone."""
+    templates = _templates("only_clients")
+    figures = _said(templates["figures"], SentenceFormatter(signal_set))
+    result = "missed" if symptom.signs else "met" if symptom.kind == "none" else "unknown"
+    return " ".join([templates[result], *(each.text for each in figures), templates["limit"]])
+
+
+def _without_cause(decision: Decision) -> str:
+    """Return the headline of a path that ends at the symptom, or at a stage."""
+    diagnosis = decision.diagnosis
+    blames_servers = diagnosis.category != ABSTAIN
+    leads = (f for f in decision.listed if f.kind in (*WAITS, "cpu") and is_worth_fixing(f))
+    if diagnosis.stage and blames_servers and (lead := next(leads, None)):
+        return say("best_lead", lead=findings.text(lead))
+    problem = _templates("problems")[diagnosis.path[0].name if blames_servers else "too_few"]
+    stage, seconds = TITLES.get(diagnosis.stage), diagnosis.path[-1].seconds
+    return say("open", problem=problem, stage=stage, seconds=seconds)
+
+
+def _reasons(decision: Decision, missed: Sequence[Criterion]) -> list[Reason]:
+    """Return the symptom and its cause with their citations; ``missed`` are success criteria."""
+    diagnosis, signal_set = decision.diagnosis, decision.signals
+    state, formatter = diagnosis.cause, _formatter(signal_set, diagnosis.cause)
+    if state is None and diagnosis.category == HEALTHY:
+        return [_reason(HEALTHY, _said(_templates("healthy"), formatter))]
+    if state is None and diagnosis.category == ABSTAIN and not diagnosis.path:
+        return [_undecided(decision.bundle, signal_set, decision.gaps)]
+    stated, extra = list[Reason](), list[Reason]()
+    if state is not None and state.cause.kind == "run":
+        quotes = _refused_starts(signal_set) if state.element != "node_keeps_exiting" else []
+        extra = quotes + _of_baseline(decision.bundle)
+    else:
+        noticed = _said(_templates("symptoms").get(decision.symptom.kind, ()), formatter)
+        noticed = noticed or _missed(missed, signal_set)
+        stated += [_reason("symptom", noticed)] if noticed else []
+    if code := diagnosis.code:
+        stated.append(_reason("code", [Sentence(findings.text(code), code.citations)]))
+    elif state is None and not diagnosis.miscounted:
+        stated.append(_unexplained(diagnosis, signal_set))
+    of_causes = [
+        _reason(each.element, _message(each, signal_set), each.citations)
+        for each in filter(None, (state, *diagnosis.other_failures))
+    ]
+    stated = [*extra[:1], *stated, *of_causes[:1], *extra[1:], *of_causes[1:]]
+    # Claims without a citation are left out.
+    return [r for r in stated if r["citations"]] or stated[:1]
+
+
+def _of_account(decision: Decision) -> list[Reason]:
+    """Return where deliveries were lost or repeated, whatever the main symptom is."""
+    account = deliveries.document(decision.bundle)
+    cited = {step["step"]: step["citations"] for step in account["steps"]}
+    stated = [
+        Reason(rule="deliveries", text=each["text"], citations=cited[each["step"]] or cited["owed"])
+        for each in account["miscounts"][:OTHERS]
+    ]
+    if (routes := account["missing_routes"]) and decision.signals.value("routes_explain_loss"):
+        stated.append(Reason(rule="routes", text=routes["text"], citations=routes["citations"]))
+    return stated
+
+
+def _worth_a_look(decision: Decision) -> list[Reason]:
+    """Return where time and CPU go, if the cause is open or the servers fill their host."""
+    diagnosis, listed = decision.diagnosis, decision.listed
+    if diagnosis.category == HEALTHY or (diagnosis.category != "local_capacity" and diagnosis.kind):
+        return []
+    if diagnosis.miscounted:
+        return []  # Profiles show what is done, and not what is left out.
+    largest = first_of(listed, () if diagnosis.kind else WAITS, ["cpu"], ["allocated_bytes"])
+    largest = [f for f in listed[:1] if stands_out(f) and f not in largest] + largest
+    return [
+        _reason("profiles", [Sentence(say("worth_a_look", text=findings.text(f)), f.citations)])
+        for f in (largest if diagnosis.path else listed[:OTHERS])
+        if f not in decision.worth_fixing
+    ]
+
+
+def code_locations(decision: Decision) -> list[CodeLocation]:
+    """Return the lines of code that a verdict lists; for a failed baseline, those of its own."""
+    cause = decision.diagnosis.code
+    own = [findings.code_location(f, is_cause=f is cause) for f in decision.listed]
+    return _code_of_baseline(decision) or own
+
+
+def _code_of_baseline(decision: Decision) -> list[CodeLocation]:
+    baseline = decision.failed_baseline
+    try:
+        listed = baseline.get("code_locations") if baseline.get("category") else []
+        lines = msgspec.convert(listed, list[CodeLocation])[:OTHERS]
+    except msgspec.ValidationError:
+        return []
+    for position, line in enumerate(lines):
+        pointer = f"/code_locations/{position}/line"
+        cited = decision.bundle.cite(BASELINE, pointer=pointer, value=line["line"])
+        line["citations"] = [cited.as_dict()]
+    return lines
+
+
+def _growing(signal_set: SignalSet) -> list[Reason]:
+    """Return what grows slowly on each node, whatever the verdict is."""
+    stated = []
+    for name in GROWTH:
+        for node, signal in signal_set.per_node(name).items():
+            if signal.value not in (None, "none"):
+                holder = name == GROWTH[0] and signal_set.value("node_heap_holder", node)
+                text = say("growth", node=node, forecast=signal.value, holder=holder)
+                stated.append(_reason("growth", [Sentence(text, signal.citations)]))
+    return stated
+
+
+def _missed(rows: Sequence[Criterion], signal_set: SignalSet) -> list[Sentence]:
+    """Return a sentence for each missed criterion, with its value and limit."""
+    return [
+        Sentence(say("missed", **row), s.citations if (s := signal_set.get(row["signal"])) else ())
+        for row in rows
+        if row["limit"] and DETAILS.get(row["signal"]) not in {other["signal"] for other in rows}
+    ]
+
+
+def _reason(rule: str, sentences: Sequence[Sentence], more: Iterable[Citation] = ()) -> Reason:
+    """Combine sentences into one reason; the first citations of each sentence come first."""
+    first = [c for s in sentences for c in s.citations[:2]]
+    kept = list(dict.fromkeys([*first, *(c for s in sentences for c in s.citations), *more]))[
+        :CITATIONS
+    ]
+    return {
+        "rule": rule,
+        "text": " ".join(s.text for s in sentences),
+        "citations": [c.as_dict() for c in kept],
+    }
+
+
+def _unexplained(diagnosis: Diagnosis, signal_set: SignalSet) -> Reason:
+    """Without a known cause, return the slowest stage."""
+    sentences = [Sentence(say("unproven"))]
+    if diagnosis.stage:
+        text = say("slowest_stage", stage=TITLES[diagnosis.stage])
+        latency = signal_set.get("send_server_latency_mean")
+        sentences.append(Sentence(text, latency.citations if latency else ()))
+    sentences += _said(_templates("unexplained"), SentenceFormatter(signal_set))
+    return _reason("unexplained", sentences)
+
+
+def _undecided(bundle: Bundle, signal_set: SignalSet, gaps: Sequence[Gap]) -> Reason:
+    names = ("send_errors", "achieved_rate_ratio", "send_server_latency_mean", "workload_ran")
+    missing = [signals.title(n) for n in names if signal_set.value(n) is None]
+    missing[:0] = [say("Gap", gap=gap) for gap in gaps if gap.due]
+    known = tuple(c for n in names if (s := signal_set.get(n)) for c in s.citations[:1])
+    if not known:
+        readable = (rel for rel in bundle.files if bundle.sha256(rel))
+        known = tuple(bundle.cite(rel) for rel in itertools.islice(readable, 1))
+    return _reason(ABSTAIN, [Sentence(say("undecided", missing=missing), known)])
+
+
+def _refused_starts(signal_set: SignalSet) -> list[Reason]:
+    """Return the nodes that failed to start, with a log line of one of them."""
+    failed = {n: s for n, s in signal_set.per_node("node_start_failed").items() if s.value is True}
+    quoted = next(((n, c) for n, s in failed.items() for c in s.citations if c.excerpt), None)
+    if quoted is None:
+        return []
+    everybody = len(failed) == len(signal_set.nodes) > 1
+    node, line = quoted[0], quoted[1].excerpt
+    words = ": ".join(message or error for message, error in _MESSAGE_OR_ERROR.findall(line))
+    words = words or unwrap(line.encode(errors="replace")).text.decode(errors="replace")
+    text = say("start_failed", everybody=everybody, nodes=failed, node=node, words=words)
+    cited = tuple(c for s in failed.values() for c in s.citations[:1])
+    return [_reason("start_failed", [Sentence(text, cited)])]
+
+
+def _of_baseline(bundle: Bundle) -> list[Reason]:
+    reference = bundle.read_json(BASELINE) or {}
+    if reference.get("category") in (None, HEALTHY):
+        return []
+    text = say("baseline", bundle=reference.get("bundle_id", "of unknown name"))
+    cite = bundle.cite(BASELINE, pointer="/category", value=clean(reference["category"], 80))
+    return [_reason("baseline", [Sentence(text, (cite,))])]
+
+
+# -- steps from the symptom to the cause -----------------------------------------------------------
+
+
+def walk(decision: Decision) -> list[WalkStep]:
+    """Return each hop of the descent in words."""
+    diagnosis, signal_set = decision.diagnosis, decision.signals
+
+    def text(hop: Hop) -> str:
+        if hop.level == "code" and diagnosis.code:
+            found, waited = findings.text(diagnosis.code), diagnosis.code.per_message or 0.0
+            stage = next((each.seconds for each in diagnosis.path if each.level == "stage"), None)
+            exceeds = diagnosis.code.kind in WAITS and stage and waited > stage
+            return say("whole_stage", finding=found) if exceeds else found
+        if hop.level == "resource" and diagnosis.cause:
+            return _message(diagnosis.cause, signal_set)[0].text
+        if hop.level == "stage":
+            return _stage(hop, decision.breakdown, signal_set)
+        problem, late = _templates("problems")[hop.name], diagnosis.stage == DELIVERY
+        cluster = decision.breakdown.cluster
+        outside = hop.seconds == cluster.whole and cluster.stages.get("client")
+        return say(
+            "symptom", problem=problem, seconds=hop.seconds, of_deliveries=late, outside=outside
+        )
+
+    return [
+        WalkStep(
+            level=hop.level,
+            name=hop.name,
+            text=text(hop),
+            seconds=hop.seconds,
+            citations=[citation.as_dict() for citation in hop.citations[:CITATIONS]],
+        )
+        for hop in diagnosis.path
+    ]
+
+
+def _stage(hop: Hop, breakdown: Breakdown, signal_set: SignalSet) -> str:
+    """Return the time of a stage, its slowest node, and what serves it there."""
+    by_node = {a.node: s for a in breakdown.nodes if (s := a.stages.get(hop.name))}
+    slowest = max(by_node, key=lambda n: by_node[n], default=None)
+    text = say(
+        "stage", seconds=hop.seconds, stage=TITLES[hop.name], by_node=by_node, slowest=slowest
+    )
+    formatter = SentenceFormatter(signal_set, (slowest,) if slowest else ())
+    skewed = (signal_set.number("appends_vs_peers", slowest) or 0) >= SKEWED
+    templates = [
+        t
+        for t in _templates("servers").get(hop.name, ())
+        if skewed or "{appends_vs_peers}" not in t
+    ]
+    return " ".join([text, *(sentence.text for sentence in _said(templates, formatter))])
+
+
+# -- alternatives, unknowns and all causes ---------------------------------------------------------
+
+
+def alternatives(decision: Decision) -> list[Alternative]:
+    """Return other possible categories, and why they were ruled out."""
+    stated: dict[str, str] = {}
+    diagnosis, signal_set = decision.diagnosis, decision.signals
+    category = diagnosis.category
+    if diagnosis.cause is not None:
+        failures = {state.element for state in diagnosis.other_failures}
+        for other in (state for state in diagnosis.others if state.element not in failures):
+            name = other.category(decision.symptom.kind)
+            if name not in (None, category) and other.cause.kind not in ("run", "wait"):
+                stated.setdefault(str(name), say("also_seen", title=other.cause.entry.title))
+    for entry in _templates("ruled_out"):
+        applies = causes.condition(entry["if"], "ruled_out").evaluate(signal_set).tri is Tri.YES
+        sentence = SentenceFormatter(signal_set).format(entry["say"]) if applies else None
+        if sentence is not None and entry["category"] not in (category, *stated):
+            stated[entry["category"]] = sentence.text
+    kept = list(stated.items())[:OTHERS] or [(HEALTHY, say("not_healthy"))]
+    each = round((1 - decision.confidence) / len(kept), 2)
+    return [{"category": name, "confidence": each, "why_not": why} for name, why in kept]
+
+
+def unknowns(decision: Decision) -> list[Unknown]:
+    """Return the checks that were not made, and missing signals that could change the verdict."""
+    diagnosis, states, signal_set = decision.diagnosis, decision.states, decision.signals
+    rows = _disturbances(signal_set)
+    if diagnosis.category == HEALTHY and signal_set.value("delivery_delay") is None:
+        rows.append(_unknown(**_templates("deliveries_unseen")))
+    cause = diagnosis.cause
+    before = states[: states.index(cause)] if cause in states else states
+    for state in before:
+        if state.tri is not Tri.UNKNOWN or not state.evaluation.undecided:
+            continue
+        name = state.evaluation.undecided[0]
+        signal = signal_set.get(name) or next(iter(signal_set.per_node(name).values()), None)
+        why = clean((signal.why_unknown if signal else None) or "it is not recorded", 200)
+        what = state.cause.entry.title
+        rows.append(_unknown(name, what, f"{why.rstrip('.')}."))
+    # That there was no simulator is said only once.
+    if decision.symptom.at_gateways:
+        others = [row for row in rows if not str(row["signal"]).startswith(("sim_", "workload_"))]
+        by_reason: dict[str, Unknown] = {}
+        for row in others:
+            first = by_reason.setdefault(row["why"], row)
+            if first is not row:
+                first["what"] += f", {row['what']}"
+        rows = [_unknown(**_templates("clients_unseen")), *by_reason.values()]
+    return [*map(_of_gap, decision.gaps), *rows[:12]]
+
+
+def _of_gap(gap: Gap) -> Unknown:
+    why = f"{clean(lacking(gap.why)).rstrip('.')}."
+    return Unknown(signal=None, check=gap.check, due=gap.due, what=say("Gap", gap=gap), why=why)
+
+
+def _unknown(signal: str, what: str, why: str) -> Unknown:
+    return Unknown(signal=signal, check=None, due=False, what=what, why=why)
+
+
+def _disturbances(signal_set: SignalSet) -> list[Unknown]:
+    """Return what is unknown because of a host, a clock or the collector itself."""
+    rows: list[Unknown] = []
+    formatter = SentenceFormatter(signal_set)
+    for entry in _templates("disturbances"):
+        what, why = formatter.format(entry["what"]), formatter.format(entry["why"])
+        if signal_set.value(entry["signal"]) not in (None, 0, "none") and what and why:
+            text = what.text[:1].lower() + what.text[1:]
+            rows.append(_unknown(entry["signal"], text, why.text))
+    return rows
+
+
+def causes_table(diagnosis: Diagnosis, states: Sequence[State]) -> list[CheckedCause]:
+    """Return every cause with its result and the comparisons behind it."""
+    cause = diagnosis.cause
+    results = {Tri.YES: "holds", Tri.NO: "no", Tri.UNKNOWN: "unknown"}
+    return [
+        {
+            "element": state.element,
+            "title": state.cause.entry.title,
+            "kind": state.cause.kind,
+            "component": state.component,
+            "result": "cause" if state is cause else results[state.tri],
+            "nodes": list(state.nodes),
+            "comparisons": _comparisons(state),
+        }
+        for state in states
+    ]
+
+
+def _comparisons(state: State) -> list[SignalComparison]:
+    rows: dict[tuple[Any, ...], SignalComparison] = {}
+    for leaf in state.evaluation.leaves:
+        key = (leaf.signal, leaf.node, leaf.op, str(leaf.threshold))
+        if leaf.op == "known" or key in rows or leaf.result is Tri.UNKNOWN:
+            continue
+        rows[key] = {
+            "signal": leaf.signal,
+            "node": leaf.node,
+            "op": leaf.op,
+            "threshold": leaf.threshold,
+            "value": leaf.value,
+            "result": leaf.result.value,
+            "citations": [c.as_dict() for c in leaf.citations[:1]]
+            if state.tri is Tri.YES and leaf.result is Tri.YES
+            else [],
+        }
+    return list(rows.values())

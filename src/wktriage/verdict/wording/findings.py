@@ -1,0 +1,58 @@
+"""Puts findings into words, with the templates in findings.yml, and into verdict.json."""
+
+from __future__ import annotations
+
+from itertools import dropwhile
+
+import msgspec
+
+from wktriage.diagnosis.document import CodeLocation, MeasuredLine, WorthFixing
+from wktriage.diagnosis.findings.finding import Finding, Gain, named
+from wktriage.verdict.wording.templates import say
+
+CALLERS = 5
+"""Most callers of a finding that a verdict lists."""
+
+
+def text(finding: Finding) -> str:
+    """Return the sentences about a finding."""
+    return " ".join(
+        say(type(fact).__name__, finding=finding, **msgspec.structs.asdict(fact))
+        for fact in finding.facts
+    )
+
+
+def code_location(finding: Finding, *, is_cause: bool) -> CodeLocation:
+    """Return a finding's entry under ``code_locations`` in verdict.json."""
+    own = [frame for frame in finding.frames if frame.own]
+    outwards = list(dropwhile(lambda frame: frame.declaration != finding.frame.declaration, own))
+    return {
+        **_measured(finding),
+        "callers": [named(frame) for frame in outwards[1 : CALLERS + 1]],
+        "error": finding.error,
+        "is_cause": is_cause,
+    }
+
+
+def worth_fixing(finding: Finding, gain: Gain) -> WorthFixing:
+    """Return a finding's entry under ``findings`` in verdict.json, still without its command."""
+    said = say("Gain", changed=finding.changed, **gain._asdict())
+    return {
+        **_measured(finding),
+        "gain": {"of": gain.budget, "share": gain.share, "per_message": gain.amount, "text": said},
+        "command": None,
+    }
+
+
+def _measured(finding: Finding) -> MeasuredLine:
+    return {
+        "kind": finding.kind,
+        "function": finding.frame.function,
+        "file": finding.frame.file,
+        "line": finding.frame.line,
+        "share": finding.share,
+        "per_message": finding.per_message,
+        "nodes": list(finding.nodes),
+        "text": text(finding),
+        "citations": [citation.as_dict() for citation in finding.citations],
+    }

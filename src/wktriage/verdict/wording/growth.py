@@ -1,0 +1,44 @@
+"""Puts what grows with the size of a cluster into words (growth.yml), as a case stores it."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from wktriage.diagnosis import scaling
+from wktriage.diagnosis.findings.finding import Finding
+from wktriage.diagnosis.scaling.document import BlockCount, Fit, GrowthEntry, RunCitation
+from wktriage.diagnosis.scaling.fit import Runs
+from wktriage.verdict.wording import findings
+from wktriage.verdict.wording.templates import lacking
+
+
+def fit(runs: Runs) -> Fit:
+    """Return what grows in these runs; see ``scaling.fit``."""
+    groups, as_expected, counted, unknown = scaling.fit(runs)
+    found, expected = map(_entry, groups), (_entry([each]) for each in as_expected)
+    return Fit(tuple(runs.sizes), (*found,), (*expected,), counted, (*map(lacking, unknown),))
+
+
+def _entry(group: Sequence[Finding]) -> GrowthEntry:
+    """Return the first finding with the evidence of all."""
+    frame, laws = group[0].frame, [each.law for each in group if each.law]
+    law, names = laws[0], [frame.declaration for each in group for frame in each.frames]
+    citations = (citation.as_dict() for each in group for citation in each.citations)
+    cited = zip((bundle for each in laws for bundle in each.bundles), citations, strict=True)
+    return GrowthEntry(
+        law.kind,
+        frame.declaration,
+        frame.file,
+        frame.line,
+        round(law.exponent, 2),
+        law.expected,
+        tuple(law.values),
+        law.unit,
+        group[0].share,
+        " ".join(map(findings.text, group)),
+        law.label,
+        law.seconds,
+        tuple(name for name in dict.fromkeys(names) if name != frame.declaration),
+        tuple(BlockCount(*block, tuple(counts)) for block, counts in law.blocks),
+        tuple(RunCitation(bundle=bundle, **citation) for bundle, citation in cited),
+    )

@@ -1,0 +1,279 @@
+"""What is said about loose logs, dumps and profiles: how they were read, and what to do next."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+
+from wktriage.bundle import layout, profiles, traces
+from wktriage.bundle.bundle import Bundle
+from wktriage.core.model import Citation
+from wktriage.diagnosis.detectors import crashes
+from wktriage.diagnosis.detectors.costs import SAMPLE_TYPES
+from wktriage.diagnosis.detectors.errors import Occurs
+from wktriage.diagnosis.detectors.leaks import CROWD
+from wktriage.diagnosis.detectors.waits import MayHoldItself
+from wktriage.diagnosis.document import NextExperiment, Reason
+from wktriage.diagnosis.findings.finding import WAITS, Finding, named
+from wktriage.diagnosis.findings.ranking import LISTED, stands_out
+from wktriage.diagnosis.findings.traced import traced
+from wktriage.diagnosis.pasted import (
+    BENCHMARK,
+    LOG,
+    TABLE,
+    UNKNOWN,
+    is_on_path,
+    lines_read,
+    only_searched,
+    profile_count,
+    program_of,
+)
+from wktriage.diagnosis.reading import Reading
+from wktriage.diagnosis.text import clean, counted, show
+from wktriage.profiles import stacks, waiting
+from wktriage.profiles.stacks import Stack
+from wktriage.verdict.wording import critical_path, explanation, findings
+from wktriage.verdict.wording.evidence_summary import evidence_lines
+from wktriage.verdict.wording.templates import say
+
+UNDERSTOOD = 0.8
+"""Least share of the lines that must be understood to say that they show nothing. The rest of a
+real log is its banner."""
+
+EXCERPT = 10
+"""A dump with no more different stacks than this is a part that somebody has picked."""
+
+JUST_BEFORE = 2
+"""Most lines from an error to a crash that may follow from it: the next, or after a blank one."""
+
+_BLOCKED = {
+    **dict.fromkeys(("lock", "stuck"), "find_holder"),
+    "full_channel": "find_receiver",
+    "goroutine_leak": "find_leak",
+}
+"""What to look for at a line where goroutines are, before more evidence is collected."""
+
+_MISUSE = {
+    "unguarded": re.compile(r"concurrent (?:map|read|write|use|access)"),
+    "closed_channel": re.compile(r"(?:send on|close of) closed channel"),
+}
+"""Panics for which the line that crashed is only one of two that are involved."""
+
+_CONSUMERS = {
+    "heap": "holder",
+    **dict.fromkeys(("cpu", "allocated_bytes", "allocations"), "consumer"),
+}
+"""The step for what a profile shows: whoever gave one is not asked for it."""
+
+_DELAY = re.compile(
+    r"(?i)deadline|time ?out|timed out|\bslow|took too long|busy|backpressur|\bfull\b|too many"
+    r"|overload|exhausted|blocked|超时"
+)
+"""Errors that say that something was too slow. Only for these can profiles show the reason."""
+_NO_CONNECTION = re.compile(
+    r"(?i)\b(?:dial|link|route|conn|connect\w*|(?:un)?reach\w*|offline|forward\w*)\b"
+    r"|(?:node|peer|member) (?:is |does )?not (?:found|exist|online)|连接|节点不"
+)
+_PEER_FIELD = re.compile(
+    r"(?i)(?:to|(?:to|target|remote|leader|peer|dest)?[_-]?(?:node|peer|member|leader|target))"
+    r"[_-]?(?:id)? ([\w.:-]{1,60})"
+)
+"""A field that names another node, as "name value". The value is safe to show in a step."""
+
+
+def answer(decision: Reading, proposed: NextExperiment) -> explanation.Wording:
+    """Return what is said about pasted files."""
+    bundle, listed, read = decision.bundle, decision.listed, _how_read(decision.bundle)
+    of_runs = evidence_lines(bundle, decision.signals, listed)
+    first = next(iter(decision.worth_fixing or listed), None)
+    if decision.paths and (first is None or is_on_path(first)):
+        headline, action = critical_path.answer(decision.paths, first)
+        step = _by_hand(proposed, action)
+    elif (results := lines_read(bundle)[BENCHMARK]) and (not first or first.kind == "error"):
+        headline = say("pasted_benchmarks", results=results, error=first and findings.text(first))
+        step = _by_hand(proposed, say("benchstat"))
+    else:
+        headline, step = _headline(bundle, listed), _next_step(bundle, listed, proposed)
+    return explanation.Wording(
+        headline,
+        _reasons(bundle, listed, headline),
+        step,
+        dict.fromkeys(of_runs, "none")
+        | {"read": read, "app_logs" if bundle.texts else "pprof": read},
+    )
+
+
+def _how_read(bundle: Bundle) -> str:
+    """Say how many lines were read as what, and what was left out."""
+    lines, binary = lines_read(bundle), profile_count(bundle)
+    parts = [counted(binary, "profile")] if binary else []
+    if bundle.execution_traces:
+        found = traced(bundle)
+        messages = {journey: len(costs.paths) for journey, costs in found.costs.items()}
+        parts.append(say("path_read", read=found.files, unread=found.unread, messages=messages))
+    if lines:
+        files = f" in {len(bundle.texts)} files" if bundle.texts[1:] else ""
+        kinds = ", ".join(f"{show(number)} {kind}" for kind, number in lines.items())
+        parts.append(f"{counted(lines.total(), 'line')}{files}: {kinds}")
+    if only_searched(bundle):
+        parts.append(f"after line {traces.IN_FULL}, only stacks and errors were searched for")
+    unread = bundle.topology.unread
+    more = [f"{counted(len(unread) - LISTED, 'more file')} left out"] * (len(unread) > LISTED)
+    notes = [clean(note, 200) for note in unread[:LISTED]]
+    return "; ".join([*parts, *notes, *more, *bundle.budget.statements()]) or "nothing"
+
+
+def _headline(bundle: Bundle, listed: Sequence[Finding]) -> str:
+    """Return what stands out most. It only says that nothing does if nearly all was understood."""
+    lines, node = lines_read(bundle), profiles.read(bundle)[bundle.nodes[0]]
+    seen = [stack for sample in node.samples[-1:] for stack in sample.profile.stacks]
+    goroutines = sum(stack.value for stack in seen)
+    if listed:
+        first = listed[0]
+        minor = (
+            first.kind in WAITS
+            and not stands_out(first)
+            and (len(seen) > EXCERPT or goroutines > CROWD)
+        )
+        text, before = findings.text(first), _error_before(first, listed[1:])
+        return say("pasted_finding", minor=minor, goroutines=goroutines, text=text, before=before)
+    logged = [
+        frames for file in bundle.texts for frames in traces.read(bundle, file).logged.values()
+    ]
+    picked = sorted(seen, key=lambda stack: -stack.value) if len(seen) <= EXCERPT else []
+    groups = [
+        (stack.value, frame, waiting.activity(stack.frames, stack.state))
+        for stack in (picked if seen else [Stack(frames, 1) for frames in logged[:EXCERPT]])
+        for frame in stacks.blamed(stack.frames, "")[:1]
+    ]
+    if blocked := _longest_blocked(bundle):
+        frame = stacks.blamed(blocked.frames, "")[0]
+        return say("pasted_long_wait", stack=blocked, frame=frame, goroutines=goroutines)
+    if groups:
+        return say("pasted_stack", groups=groups[:2], goroutines=goroutines)
+    tables = (profiles.table(bundle, file) for file in bundle.texts)
+    if other := [table.kind for table in tables if table.rows and table.kind not in SAMPLE_TYPES]:
+        return say("pasted_table", kind=other[0])
+    if bundle.budget.left_out or bundle.topology.unread:
+        return say("pasted_unread")
+    if lines[UNKNOWN] > (1 - UNDERSTOOD) * lines.total():
+        return say("pasted_unknown", unknown=lines[UNKNOWN], lines=lines.total())
+    if seen and not any(stacks.owner(stack.frames) for stack in seen):
+        return say("pasted_foreign")
+    return say(
+        "pasted_nothing",
+        log=lines[LOG],
+        # An error without a level is only recognised in the lines that are read one by one.
+        read_until=traces.IN_FULL if only_searched(bundle) else None,
+        goroutines=goroutines if seen else None,
+        profile=lines[TABLE] or node.cpu or node.heaps,
+    )
+
+
+def _reasons(bundle: Bundle, listed: Sequence[Finding], headline: str) -> list[Reason]:
+    """Return what was found, with its citations."""
+    cited: dict[str, tuple[Citation, ...]] = {}
+    for finding in listed:
+        cited.setdefault(findings.text(finding), finding.citations)
+    texts = list(cited)
+    if not texts:
+        files = [file for file in bundle.files if layout.is_evidence(file) or file in bundle.texts]
+        files, texts = [*bundle.execution_traces, *files], [headline]
+        cited[texts[0]] = tuple(bundle.cite(file) for file in files[:LISTED] if bundle.sha256(file))
+    return [
+        Reason(
+            rule="profiles" if position else "code",
+            text=say("worth_a_look", text=text) if position else text,
+            citations=[citation.as_dict() for citation in cited[text]],
+        )
+        for position, text in enumerate(texts[: LISTED + 1])
+    ]
+
+
+def _next_step(
+    bundle: Bundle, listed: Sequence[Finding], proposed: NextExperiment
+) -> NextExperiment:
+    """Return a step that this program allows: only WuKongIM's main branch can be attached to."""
+    program, first = program_of(bundle, listed), next(iter(listed), None)
+    if first and first.remedy:
+        name = first.remedy
+    elif first and first.kind == "error" and (step := _step_without_profiles(first)):
+        return _by_hand(proposed, step)
+    elif first and first.kind == "panic":
+        name = "race" if first.error == crashes.RACE else "panic" if first.frames else "no_stack"
+        misuse = (step for step, words in _MISUSE.items() if words.search(first.error or ""))
+        name = next(misuse, name) if first.frames else name
+    elif first and first.kind in _CONSUMERS:
+        name = _CONSUMERS[first.kind]
+    elif first and any(isinstance(fact, MayHoldItself) for fact in first.facts):
+        name = "locks_twice"
+    elif first is None and _lone_running(bundle):
+        name = "no_message"
+    elif first is None and _longest_blocked(bundle):
+        name = "second_dump"
+    else:
+        name = f"profiles_{program}"
+    words = explanation.step_words(bundle, (), named(first.frame) if first else "", "")
+    # For the main branch, the hypothesis has the step and its command.
+    attach = name == "profiles_main"
+    action = (proposed["action"] or "") if attach else say(name, line=words["call_site"])
+    if first is None and lines_read(bundle)[LOG]:
+        action = f"{say('stderr')} {action}"
+    elif first and first.kind == "error" and name.startswith("profiles_"):
+        warns = any(isinstance(fact, Occurs) and fact.level == "WARN" for fact in first.facts)
+        action = f"{say('delay', warns=warns)} {action}"
+    elif first and first.kind in _BLOCKED and name.startswith("profiles_"):
+        action = f"{say(_BLOCKED[first.kind], line=words['call_site'])} {action}"
+    elif name == "panic" and program == "v2":
+        action += f" {say('report_v2')}"
+    if attach:
+        return {**proposed, "action": action}
+    return _by_hand(proposed, action)
+
+
+def _by_hand(proposed: NextExperiment, action: str) -> NextExperiment:
+    return {**proposed, "action": action, "command": None, "check": None, "experiment": None}
+
+
+def _step_without_profiles(error: Finding) -> str:
+    """Return what to do about a logged error; "" if it reports a delay, which profiles explain."""
+    logged = next(fact for fact in error.facts if isinstance(fact, Occurs))
+    fields = (_PEER_FIELD.fullmatch(field) for field in (*logged.shared, *logged.only_first))
+    # A field that is just called "node" may be the one that wrote the log, so others come first.
+    peers = sorted(filter(None, fields), key=lambda field: field[0].lower().startswith("node"))
+    if logged.survived:
+        return say("survived")
+    if peers and _NO_CONNECTION.search(logged.words):
+        return say("peer_unreachable", peer=peers[0][1])
+    if crashes.UNREACHABLE.search(logged.words):
+        return say("unreachable")
+    return "" if _DELAY.search(logged.words) else say("unknown_error", warns=logged.level == "WARN")
+
+
+def _longest_blocked(bundle: Bundle) -> Stack | None:
+    """Return the largest group of a dump's excerpt, if Go says for how long it has been blocked.
+
+    A whole dump always has such goroutines, which idle. In an excerpt, somebody has picked them.
+    """
+    samples = profiles.read(bundle)[bundle.nodes[0]].samples
+    seen = [stack for sample in samples[-1:] for stack in sample.profile.stacks]
+    own = [stack for stack in seen if len(seen) <= EXCERPT and stacks.blamed(stack.frames, "")]
+    largest = max(own, key=lambda stack: (stack.value, stack.minutes), default=None)
+    return largest if largest and largest.minutes else None
+
+
+def _error_before(crash: Finding, others: Sequence[Finding]) -> str | None:
+    """Return the error that was logged just before a crash: code often goes on after one."""
+    at = crash.citations[0]
+    for other in others if crash.kind == "panic" and not crash.remedy else ():
+        cited = other.citations[0]
+        near = cited.file == at.file and 0 < (at.line or 0) - (cited.line or 0) <= JUST_BEFORE
+        if near and other.kind == "error":
+            return other.error
+    return None
+
+
+def _lone_running(bundle: Bundle) -> bool:
+    """Return whether the only dump is one running goroutine, as Go prints it below a panic."""
+    samples = profiles.read(bundle)[bundle.nodes[0]].samples
+    return [stack.state for sample in samples for stack in sample.profile.stacks] == ["running"]

@@ -1,0 +1,68 @@
+---
+# Headlines and reasons (Jinja; the filters are in templates.py). Sentences that cite signals are in explanation.yml.
+
+# The headline of a run without a cause.
+unchecked: "No problem was seen, but this could not be checked: {{ gaps | join('; ') }}."
+healthy: >-
+  {% set found = ', with ' ~ count | counted('finding') if count else '' %}
+  {% if not delivered %}Sends meet all criteria. The servers delivered nothing.
+  {% elif no_leak_check %}All criteria are met{{ found }}. Leaks were not checked: {{ no_leak_check[0] }}.
+  {% elif count %}All criteria are met{{ found }}. {{ first }}
+  {% else %}All criteria are met.{% endif %}
+undecided: >-
+  There is not enough evidence to decide.
+  {% if missing is defined %}Unknown: {{ missing | join('; ') or 'the cause' }}.{% endif %}
+open: >-
+  {{ problem }}
+  {% if stage %}The slowest stage takes {{ seconds | show('s') }} ({{ stage }}).{% endif %}
+  The cause is open.
+best_lead: "{{ lead }} That is the best lead, but no cause is proven."
+
+# Reasons.
+cause: This is {{ title }}.
+missed: "{{ title | capitalize }}: {{ value }} (limit: {{ limit }})."
+unproven: No cause is proven.
+slowest_stage: "Messages spend most of their time here: {{ stage }}."
+worth_a_look: "Worth a look: {{ text }}"
+growth: >-
+  {{ node }}'s {{ forecast | clean }}.
+  {% if holder %}Most of the new memory is held by {{ holder | clean }}.{% endif %}
+start_failed: >-
+  {{ 'No node started' if everybody else nodes | listing ~ ' did not start' }}. {{ node }} logged:
+  "{{ words | clean(300) }}".
+baseline: The baseline was the run {{ bundle | clean(80) }}.
+
+# The steps from the symptom to the cause.
+symptom: >-
+  {{ problem }}
+  {% if seconds %}A {{ 'delivery' if of_deliveries else 'message' }} takes {{ seconds | show('s') }}
+  {%- if outside %}: {{ (seconds - outside) | show('s') }} in the servers, and the rest outside{% endif %}.{% endif %}
+whole_stage: Samples of goroutines, which are less exact, put all of that at one line. {{ finding }}
+stage: >-
+  {{ seconds | show('s') }} of it: {{ stage }}
+  {%- if by_node | length > 1 %}, longest on {{ slowest }} ({{ by_node[slowest] | show('s') }}){% endif %}.
+
+# Why it is not another category.
+also_seen: "Also seen: {{ title }}. That is a consequence of the cause, or minor compared with it."
+not_healthy: A success criterion was missed or not measured.
+
+# What changed since the reference (report/text/changes.py).
+changes: >-
+  With run {{ reference }}{% if commit %} ({{ commit[:7] }}{{ ', edited' if edited }}){% endif %}:
+  {% set more_cost = (more | length | counted('function costs', 'functions cost')) ~ ' more' %}
+  {% if not compared %}functions can't be compared, since the runs have no profiles of all nodes in common.
+  {% elif more and less %}{{ more_cost }}, {{ less | length }} less.
+  {% elif more %}{{ more_cost }}.
+  {% elif less %}{% set function, amount, title, unit = removed[0] %}
+  your change removed {{ amount | show(unit) }} ({{ title }}) in {{ function }}.
+  {% else %}no function changed.
+  {% set seen = [cpu and cpu | show('s') ~ ' of CPU time', allocated and allocated | show('bytes')] | select | list %}
+  {% if seen %}A new one would show from {{ seen | join(' or ') }} per message.{% endif %}{% endif %}
+  {% if others %}verdict.json has {{ others }} more.{% endif %}
+no_reference: No healthy run of other code has these inputs. A later one will be compared with this run.
+edited: >-
+  {% set diff = 'The diff from ' ~ since ~ ', without the edits of the reference,' if since else 'The diff' %}
+  {% if unread %}It is unknown whether the diff touches {{ function }}: the checkout has changed since.
+  {% elif not edited %}{{ diff }} touches neither {{ function }} nor its callers in this goroutine.
+  {% else %}{{ diff }} touches {{ edited }}{% if edited != function %} ({{ path | join(' > ') }}){% endif %}:
+  {{ commit or 'not committed yet' }}.{% endif %}

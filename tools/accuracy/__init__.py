@@ -1,0 +1,1 @@
+"""Scores: how often verdicts and findings are right on labelled recordings."""

@@ -1,0 +1,179 @@
+"""Switches off each rule and each threshold in turn, and counts the verdicts that change.
+
+    python -m tools.accuracy.ablation              # the recordings in incidents/
+    python -m tools.accuracy.ablation BUNDLE...    # these bundles, archives or pasted files
+
+This covers the rules, each cause and each threshold in its condition, and the named numbers of the
+decision, the detectors and the signals. A threshold is moved out of reach, to either side. Evidence
+is parsed once, and what has decided three recordings is not tried again.
+What changes no verdict needs a unit test that shows the case that it is for, or should go.
+"""
+
+from __future__ import annotations
+
+import ast
+import inspect
+import math
+from collections import defaultdict
+from collections.abc import Callable, Container, Iterator
+from dataclasses import replace
+from functools import cache, partial
+from pathlib import Path
+from types import ModuleType
+from unittest import mock
+
+import click
+
+from wktriage.bundle.archive import gathered
+from wktriage.bundle.bundle import Bundle
+from wktriage.core.budget import Budget
+from wktriage.core.errors import UsageError
+from wktriage.core.model import SignalSet
+from wktriage.core.paths import PROJECT, cache_dir
+from wktriage.diagnosis import detectors, signals
+from wktriage.diagnosis.decision import breakdown, checks, drilldown, result, rules, symptom
+from wktriage.diagnosis.findings.ranking import ranked
+from wktriage.diagnosis.predicates import Predicate
+from wktriage.diagnosis.reading import Reading, read
+from wktriage.incidents import library
+
+NAMED = 3
+"""Most recordings that are looked for, and named, for each row."""
+
+
+def outcome(reading: Reading) -> object:
+    """Return what must not change: category, cause, nodes, confidence and the findings' order."""
+    diagnosis = reading.diagnosis
+    lines = [f and (f.kind, f.frame) for f in (diagnosis.code, *reading.worth_fixing)]
+    cause = diagnosis.cause and diagnosis.cause.element, diagnosis.stage
+    return diagnosis.category, cause, reading.nodes, reading.confidence, lines
+
+
+Variants = Iterator[tuple[str, Callable[[], Reading]]]
+"""What is switched off, each with a function that judges the recording without it."""
+
+
+def changes(reading: Reading, settled: Container[str] = ()) -> dict[str, bool]:
+    """Return for each rule and threshold whether the verdict is another one without it."""
+    usual, changed = outcome(reading), defaultdict[str, bool](bool)
+    for switch in (_without_rules, _without_causes, _without_numbers):
+        for name, judge in switch(reading):
+            if name not in settled and not changed[name]:
+                changed[name] = _outcome_of(judge) != usual
+    return changed
+
+
+def _outcome_of(judge: Callable[[], Reading]) -> object:
+    try:
+        return outcome(judge())
+    except (LookupError, StopIteration, ArithmeticError, ValueError):
+        return "there is no verdict"
+
+
+def _without_rules(reading: Reading) -> Variants:
+    for listed in ("EXCLUSIONS", "RULES"):
+        every = getattr(rules, listed)
+        for rule in every:
+            with mock.patch.object(rules, listed, [each for each in every if each is not rule]):
+                yield f"rule {rule.__name__}", partial(replace, reading)
+
+
+def _without_numbers(reading: Reading) -> Variants:
+    deciding = (checks, symptom, breakdown, drilldown, result)
+    for module in (*deciding, *detectors.DETECTORS, *signals.AREAS):
+        for name, number in _numbers(module).items():
+            for value in (0, 10**9):
+                with mock.patch.object(module, name, type(number)(value)):
+                    label = f"number {module.__name__.partition('diagnosis.')[2]}.{name}"
+                    yield label, partial(_again, reading, module)
+
+
+@cache
+def _numbers(module: ModuleType) -> dict[str, float]:
+    """Return the numbers that a module defines itself."""
+    statements = ast.parse(inspect.getsource(module)).body
+    targets = (t for s in statements if isinstance(s, ast.Assign) for t in ast.walk(s.targets[0]))
+    values = {t.id: getattr(module, t.id) for t in targets if isinstance(t, ast.Name)}
+    return {name: value for name, value in values.items() if type(value) in (int, float)}
+
+
+def _again(reading: Reading, module: ModuleType) -> Reading:
+    """Judge a recording again, but only repeat the step of this module and the decision."""
+    bundle, measured, findings = reading.bundle, reading.signals, reading.findings
+    if module in signals.AREAS:
+        measured = _measured_again(bundle)
+    elif module in detectors.DETECTORS:
+        with mock.patch.object(detectors, "DETECTORS", [module]):
+            own = detectors.find(bundle, measured)
+        others = (f for f in findings if type(f.facts[0]).__module__ != module.__name__)
+        findings = ranked([*own, *others])
+    with (
+        mock.patch.object(signals, "compute", return_value=measured),
+        mock.patch.object(detectors, "find", return_value=findings),
+    ):
+        return read(bundle)
+
+
+def _measured_again(bundle: Bundle) -> SignalSet:
+    """Compute the signals from the parsed files, without what signals have cached."""
+    parsed, derived = bundle.once, {}
+
+    def once(what: str, compute: Callable[[], object]) -> object:
+        if what in ("metrics", "logs") or signals.__name__ not in compute.__module__:
+            return parsed(what, compute)
+        if what not in derived:
+            derived[what] = compute()
+        return derived[what]
+
+    with mock.patch.object(bundle, "once", once):
+        return signals.compute(bundle)
+
+
+def _without_causes(reading: Reading) -> Variants:
+    def changed(position: int, when: Predicate) -> Reading:
+        states = list(reading.states)
+        state = states[position]
+        states[position] = other = replace(state.cause, when=when).state(reading.signals)
+        same = (other.tri, other.nodes) == (state.tri, state.nodes)
+        return reading if same else replace(reading, states=states)
+
+    for position, state in enumerate(reading.states):
+        others = [each for each in reading.states if each is not state]
+        yield f"cause {state.element}", partial(replace, reading, states=others)
+        for comparison, when in _moved(state.cause.when):
+            yield f"threshold {state.element}: {comparison}", partial(changed, position, when)
+
+
+def _moved(tree: Predicate) -> Iterator[tuple[str, Predicate]]:
+    """Yield each comparison with a threshold twice, with the whole condition without it."""
+    if tree.op[0] in "<>" and tree.other is None:
+        for value in (-math.inf, math.inf):
+            yield f"{tree.name} {tree.op} {tree.value}", replace(tree, value=value)
+    for position, child in enumerate(tree.children):
+        for comparison, other in _moved(child):
+            children = (*tree.children[:position], other, *tree.children[position + 1 :])
+            yield comparison, replace(tree, children=children)
+
+
+@click.command(help=__doc__)
+@click.argument("paths", nargs=-1, type=click.Path(exists=True, path_type=Path))
+def main(paths: tuple[Path, ...]) -> None:
+    """Print a row for each rule and threshold."""
+    incidents = () if paths else library.list_incidents(PROJECT / "incidents")
+    decided: dict[str, list[str]] = defaultdict(list)
+    for path in paths or (library.unpacked(each, cache_dir() / "incidents") for each in incidents):
+        try:
+            with gathered([path]) as folder:
+                reading = read(Bundle.open(folder, Budget(seconds=math.inf)))
+                settled = {name for name, shown in decided.items() if len(shown) >= NAMED}
+                for name, changed in changes(reading, settled).items():
+                    decided[name] += [path.name] * changed
+        except UsageError as error:
+            print(f"{path} is left out: {error}")
+    for name, recordings in decided.items():
+        print(f"{name}: {' '.join(recordings) or 'NONE'}")
+    print(f"{sum(not each for each in decided.values())} of {len(decided)} change no verdict.")
+
+
+if __name__ == "__main__":
+    main()

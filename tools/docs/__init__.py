@@ -1,0 +1,1 @@
+"""Writes the generated pages, examples and screenshots of the documentation."""

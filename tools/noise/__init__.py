@@ -1,0 +1,1 @@
+"""How often noise misleads a comparison, in simulations and in real runs."""

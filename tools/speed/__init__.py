@@ -1,0 +1,1 @@
+"""What the harness itself costs in time and memory."""
