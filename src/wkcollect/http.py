@@ -11,6 +11,7 @@ import socket
 import time
 from base64 import b64encode
 from collections.abc import Callable
+from contextlib import suppress
 from typing import Any
 from urllib.parse import unquote, urlsplit
 
@@ -35,6 +36,7 @@ def get(
     limit: int = SMALL_BODY,
     sink: Callable[[bytes], Any] | None = None,
     authorization: str = "",
+    enough: int = 0,
 ) -> tuple[int, bytes]:
     """GET a path; return (status, body). Raises Unanswered.
 
@@ -42,6 +44,9 @@ def get(
     ``timeout`` is for the whole request, in seconds; ``limit`` is the largest body, in bytes. With
     a ``sink``, that gets the body in pieces if the status is 200, and the returned body is empty.
     ``authorization`` is the value of that header, unless ``server`` has a user.
+
+    After ``enough`` bytes of the body, our half of the connection is closed. Go then cancels the
+    request, so that an execution trace ends early, and still sends the rest of it.
     """
     deadline = time.monotonic() + timeout
     try:
@@ -56,7 +61,7 @@ def get(
             if authorization:
                 head += f"Authorization: {authorization}\r\n"
             sock.sendall(head.encode() + b"\r\n")
-            return _read(sock, deadline, limit, sink)
+            return _read(sock, deadline, limit, sink, enough)
     except socket.timeout:
         raise Unanswered(f"no answer within {timeout:.1f} s", timeout=True) from None
     except (OSError, ValueError) as error:
@@ -91,7 +96,11 @@ def _connect(server: str, timeout: float) -> socket.socket:
 
 
 def _read(
-    sock: socket.socket, deadline: float, limit: int, sink: Callable[[bytes], Any] | None
+    sock: socket.socket,
+    deadline: float,
+    limit: int,
+    sink: Callable[[bytes], Any] | None,
+    enough: int,
 ) -> tuple[int, bytes]:
     def receive() -> bytes:
         left = deadline - time.monotonic()
@@ -121,6 +130,9 @@ def _read(
         size += len(piece)
         if size > limit:
             raise ValueError(f"answer larger than {limit} bytes")
+        if size - len(piece) < enough <= size:
+            with suppress(OSError):  # The server may have finished already.
+                sock.shutdown(socket.SHUT_WR)
         take(piece)
         piece = b""
     if length and size < int(length[1]):
@@ -128,9 +140,11 @@ def _read(
     return int(status[1]), b"".join(pieces)
 
 
-def get_body(server: str, path: str, timeout: float, limit: int = SMALL_BODY) -> bytes:
+def get_body(
+    server: str, path: str, timeout: float, limit: int = SMALL_BODY, enough: int = 0
+) -> bytes:
     """GET a path and return the body. Raises Unanswered, also for any status but 200."""
-    code, body = get(server, path, timeout, limit)
+    code, body = get(server, path, timeout, limit, enough=enough)
     if code == 501:
         raise Unanswered(NOT_RECORDED)  # Only a replay returns this status.
     if code != 200:

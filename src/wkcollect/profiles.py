@@ -1,11 +1,12 @@
-"""Fetches pprof profiles: CPU under load, heap, and goroutines all through the window.
+"""Fetches pprof profiles: CPU and an execution trace under load, heap, and goroutines.
 
 A profile taken after a stall shows an idle server; only one taken during the stall shows the cause.
 So goroutines are sampled all through the window, and a watch profiles at the onset of a problem.
 Two runs side by side can be profiled during their whole windows, since that disturbs both alike.
 
 A sample of goroutines costs a node about as many allocations as ten messages.
-So for a quiet window, most are taken right after it, while the load still runs.
+So a quiet window has only a few. Where messages wait shows in the execution trace, which always
+comes after the window: at the same time as the CPU profile, if that does, too.
 """
 
 from __future__ import annotations
@@ -29,9 +30,10 @@ STACKS_EVERY, STACK_SAMPLES = 1.0, 30
 about STACK_SAMPLES. One takes 7 to 20 ms on a host with free CPU. At 100 messages/s, 30 samples
 see a wait of 5 ms 15 times."""
 
-AFTER_SAMPLES, AFTER_EVERY, AFTER_SECONDS = 14, 0.12, 4.0
-"""Samples after a quiet window, the mean seconds between two, and the most seconds for all. A
-message takes less than such a pause, so each sample sees other messages."""
+TRACE_SECONDS, TRACE_ENOUGH_BYTES = 4, 1_200_000
+"""A node's execution trace ends after so many seconds, or soon after it has so many bytes. At 100
+messages/s, the two are about the same. So at any higher rate, it still has at least 400 messages,
+and takes as long to read."""
 
 QUIET_PARTS = 3
 """A quiet window has samples around so many equal parts: four are the fewest that show a leak."""
@@ -103,15 +105,6 @@ class Profiles:
         if self._seconds > 0:
             self._stacks(node, self._now(), late=True)
 
-    def _sample_after_quiet_window(self, node: Target) -> None:
-        """Take the samples of a node's goroutines that a quiet window did without."""
-        run, end = self._run, time.monotonic() + AFTER_SECONDS
-        for _ in range(AFTER_SAMPLES):
-            if run.stop_reason is not None or run.silent(node) or time.monotonic() > end:
-                return
-            self._stacks(node, "after-" + self._now(), late=True)
-            time.sleep(AFTER_EVERY * random.uniform(0.5, 1.5))
-
     def _now(self) -> str:
         return str(int(self._run.clock.wall(time.monotonic()) * 1000))
 
@@ -173,12 +166,13 @@ class Profiles:
         self._fenced(take)
 
     def after_window(self) -> None:
-        """Take CPU profiles of all nodes at once, unless they were taken in the window."""
+        """Trace all nodes at once, and take their CPU profiles unless the window has them."""
         run, profile = self._run, self._run.window.profile
         if self._watcher is not None:
             self._finish_during(self._watcher)
             return
         if "onset" in profile:
+            run.for_all("nodes", run.nodes, self._trace)
             return
         if self._seconds <= 0 or run.stop_reason is not None or run.start.failure:
             ended = run.start.failure or f"interrupted: {run.stop_reason}"
@@ -190,7 +184,9 @@ class Profiles:
 
         def take(node: Target) -> None:
             self._after_window(node)
+            tracing = run.spawn("execution-trace", self._trace, node)
             self._cpu(node, max(1, round(self._seconds)))
+            tracing.join()
 
         self._fenced(take)
 
@@ -204,12 +200,24 @@ class Profiles:
                 run.evidence.tally("pprof-cpu").settle("skipped", f"interrupted: {run.stop_reason}")
                 return
             profiling.join(0.1)
+        run.for_all("nodes", run.nodes, self._trace)
 
     def _after_window(self, node: Target) -> None:
         if self._run.window.opened and not self._run.silent(node):
             self._dump(node, HEAP_AFTER)
-            if self._run.quiet:
-                self._sample_after_quiet_window(node)
+
+    def _trace(self, node: Target) -> None:
+        run = self._run
+        if not run.window.opened or run.stop_reason is not None:
+            return
+        seconds = max(1, round(min(self._seconds, TRACE_SECONDS)))
+        page = f"/debug/pprof/trace?seconds={seconds}"
+        patience = seconds + run.patience(node, limits.PROFILE_SLACK)
+        run.evidence.store(
+            "execution-trace",
+            f"traces/node{node['id']}.trace",
+            lambda: run.ask(node, page, patience, limits.TRACE_BYTES, TRACE_ENOUGH_BYTES),
+        )
 
     def _fenced(self, take: Callable[[Target], None]) -> None:
         """Profile all nodes, and record whether the load was running before and after."""

@@ -81,13 +81,23 @@ class Run:
         """Return the timeout for a target: a short one if it is silent."""
         return limits.SILENT_NODE_TIMEOUT if self.silent(target) else seconds
 
-    def ask(self, node: Target, path: str, timeout: float) -> bytes:
-        """GET a path of a node's API. Raises Unanswered, for a paused node immediately."""
+    def ask(
+        self,
+        node: Target,
+        path: str,
+        timeout: float,
+        limit: int = limits.FILE_BYTES,
+        enough: int = 0,
+    ) -> bytes:
+        """GET a path of a node's API, with the sizes of :func:`http.get`.
+
+        Raises Unanswered, for a paused node immediately.
+        """
         if self.states.get(node["name"]) == "paused":
             raise Unanswered("not asked: the node is paused")
         if self.start.failure and self.silent(node):
             raise Unanswered("not asked: the node did not start")
-        return get_body(node["api_url"], path, timeout, limits.FILE_BYTES)
+        return get_body(node["api_url"], path, timeout, limit, enough)
 
     def follow(self, earlier: Run) -> None:
         """Take over the states of the targets from an earlier run on this host."""

@@ -326,9 +326,12 @@ class NodeSurface(Surface):
         if what == "goroutine" and not query:
             return self._stacks(moment)
         files = {"profile": "cpu.pb.gz", "heap": "heap.pb.gz", "goroutine": "goroutine.txt"}
-        if what not in files:
+        if what == "trace":
+            path = self.recording.root / f"traces/node{self.recording.numbers[self.name]}.trace"
+        elif what in files:
+            path = self._profile(files[what])
+        else:
             return UNKNOWN_PATH
-        path = self._profile(files[what])
         self._profiled |= what == "profile"
         if what == "heap" and not self._profiled:
             early = moment < self.recording.window[0] + 2 * EARLY_S * 1e9

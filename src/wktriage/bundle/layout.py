@@ -31,7 +31,7 @@ PASTED = "logs/pasted"
 """The folder of the texts in a bundle that was made of loose files."""
 
 TRACES = "traces"
-"""The folder of Go's execution traces in such a bundle: ``NODE.trace`` for each node."""
+"""The folder of Go's execution traces: ``NODE.trace`` for each node."""
 
 CONTROLLER = "controller"
 """The ``host`` of files that the controller adds to a bundle."""
@@ -52,6 +52,7 @@ _EVIDENCE = re.compile(
     r"|pprof/node\d+-(?:cpu\.pb\.gz|heap(?:-before|-after)?\.pb\.gz"
     r"|(?:onset-)?goroutine\.txt|goroutine-summary\.json)"
     r"|pprof/series/node\d+/(?:(?:before-|after-)?\d+|idle)\.pb\.gz"
+    r"|traces/node\d+\.trace"
     r"|counts/node\d+\.jsonl"
     r"|logs/(?:compose|app|error|warn|debug)/[A-Za-z0-9][A-Za-z0-9._-]*\.log"
     r")(?:\.err)?"
