@@ -98,8 +98,8 @@ class Bundle(EvidenceFiles):
 
     @cached_property
     def execution_traces(self) -> list[str]:
-        """The files with Go's execution trace of a node. A run takes none."""
-        return []
+        """The files with Go's execution trace of a node."""
+        return [f for f in self.files if f.startswith(f"{layout.TRACES}/") and f.endswith(".trace")]
 
     # -- identity and citations ---------------------------------------------------------------
 
@@ -338,11 +338,6 @@ class PastedFiles(Bundle):
     def texts(self) -> list[str]:
         """The pasted texts in their order."""
         return [file for file in self.files if file.startswith(f"{layout.PASTED}/")]
-
-    @cached_property
-    def execution_traces(self) -> list[str]:
-        """The pasted traces. Unlike the other files, each is of a process of its own."""
-        return [file for file in self.files if file.startswith(f"{layout.TRACES}/")]
 
     def lost(self, silent: Container[str] = ()) -> float:
         """Return 0: no file is expected."""

@@ -9,7 +9,7 @@ from typing import Annotated, Any
 import msgspec
 
 from wktriage.bundle import fingerprint
-from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.bundle import Bundle, PastedFiles
 from wktriage.core.durations import parse_rate
 from wktriage.core.errors import UsageError
 
@@ -114,7 +114,7 @@ def refusals(one: Bundle, other: Bundle) -> list[str]:
 
     Raises UsageError if one has no fingerprint.
     """
-    if one.execution_traces or other.execution_traces:
+    if any(isinstance(each, PastedFiles) and each.execution_traces for each in (one, other)):
         both = one.execution_traces and other.execution_traces
         return [] if both else ["Only one has execution traces: give a folder of them for each."]
     found = list(other_class(fingerprint_of(one), fingerprint_of(other)).values())

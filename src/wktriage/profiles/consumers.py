@@ -22,6 +22,7 @@ _PROMETHEUS = "github.com/prometheus/client_golang/prometheus"
 # A registry runs its collectors in goroutines of their own, without the handler on their stacks.
 _OBSERVERS = (
     "net/http/pprof.",
+    "runtime.traceLocker.",
     f"{_PROMETHEUS}/promhttp.",
     f"{_PROMETHEUS}.(*Registry).Gather",
     f"{_PROMETHEUS}.(*wrappingCollector).Collect",
@@ -109,7 +110,7 @@ def forcing_collections(cpu: Iterable[Stack]) -> str | None:
 
 
 def observes(frames: Frames) -> bool:
-    """Return whether a stack serves a request for metrics or a profile, in whichever code."""
+    """Return whether a stack serves a request for metrics, a profile or a trace."""
     return any(frame.function.startswith(_OBSERVERS) for frame in frames)
 
 

@@ -12,15 +12,18 @@ consecutive groups of messages (the method of batch means), and one stall counts
 from __future__ import annotations
 
 import math
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
-from itertools import pairwise
+from itertools import groupby, islice, pairwise
 from statistics import fmean, median, stdev
-from typing import Literal, NamedTuple
+from typing import Annotated, Literal, NamedTuple
 
-from wktriage.profiles.critical_path import MessagePath, Piece, PieceKind
-from wktriage.profiles.stacks import Frames
+import msgspec
+from msgspec import Meta
+
+from wktriage.profiles.critical_path import PIECES_CAP, MessagePath, Piece, PieceKind
+from wktriage.profiles.stacks import NAME_CAP, Frames
 
 CHOSEN_WAITS: tuple[PieceKind, ...] = ("timer", "lock", "queue")
 """The kinds of time that the code decides, more than the machine does."""
@@ -56,12 +59,19 @@ COUNTED_SHARE = 2 / 3
 """Counts are only compared if this share of the messages has them. On a starved host, few have,
 and those are the ones with the fewest steps."""
 
+PLACES_CAP = 500
+"""Most places that are kept of a group of messages. Real sends pass about 150."""
+
+# The sums of a reference are read from a bundle, so their types have limits.
+_Amount = Annotated[float, Meta(ge=0, le=1e12)]
+_Name = Annotated[str, Meta(max_length=NAME_CAP)]
+
 
 class PathPlace(NamedTuple):
     """A kind of time in a function. Lines shift between builds, so they are not part of it."""
 
     kind: PieceKind
-    function: str
+    function: _Name
 
 
 def place_of(piece: Piece) -> PathPlace:
@@ -69,12 +79,26 @@ def place_of(piece: Piece) -> PathPlace:
     return PathPlace(piece.kind, piece.frames[0].declaration if piece.frames else "")
 
 
-class PerMessage:
-    """A time or a count of each message, in the order of time."""
+class PerMessage(msgspec.Struct, frozen=True, array_like=True):
+    """The mean and standard deviation of a time or count, and its batch means if there are enough."""
 
-    def __init__(self, values: Sequence[float]) -> None:
-        self.values = values
-        self.mean = fmean(values) if values else 0.0
+    mean: _Amount = 0.0
+    deviation: _Amount = 0.0
+    batches: Annotated[tuple[_Amount, ...], Meta(max_length=BATCHES)] = (0.0,) * BATCHES
+
+    @classmethod
+    def from_values(cls, values: Sequence[float]) -> PerMessage:
+        """Summarize one value for each message, given in the order of time."""
+        mean = fmean(values)
+        deviation = math.sqrt(fmean([(value - mean) ** 2 for value in values]))
+        cuts = [len(values) * n // BATCHES for n in range(BATCHES + 1) if len(values) >= BATCHES]
+        return cls(mean, deviation, tuple(round(fmean(values[a:b]), 7) for a, b in pairwise(cuts)))
+
+    @property
+    def error(self) -> float:
+        """The standard error of the mean; of too few messages, the deviation of a single one."""
+        enough = len(self.batches) == BATCHES
+        return stdev(self.batches) / math.sqrt(BATCHES) if enough else self.deviation
 
     def exceeds(self, other: PerMessage, factor: float = 1.0) -> float:
         """Return by how many standard errors it is above ``factor`` times the other.
@@ -82,101 +106,186 @@ class PerMessage:
         The square roots of the batch means are compared. Waits for a lock come in bursts, and the
         largest burst would otherwise raise the error as much as the mean. It is 0 for too few.
         """
-        if min(len(self.values), len(other.values)) < BATCHES:
+        if min(len(self.batches), len(other.batches)) < BATCHES:
             return 0.0
-        ours, theirs = self._roots(1.0), other._roots(factor)
+        ours = [math.sqrt(mean) for mean in self.batches]
+        theirs = [math.sqrt(factor * mean) for mean in other.batches]
         error = math.hypot(stdev(ours), stdev(theirs)) / math.sqrt(BATCHES)
         # A count may not scatter at all.
         return (fmean(ours) - fmean(theirs)) / max(error, 1e-9)
 
-    def _roots(self, factor: float) -> list[float]:
-        cuts = (len(self.values) * n // BATCHES for n in range(BATCHES + 1))
-        return [math.sqrt(factor * fmean(self.values[a:b])) for a, b in pairwise(cuts)]
+
+class PlaceCost(msgspec.Struct, frozen=True, array_like=True):
+    """What one message spends at a place: its ``seconds`` there, and how often it ``passes`` it.
+
+    ``spanned`` are the seconds of those waits with all that they waited for. ``occasions`` counts
+    the messages that waited long there, where those that overlap in time count once.
+    """
+
+    place: PathPlace
+    seconds: PerMessage = PerMessage()
+    passes: PerMessage = PerMessage()
+    spanned: _Amount = 0.0
+    occasions: int = 0
 
 
-class PathGroup:
-    """Some messages in the order of time. All its figures are per message, times in seconds."""
+class Stretch(NamedTuple):
+    """The time for which one real message stayed at a place of a node, without a break."""
 
-    def __init__(self, paths: Sequence[MessagePath]) -> None:
-        self.paths = paths
-        self.latency = PerMessage([path.duration / 1e9 for path in paths])
-        self.each = [_by_place(path.pieces) for path in paths]
-        self.means: dict[PathPlace, float] = defaultdict(float)
-        for times in self.each:
-            for place, seconds in times.items():
-                self.means[place] += seconds / len(paths)
-        followed = list(filter(_is_followed, paths))
-        self.is_counted = len(followed) >= COUNTED_SHARE * len(paths)
-        self._passes = [Counter(map(place_of, path.steps)) for path in followed]
-        self.steps = sorted({place for passes in self._passes for place in passes})
+    place: PathPlace
+    line: int
+    seconds: Annotated[float, Meta(ge=1e-9, le=1e12)]
+    node: _Name
 
-    def seconds(self, place: PathPlace) -> PerMessage:
-        """Return the time at a place."""
-        return PerMessage([times.get(place, 0.0) for times in self.each])
 
-    def passes(self, place: PathPlace) -> PerMessage:
-        """Return how often a message waits at a place."""
-        return PerMessage([passes[place] for passes in self._passes])
+class PathGroup(msgspec.Struct, frozen=True, dict=True):
+    """The paths of some messages, added up. ``example`` is that of the one with the median latency.
 
-    def spanned(self, place: PathPlace) -> float:
-        """Return the time of the waits at a place, with all that they waited for."""
-        return fmean(_by_place(path.steps).get(place, 0.0) for path in self.paths)
+    It ``is_counted`` if enough of them could be followed to compare their numbers of waits.
+    """
 
-    @property
+    latency: PerMessage
+    costs: Annotated[list[PlaceCost], Meta(max_length=PLACES_CAP)]
+    is_counted: bool
+    example: Annotated[list[Stretch], Meta(min_length=1, max_length=PIECES_CAP)]
+
+    def __post_init__(self) -> None:
+        if self.latency.mean < 1e-10:
+            raise ValueError("no message takes no time")
+
+    def at(self, place: PathPlace) -> PlaceCost:
+        """Return what a message spends at a place; all zero if none was there."""
+        return self._by_place.get(place) or PlaceCost(place)
+
+    @cached_property
+    def _by_place(self) -> dict[PathPlace, PlaceCost]:
+        return {cost.place: cost for cost in self.costs}
+
+    @cached_property
+    def means(self) -> dict[PathPlace, float]:
+        """The seconds per message at each place. They add up to the latency."""
+        return {cost.place: cost.seconds.mean for cost in self.costs if cost.seconds.mean}
+
+    @cached_property
+    def steps(self) -> list[PathPlace]:
+        """The places at which messages wait for a timer, a sync or a result."""
+        return sorted(cost.place for cost in self.costs if cost.passes.mean)
+
+    @cached_property
     def starved(self) -> float:
-        """The time in which a message waited for a CPU. A timer may be late by as much."""
+        """The seconds for which a message waited for a CPU. A timer may be late by as much."""
         return sum(seconds for place, seconds in self.means.items() if place.kind == "runnable")
 
-    @property
-    def example(self) -> MessagePath:
-        """The message with the median latency, of those that were followed if there are any."""
-        paths = list(filter(_is_followed, self.paths)) or self.paths
-        return sorted(paths, key=lambda path: path.duration)[len(paths) // 2]
+
+class PathCosts(msgspec.Struct, frozen=True):
+    """The paths of sends or of deliveries: the ``slowest``, and the others, which are ``typical``.
+
+    ``mean`` is the latency of all of them in seconds. Of that, ``unknown_share`` could not be
+    followed, which includes the ``link_share`` that ends at a connection to another process.
+    """
+
+    messages: int
+    mean: _Amount
+    typical: PathGroup
+    slowest: PathGroup
+    unknown_share: _Amount
+    link_share: _Amount
+    stacks: list[tuple[PathPlace, Frames]] = []
+
+    def frames(self, place: PathPlace) -> Frames:
+        """Return the stack with most time at a place; none if no message was there."""
+        return next((frames for known, frames in self.stacks if known == place), ())
 
 
-def _by_place(pieces: Sequence[Piece]) -> Mapping[PathPlace, float]:
-    seconds: dict[PathPlace, float] = defaultdict(float)
-    for piece in pieces:
-        seconds[place_of(piece)] += (piece.end - piece.start) / 1e9
-    return seconds
+def added_up(paths: Sequence[MessagePath]) -> PathCosts:
+    """Add up the paths of more than ``LEAST_SLOWEST`` messages, given in the order of time."""
+    # Hashing a stack is slow, and a node has each one only once, so its identity stands for it.
+    times: dict[tuple[PieceKind, int], int] = defaultdict(int)
+    pieces = {}
+    for path in paths:
+        for piece in (*path.pieces, *path.steps):
+            times[key := (piece.kind, id(piece.frames))] += piece.end - piece.start
+            pieces[key] = piece
+    places = {key: place_of(piece) for key, piece in pieces.items()}
+    stacks = {places[key]: pieces[key].frames for key in sorted(times, key=times.__getitem__)}
+    by_latency = sorted(range(len(paths)), key=lambda n: -paths[n].duration)
+    slow = max(LEAST_SLOWEST, round(SLOWEST_SHARE * len(paths)))
+    whole = sum(path.duration for path in paths)
+    unknown = [piece for path in paths for piece in path.pieces if piece.kind == "unknown"]
+    return PathCosts(
+        messages=len(paths),
+        mean=whole / 1e9 / len(paths),
+        typical=_group([paths[n] for n in sorted(by_latency[slow:])], places),
+        slowest=_group([paths[n] for n in sorted(by_latency[:slow])], places),
+        unknown_share=sum(p.end - p.start for p in unknown) / whole,
+        link_share=sum(p.end - p.start for p in unknown if p.at_link) / whole,
+        stacks=list(stacks.items()),
+    )
+
+
+def _group(
+    paths: Sequence[MessagePath], places: Mapping[tuple[PieceKind, int], PathPlace]
+) -> PathGroup:
+    seconds: dict[PathPlace, dict[int, float]] = defaultdict(lambda: defaultdict(float))
+    passes: dict[PathPlace, dict[int, int]] = defaultdict(lambda: defaultdict(int))
+    spanned: dict[PathPlace, float] = defaultdict(float)
+    for number, path in enumerate(paths):
+        for piece in path.pieces:
+            seconds[places[piece.kind, id(piece.frames)]][number] += (piece.end - piece.start) / 1e9
+        for step in path.steps:
+            passes[place := places[step.kind, id(step.frames)]][number] += 1
+            spanned[place] += (step.end - step.start) / 1e9
+    followed = [number for number, path in enumerate(paths) if _is_followed(path)]
+
+    def cost(place: PathPlace) -> PlaceCost:
+        by_message, counts = seconds[place], passes[place]
+        if place.kind not in CHOSEN_WAITS and not counts:
+            # Only its mean is ever shown, and most places are of this sort.
+            mean = sum(by_message.values()) / len(paths)
+            return PlaceCost(place, PerMessage(mean, batches=()), PerMessage(batches=()))
+        times = [by_message.get(number, 0.0) for number in range(len(paths))]
+        return PlaceCost(
+            place,
+            PerMessage.from_values(times),
+            PerMessage.from_values([counts.get(number, 0) for number in followed] or [0]),
+            spanned[place] / len(paths),
+            _occasions(paths, times),
+        )
+
+    largest = sorted({*seconds, *passes}, key=lambda p: (-spanned[p] - sum(seconds[p].values()), p))
+    examples = sorted([paths[n] for n in followed] or paths, key=lambda path: path.duration)
+    return PathGroup(
+        latency=PerMessage.from_values([path.duration / 1e9 for path in paths]),
+        costs=list(map(cost, largest[:PLACES_CAP])),
+        is_counted=len(followed) >= COUNTED_SHARE * len(paths),
+        example=list(islice(_stretches(examples[len(examples) // 2]), PIECES_CAP)),
+    )
+
+
+def _occasions(paths: Sequence[MessagePath], times: Sequence[float]) -> int:
+    """Count the messages with at least half of the mean of ``times``, overlapping ones once.
+
+    One stall of the machine holds up all messages that are under way, wherever they are.
+    """
+    occasions, until, least = 0, -math.inf, fmean(times) / 2
+    for path, seconds in zip(paths, times, strict=True):
+        if seconds >= least:
+            occasions += not path.pieces[0].start <= until <= path.pieces[-1].end
+            until = path.pieces[-1].end
+    return occasions
+
+
+def _stretches(path: MessagePath) -> Iterator[Stretch]:
+    for (node, place), neighbours in groupby(path.pieces, lambda p: (p.node, place_of(p))):
+        pieces = list(neighbours)
+        line = pieces[0].frames[0].line if pieces[0].frames else 0
+        if (nanoseconds := pieces[-1].end - pieces[0].start) > 0:
+            yield Stretch(place, line, nanoseconds / 1e9, node)
 
 
 def _is_followed(path: MessagePath) -> bool:
     lost = sum(p.end - p.start for p in path.pieces if p.kind == "unknown" and not p.at_link)
     return lost <= (1 - FOLLOWED_SHARE) * path.duration
-
-
-class PathCosts:
-    """The paths of sends or of deliveries: the ``slowest``, and the others, which are ``typical``.
-
-    There must be more than ``LEAST_SLOWEST`` of them.
-    """
-
-    def __init__(self, paths: Sequence[MessagePath]) -> None:
-        self.paths = paths
-        by_latency = sorted(range(len(paths)), key=lambda n: -paths[n].duration)
-        slow = max(LEAST_SLOWEST, round(SLOWEST_SHARE * len(paths)))
-        self.slowest = PathGroup([paths[n] for n in sorted(by_latency[:slow])])
-        self.typical = PathGroup([paths[n] for n in sorted(by_latency[slow:])])
-        whole = sum(path.duration for path in paths)
-        unknown = [piece for path in paths for piece in path.pieces if piece.kind == "unknown"]
-        self.unknown_share = sum(p.end - p.start for p in unknown) / whole
-        self.link_share = sum(p.end - p.start for p in unknown if p.at_link) / whole
-
-    def frames(self, place: PathPlace) -> Frames:
-        """Return the stack with most time at a place; none if no message was there."""
-        return self._stacks.get(place, ())
-
-    @cached_property
-    def _stacks(self) -> dict[PathPlace, Frames]:
-        # Hashing a stack is slow, and a node has each one only once.
-        times: Counter[tuple[PieceKind, int]] = Counter()
-        pieces = {}
-        for path in self.paths:
-            for piece in (*path.pieces, *path.steps):
-                times[key := (piece.kind, id(piece.frames))] += piece.end - piece.start
-                pieces[key] = piece
-        return {place_of(pieces[key]): pieces[key].frames for key, _ in times.most_common()[::-1]}
 
 
 Measure = Literal["time", "count", "tail"]
@@ -228,7 +337,7 @@ def _longer(before: PathGroup, now: PathGroup) -> Iterator[PathChange]:
     for place, seconds in now.means.items():
         if place.kind not in CHOSEN_WAITS or seconds < least:
             continue
-        was, passes, passed = before.seconds(place), now.passes(place), before.passes(place)
+        was, passes, passed = before.at(place).seconds, now.at(place).passes, before.at(place).passes
         if place.kind == "timer" and passed.mean:
             factor = max(1.0, passes.mean / passed.mean)
             others = [late for other, late in lateness.items() if other != place]
@@ -239,7 +348,7 @@ def _longer(before: PathGroup, now: PathGroup) -> Iterator[PathChange]:
             # The wait in a queue grows with the square of the time of its service.
             factor = slowdown**2 if place.kind == "queue" else slowdown
             limit = DRIFT * factor * was.mean + least
-        if seconds > limit and now.seconds(place).exceeds(was, factor) >= SIGMAS:
+        if seconds > limit and now.at(place).seconds.exceeds(was, factor) >= SIGMAS:
             yield PathChange(place, "time", was.mean, seconds, seconds - was.mean)
 
 
@@ -247,9 +356,9 @@ def _lateness(before: PathGroup, now: PathGroup) -> dict[PathPlace, float]:
     """Return how much longer one wait has become, for the timers that both sides often pass."""
     found = {}
     for place in (place for place in now.steps if place.kind == "timer"):
-        passed, passes = before.passes(place).mean, now.passes(place).mean
+        passed, passes = before.at(place).passes.mean, now.at(place).passes.mean
         if min(passed, passes) >= LEAST_PASSES:
-            found[place] = now.seconds(place).mean / passes - before.seconds(place).mean / passed
+            found[place] = now.at(place).seconds.mean / passes - before.at(place).seconds.mean / passed
     return found
 
 
@@ -259,19 +368,14 @@ def tail_only(costs: PathCosts) -> Iterator[PathChange]:
     for place, seconds in slowest.means.items():
         if place.kind not in CHOSEN_WAITS or seconds < TAIL_SHARE * slowest.latency.mean:
             continue
-        # One stall of the machine holds up all messages that are under way, wherever they are.
-        occasions, until = 0, -math.inf
-        for path, times in zip(slowest.paths, slowest.each, strict=True):
-            if times.get(place, 0.0) >= seconds / 2:
-                occasions += not path.pieces[0].start <= until <= path.pieces[-1].end
-                until = path.pieces[-1].end
-        if seconds > TAIL_FACTOR * costs.typical.seconds(place).mean and occasions >= LEAST_SLOWEST:
+        occasions = slowest.at(place).occasions
+        if seconds > TAIL_FACTOR * costs.typical.at(place).seconds.mean and occasions >= LEAST_SLOWEST:
             yield PathChange(place, "tail", 0.0, seconds, seconds)
 
 
 def _longer_tail(before: PathCosts, now: PathCosts) -> Iterator[PathChange]:
     for wait in tail_only(now):
-        was = before.slowest.seconds(wait.place).mean
+        was = before.slowest.at(wait.place).seconds.mean
         if wait.now > TAIL_FACTOR * was:
             yield wait._replace(before=was, seconds=wait.now - was)
 
@@ -280,14 +384,14 @@ def _more_often(before: PathGroup, now: PathGroup) -> list[PathChange]:
     """Return the waits that a message passes more often: new ones first, then the most certain."""
     found = []
     for place in now.steps if before.is_counted and now.is_counted else ():
-        was, passes = before.passes(place), now.passes(place)
+        was, passes = before.at(place).passes, now.at(place).passes
         least = max(was.mean + LEAST_PASSES, was.mean * LEAST_PASSES_FACTOR)
         if passes.mean < least or (sigmas := passes.exceeds(was)) < SIGMAS:
             continue
         # Another order of steps shifts the count of all messages alike. When a cache expires, some
         # of them make several more calls for a few seconds, which widens the spread instead.
-        if not was.mean or passes.mean - was.mean > max(stdev(was.values), stdev(passes.values)):
-            seconds = now.spanned(place) * (1 - was.mean / passes.mean)
+        if not was.mean or passes.mean - was.mean > max(was.deviation, passes.deviation):
+            seconds = now.at(place).spanned * (1 - was.mean / passes.mean)
             change = PathChange(place, "count", was.mean, passes.mean, seconds)
             found.append((was.mean > 0, -sigmas, change))
     return [change for *_, change in sorted(found) if change.seconds >= LEAST_SECONDS]
@@ -298,8 +402,8 @@ def _is_renamed(place: PathPlace, before: PathGroup, now: PathGroup) -> bool:
     if place in before.steps or place not in now.steps:
         return False
     return any(
-        abs(before.passes(gone).mean - now.passes(place).mean) < LEAST_PASSES
-        and 1 / DRIFT * before.spanned(gone) <= now.spanned(place) <= DRIFT * before.spanned(gone)
+        abs(before.at(gone).passes.mean - now.at(place).passes.mean) < LEAST_PASSES
+        and 1 / DRIFT * before.at(gone).spanned <= now.at(place).spanned <= DRIFT * before.at(gone).spanned
         for gone in set(before.steps).difference(now.steps)
         if gone.kind == place.kind
     )

@@ -2,21 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cached_property
-from itertools import combinations
-from pathlib import PurePosixPath
 from typing import Literal
 
-from wktriage.bundle.bundle import Bundle
-from wktriage.profiles import critical_path, execution_trace, path_costs
+from wktriage.bundle.message_paths import Traced
+from wktriage.diagnosis.signals.plain import SLOW_S
+from wktriage.profiles import path_costs
 from wktriage.profiles.critical_path import Journey
-from wktriage.profiles.execution_trace import Trace, UnreadableTraceError
 from wktriage.profiles.path_costs import PathChange, PathCosts
 
-NODES_CAP = 16
-"""Most traces that are read. Finding the connections takes the square of their number."""
+COVERED_SHARE = 0.6
+"""Paths stand for a run if their known part is this share of the latency in its window. The traced
+seconds are others than the window's, and between those, unchanged code differs by a third."""
 
 LINK_SHARE_TOLERANCE = 0.2
 """Paths are not compared if the shares of their time that end at links differ by more."""
@@ -27,57 +26,17 @@ RATE_TOLERANCE = 1.5
 Mismatch = Literal["nodes", "messages", "links", "load"]
 
 
-@dataclass(frozen=True)
-class Traced:
-    """What the traces of a bundle show. ``files`` are those that were read, by their node.
+def covers(traced: Traced, send: float | None, delivery: float | None) -> bool:
+    """Return whether paths account for the mean seconds of a ``send`` and a ``delivery`` in a run.
 
-    ``unread`` has the rest of a sentence for each other node, and ``rate`` is in sends per second.
+    They don't if the problem ended with the window, if messages take longer than the trace or
+    queue up before their handler, or if much of their time ends at links to other hosts.
     """
-
-    files: Mapping[str, str]
-    unread: Mapping[str, str]
-    costs: Mapping[Journey, PathCosts]
-    rate: float
-    one_clock: bool
-    simultaneous: bool
-
-
-def traced(bundle: Bundle) -> Traced:
-    """Read the traces of a bundle and follow their messages, once and within its budget."""
-    return bundle.once("critical paths", lambda: _traced(bundle))
-
-
-def _traced(bundle: Bundle) -> Traced:
-    traces: dict[str, Trace] = {}
-    files, unread = {}, {}
-    for file in bundle.execution_traces:
-        node = PurePosixPath(file).stem
-        try:
-            traces[node], files[node] = _read(bundle, file, list(traces.values())), file
-        except UnreadableTraceError as error:
-            unread[node] = str(error)
-    paths, rate = critical_path.follow(traces)
-    pairs = list(combinations(traces.values(), 2))
-    return Traced(
-        files,
-        unread,
-        {name: PathCosts(each) for name, each in paths.items() if each[path_costs.LEAST_SLOWEST :]},
-        rate,
-        one_clock=all(one.shares_clock(other) for one, other in pairs),
-        simultaneous=all(one.overlaps(other) for one, other in pairs if one.shares_clock(other)),
-    )
-
-
-def _read(bundle: Bundle, file: str, earlier: Sequence[Trace]) -> Trace:
-    if len(earlier) >= NODES_CAP:
-        raise UnreadableTraceError(f"is one too many: give at most {NODES_CAP}")
-    if not bundle.budget.late(file):
-        trace = execution_trace.read(bundle.read_bytes(file, execution_trace.CAP_BYTES + 1) or b"")
-        if any((trace.start, trace.end) == (other.start, other.end) for other in earlier):
-            raise UnreadableTraceError("is a copy of another: give one for each node")
-        if bundle.budget.keep(file, trace.memory):
-            return trace
-    raise UnreadableTraceError("does not fit into the budget: trace fewer seconds")
+    known = {name: costs.mean * (1 - costs.unknown_share) for name, costs in traced.costs.items()}
+    late = delivery if delivery and delivery > SLOW_S else 0.0
+    if not send or known.get("send", 0.0) < COVERED_SHARE * send:
+        return False
+    return known.get("delivery", 0.0) >= COVERED_SHARE * late
 
 
 @dataclass(frozen=True)
@@ -133,7 +92,7 @@ class TracedPair:
             journey: (before[journey], now)
             for journey, now in self.now.costs.items()
             if journey in before
-            if min(len(before[journey].paths), len(now.paths)) >= path_costs.LEAST_MESSAGES
+            if min(before[journey].messages, now.messages) >= path_costs.LEAST_MESSAGES
         }
 
 
@@ -145,10 +104,3 @@ def _changes(
     for journey, change in sorted(found, key=lambda each: each[1].rank):
         first.setdefault(change.place.function, (journey, change))
     return list(first.values())
-
-
-def traced_pair(bundle: Bundle, reference: Bundle | None) -> TracedPair | None:
-    """Return the paths of a bundle beside those of a reference; None if it has no traces."""
-    if not bundle.execution_traces:
-        return None
-    return TracedPair(traced(bundle), traced(reference) if reference else None)

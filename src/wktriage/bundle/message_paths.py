@@ -1,0 +1,86 @@
+"""Reads the execution traces of a bundle, and adds up the critical paths of their messages."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import combinations
+from pathlib import PurePosixPath
+from typing import Annotated
+
+import msgspec
+from msgspec import Meta
+from msgspec.structs import replace
+
+from wktriage.bundle import layout
+from wktriage.bundle.bundle import Bundle
+from wktriage.profiles import critical_path, execution_trace, path_costs
+from wktriage.profiles.critical_path import Journey
+from wktriage.profiles.execution_trace import Trace, UnreadableTraceError
+from wktriage.profiles.path_costs import PathCosts
+
+NODES_CAP = 16
+"""Most traces that are read. Finding the connections takes the square of their number."""
+
+
+class Traced(msgspec.Struct, frozen=True):
+    """What the traces of a bundle show. ``files`` are those that were read, by their node.
+
+    ``unread`` has the rest of a sentence for each other node, and ``rate`` is in sends per second.
+    """
+
+    files: Annotated[dict[str, str], Meta(max_length=NODES_CAP)]
+    unread: dict[str, str]
+    costs: dict[Journey, PathCosts]
+    rate: Annotated[float, Meta(ge=0, le=1e18)]
+    one_clock: bool
+    simultaneous: bool
+
+    def without_stacks(self) -> Traced:
+        """Return the part that a later run needs to compare itself with this one."""
+        return replace(self, costs={name: replace(c, stacks=[]) for name, c in self.costs.items()})
+
+
+def traced(bundle: Bundle) -> Traced:
+    """Read the traces of a bundle and follow their messages, once and within its budget."""
+    return bundle.once("critical paths", lambda: _traced(bundle))
+
+
+def _traced(bundle: Bundle) -> Traced:
+    traces: dict[str, Trace] = {}
+    files, unread = {}, {}
+    # Loose files are of no known node, and keep their names.
+    expected = bundle.nodes if bundle.window and bundle.execution_traces else ()
+    nodes = {file: PurePosixPath(file).stem for file in bundle.execution_traces}
+    nodes |= {f"{layout.TRACES}/{bundle.metrics_key(node)}.trace": node for node in expected}
+    for file, node in nodes.items():
+        try:
+            traces[node], files[node] = _read(bundle, file, list(traces.values())), file
+        except UnreadableTraceError as error:
+            unread[node] = str(error)
+    paths, rate = critical_path.follow(traces)
+    enough = {name: each for name, each in paths.items() if len(each) > path_costs.LEAST_SLOWEST}
+    pairs = list(combinations(traces.values(), 2))
+    return Traced(
+        files,
+        unread,
+        {name: path_costs.added_up(each) for name, each in enough.items()},
+        rate,
+        one_clock=all(one.shares_clock(other) for one, other in pairs),
+        simultaneous=all(one.overlaps(other) for one, other in pairs if one.shares_clock(other)),
+    )
+
+
+def _read(bundle: Bundle, file: str, earlier: Sequence[Trace]) -> Trace:
+    if not bundle.exists(file):
+        raise UnreadableTraceError(f"is missing: {bundle.error(file) or 'it was not collected'}")
+    if len(earlier) >= NODES_CAP:
+        raise UnreadableTraceError(f"is one too many: give at most {NODES_CAP}")
+    if not bundle.budget.late(file):
+        trace = execution_trace.read(bundle.read_bytes(file, execution_trace.CAP_BYTES + 1) or b"")
+        if any((trace.start, trace.end) == (other.start, other.end) for other in earlier):
+            raise UnreadableTraceError("is a copy of another: give one for each node")
+        if bundle.budget.keep(file, trace.memory):
+            return trace
+    raise UnreadableTraceError("does not fit into the budget: trace fewer seconds")
+
+
