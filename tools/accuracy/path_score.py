@@ -2,9 +2,9 @@
 
     python -m tools.accuracy.path_score FOLDER [--yardstick SCRIPT]    # with labels.jsonl
 
-A label names its ``traces`` and their ``reference``, each a folder or NAME.tar.xz. The first
-finding must be one of its ``functions``; without any, there must be no finding. Else the exit code
-is 1. "ticks" is the share of a send that is laid on loops for which no message waits.
+A label names its ``traces`` and their ``reference``, each a run, a folder or NAME.tar.xz. The first
+changed function must be one of its ``functions``; without any, there must be none. Else the exit
+code is 1. "ticks" is the share of a typical send that is laid on loops for which no message waits.
 
 The yardstick is another program, called as SCRIPT FOLDER [REFERENCE] [--tail]. It prints a heading
 with "-> MEAN ms", and lines such as "1.39 -> 5.30 ms (+-0.08) timer pkg.Function:504", with "x" for
@@ -29,10 +29,10 @@ import msgspec
 from wktriage.bundle import layout
 from wktriage.bundle.archive import gathered
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.message_paths import traced
 from wktriage.core.budget import Budget
 from wktriage.core.garbage import collect_rarely
 from wktriage.core.tables import aligned
-from wktriage.diagnosis.findings.traced import traced
 from wktriage.verdict.changes import short
 from wktriage.verdict.judging import judge
 
@@ -62,13 +62,20 @@ def ours(now: Bundle, reference: Bundle, label: TraceLabel) -> list[str]:
     sends = traced(now).costs.get("send")
     if not sends or not any(path["before"] for path in verdict["critical_path"]["journeys"]):
         return ["not compared", "", "", "", took]
-    first = next((finding["function"] for finding in verdict["findings"]), "")
-    pieces = [piece for path in sends.paths for piece in path.pieces]
-    ticks = sum(p.end - p.start for p in pieces if p.frames and TICKS.search(p.frames[0].function))
+    changed = [finding["function"] for finding in verdict["findings"]]
+    if "changes" in verdict:
+        changed = list(dict.fromkeys(each["function"] for each in verdict["changes"]["functions"]))
+    wanted = set(map(short, label.functions))
+    rank = next((n for n, function in enumerate(changed, 1) if short(function) in wanted), 0)
+    if rank == 1 or not (changed or wanted):
+        result = "right"
+    else:
+        result = f"number {rank}" if rank else "wrong" if changed else "missed"
+    ticks = sum(time for place, time in sends.typical.means.items() if TICKS.search(place.function))
     return [
-        "right" if first in (label.functions or ("",)) else "wrong" if first else "missed",
-        short(first),
-        f"{ticks / sum(path.duration for path in sends.paths):.1%}",
+        result,
+        short(changed[0]) if changed else "",
+        f"{ticks / sends.typical.latency.mean:.1%}",
         f"{sends.unknown_share:.1%}",
         took,
     ]

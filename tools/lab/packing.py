@@ -36,7 +36,7 @@ _CHECKOUT = re.compile(
 _RUNS = re.compile(r"(/[^\s:'\"]+)/\.(?:work|processes)/")
 _PYTHON = re.compile(r"\"(/[^\s:'\"]+/\.venv)/bin/python")
 _GO_HOME = re.compile(rb"/(?:root|home/[^/\s]+)/go/")
-_BINARY = frozenset({".gz", ".xz"})
+_BINARY = frozenset({".gz", ".xz", ".trace"})
 # The dictionary spans the log files of a node, which repeat lines. Logs of 100 MB took 176 s with
 # "extreme" and 9 s without, for 1.7 MB instead of 1.2.
 DICTIONARY = 64 << 20
@@ -93,12 +93,12 @@ def packed(bundle_dir: Path, identity: str) -> bytes:
         for rel in evidence.files:
             target = slim / rel
             target.parent.mkdir(parents=True, exist_ok=True)
-            if rel.endswith((".prom.gz", ".pb.gz")):
+            if rel.endswith((".prom.gz", ".pb.gz", ".trace")):
                 data = evidence.read_bytes(rel) or b""
-                # A profile has the path of its binary, and the length of each text.
+                # A profile or trace has paths of the build, and the length of each text.
                 for directory in scrubbed:
                     data = data.replace(directory.encode(), b"/" * len(directory.encode()))
-                target.write_bytes(_stored_gzip(data))
+                target.write_bytes(_stored_gzip(data) if rel.endswith(".gz") else data)
                 continue
             with private_files.opened(bundle_dir / rel) as source, target.open("wb") as out:
                 shutil.copyfileobj(source, out)

@@ -82,5 +82,3 @@ def _read(bundle: Bundle, file: str, earlier: Sequence[Trace]) -> Trace:
         if bundle.budget.keep(file, trace.memory):
             return trace
     raise UnreadableTraceError("does not fit into the budget: trace fewer seconds")
-
-

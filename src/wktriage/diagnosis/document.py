@@ -6,7 +6,7 @@ from msgspec import Meta
 
 from wktriage.core.categories import CategoryName, ComponentName
 from wktriage.core.model import Cited, Value
-from wktriage.diagnosis.path_document import CriticalPath
+from wktriage.diagnosis.path_document import ChangedWait, CriticalPath
 
 Text = Annotated[str, Meta(min_length=1)]
 Time = Annotated[str, Meta(pattern=r"^\d{4}-\d\d-\d\dT[0-9:.]+Z$")]
@@ -26,8 +26,8 @@ Budget = Literal[
 CostName = Annotated[
     str,
     Meta(
-        pattern="^(sent_rate|send_server_latency_mean|delivery_delay|live_heap"
-        "|cost_(cpu|allocated|allocations|calls))$"
+        pattern="^(sent_rate|send_server_latency_(mean|p99)|delivery_delay|traced_delivery_time"
+        "|live_heap|cost_(cpu|allocated|allocations|calls))$"
     ),
 ]
 DeliveryStep = Literal["owed", "handed", "recipients", "bound", "written", "received"]
@@ -131,6 +131,7 @@ class ChangedCost(TypedDict):
     """What a message costs in the reference and in this run: a signal, or the whole live_heap.
 
     If profiles were compared by_function, a new one is seen from the cost in resolution on.
+    A latency rose if it is higher beyond its noise, or by a wait that was found.
     """
 
     name: CostName
@@ -138,6 +139,7 @@ class ChangedCost(TypedDict):
     now: float
     by_function: bool
     resolution: float | None
+    rose: NotRequired[bool]
 
 
 class ChangedFunction(TypedDict):
@@ -145,6 +147,7 @@ class ChangedFunction(TypedDict):
 
     The change leaves out what all functions drifted, and the error is its standard deviation. Most
     of it is in the callee, if one is named. Callers begin with the nearest. A gain has no file.
+    A change on the critical path has its wait.
     """
 
     cost: CostName
@@ -157,6 +160,7 @@ class ChangedFunction(TypedDict):
     now: float
     change: float
     error: float
+    wait: NotRequired[ChangedWait]
 
 
 class Changes(TypedDict):
@@ -448,6 +452,7 @@ class Verdict(TypedDict):
     since_not_before: Time | None
     findings: list[WorthFixing]
     changes: NotRequired[Changes]
+    changes_since_oldest: NotRequired[Changes]
     critical_path: NotRequired[CriticalPath]
     code_locations: list[CodeLocation]
     reasons: Annotated[list[Reason], Meta(min_length=1)]

@@ -1,6 +1,6 @@
 """The types of ``critical_path`` in verdict.json. Times are seconds per message."""
 
-from typing import TypedDict
+from typing import NotRequired, TypedDict
 
 from wktriage.profiles.critical_path import Journey, PieceKind
 from wktriage.profiles.path_costs import Measure
@@ -54,7 +54,11 @@ class JourneyPath(TypedDict):
 
 
 class CriticalPath(TypedDict):
-    """What execution traces show, and in sentences what they don't."""
+    """What execution traces show, and in sentences what they don't.
+
+    Its paths cover the run if they account for the latency in the measured window.
+    """
 
     journeys: list[JourneyPath]
+    covers_run: NotRequired[bool]
     unknown: list[str]

@@ -23,7 +23,7 @@ from wktriage.diagnosis.decision.worth_fixing import MOST_FINDINGS
 from wktriage.diagnosis.findings import comparison, summary
 from wktriage.diagnosis.findings.evidence import Compared
 from wktriage.diagnosis.findings.finding import WAITS, Finding
-from wktriage.diagnosis.findings.traced import TracedPair, traced_pair
+from wktriage.diagnosis.findings.traced import TracedPair
 
 PART = 0.1
 """From this share of the latency on, a stage is part of the symptom."""
@@ -35,6 +35,7 @@ class Reading(Decision):
 
     run: inputs.RunInputs
     compared: Compared | None = None
+    since_oldest: Compared | None = None
     paths: TracedPair | None = None
 
     @property
@@ -160,11 +161,8 @@ def read(bundle: Bundle, reference: Bundle | None = None) -> Reading:
     """
     signal_set = signals.compute(bundle)
     success = inputs.scenario_of(bundle).success
-    paths = traced_pair(bundle, reference)
-    before = summary.summarize(reference) if reference and not paths else summary.carried(bundle)
-    compared = before and comparison.compare(
-        [before], [summary.summarize(bundle, signal_set.number)]
-    )
+    paths = summary.paths_beside_reference(bundle, reference)
+    compared, since_oldest = comparison.with_references(bundle, reference)
     found = detectors.find(bundle, signal_set, compared, paths)
     findings = [finding for finding in found if not finding.changed]
     kind, gaps = Reading, list[checks.Gap]()
@@ -186,5 +184,6 @@ def read(bundle: Bundle, reference: Bundle | None = None) -> Reading:
         changes=[finding for finding in found if finding.changed],
         run=run,
         compared=compared,
+        since_oldest=since_oldest,
         paths=paths,
     )

@@ -15,6 +15,7 @@ from itertools import islice, pairwise
 from typing import NamedTuple
 
 from wktriage.profiles.consumers import MOST
+from wktriage.profiles.path_costs import PathChange
 from wktriage.profiles.stacks import Frame, Frames
 
 ALPHA = 0.01
@@ -75,6 +76,7 @@ class FunctionChange(NamedTuple):
     ``amount`` is the difference without the drift, negative for a gain, and ``error`` its standard
     deviation. Chance gives it with a probability of at most e ** -``evidence``. If most of it is in
     one ``callee``, that is named. ``frames`` is a stack of the later run, unless it is a gain.
+    A change on the critical path has its ``wait`` instead of ``evidence``.
     """
 
     function: str
@@ -86,6 +88,7 @@ class FunctionChange(NamedTuple):
     evidence: float
     callers: tuple[str, ...]
     frames: Frames
+    wait: PathChange | None = None
 
     @property
     def frame(self) -> Frame | None:
@@ -150,7 +153,11 @@ class ProfileDiff:
         self._unmatched = unmatched
         self._costs = [*before.costs, *now.costs]
         self._stacks: dict[Key, set[int]] = defaultdict(set)
+        # The first function of a goroutine counts as called by "".
+        self._callees: dict[str, dict[str, set[int]]] = defaultdict(lambda: defaultdict(set))
         for number, cost in enumerate(self._costs):
+            for caller, callee in pairwise(("", *cost.calls)):
+                self._callees[caller][callee].add(number)
             for caller, callee in pairwise(cost.calls):
                 self._stacks[caller,].add(number)
                 self._stacks[caller, callee].add(number)
@@ -220,16 +227,22 @@ class ProfileDiff:
         return key if entry is None else (entry,)
 
     def _only_moved(self, key: Key) -> bool:
-        """Return whether a caller has the opposite change elsewhere, as after a renaming."""
+        """Return whether other calls of its callers make up for a change, as after a renaming.
+
+        If ``Send`` calls ``check`` for 11.7 kB where it called ``validate`` for 11.5 kB, neither
+        has changed. Each call is weighed alone: 11.5 kB may be within the noise of all of ``Send``.
+        """
         stacks = self._unexplained_stacks(key)
         calls, excess = self._heaviest(stacks).calls, self._excess(stacks)
-        others = (
-            self._unexplained_stacks((name,)) - stacks for name in calls[: calls.index(key[0]) + 1]
-        )
-        return any(
-            self._excess(rest) / excess < -0.5 and self._evidence(rest) > THREE_SIGMA
-            for rest in others
-        )
+        callers = calls[: calls.index(key[0]) + 1]
+        opposite: set[int] = set()
+        for caller in ("", *callers) if calls[0] in self._unmatched else callers:
+            for callee, through in self._callees[caller].items():
+                others = (through & self._left) - stacks
+                changed = callee in self._unmatched or self._evidence(others) > THREE_SIGMA
+                if changed and self._excess(others) / excess < 0:
+                    opposite |= others
+        return self._excess(opposite) / excess < -0.5
 
     def _goes_on(self, stacks: set[int]) -> bool:
         """Return False for small work that has ended when the window ends."""

@@ -80,7 +80,7 @@ def place_of(piece: Piece) -> PathPlace:
 
 
 class PerMessage(msgspec.Struct, frozen=True, array_like=True):
-    """The mean and standard deviation of a time or count, and its batch means if there are enough."""
+    """The mean and standard deviation of a time or count, with its batch means, if any."""
 
     mean: _Amount = 0.0
     deviation: _Amount = 0.0
@@ -304,9 +304,14 @@ class PathChange(NamedTuple):
     seconds: float
 
     @property
+    def is_queueing(self) -> bool:
+        """Whether it is more time in a queue, which any slower step in front of it causes."""
+        return self.measure != "count" and self.place.kind == "queue"
+
+    @property
     def rank(self) -> int:
         """Causes sort first: a timer or lock changes the counts, and both make queues."""
-        return 1 if self.measure == "count" else 2 if self.place.kind == "queue" else 0
+        return 1 if self.measure == "count" else 2 if self.is_queueing else 0
 
 
 def grown(before: PathCosts, now: PathCosts) -> list[PathChange]:
@@ -337,7 +342,11 @@ def _longer(before: PathGroup, now: PathGroup) -> Iterator[PathChange]:
     for place, seconds in now.means.items():
         if place.kind not in CHOSEN_WAITS or seconds < least:
             continue
-        was, passes, passed = before.at(place).seconds, now.at(place).passes, before.at(place).passes
+        was, passes, passed = (
+            before.at(place).seconds,
+            now.at(place).passes,
+            before.at(place).passes,
+        )
         if place.kind == "timer" and passed.mean:
             factor = max(1.0, passes.mean / passed.mean)
             others = [late for other, late in lateness.items() if other != place]
@@ -358,7 +367,9 @@ def _lateness(before: PathGroup, now: PathGroup) -> dict[PathPlace, float]:
     for place in (place for place in now.steps if place.kind == "timer"):
         passed, passes = before.at(place).passes.mean, now.at(place).passes.mean
         if min(passed, passes) >= LEAST_PASSES:
-            found[place] = now.at(place).seconds.mean / passes - before.at(place).seconds.mean / passed
+            found[place] = (
+                now.at(place).seconds.mean / passes - before.at(place).seconds.mean / passed
+            )
     return found
 
 
@@ -369,7 +380,10 @@ def tail_only(costs: PathCosts) -> Iterator[PathChange]:
         if place.kind not in CHOSEN_WAITS or seconds < TAIL_SHARE * slowest.latency.mean:
             continue
         occasions = slowest.at(place).occasions
-        if seconds > TAIL_FACTOR * costs.typical.at(place).seconds.mean and occasions >= LEAST_SLOWEST:
+        if (
+            seconds > TAIL_FACTOR * costs.typical.at(place).seconds.mean
+            and occasions >= LEAST_SLOWEST
+        ):
             yield PathChange(place, "tail", 0.0, seconds, seconds)
 
 
@@ -403,7 +417,9 @@ def _is_renamed(place: PathPlace, before: PathGroup, now: PathGroup) -> bool:
         return False
     return any(
         abs(before.at(gone).passes.mean - now.at(place).passes.mean) < LEAST_PASSES
-        and 1 / DRIFT * before.at(gone).spanned <= now.at(place).spanned <= DRIFT * before.at(gone).spanned
+        and 1 / DRIFT * before.at(gone).spanned
+        <= now.at(place).spanned
+        <= DRIFT * before.at(gone).spanned
         for gone in set(before.steps).difference(now.steps)
         if gone.kind == place.kind
     )

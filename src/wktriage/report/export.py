@@ -19,7 +19,7 @@ from wktriage.core import private_files
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.findings.summary import REFERENCE
+from wktriage.diagnosis.findings.summary import OLDEST_REFERENCE, REFERENCE
 from wktriage.diagnosis.text import clean, counted
 from wktriage.report import source, write_all
 from wktriage.verdict.judging import judge
@@ -34,7 +34,7 @@ _KINDS = {
     "logs": r"logs/.*",
     "metrics and samples of nodes and hosts": r"metrics/.*|[\w-]+\.jsonl(\.err)?",
     "profiles and stacks, with the names of functions and source files": r"(pprof|traces)/.*|"
-    + re.escape(REFERENCE),
+    + "|".join(map(re.escape, (REFERENCE, OLDEST_REFERENCE))),
     "configuration, without secrets": r"config/.*|compose-config\.\w+|env\.txt",
     "description of the run, with host names and paths": r"references/.*|pseudonyms\.txt"
     r"|(manifest|fingerprint|topology|window|clocks|redaction)\.json",

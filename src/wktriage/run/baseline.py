@@ -183,11 +183,12 @@ def find_twin(runs_dir: Path, inputs: Mapping[str, Any], image_digest: str | Non
     return None
 
 
-def find_reference(
+def find_references(
     runs_dir: Path, inputs: Mapping[str, Any], image_digest: str | None, seconds: float | None
-) -> Path | None:
-    """Return the newest healthy run with the same inputs and window, but other code; or None.
+) -> list[Path]:
+    """Return the newest and the oldest healthy run with the same inputs and window, but other code.
 
+    There may be only one, or none. Beside the newest alone, steps of 10 % would never add up.
     ``inputs`` are as in fingerprint.json. Runs of the lab and of searches don't count.
     """
 
@@ -197,11 +198,14 @@ def find_reference(
         ours = manifest.get("purpose") in ACCEPTED_PURPOSES and not manifest.get("replay_of")
         return same and ours and len(digests - {None}) == 2
 
-    for run in islice(earlier_runs(runs_dir, fits), CANDIDATES):
-        window = read_object(run.bundle / "window.json") or {}
-        if run.category == HEALTHY and window.get("asked_seconds") == seconds:
-            return run.bundle
-    return None
+    found = []
+    for newest_first in (True, False):
+        for run in islice(earlier_runs(runs_dir, fits, newest_first=newest_first), CANDIDATES):
+            window = read_object(run.bundle / "window.json") or {}
+            if run.category == HEALTHY and window.get("asked_seconds") == seconds:
+                found.append(run.bundle)
+                break
+    return list(dict.fromkeys(found))
 
 
 def _ask_the_same(one: str, other: str) -> bool:
@@ -228,11 +232,13 @@ class EarlierRun:
         return self.verdict["category"] if self.verdict else ABSTAIN
 
 
-def earlier_runs(runs_dir: Path, fits: Fits) -> Iterator[EarlierRun]:
-    """Yield the runs that fit, newest first. Each is judged when it is reached."""
+def earlier_runs(runs_dir: Path, fits: Fits, *, newest_first: bool = True) -> Iterator[EarlierRun]:
+    """Yield the runs that fit, by their age. Each is judged when it is reached."""
     manifests = {path: read_object(path / MANIFEST) or {} for path in runs_dir.glob("[!.]*")}
     # Not by id, which the user may choose. Times in UTC sort as text.
-    for bundle in sorted(manifests, key=lambda b: str(manifests[b].get("created")), reverse=True):
+    for bundle in sorted(
+        manifests, key=lambda b: str(manifests[b].get("created")), reverse=newest_first
+    ):
         manifest = manifests[bundle]
         try:
             if not fits(manifest, read_object(bundle / "fingerprint.json") or {}):

@@ -40,7 +40,7 @@ from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.findings import summary
 from wktriage.run import record
-from wktriage.run.baseline import ACCEPTED_PURPOSES, find_reference, find_twin, in_short, reference
+from wktriage.run.baseline import ACCEPTED_PURPOSES, find_references, find_twin, in_short, reference
 from wktriage.run.collector import directory_in
 from wktriage.run.record import CONTROLLER_GONE, RunPaths, process_start
 from wktriage.run.verdicts import cached_summary, cached_verdict
@@ -143,8 +143,9 @@ def _others(paths: RunPaths) -> dict[str, Path]:
         files.append(paths.work / "clean-twin.json")
         write_object(files[-1], in_short(*twin))
     by_user = (run.purpose or "target") in ACCEPTED_PURPOSES
-    if by_user and (other := find_reference(*known, run.duration)):
-        files.append(paths.work / Path(summary.REFERENCE).name)
+    others = find_references(*known, run.duration) if by_user else []
+    for name, other in zip((summary.REFERENCE, summary.OLDEST_REFERENCE), others, strict=False):
+        files.append(paths.work / Path(name).name)
         private_files.write(files[-1], cached_summary(other))
     return {file.stem: file for file in files}
 

@@ -9,6 +9,7 @@ from wktriage.diagnosis.findings.evidence import Compared, Total
 from wktriage.diagnosis.findings.summary import HEAP, RATE
 from wktriage.diagnosis.text import clean
 from wktriage.profiles.changes import FunctionChange, calls_of
+from wktriage.verdict.critical_path import changed_wait
 
 FUNCTIONS_SHOWN = 4
 """Changed functions that a report names."""
@@ -19,6 +20,8 @@ NAME_CAP = 70
 TITLES = {
     RATE: ("messages sent", "1/s"),
     "send_server_latency_mean": ("time of a send", "s"),
+    "send_server_latency_p99": ("p99 of a send", "s"),
+    "traced_delivery_time": ("time of a typical delivery", "s"),
     "delivery_delay": ("time of a delivery", "s"),
     "cost_cpu": ("CPU time", "s"),
     "cost_allocated": ("bytes allocated", "bytes"),
@@ -47,6 +50,7 @@ def document(compared: Compared, command: str | None = None) -> Changes:
                 now=total.now,
                 by_function=total.kind is not None,
                 resolution=total.resolution,
+                rose=total.rose,
             )
             for total in compared.totals
         ],
@@ -58,7 +62,7 @@ def document(compared: Compared, command: str | None = None) -> Changes:
 def _function(total: Total, change: FunctionChange) -> ChangedFunction:
     calls = calls_of(change.frames)
     callers = calls[: calls.index(change.function)] if change.frames else change.callers
-    return {
+    entry: ChangedFunction = {
         "cost": total.name,
         "function": clean(change.function),
         "file": clean(change.frame.file) if change.frame else "",
@@ -70,6 +74,9 @@ def _function(total: Total, change: FunctionChange) -> ChangedFunction:
         "change": change.amount,
         "error": change.error,
     }
+    if change.wait:
+        entry["wait"] = changed_wait(change.wait)
+    return entry
 
 
 def first_of(functions: Iterable[ChangedFunction]) -> list[ChangedFunction]:

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from typing import get_args
 
-from wktriage.diagnosis.findings.traced import TracedPair
+from wktriage.core.model import SignalSet
+from wktriage.diagnosis.findings.summary import DELIVERY, SEND
+from wktriage.diagnosis.findings.traced import TracedPair, covers
 from wktriage.diagnosis.path_document import (
     ChangedWait,
     CriticalPath,
@@ -13,18 +15,23 @@ from wktriage.diagnosis.path_document import (
     PathTimes,
 )
 from wktriage.profiles.critical_path import Journey, PieceKind
-from wktriage.profiles.path_costs import PathCosts, PathPlace
+from wktriage.profiles.path_costs import PathChange, PathCosts, PathPlace
 from wktriage.verdict.wording.critical_path import unknowns
+from wktriage.verdict.wording.templates import say
 
 LISTED_SHARE = 0.02
 """From this share of the typical or the slowest messages' time on, a function has its own line."""
 
 
-def document(paths: TracedPair) -> CriticalPath:
-    """Return ``critical_path`` of verdict.json."""
+def document(paths: TracedPair, signals: SignalSet) -> CriticalPath:
+    """Return ``critical_path`` of verdict.json. The ``signals`` have the window's latency."""
+    send, delivery = signals.number(SEND), signals.number(DELIVERY)
+    covered = covers(paths.now, send, delivery)
+    partly = [say("path_partial")] if send and paths.now.costs and not covered else []
     return {
         "journeys": [_journey(paths, journey) for journey in paths.now.costs],
-        "unknown": list(unknowns(paths)),
+        "covers_run": covered,
+        "unknown": [*unknowns(paths), *partly],
     }
 
 
@@ -58,16 +65,24 @@ def _journey(paths: TracedPair, journey: Journey) -> JourneyPath:
             lines.append(line(PathPlace(kind, ""), rest))
     return {
         "journey": journey,
-        "messages": len(now.paths),
+        "messages": now.messages,
         "now": _times(now, sorted(places)),
         "before": _times(before, sorted(places)) if before else None,
         "slower": journey in paths.slower,
         "unknown_share": now.unknown_share,
         "lines": sorted(lines, key=lambda each: -each["now"]["typical"]),
-        "changes": [
-            ChangedWait(function=place.function, kind=place.kind, measure=by, before=was, now=value)
-            for place, by, was, value, _ in changes
-        ],
+        "changes": list(map(changed_wait, changes)),
+    }
+
+
+def changed_wait(change: PathChange) -> ChangedWait:
+    """Return how verdict.json lists a function in which messages wait more or less."""
+    return {
+        "function": change.place.function,
+        "kind": change.place.kind,
+        "measure": change.measure,
+        "before": change.before,
+        "now": change.now,
     }
 
 

@@ -107,8 +107,10 @@ def judge(bundle: Bundle, reference: Bundle | None = None) -> Verdict:
         plain["changes"] = _plain(changes.document(compared))
         if compared.other_code and compared.changes:
             plain["changes"]["command"] = next_experiment.regression(run)
+    if reading.since_oldest:
+        plain["changes_since_oldest"] = _plain(changes.document(reading.since_oldest))
     if reading.paths:
-        plain["critical_path"] = _plain(critical_path.document(reading.paths))
+        plain["critical_path"] = _plain(critical_path.document(reading.paths, signal_set))
     return plain
 
 

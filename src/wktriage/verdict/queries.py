@@ -43,5 +43,9 @@ def journeys(verdict: Verdict) -> list[JourneyPath]:
 
 
 def has_grown(verdict: Verdict) -> bool:
-    """Return whether messages wait more in some function than in the reference."""
-    return any(c["now"] > c["before"] for path in journeys(verdict) for c in path["changes"])
+    """Return whether loose traces wait more in some function than their reference.
+
+    They have no other criterion. In a run, such a change is a finding.
+    """
+    changes = (change for path in journeys(verdict) for change in path["changes"])
+    return is_pasted(verdict) and any(change["now"] > change["before"] for change in changes)

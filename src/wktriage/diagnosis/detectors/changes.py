@@ -2,21 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 
 from wktriage.bundle import profiles
-from wktriage.diagnosis.document import Budget
 from wktriage.diagnosis.findings.evidence import Evidence, cite_function, usage
 from wktriage.diagnosis.findings.finding import Fact, Finding, Gain
-
-_BUDGETS: Mapping[str, Budget] = {
-    "cost_cpu": "cpu_time",
-    "cost_allocated": "allocated_bytes",
-    "cost_allocations": "allocations",
-    "live_heap": "memory",
-    "send_server_latency_mean": "send_time",
-    "delivery_delay": "delivery_time",
-}
+from wktriage.diagnosis.findings.summary import BUDGETS
 
 
 class Grew(Fact, frozen=True):
@@ -36,6 +27,8 @@ def find(evidence: Evidence) -> Iterator[Finding]:
     for position, (total, change) in enumerate(compared.changes, 1):
         if total.kind and change.frame and change.function not in seen:
             seen.add(change.function)
+            if change.wait:
+                continue  # The detector of the critical path names it.
             if total.kind == "wait":
                 sources = [s for of in profiles.read(bundle).values() for s in of.samples[-1:]]
             else:
@@ -49,6 +42,6 @@ def find(evidence: Evidence) -> Iterator[Finding]:
                 cite_function(bundle, (s.files[-1] for s in sources), change.frame),
                 per_message=per_message and change.now,
                 frames=change.frames,
-                gain=Gain(_BUDGETS[total.name], min(1.0, change.amount / total.now), per_message),
+                gain=Gain(BUDGETS[total.name], min(1.0, change.amount / total.now), per_message),
                 changed=position,
             )

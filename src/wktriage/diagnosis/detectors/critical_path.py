@@ -7,10 +7,11 @@ from dataclasses import replace
 
 from wktriage.diagnosis.document import Budget, Kind
 from wktriage.diagnosis.findings.evidence import Evidence, cite_function
-from wktriage.diagnosis.findings.finding import Fact, Finding, Gain
+from wktriage.diagnosis.findings.finding import EXPLAINS, Fact, Finding, Gain, Proof
 from wktriage.diagnosis.findings.traced import TracedPair
+from wktriage.diagnosis.signals.plain import SLOW_S
 from wktriage.profiles.critical_path import Journey, PieceKind
-from wktriage.profiles.path_costs import CHOSEN_WAITS, Measure, PathChange, tail_only
+from wktriage.profiles.path_costs import CHOSEN_WAITS, Measure, PathChange, PathGroup, tail_only
 
 LEAST_SHARE = 0.05
 """Without a reference, a wait is named from this share of a message's time on. A trace measures
@@ -31,14 +32,24 @@ class OnPath(Fact, frozen=True):
 
 
 def find(evidence: Evidence) -> Iterator[Finding]:
-    """Yield what grew since the reference; without one, the largest timers, locks and queues."""
-    paths = evidence.paths
+    """Yield the waits that grew since the reference, and the largest timers, locks and queues.
+
+    Loose traces with a reference only ask for the former.
+    """
+    paths, compared = evidence.paths, evidence.compared
     if paths is None:
         return
-    if paths.reference is not None:
-        for position, (journey, change) in enumerate(paths.grown, 1):
-            yield replace(_finding(evidence, paths, journey, change), changed=position)
-        return
+    if compared is None or compared.other_code:
+        changed = [change.function for _, change in compared.changes] if compared else []
+        changed += [change.place.function for _, change in paths.grown]
+        for journey, change in paths.grown:
+            finding = _finding(evidence, paths, journey, change, change.before)
+            yield replace(finding, changed=1 + changed.index(change.place.function))
+    if evidence.is_traced or not (evidence.bundle.window or paths.reference):
+        yield from _largest(evidence, paths)
+
+
+def _largest(evidence: Evidence, paths: TracedPair) -> Iterator[Finding]:
     named = {""}
     for journey, costs in paths.now.costs.items():
         least = LEAST_SHARE * costs.typical.latency.mean
@@ -50,16 +61,33 @@ def find(evidence: Evidence) -> Iterator[Finding]:
         for wait in sorted([*tail_only(costs), *typical], key=lambda wait: -wait.seconds):
             if wait.place.function not in named:
                 named.add(wait.place.function)
-                yield _finding(evidence, paths, journey, wait)
+                proof = _proof(journey, wait, costs.typical) if evidence.is_traced else Proof.NONE
+                yield replace(_finding(evidence, paths, journey, wait, None), proof=proof)
 
 
-def _finding(evidence: Evidence, paths: TracedPair, journey: Journey, wait: PathChange) -> Finding:
+def _proof(journey: Journey, wait: PathChange, typical: PathGroup) -> Proof:
+    """Return whether a wait can be why messages are slow, and whether only the code explains it.
+
+    A timer is late by at most what the host's scheduler adds. A lock is also held for longer on a
+    slow disk or host, and a queue only shows that its server is busy.
+    """
+    whole = wait.now if wait.measure == "tail" else typical.latency.mean
+    # A large part of a fast delivery, or of a fast tail, can't be why sends are slow.
+    matters = (journey, wait.measure) == ("send", "time") or whole >= SLOW_S
+    if not matters or wait.now < EXPLAINS * whole or wait.is_queueing:
+        return Proof.NONE
+    on_time = wait.measure == "time" and wait.now - typical.starved >= EXPLAINS * whole
+    return Proof.FIRM if wait.place.kind == "timer" and on_time else Proof.WEAK
+
+
+def _finding(
+    evidence: Evidence, paths: TracedPair, journey: Journey, wait: PathChange, before: float | None
+) -> Finding:
     costs = paths.now.costs[journey]
     latency = (costs.slowest if wait.measure == "tail" else costs.typical).latency.mean
     frames = costs.frames(wait.place)
     frame = frames[0]._replace(function=wait.place.function)
     seconds = wait.seconds if wait.measure == "count" else wait.now
-    before = wait.before if paths.reference else None
     return Finding(
         _KINDS.get(wait.place.kind, "wait"),
         frame,

@@ -134,7 +134,28 @@ def find(evidence: Evidence) -> Iterator[Finding]:
     for site in waits.examined:
         merged = any(_same_function(site, waiters) for waiters in waits.behind(site))
         if site.activity != "running" and not merged:
-            yield waits.measure(site)
+            finding = waits.measure(site)
+            if not evidence.is_traced or _adds_to_paths(finding, site, waits):
+                yield finding
+
+
+def _adds_to_paths(finding: Finding, site: CallSite, waits: _Waits) -> bool:
+    """Return whether samples prove something that the critical paths of the same run don't show.
+
+    That is a goroutine which never finishes, or what blocks at a line that the paths pass: the
+    holder of its lock, a full channel, a system call. Who waits for whom is not guessed then.
+    """
+    paths = waits.evidence.paths
+    if not finding.proof or paths is None:
+        return False
+    if finding.gain == _ALL:
+        return True
+    behind = waits.behind(site)
+    on_paths = {
+        place.function for costs in paths.now.costs.values() for place in costs.typical.means
+    }
+    passed = any(each.frame.declaration in on_paths for each in (site, *behind))
+    return passed and bool(behind or site.activity not in (*PASSIVE, "sleep"))
 
 
 @dataclass(frozen=True)

@@ -2,19 +2,30 @@
 
 from __future__ import annotations
 
+import math
+from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from statistics import fmean
 
+from wktriage.bundle.bundle import Bundle, PastedFiles
 from wktriage.diagnosis.findings.evidence import Compared, ProfileKind, Total
 from wktriage.diagnosis.findings.summary import (
     COSTS,
-    LATENCIES,
+    DELIVERY,
+    OLDEST_REFERENCE,
     PARKED,
     RATE,
+    SEND,
+    SEND_TAIL,
     TOTALS,
+    TRACED_DELIVERY,
     Summary,
+    carried,
+    summarize,
 )
+from wktriage.diagnosis.findings.traced import TracedPair, covers
 from wktriage.profiles.changes import SMALL, FunctionChange, ProfileDiff, Tolerance, pooled
+from wktriage.profiles.path_costs import PathChange, PathCosts
 
 TOLERANCES: Mapping[ProfileKind, Tolerance] = {
     # CPU time per message moves by up to half between runs, and system calls more than the rest.
@@ -28,9 +39,29 @@ TOLERANCES: Mapping[ProfileKind, Tolerance] = {
     "allocations": Tolerance(1.1),
 }
 
+LATENCY_NOISE = {SEND: 1.35, SEND_TAIL: 2.5, TRACED_DELIVERY: 1.5, DELIVERY: 4.0}
+"""The factor by which each latency may differ between two runs of one build on a quiet host."""
+
+
+def with_references(
+    bundle: Bundle, reference: Bundle | None
+) -> tuple[Compared | None, Compared | None]:
+    """Compare a run with its reference, and with the oldest run that fits; None for a missing one.
+
+    A given ``reference`` replaces both. Loose files have no costs per message to compare.
+    """
+    if isinstance(bundle, PastedFiles):
+        return None, None
+    newest = summarize(reference) if reference else carried(bundle)
+    oldest = None if reference else carried(bundle, OLDEST_REFERENCE)
+    return (
+        compare([newest], [summarize(bundle)]) if newest else None,
+        compare([oldest], [summarize(bundle)]) if oldest else None,
+    )
+
 
 def compare(before: Sequence[Summary], now: Sequence[Summary]) -> Compared:
-    """Compare one or more runs of each side, in what all of them have measured."""
+    """Compare one or more pairs of runs, in what all of them have measured."""
     runs = [*before, *now]
     totals = {
         name: Total(name, fmean(r.totals[name] for r in before), fmean(r.totals[name] for r in now))
@@ -41,20 +72,76 @@ def compare(before: Sequence[Summary], now: Sequence[Summary]) -> Compared:
     rates = totals[RATE][1:3] if RATE in totals else (1.0,)
     kinds = [kind for kind in TOLERANCES if all(kind in run.profiles for run in runs)]
     unmatched = _functions(before, kinds) ^ _functions(now, kinds)
+    pairs = [
+        TracedPair(head.paths, base.paths)
+        for base, head in zip(before, now, strict=True)
+        if base.paths and head.paths
+    ]
+    pairs = [pair for pair in pairs if pair.compared]
+    if pairs and all(map(_is_traced, runs)):
+        kinds = [kind for kind in kinds if kind != "wait"]  # Samples would only guess at it.
     for kind in kinds:
         tolerance = TOLERANCES[kind]
         one, other = (pooled([run.profiles[kind] for run in side]) for side in (before, now))
         margin = tolerance.margin * max(rates) / min(rates)
         difference = ProfileDiff(one, other, tolerance._replace(margin=margin), unmatched)
         wholes = [
-            totals[n] for n in (LATENCIES if kind == "wait" else [COSTS[kind]]) if n in totals
+            totals[n]
+            for n in ((SEND, DELIVERY) if kind == "wait" else [COSTS[kind]])
+            if n in totals
         ]
         for total in wholes:
             own = (
                 _delays(total, wholes, difference.changes) if kind == "wait" else difference.changes
             )
             totals[total.name] = Total(*total[:3], kind, own, difference.resolution)
+    on_paths = _path_changes(pairs)
+    traced_functions = {change.function for _, change in on_paths}
+    for name in LATENCY_NOISE.keys() & totals.keys():
+        total, waits = totals[name], [change for latency, change in on_paths if latency == name]
+        explained = any(change.amount > 0 for change in waits)
+        totals[name] = total._replace(
+            kind="wait" if pairs and name != DELIVERY else total.kind,
+            changes=waits + [c for c in total.changes if c.function not in traced_functions],
+            rose=total.now > total.before * (1.0 if explained else LATENCY_NOISE[name]),
+        )
     return Compared(before[-1].run, before[-1].build, now[-1].build, list(totals.values()))
+
+
+def _is_traced(run: Summary) -> bool:
+    return bool(run.paths and covers(run.paths, run.totals.get(SEND), run.totals.get(DELIVERY)))
+
+
+def _path_changes(pairs: Sequence[TracedPair]) -> list[tuple[str, FunctionChange]]:
+    """Return the waits that changed alike in at least half of the pairs, each with its latency."""
+    found: dict[tuple[str, bool], tuple[str, FunctionChange]] = {}
+    votes: Counter[tuple[str, bool]] = Counter()
+    for pair in pairs:
+        for journey, wait in (*pair.grown, *pair.shrunk):
+            of_sends = SEND_TAIL if wait.measure == "tail" else SEND
+            latency = of_sends if journey == "send" else TRACED_DELIVERY
+            votes[key := (wait.place.function, wait.now > wait.before)] += 1
+            found[key] = latency, _as_function_change(wait, *pair.compared[journey])
+    return [change for key, change in found.items() if 2 * votes[key] >= len(pairs)]
+
+
+def _as_function_change(wait: PathChange, before: PathCosts, now: PathCosts) -> FunctionChange:
+    """Express a changed wait in seconds per message, even if its count showed it."""
+    groups = (side.slowest if wait.measure == "tail" else side.typical for side in (before, now))
+    old, new = (group.at(wait.place) for group in groups)
+    counted, grew = wait.measure == "count", wait.now > wait.before
+    return FunctionChange(
+        function=wait.place.function,
+        callee="",
+        before=old.spanned if counted else wait.before,
+        now=new.spanned if counted else wait.now,
+        amount=wait.seconds if grew else -wait.seconds,
+        error=math.hypot(old.seconds.error, new.seconds.error),
+        evidence=0.0,
+        callers=(),
+        frames=now.frames(wait.place) if grew else (),
+        wait=wait,
+    )
 
 
 def _functions(runs: Sequence[Summary], kinds: Sequence[ProfileKind]) -> set[str]:

@@ -12,7 +12,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.comparability import CodeVersion
 from wktriage.bundle.profiles import Source
 from wktriage.core.model import Citation, SignalSet
-from wktriage.diagnosis.findings.traced import TracedPair
+from wktriage.diagnosis.findings.traced import TracedPair, covers
 from wktriage.diagnosis.signals.hosts import BUSY
 from wktriage.diagnosis.signals.plain import SLOW_S
 from wktriage.profiles import consumers, pprof, waiting
@@ -33,6 +33,7 @@ class Total(NamedTuple):
     """What a message costs in two runs, and the ``changes`` that a ``kind`` of profile shows of it.
 
     ``resolution`` is the least that a new function must cost to be seen; None if it is unknown.
+    A latency ``rose`` if it is higher by more than equal builds differ.
     """
 
     name: str
@@ -41,6 +42,7 @@ class Total(NamedTuple):
     kind: ProfileKind | None = None
     changes: Sequence[FunctionChange] = ()
     resolution: float | None = None
+    rose: bool = False
 
 
 class Compared(NamedTuple):
@@ -58,13 +60,27 @@ class Compared(NamedTuple):
 
     @property
     def changes(self) -> list[tuple[Total, FunctionChange]]:
-        """All changes: first the function with the strongest evidence."""
+        """All changes, each function's together: growth before gains, the likely cause first.
+
+        That is a wait on the critical path, and then the function with the strongest evidence. But
+        code that computes more makes queues, too, so beside it these come last.
+        """
         found = [(total, change) for total in self.totals for change in total.changes]
-        best: dict[str, float] = {}
-        for _, change in found:
-            best[change.function] = max(best.get(change.function, 0.0), change.evidence)
+        computes_more = any(total.kind == "cpu" and change.amount > 0 for total, change in found)
+
+        def order(change: FunctionChange) -> tuple[bool, int, float]:
+            if change.wait is None:
+                return change.amount < 0, 1, -change.evidence
+            consequence = computes_more and change.wait.is_queueing
+            return change.amount < 0, 2 if consequence else 0, change.wait.rank
+
+        ordered = sorted((change for _, change in found), key=order)
+        functions = list(dict.fromkeys(change.function for change in ordered))
         kinds: list[ProfileKind | None] = [*get_args(ProfileKind)]
-        return sorted(found, key=lambda f: (-best[f[1].function], kinds.index(f[0].kind)))
+        return sorted(
+            found,
+            key=lambda f: (functions.index(f[1].function), not f[1].wait, kinds.index(f[0].kind)),
+        )
 
 
 @dataclass(frozen=True)
@@ -97,6 +113,11 @@ class Evidence:
     def is_slow(self) -> bool:
         """Whether sends or deliveries are known to be slow."""
         return any(seconds and seconds > SLOW_S for seconds in (self.send, self.delivery))
+
+    @property
+    def is_traced(self) -> bool:
+        """Whether critical paths account for the time of the window's sends and deliveries."""
+        return self.paths is not None and covers(self.paths.now, self.send, self.delivery)
 
     @property
     def host_busy(self) -> bool:

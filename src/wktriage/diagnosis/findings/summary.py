@@ -17,7 +17,9 @@ from msgspec import Meta
 from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.comparability import CodeVersion, build_of
+from wktriage.bundle.message_paths import Traced, traced
 from wktriage.diagnosis import signals
+from wktriage.diagnosis.document import Budget
 from wktriage.diagnosis.findings.evidence import (
     ClusterProfile,
     CostKind,
@@ -25,17 +27,21 @@ from wktriage.diagnosis.findings.evidence import (
     call_sites,
     usage,
 )
+from wktriage.diagnosis.findings.traced import TracedPair
 from wktriage.profiles import changes, consumers, pprof
 from wktriage.profiles.changes import PathCost, Sampled, calls_of, folded, library_call
 from wktriage.profiles.stacks import NAME_CAP, Frames
 from wktriage.profiles.waiting import PASSIVE
 
 REFERENCE = "references/other-code.json"
+OLDEST_REFERENCE = "references/oldest-code.json"
 CAP = 2_000_000
-"""Largest summary that is read, in bytes; a real one has about 300 kB."""
+"""Largest summary that is read, in bytes; a real one has about 400 kB."""
 
 RATE, HEAP = "sent_rate", "live_heap"
-LATENCIES = ("send_server_latency_mean", "delivery_delay")
+SEND, SEND_TAIL = "send_server_latency_mean", "send_server_latency_p99"
+DELIVERY, TRACED_DELIVERY = "delivery_delay", "traced_delivery_time"
+LATENCIES = (SEND, SEND_TAIL, TRACED_DELIVERY, DELIVERY)
 COSTS: Mapping[CostKind, str] = {
     "cpu": "cost_cpu",
     "allocated_bytes": "cost_allocated",
@@ -43,6 +49,16 @@ COSTS: Mapping[CostKind, str] = {
     "heap": HEAP,
 }
 """The total that each kind of profile divides among functions."""
+BUDGETS: Mapping[str, Budget] = {
+    "cost_cpu": "cpu_time",
+    "cost_allocated": "allocated_bytes",
+    "cost_allocations": "allocations",
+    HEAP: "memory",
+    SEND: "send_time",
+    DELIVERY: "delivery_time",
+    TRACED_DELIVERY: "delivery_time",
+}
+"""What a finding saves a share of, if it is a part of this total."""
 PARKED = "runtime.gopark"
 """The callee of a function that waits for another goroutine, a timer or the network."""
 TOTALS = (RATE, *LATENCIES, *COSTS.values(), "cost_calls")
@@ -50,12 +66,16 @@ TOTALS = (RATE, *LATENCIES, *COSTS.values(), "cost_calls")
 
 
 class Summary(NamedTuple):
-    """The ``totals`` of a run that are known, and the profiles that all its nodes have."""
+    """The ``totals`` of a run that are known, and the profiles that all its nodes have.
+
+    ``paths`` are the critical paths of its messages; None without execution traces.
+    """
 
     run: str
     build: CodeVersion
     totals: Mapping[str, float]
     profiles: Mapping[ProfileKind, Sampled]
+    paths: Traced | None = None
 
 
 def summarize(bundle: Bundle, signal: Callable[[str], float | None] | None = None) -> Summary:
@@ -86,7 +106,8 @@ def _summary(bundle: Bundle, signal: Callable[[str], float | None]) -> Summary:
             found[kind] = Sampled(folded(samples), whole / total)
     if rate and (waiting := _waiting(bundle, rate)):
         found["wait"] = waiting
-    return Summary(bundle.bundle_id, build_of(bundle), totals, found)
+    paths = traced(bundle) if bundle.execution_traces else None
+    return Summary(bundle.bundle_id, build_of(bundle), totals, found, paths)
 
 
 Calls = Callable[[Frames], tuple[str, ...]]
@@ -172,10 +193,11 @@ class _Stored(msgspec.Struct):
     profiles: dict[
         ProfileKind, tuple[_Amount, Annotated[list[_Row], Meta(max_length=changes.MAX_CALL_PATHS)]]
     ]
+    paths: Traced | None = None
 
 
 def encoded(summary: Summary) -> bytes:
-    """Return a summary as JSON, without lines and files."""
+    """Return a summary as JSON, without stacks."""
     numbers: dict[str, int] = {}
 
     def row(cost: PathCost) -> _Row:
@@ -187,7 +209,8 @@ def encoded(summary: Summary) -> bytes:
         for kind, profile in summary.profiles.items()
     }
     head = summary.run, summary.build, dict(summary.totals)
-    return msgspec.json.encode(_Stored(1, *head, [(name,) for name in numbers], stored))
+    paths = summary.paths.without_stacks() if summary.paths else None
+    return msgspec.json.encode(_Stored(1, *head, [(name,) for name in numbers], stored, paths))
 
 
 def decoded(data: bytes) -> Summary | None:
@@ -203,14 +226,29 @@ def decoded(data: bytes) -> Summary | None:
         }
     except (msgspec.MsgspecError, ValueError, IndexError, RecursionError):
         return None
-    return Summary(stored.run, stored.build, stored.totals, found)
+    return Summary(stored.run, stored.build, stored.totals, found, stored.paths)
 
 
-def carried(bundle: Bundle) -> Summary | None:
-    """Return the summary of the reference that a bundle has in it, if any."""
-    if not bundle.exists(REFERENCE):
+def carried(bundle: Bundle, file: str = REFERENCE) -> Summary | None:
+    """Return the summary of an earlier run that a bundle has in this file, if any."""
+
+    def read() -> Summary | None:
+        summary = decoded(bundle.read_bytes(file, CAP) or b"")
+        if summary is None:
+            bundle.inferred.append(f"code: not compared, since {file} can't be read")
+        return summary
+
+    return bundle.once(f"summary in {file}", read) if bundle.exists(file) else None
+
+
+def paths_beside_reference(bundle: Bundle, reference: Bundle | None) -> TracedPair | None:
+    """Return a bundle's critical paths with those of ``reference``, or of the one that it carries.
+
+    It is None without execution traces.
+    """
+    if not bundle.execution_traces:
         return None
-    summary = decoded(bundle.read_bytes(REFERENCE, CAP) or b"")
-    if summary is None:
-        bundle.inferred.append(f"code: not compared, since {REFERENCE} can't be read")
-    return summary
+    if reference is not None:
+        return TracedPair(traced(bundle), traced(reference) if reference.execution_traces else None)
+    before = carried(bundle)
+    return TracedPair(traced(bundle), before.paths if before else None)

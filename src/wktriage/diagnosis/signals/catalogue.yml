@@ -1123,6 +1123,14 @@ signals:
     meaning: >-
       Mean time of a delivery batch, with its wait in the queue by Little's law; cluster: max
     source: metrics/
+  - name: traced_delivery_time
+    title: time of a typical delivery
+    unit: "s"
+    scope: cluster
+    meaning: >-
+      Mean time from storing a message until the nodes of its receivers have it, in the execution
+      traces after the window, without the slowest 2 %
+    source: traces/
   - name: deliveries_unacknowledged_ratio
     title: deliveries that no receiver acknowledged
     unit: "share"

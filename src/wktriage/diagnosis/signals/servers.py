@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from itertools import zip_longest
 
-from wktriage.bundle import profiles
+from wktriage.bundle import message_paths, profiles
 from wktriage.bundle.readers import prom
 from wktriage.bundle.readers.jsonl import exact_sum, number
 from wktriage.bundle.readers.prom import Histogram, Point, Scrape
@@ -31,7 +31,7 @@ from wktriage.diagnosis.signals.metrics import (
     WRITER_ITEMS,
     Labels,
 )
-from wktriage.profiles import consumers
+from wktriage.profiles import consumers, path_costs
 
 FOLLOWER_WAITS = ("quorum_follower_pull_wait", "quorum_ack_offset_wait")
 STORE_WORKERS = {"component": "channel", "pool": "channelv2-store-append"}
@@ -193,6 +193,15 @@ def _delivery_delay(ctx: Context, node: str) -> Found:
     wait = seconds * min(1.0, exact_sum(queued) / len(queued) / max(batches.count, 1))
     cites = ctx.cites("delivery_batch_mean", node)[:2] + ctx.cites("delivery_backlog", node)
     return Seen(wait + (batches.mean or 0.0), cites)
+
+
+@of_run("traced_delivery_time", why="the execution traces are missing, or have too few deliveries")
+def _traced_delivery_time(ctx: Context) -> Found:
+    traced = message_paths.traced(ctx.bundle)
+    costs = traced.costs.get("delivery")
+    if costs is None or costs.messages < path_costs.LEAST_MESSAGES:
+        return Seen(None)
+    return Seen(costs.typical.latency.mean, [ctx.bundle.cite(f) for f in traced.files.values()])
 
 
 @of_nodes("deliveries_unacknowledged_ratio", cluster="max", why=NOT_SCRAPED)

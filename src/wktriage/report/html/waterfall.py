@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
-from itertools import groupby
+from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.message_paths import Traced
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.findings.finding import named
-from wktriage.diagnosis.findings.traced import Traced, traced
+from wktriage.diagnosis.findings.summary import paths_beside_reference
 from wktriage.diagnosis.path_document import JourneyPath
-from wktriage.profiles.critical_path import Journey, MessagePath, PieceKind
-from wktriage.profiles.path_costs import PathPlace, place_of
+from wktriage.profiles.critical_path import Journey, PieceKind
+from wktriage.profiles.path_costs import PathPlace, Stretch
 from wktriage.verdict import queries
+from wktriage.verdict.changes import short
 
 PERCENT_PER_LETTER = 0.7
 """The width of a letter on a wide page. A bar has its function's name only where that fits."""
@@ -45,10 +45,11 @@ def read(
     bundle: Bundle, verdict: Verdict, reference: Bundle | None
 ) -> dict[Journey, list[Waterfall]]:
     """Return a typical and a slow message of each journey, each after that of the reference."""
+    paths = paths_beside_reference(bundle, reference)
+    if paths is None:
+        return {}
     return {
-        path["journey"]: list(
-            _waterfalls(path, traced(bundle), traced(reference) if reference else None)
-        )
+        path["journey"]: list(_waterfalls(path, paths.now, paths.reference))
         for path in queries.journeys(verdict)
     }
 
@@ -59,28 +60,29 @@ def _waterfalls(path: JourneyPath, now: Traced, before: Traced | None) -> Iterat
     costs = [side.costs[path["journey"]] for side in sides]
     for slow in (False, True):
         messages = [(each.slowest if slow else each.typical).example for each in costs]
-        axis = max(message.duration for message in messages)
-        for side, message in zip(sides, messages, strict=True):
+        latencies = [sum(stretch.seconds for stretch in message) for message in messages]
+        axis = max(latencies)
+        for side, message, latency in zip(sides, messages, latencies, strict=True):
             lanes: dict[str, list[PathBar]] = {node: [] for node in side.files}
             for node, bar in _bars(message, axis, rows):
-                lanes[node].append(bar)
-            yield Waterfall(slow, side is not now, message.duration / 1e9, axis / 1e9, lanes)
+                lanes.setdefault(node, []).append(bar)
+            yield Waterfall(slow, side is not now, latency, axis, lanes)
 
 
 def _bars(
-    message: MessagePath, axis: int, rows: Mapping[PathPlace, int]
+    message: Sequence[Stretch], axis: float, rows: Mapping[PathPlace, int]
 ) -> Iterator[tuple[str, PathBar]]:
-    for (node, place), neighbours in groupby(message.pieces, lambda p: (p.node, place_of(p))):
-        pieces = list(neighbours)
-        first, took = pieces[0], pieces[-1].end - pieces[0].start
-        width, name = 100 * took / axis, place.function.rpartition(".")[2]
+    start = 0.0
+    for place, line, seconds, node in message:
+        width, name = 100 * seconds / axis, place.function.rpartition(".")[2]
         bar = PathBar(
-            left=round(100 * (first.start - message.pieces[0].start) / axis, 2),
+            left=round(100 * start / axis, 2),
             width=round(width, 2),
             kind=place.kind,
-            seconds=took / 1e9,
-            where=named(first.frames[0]) if first.frames else "",
+            seconds=seconds,
+            where=f"{short(place.function)}, line {line}" if place.function else "",
             label=name if PERCENT_PER_LETTER * (len(name) + 1) <= width else "",
             row=rows.get(place, rows.get(PathPlace(place.kind, ""), 0)),
         )
+        start += seconds
         yield node, bar

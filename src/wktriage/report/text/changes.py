@@ -11,8 +11,9 @@ from collections.abc import Sequence
 from wktriage.core.categories import HEALTHY
 from wktriage.core.tables import table
 from wktriage.diagnosis.decision.symptom import MISCOUNTED
-from wktriage.diagnosis.document import Changes, Verdict, WorthFixing
-from wktriage.diagnosis.findings.summary import HEAP, RATE
+from wktriage.diagnosis.document import ChangedFunction, Changes, Verdict, WorthFixing
+from wktriage.diagnosis.findings.finding import LEAKS
+from wktriage.diagnosis.findings.summary import BUDGETS, HEAP, RATE
 from wktriage.diagnosis.text import clean, show
 from wktriage.verdict.changes import NAME_CAP, TITLES, first_of, short
 from wktriage.verdict.wording.templates import say
@@ -33,14 +34,21 @@ def cells(changes: Changes) -> list[list[str]]:
         name, before, now = cost["name"], cost["before"], cost["now"]
         title, unit = TITLES[name]
         own = [each for each in functions if each["cost"] == name]
-        if own or name in _ALWAYS or abs(now - before) > _MOVED.get(name, float("inf")) * before:
+        moved = cost.get("rose") or abs(now - before) > _MOVED.get(name, float("inf")) * before
+        if own or moved or name in _ALWAYS:
             rows.append([title, _amount(before, unit), _amount(now, unit), ""])
         for each in own:
             amounts = (_amount(each[side], unit) for side in ("before", "now"))
-            callee = each["callee"] and f"in {short(each['callee'])}"
-            where = ", ".join(filter(None, (_position(each["file"], each["line"]), callee)))
+            where = ", ".join(filter(None, (_position(each["file"], each["line"]), _how(each))))
             rows.append([f"  {short(each['function'])}", *amounts, where])
     return rows
+
+
+def _how(change: ChangedFunction) -> str:
+    """Return what a function waits for, or the callee that has most of its change."""
+    if "wait" not in change:
+        return change["callee"] and f"in {short(change['callee'])}"
+    return say("path_how", **change["wait"])
 
 
 def _amount(value: float, unit: str) -> str:
@@ -51,8 +59,34 @@ def _position(file: str, line: int) -> str:
     return f"{clean(file.rpartition('/')[2], NAME_CAP)}:{line}" if file else ""
 
 
-def heading(changes: Changes) -> str:
-    """Return in a sentence or two what changed, or how large a change would have been seen."""
+def slower(changes: Changes) -> str:
+    """Return the first latency that rose beyond its noise, as part of a sentence; else ""."""
+    explained = [each["cost"] for each in changes["functions"][:1]]
+    risen = [cost for cost in changes["costs"] if cost.get("rose")]
+    first = min(risen, key=lambda cost: cost["name"] not in explained, default=None)
+    if first is None:
+        return ""
+    return say("slower", title=TITLES[first["name"]][0], before=first["before"], now=first["now"])
+
+
+def drift(verdict: Verdict) -> str:
+    """Return what grew since the oldest reference and not since the newest; "" if nothing did."""
+    if "changes" not in verdict or "changes_since_oldest" not in verdict:
+        return ""
+    newest, oldest = verdict["changes"], verdict["changes_since_oldest"]
+    known = {each["function"] for each in newest["functions"]}
+    grown = (f for f in oldest["functions"] if f["change"] > 0 and f["function"] not in known)
+    functions = list(dict.fromkeys(short(each["function"]) for each in grown))
+    rose = "" if slower(newest) else slower(oldest)
+    run = {"reference": oldest["reference"], "commit": oldest["commit"]}
+    return say("drift", functions=functions, slower=rose, **run) if functions or rose else ""
+
+
+def heading(changes: Changes, *, with_latency: bool = True) -> str:
+    """Return in a sentence or two what changed, or how large a change would have been seen.
+
+    A latency that rose comes first, unless the caller has said that already.
+    """
     functions = first_of(changes["functions"])
     named = {
         word: [short(each["function"]) for each in functions if (each["change"] > 0) == grew]
@@ -61,6 +95,8 @@ def heading(changes: Changes) -> str:
     seen = {cost["name"]: cost["resolution"] for cost in changes["costs"] if cost["by_function"]}
     return say(
         "changes",
+        slower=slower(changes),
+        with_latency=with_latency,
         reference=changes["reference"],
         commit=changes["commit"],
         edited=changes["edited"],
@@ -88,10 +124,10 @@ def consumers(verdict: Verdict) -> list[list[str]]:
     return [["most CPU time", "share", "per message", ""], *rows]
 
 
-def shown(verdict: Verdict) -> tuple[str, list[list[str]]]:
+def shown(verdict: Verdict, *, with_latency: bool = True) -> tuple[str, list[list[str]]]:
     """Return a verdict's sentence and table. Consumers say little of a run that has a cause."""
     if changes := verdict.get("changes"):
-        return heading(changes), cells(changes)
+        return heading(changes, with_latency=with_latency), cells(changes)
     rows = consumers(verdict)
     healthy, ours = verdict["category"] == HEALTHY, verdict["manifest_sha256"] is not None
     is_open = verdict["decided_by"] == "unexplained" and verdict["symptom"]["kind"] != MISCOUNTED
@@ -106,6 +142,17 @@ def has(verdict: Verdict, finding: WorthFixing) -> bool:
     functions = verdict["changes"]["functions"] if "changes" in verdict else []
     line = finding["file"], finding["line"]
     return not finding["command"] and any((f["file"], f["line"]) == line for f in functions)
+
+
+def is_unchanged(verdict: Verdict, finding: WorthFixing) -> bool:
+    """Return whether the reference had a finding, too: its cost was compared, and has not grown."""
+    if "changes" not in verdict:
+        return False
+    changes = verdict["changes"]
+    compared = {BUDGETS.get(cost["name"]) for cost in changes["costs"] if cost["by_function"]}
+    grown = tuple(each["function"] for each in changes["functions"] if each["change"] > 0)
+    has_grown = finding["function"].startswith(grown) or finding["kind"] in LEAKS
+    return finding["gain"]["of"] in compared and not has_grown
 
 
 def proof(verdict: Verdict) -> str | None:

@@ -88,13 +88,16 @@ def verdict_rows(
     ``run`` and ``stack`` are as in :func:`verdict_text.next_step`, ``source`` are the rows of
     ``Source.rows``, and ``report`` is the page's path, or says how to get it.
     """
+    healthy = verdict["category"] == HEALTHY
+    # The headline and the table of loose traces have their findings.
+    loose_traces = "critical_path" in verdict and queries.is_pasted(verdict)
     findings = [
         finding["text"]
         for position, finding in queries.by_position(verdict).items()
         if not verdict["code_locations"][position]["is_cause"] and not changes.has(verdict, finding)
-        if "critical_path" not in verdict  # Its headline and table have them.
+        if not loose_traces and not (healthy and changes.is_unchanged(verdict, finding))
     ]
-    compared = changes.rows(*changes.shown(verdict))
+    compared = changes.rows(*changes.shown(verdict, with_latency=not healthy))
     changed = verdict["hypothesis"]["id"] == "changed"
     blind = verdict["category"] in (HEALTHY, ABSTAIN)
     step = verdict_text.next_step(verdict, stack, run)
@@ -102,21 +105,25 @@ def verdict_rows(
     # Each with its rank: 0 is always shown, and the others while there is room.
     ranked: list[tuple[int, Sequence[Row]]] = [
         (0, [("TAMPERED", "; ".join(verdict_text.tampered(verdict)))]),
-        (0, _answer(verdict, findings)),
+        (0, _answer(verdict)),
         (2, _source(source)),
         (0 if verdict["component"] == "presence" else 4, _reason(verdict, "deliveries", "step")),
         (2 if verdict["component"] == "node_process" else 4, _reason(verdict, "routes", "also")),
         (0, _first("unknown", _uncounted(verdict))),
-        (0, critical_path.rows(verdict)),
+        (
+            0 if loose_traces else 2,
+            critical_path.rows(verdict) if loose_traces or _asks_where(verdict) else [],
+        ),
         (0, compared if "changes" in verdict else []),
         (0, [(label, text) for label, text in source if label == DIFF][:1]),
-        (0 if verdict["category"] == HEALTHY and not changed else 4, _first("finding", findings)),
+        (1, [("drift", changes.drift(verdict))]),
+        (0 if healthy and not changed else 4, _first("finding", findings)),
         (2, [] if "changes" in verdict else compared),
         (0, _first("unknown", verdict_text.unchecked(verdict))),
         (0 if blind else 5, [("unknown", verdict_text.missing_metrics(verdict))]),
         (0, [("read", verdict["evidence"].get("read", ""))]),
         (1, _stops(verdict)),
-        (0, _next(verdict, step)),
+        (0, _next(verdict, step) if findings or changed or not healthy else []),
         (3, _proof(verdict, stack or {}, run)),
         (3, _capacity(verdict, stack or {})),
         (0, [(REPORT, report)]),
@@ -127,10 +134,17 @@ def verdict_rows(
     def rows(chosen: Iterable[int]) -> list[Row]:
         return [row for at in sorted(chosen) for row in ranked[at][1] if row[1]]
 
+    tables_count = healthy and "changes" not in verdict
     for at in sorted(range(len(ranked)), key=lambda at: ranked[at][0]):
-        if len(lines(row for row in rows({*kept, at}) if row[0] != TABLE)) <= LINES:
+        if len(lines(row for row in rows({*kept, at}) if tables_count or row[0] != TABLE)) <= LINES:
             kept.add(at)
     return rows(kept)
+
+
+def _asks_where(verdict: Verdict) -> bool:
+    """Return whether a run is slow for no known cause, and has no reference that says more."""
+    slow = _SYMPTOMS.get(verdict["symptom"]["kind"]) == "SLOW"
+    return slow and verdict["decided_by"] == "unexplained" and "changes" not in verdict
 
 
 def _first(label: str, texts: Sequence[str]) -> list[Row]:
@@ -153,7 +167,7 @@ def _uncounted(verdict: Verdict) -> list[str]:
     ]
 
 
-def _answer(verdict: Verdict, findings: Sequence[str]) -> list[Row]:
+def _answer(verdict: Verdict) -> list[Row]:
     """Return the state with what users noticed, and the cause. The findings have their own row."""
     category, place, headline = (
         verdict["category"],
@@ -177,7 +191,10 @@ def _answer(verdict: Verdict, findings: Sequence[str]) -> list[Row]:
     if category == ABSTAIN:
         return [(None, f"{state}  {headline}")]
     if category == HEALTHY:
-        headline = headline.removesuffix(findings[0]) if findings else headline
+        for finding in verdict["findings"]:
+            headline = headline.removesuffix(finding["text"])
+        if slower := "changes" in verdict and changes.slower(verdict["changes"]):
+            return [(None, f"{state}  But {slower}. {headline}")]
         return [(None, f"{state}  {_achieved(verdict)}{headline}")]
     unexplained = verdict["decided_by"] == "unexplained"
     if not unexplained and (sure := verdict_text.how_sure(verdict)) != verdict_text.CERTAIN:
@@ -240,8 +257,6 @@ def _stops(verdict: Verdict) -> list[Row]:
 
 
 def _next(verdict: Verdict, step: verdict_text.NextStep) -> list[Row]:
-    if verdict["category"] == HEALTHY and not verdict["findings"]:
-        return []
     proposed, place = verdict["next_experiment"], queries.cause(verdict)
     text, command = step.change, step.command
     if verdict["hypothesis"]["id"] == "changed":

@@ -24,6 +24,7 @@ from wktriage.diagnosis import detectors, signals
 from wktriage.diagnosis.advice import hard_stops
 from wktriage.diagnosis.document import CodeLocation, Kind, Verdict
 from wktriage.diagnosis.findings.finding import WAITS
+from wktriage.diagnosis.findings.summary import paths_beside_reference
 from wktriage.diagnosis.signals.hosts import BUSY
 from wktriage.diagnosis.text import join, show
 from wktriage.profiles.stacks import Frame
@@ -174,7 +175,9 @@ def share_of(site: CodeLocation, bundle: Bundle) -> float | None:
 
     Waits count alike: where nobody queues for a lock any more, its holder still takes its time.
     """
-    found = detectors.find(bundle, signals.compute(bundle))
+    found = detectors.find(
+        bundle, signals.compute(bundle), paths=paths_beside_reference(bundle, None)
+    )
     kinds = WAITS if site["kind"] in WAITS else (site["kind"],)
     function = Frame(site["function"], site["file"], site["line"], own=True).declaration
     same = [

@@ -58,7 +58,7 @@ def _without_line(paths: TracedPair) -> str:
         return say("path_slower", journey=paths.slower[0], before=before, now=now)
     if paths.shrunk:
         journey, gain = paths.shrunk[0]
-        function = paths.compared[journey][0].frames(gain.place)[0].name
+        function = gain.place.function.rpartition("/")[2]
         return say("path_gain", journey=journey, measure=gain.measure, function=function)
     return (
         say("path_same", compared=list(paths.compared)) if paths.compared else say("path_no_wait")

@@ -8,7 +8,8 @@ OnPath: >-
   {{ {'timer': 'for a timer', 'lock': 'for a lock', 'queue': 'for its turn'}[kind] }}
   {% elif 0.85 < now < 1.15 %}about once{% else %}{{ now | round(1) | show }} times{% endif %}
   in {{ finding.frame | named }}
-  {%- if before is none %}: {{ finding.share | round(2) | show('share') }} of the time.
+  {%- if before is none %}: {{ finding.share | round(2) | show('share') }} of the time
+  {{- ', which is the most that removing it can gain' if finding.proof }}.
   {% elif not before %}. That is new.
   {% else %}. In the reference, it was {{ before | round(1) | show if measure == 'count' else before | show('s') }}.
   {% endif %}
@@ -22,6 +23,9 @@ path_gain: >-
   and no function was found in which it waits more.
 path_same: No function was found in which a {{ compared | join(' or a ') }} waits more than in the reference.
 path_no_wait: No timer, lock or queue has much of the time that could be followed.
+path_how: >-
+  {% if measure == 'count' %}{{ now | round(1) | show }} waits instead of {{ before | round(1) | show }}
+  {% else %}{{ kind }}{{ ', in the slowest 2 %' if measure == 'tail' }}{% endif %}
 path_machine: CPU, scheduler, disk and network
 path_read: >-
   {% if unread %}{{ read | length }} of{% endif %} {{ (read | length + unread | length) | counted('execution trace') }}
@@ -49,6 +53,8 @@ path_unknown: >-
   {% for journey, share in shares.items() %}{{ 'and' if not loop.first }}
   {{ share | round(3) | show('share') }} of a {{ journey }}'s {{ 'time' if loop.first }} {% endfor %}
   could not be followed.
+path_partial: >-
+  The paths account for only a part of the latency in the window, so waits are estimated from samples of goroutines.
 path_ends: >-
   Paths end at links between nodes:
   {% if not one_clock %}the traces are from hosts with different clocks.

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 
 from wktriage.bundle import layout, profiles, traces
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.message_paths import traced
 from wktriage.core.model import Citation
 from wktriage.diagnosis.detectors import crashes
 from wktriage.diagnosis.detectors.costs import SAMPLE_TYPES
@@ -16,7 +17,6 @@ from wktriage.diagnosis.detectors.waits import MayHoldItself
 from wktriage.diagnosis.document import NextExperiment, Reason
 from wktriage.diagnosis.findings.finding import WAITS, Finding, named
 from wktriage.diagnosis.findings.ranking import LISTED, stands_out
-from wktriage.diagnosis.findings.traced import traced
 from wktriage.diagnosis.pasted import (
     BENCHMARK,
     LOG,
@@ -109,7 +109,7 @@ def _how_read(bundle: Bundle) -> str:
     parts = [counted(binary, "profile")] if binary else []
     if bundle.execution_traces:
         found = traced(bundle)
-        messages = {journey: len(costs.paths) for journey, costs in found.costs.items()}
+        messages = {journey: costs.messages for journey, costs in found.costs.items()}
         parts.append(say("path_read", read=found.files, unread=found.unread, messages=messages))
     if lines:
         files = f" in {len(bundle.texts)} files" if bundle.texts[1:] else ""

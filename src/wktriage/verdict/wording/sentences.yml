@@ -49,16 +49,23 @@ not_healthy: A success criterion was missed or not measured.
 # What changed since the reference (report/text/changes.py).
 changes: >-
   With run {{ reference }}{% if commit %} ({{ commit[:7] }}{{ ', edited' if edited }}){% endif %}:
+  {% if slower and with_latency %}{{ slower }}, {{ 'and' if more else 'but' }}{% endif %}
   {% set more_cost = (more | length | counted('function costs', 'functions cost')) ~ ' more' %}
   {% if not compared %}functions can't be compared, since the runs have no profiles of all nodes in common.
   {% elif more and less %}{{ more_cost }}, {{ less | length }} less.
   {% elif more %}{{ more_cost }}.
+  {% elif slower %}no function explains that. A busier machine looks the same.
   {% elif less %}{% set function, amount, title, unit = removed[0] %}
   your change removed {{ amount | show(unit) }} ({{ title }}) in {{ function }}.
   {% else %}no function changed.
   {% set seen = [cpu and cpu | show('s') ~ ' of CPU time', allocated and allocated | show('bytes')] | select | list %}
   {% if seen %}A new one would show from {{ seen | join(' or ') }} per message.{% endif %}{% endif %}
   {% if others %}verdict.json has {{ others }} more.{% endif %}
+slower: the {{ title }} rose from {{ before | show('s') }} to {{ now | show('s') }}
+drift: >-
+  Since {{ commit[:7] if commit else 'run ' ~ reference }}, the oldest that fits,
+  {% if functions %}{{ functions[0] }} {{ 'and %d more cost' | format(functions | length - 1) if functions[1:] else 'costs' }} more
+  {%- else %}{{ slower }}{% endif %}.
 no_reference: No healthy run of other code has these inputs. A later one will be compared with this run.
 edited: >-
   {% set diff = 'The diff from ' ~ since ~ ', without the edits of the reference,' if since else 'The diff' %}
