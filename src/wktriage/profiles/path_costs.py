@@ -49,6 +49,9 @@ DRIFT, TIMER_SLACK_SECONDS = 1.5, 0.0005
 """A wait may be so many times longer without any change, and a timer so much later: an idle Go
 process rounds its timers up to a millisecond, a busy one does not."""
 
+STARVED_FACTOR = 2.0
+"""A host is starved if messages wait so many times longer for a CPU than in the reference."""
+
 TAIL_SHARE, TAIL_FACTOR = 0.3, 5.0
 """A change of the tail has this share of the slowest messages' time, and grew so many times."""
 
@@ -339,6 +342,7 @@ def _longer(before: PathGroup, now: PathGroup) -> Iterator[PathChange]:
     # A busy machine makes all timers late, and keeps whoever holds a lock or serves a queue.
     lateness = _lateness(before, now)
     slowdown = max(1.0, now.latency.mean / before.latency.mean)
+    starvation = max(0.0, now.starved - STARVED_FACTOR * before.starved)
     for place, seconds in now.means.items():
         if place.kind not in CHOSEN_WAITS or seconds < least:
             continue
@@ -357,6 +361,10 @@ def _longer(before: PathGroup, now: PathGroup) -> Iterator[PathChange]:
             # The wait in a queue grows with the square of the time of its service.
             factor = slowdown**2 if place.kind == "queue" else slowdown
             limit = DRIFT * factor * was.mean + least
+            # A starved host makes queues where there were none, and lets timeouts expire. Only a
+            # timer that most messages pass is the code's own choice.
+            if place.kind != "timer" or passes.mean <= 0.5:
+                limit += starvation
         if seconds > limit and now.at(place).seconds.exceeds(was, factor) >= SIGMAS:
             yield PathChange(place, "time", was.mean, seconds, seconds - was.mean)
 
