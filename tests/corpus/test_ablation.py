@@ -6,12 +6,12 @@ from pathlib import Path
 
 import pytest
 from tests.support.incidents import copied, recorded, wktriage
-from tests.support.signalfakes import descent, run
+from tests.support.signalfakes import observations, run
 from tools.accuracy import ablation
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.diagnosis.decision import checks, rules
-from wktriage.diagnosis.decision.result import Decision
+from wktriage.diagnosis.decision.result import decide
 from wktriage.diagnosis.reading import read
 from wktriage.diagnosis.text import POSSIBLE
 
@@ -55,6 +55,6 @@ def test_without_a_cause_only_a_stage_with_most_of_the_time_is_possible(
     gateway: float, possible: bool
 ) -> None:
     slow = run(send_server_latency_mean=1.0, send_server_latency_p99=2, dispatch_wait_mean=gateway)
-    decision = Decision(**vars(descent(slow)), bundle=Bundle.open(recorded("baseline")), gaps=[])
+    decision = decide(Bundle.open(recorded("baseline")), observations(slow))
     assert decision.diagnosis.rule == "unexplained"
     assert (decision.confidence >= POSSIBLE) == possible

@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 from tests.support import hostileplants, incidents
 from tests.support.incidents import copied, recorded, wktriage
-from tests.support.signalfakes import NODES, descent, diagnose, element, run
+from tests.support.signalfakes import NODES, diagnose, element, observations, run
 
 from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
@@ -22,6 +22,7 @@ from wktriage.bundle.logs import innermost_error
 from wktriage.core.model import Tri
 from wktriage.diagnosis import detectors
 from wktriage.diagnosis.decision import causes, worth_fixing
+from wktriage.diagnosis.decision.result import decide
 from wktriage.diagnosis.findings.finding import LEAKS, Finding, Gain, Proof
 from wktriage.diagnosis.findings.ranking import ranked, stands_out
 from wktriage.diagnosis.reading import read
@@ -541,12 +542,12 @@ def test_a_node_that_holds_its_sends_gets_few_new_ones(seconds: float, expected:
 
 
 def test_a_full_host_is_only_likely_if_it_can_hide_nothing() -> None:
-    reading = read(Bundle.open(recorded("healthy")))
+    bundle = Bundle.open(recorded("healthy"))
     usual = replace(BLOCKED, kind="cpu", gain=Gain("cpu_time", 0.15), proof=Proof.NONE)
 
     def likely(places: list[Finding], **more: Any) -> bool:
-        found = descent(run(**SLOW, host_cpu_busy=0.99, **more), locations=places)
-        return replace(reading, **vars(found)).confidence >= LIKELY
+        found = observations(run(**SLOW, host_cpu_busy=0.99, **more), locations=places)
+        return decide(bundle, found).confidence >= LIKELY
 
     assert likely([usual])
     assert not likely([])
@@ -589,9 +590,9 @@ def test_a_lighter_run_of_the_same_build_excuses_no_function(tmp_path: Path) -> 
     file = lighter / "config/workload.json"
     file.write_text(json.dumps(json.loads(file.read_text()) | {"rate": "0.001/s"}))
     failing = Bundle.open(recorded("regexp"))
-    cause = read(failing, Bundle.open(lighter)).diagnosis.code
+    cause = read(failing, Bundle.open(lighter)).decision.diagnosis.code
     assert cause is not None
-    assert cause == read(failing).diagnosis.code
+    assert cause == read(failing).decision.diagnosis.code
 
 
 def test_a_reference_with_the_same_defect_does_not_hide_it() -> None:

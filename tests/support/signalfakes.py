@@ -67,19 +67,21 @@ def run(nodes: Mapping[str, Mapping[str, Any]] | None = None, **changes: Any) ->
     return signal_set({**HEALTHY, **changes}, by_node)
 
 
-def descent(
+def observations(
     found: SignalSet, success: Mapping[str, Any] = SUCCESS, locations: Sequence[Finding] = ()
-) -> drilldown.Descent:
+) -> drilldown.Observations:
     """Return what the rules decide on."""
     impact, states = symptom.find_symptom(found, success), causes.states(found)
-    return drilldown.Descent(impact, breakdown.latency_breakdown(found), found, states, locations)
+    return drilldown.Observations(
+        impact, breakdown.latency_breakdown(found), found, states, locations
+    )
 
 
 def diagnose(
     found: SignalSet, success: Mapping[str, Any] = SUCCESS, locations: Sequence[Finding] = ()
 ) -> Diagnosis:
     """Return what is diagnosed from signals."""
-    return rules.decide(descent(found, success, locations))
+    return rules.decide(observations(found, success, locations))
 
 
 def element(diagnosis: Diagnosis) -> str:

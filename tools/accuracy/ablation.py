@@ -15,7 +15,7 @@ import ast
 import inspect
 import math
 from collections import defaultdict
-from collections.abc import Callable, Container, Iterator
+from collections.abc import Callable, Container, Iterator, Sequence
 from dataclasses import replace
 from functools import cache, partial
 from pathlib import Path
@@ -31,31 +31,40 @@ from wktriage.core.errors import UsageError
 from wktriage.core.model import SignalSet
 from wktriage.core.paths import PROJECT, cache_dir
 from wktriage.diagnosis import detectors, signals
-from wktriage.diagnosis.decision import breakdown, checks, drilldown, result, rules, symptom
+from wktriage.diagnosis.decision import (
+    breakdown,
+    checks,
+    confidence,
+    drilldown,
+    rules,
+    symptom,
+)
+from wktriage.diagnosis.decision.causes import State
+from wktriage.diagnosis.decision.result import Decision
 from wktriage.diagnosis.findings.ranking import ranked
 from wktriage.diagnosis.predicates import Predicate
-from wktriage.diagnosis.reading import Reading, read
+from wktriage.diagnosis.reading import Reading, decide, read
 from wktriage.incidents import library
 
 NAMED = 3
 """Most recordings that are looked for, and named, for each row."""
 
 
-def outcome(reading: Reading) -> object:
+def outcome(decision: Decision) -> object:
     """Return what must not change: category, cause, nodes, confidence and the findings' order."""
-    diagnosis = reading.diagnosis
-    lines = [f and (f.kind, f.frame) for f in (diagnosis.code, *reading.worth_fixing)]
+    diagnosis = decision.diagnosis
+    lines = [f and (f.kind, f.frame) for f in (diagnosis.code, *decision.worth_fixing)]
     cause = diagnosis.cause and diagnosis.cause.element, diagnosis.stage
-    return diagnosis.category, cause, reading.nodes, reading.confidence, lines
+    return diagnosis.category, cause, decision.nodes, decision.confidence, lines
 
 
-Variants = Iterator[tuple[str, Callable[[], Reading]]]
+Variants = Iterator[tuple[str, Callable[[], Decision]]]
 """What is switched off, each with a function that judges the recording without it."""
 
 
 def changes(reading: Reading, settled: Container[str] = ()) -> dict[str, bool]:
     """Return for each rule and threshold whether the verdict is another one without it."""
-    usual, changed = outcome(reading), defaultdict[str, bool](bool)
+    usual, changed = outcome(reading.decision), defaultdict[str, bool](bool)
     for switch in (_without_rules, _without_causes, _without_numbers):
         for name, judge in switch(reading):
             if name not in settled and not changed[name]:
@@ -63,11 +72,17 @@ def changes(reading: Reading, settled: Container[str] = ()) -> dict[str, bool]:
     return changed
 
 
-def _outcome_of(judge: Callable[[], Reading]) -> object:
+def _outcome_of(judge: Callable[[], Decision]) -> object:
     try:
         return outcome(judge())
     except (LookupError, StopIteration, ArithmeticError, ValueError):
         return "there is no verdict"
+
+
+def _decided(reading: Reading, states: Sequence[State]) -> Decision:
+    """Decide about a recording again, with these results of its causes."""
+    observed = replace(reading.decision.observed, states=states)
+    return decide(reading.decision.bundle, observed, reading.paths)
 
 
 def _without_rules(reading: Reading) -> Variants:
@@ -75,11 +90,14 @@ def _without_rules(reading: Reading) -> Variants:
         every = getattr(rules, listed)
         for rule in every:
             with mock.patch.object(rules, listed, [each for each in every if each is not rule]):
-                yield f"rule {rule.__name__}", partial(replace, reading)
+                yield (
+                    f"rule {rule.__name__}",
+                    partial(_decided, reading, reading.decision.observed.states),
+                )
 
 
 def _without_numbers(reading: Reading) -> Variants:
-    deciding = (checks, symptom, breakdown, drilldown, result)
+    deciding = (checks, symptom, breakdown, drilldown, confidence)
     for module in (*deciding, *detectors.DETECTORS, *signals.AREAS):
         for name, number in _numbers(module).items():
             for value in (0, 10**9):
@@ -97,9 +115,13 @@ def _numbers(module: ModuleType) -> dict[str, float]:
     return {name: value for name, value in values.items() if type(value) in (int, float)}
 
 
-def _again(reading: Reading, module: ModuleType) -> Reading:
+def _again(reading: Reading, module: ModuleType) -> Decision:
     """Judge a recording again, but only repeat the step of this module and the decision."""
-    bundle, measured, findings = reading.bundle, reading.signals, reading.findings
+    bundle, measured, findings = (
+        reading.decision.bundle,
+        reading.decision.observed.signals,
+        reading.decision.observed.findings,
+    )
     if module in signals.AREAS:
         measured = _measured_again(bundle)
     elif module in detectors.DETECTORS:
@@ -111,7 +133,7 @@ def _again(reading: Reading, module: ModuleType) -> Reading:
         mock.patch.object(signals, "compute", return_value=measured),
         mock.patch.object(detectors, "find", return_value=findings),
     ):
-        return read(bundle)
+        return read(bundle).decision
 
 
 def _measured_again(bundle: Bundle) -> SignalSet:
@@ -130,16 +152,18 @@ def _measured_again(bundle: Bundle) -> SignalSet:
 
 
 def _without_causes(reading: Reading) -> Variants:
-    def changed(position: int, when: Predicate) -> Reading:
-        states = list(reading.states)
+    def changed(position: int, when: Predicate) -> Decision:
+        states = list(reading.decision.observed.states)
         state = states[position]
-        states[position] = other = replace(state.cause, when=when).state(reading.signals)
+        states[position] = other = replace(state.cause, when=when).state(
+            reading.decision.observed.signals
+        )
         same = (other.tri, other.nodes) == (state.tri, state.nodes)
-        return reading if same else replace(reading, states=states)
+        return reading.decision if same else _decided(reading, states)
 
-    for position, state in enumerate(reading.states):
-        others = [each for each in reading.states if each is not state]
-        yield f"cause {state.element}", partial(replace, reading, states=others)
+    for position, state in enumerate(reading.decision.observed.states):
+        others = [each for each in reading.decision.observed.states if each is not state]
+        yield f"cause {state.element}", partial(_decided, reading, others)
         for comparison, when in _moved(state.cause.when):
             yield f"threshold {state.element}: {comparison}", partial(changed, position, when)
 

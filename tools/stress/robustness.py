@@ -115,10 +115,10 @@ class Answer(NamedTuple):
     def from_bundle(cls, bundle: Bundle) -> Answer:
         """Judge a bundle."""
         reading = read(bundle)
-        found = reading.diagnosis
+        found = reading.decision.diagnosis
         place = (found.code.frame.declaration or found.code.frame.file) if found.code else ""
         cause = found.cause.element if found.cause else place
-        return cls(found.category, cause, found.nodes, reading.confidence)
+        return cls(found.category, cause, found.nodes, reading.decision.confidence)
 
 
 @dataclass(frozen=True)

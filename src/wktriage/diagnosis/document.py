@@ -1,5 +1,6 @@
 """The types of verdict.json. ``schemas/verdict.schema.json`` is generated from them."""
 
+from enum import StrEnum
 from typing import Annotated, Any, Literal, NotRequired, TypedDict
 
 from msgspec import Meta
@@ -219,6 +220,13 @@ class HardStop(TypedDict):
     id: StopName
     text: Text
     citations: list[Cited]
+
+
+class PastedHypothesis(StrEnum):
+    """The ids of the hypotheses about pasted files. The verdict of a run never has one of them."""
+
+    CRASH = "pasted_crash"
+    COLLECT_MORE = "collect_more"
 
 
 class Hypothesis(TypedDict):

@@ -17,8 +17,11 @@ from wktriage.bundle.readers import log_entries
 from wktriage.core.categories import ABSTAIN
 from wktriage.core.errors import UsageError
 from wktriage.core.unwrap import unwrap
-from wktriage.diagnosis.decision.drilldown import Diagnosis
+from wktriage.diagnosis.decision import rules, worth_fixing
+from wktriage.diagnosis.decision.drilldown import Diagnosis, Observations
+from wktriage.diagnosis.decision.result import Decision, conclude
 from wktriage.diagnosis.detectors.critical_path import OnPath
+from wktriage.diagnosis.document import PastedHypothesis
 from wktriage.diagnosis.findings.finding import Finding, Proof
 from wktriage.diagnosis.findings.ranking import ranked
 from wktriage.diagnosis.text import counted
@@ -51,7 +54,24 @@ _PATHS = {
 """Words in the names of WuKongIM's functions that put them on a message's way."""
 
 
-def classified(diagnosis: Diagnosis) -> Diagnosis:
+def decide(bundle: Bundle, observed: Observations, *, has_traces: bool) -> Decision:
+    """Decide about pasted files. With traces and no crash, the critical path says what to fix."""
+    diagnosis = _classified(rules.decide(observed))
+    if has_traces and not any(finding.kind == "panic" for finding in observed.findings):
+        on_path = filter(is_on_path, observed.findings)
+        to_fix = [*observed.changes, *on_path][: worth_fixing.MOST_FINDINGS]
+    else:
+        to_fix = worth_fixing.select(diagnosis, [*observed.changes, *observed.findings])
+    return conclude(bundle, observed, diagnosis, to_fix)
+
+
+def choose_hypothesis(decision: Decision) -> str:
+    """Return the name of the hypothesis about a crash, or of the one that asks for more files."""
+    crashed = any(finding.kind == "panic" for finding in decision.listed[:1])
+    return (PastedHypothesis.CRASH if crashed else PastedHypothesis.COLLECT_MORE).value
+
+
+def _classified(diagnosis: Diagnosis) -> Diagnosis:
     """Give a crash only the category and component that its stack shows: there is no symptom."""
     if diagnosis.code is None:
         return diagnosis

@@ -40,20 +40,20 @@ def proposals(bundle: Bundle) -> list[Proposal]:
     causes that hold. Splitting mixed traffic is up to the caller (see :func:`parts`).
     """
     reading = read(bundle)
-    diagnosis = reading.diagnosis
+    diagnosis, confidence = reading.decision.diagnosis, reading.decision.confidence
     if diagnosis.category == HEALTHY:
         return []
     found: dict[str, Proposal] = {}
-    suspected = reading.suspect_settings
+    suspected = reading.advice.suspect_settings
     for position, setting in enumerate(suspected):
         name = of_setting(setting)
         cause = name if position == 0 else setting.name
-        found[cause] = _proposal(name, reading.confidence / len(suspected), reading, cause, setting)
+        found[cause] = _proposal(name, confidence / len(suspected), reading, cause, setting)
     names = [state.cause.entry.hypothesis for state in diagnosis.others]
-    if reading.hypothesis != UNEXPLAINED or not names:
-        names.insert(0, reading.hypothesis)
+    if reading.advice.hypothesis != UNEXPLAINED or not names:
+        names.insert(0, reading.advice.hypothesis)
     for position, name in enumerate(dict.fromkeys(names)):
-        share = reading.confidence if position == 0 else (1 - reading.confidence) / len(names)
+        share = confidence if position == 0 else (1 - confidence) / len(names)
         found.setdefault(name, _proposal(name, share, reading, name))
     return list(found.values())
 
@@ -61,8 +61,10 @@ def proposals(bundle: Bundle) -> list[Proposal]:
 def _proposal(
     name: str, share: float, reading: Reading, cause: str, setting: Setting | None = None
 ) -> Proposal:
-    step = next_experiment.step_of(name, reading.run, setting, reading.signals, reading.function)
-    return Proposal(cause, share, *advice.next_step(step, step_formatter(reading)))
+    step = next_experiment.step_of(
+        name, reading.run, setting, reading.decision.observed.signals, reading.advice.function
+    )
+    return Proposal(cause, share, *advice.next_step(step, step_formatter(reading.decision)))
 
 
 @dataclass(frozen=True)
@@ -78,7 +80,7 @@ def parts(bundle: Bundle) -> list[Part]:
     """Return the parts of mixed traffic to run before any experiment; empty if not needed."""
     reading = read(bundle)
     run = reading.run
-    if not reading.isolate:
+    if not reading.advice.isolate:
         return []
     if run.isolates and set(run.isolates) <= set(scenarios.names()):
         workloads = {name: scenarios.load(name).workload for name in run.isolates}

@@ -11,14 +11,14 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any, Final
 
-from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.bundle import Bundle, PastedFiles
 from wktriage.core.model import Citation, SignalSet
 from wktriage.core.times import parse_time
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.advice import hard_stops, inputs, next_experiment
 from wktriage.diagnosis.decision import checks, symptom
 from wktriage.diagnosis.document import HardStop, Measurement, Verdict, WorthFixing
-from wktriage.diagnosis.reading import PastedReading, Reading, read
+from wktriage.diagnosis.reading import Reading, read
 from wktriage.diagnosis.text import clean
 from wktriage.verdict import changes, critical_path
 from wktriage.verdict.wording import advice, deliveries, explanation, findings, pasted
@@ -33,21 +33,24 @@ MISMATCHES = 20
 def judge(bundle: Bundle, reference: Bundle | None = None) -> Verdict:
     """Return the verdict of a bundle. A ``reference`` replaces the one that the bundle has."""
     reading = read(bundle, reference)
-    signal_set, diagnosis, run = reading.signals, reading.diagnosis, reading.run
-    hypothesis, proposed = advice.next_step(reading.next_step, explanation.step_formatter(reading))
-    since, not_before = reading.since
+    decision, observed = reading.decision, reading.decision.observed
+    signal_set, diagnosis, run = observed.signals, decision.diagnosis, reading.run
+    hypothesis, proposed = advice.next_step(
+        reading.advice.next_step, explanation.step_formatter(decision)
+    )
+    since, not_before = decision.since
     # A running cluster may have had its problem long before the window's first sample.
     began = bundle.window[0] + 1 if bundle.window else 0.0
     if run.mode == inputs.ATTACHED and (parse_time(not_before) or 0.0) <= began:
         not_before = None
     success = {"all": [inputs.scenario_of(bundle).success, symptom.delivery_criteria(signal_set)]}
-    locations = explanation.code_locations(reading)
-    if isinstance(reading, PastedReading):
+    locations = explanation.code_locations(decision)
+    if isinstance(bundle, PastedFiles):
         asked, unknown, answer = [], [], pasted.answer(reading, proposed)
     else:
         asked = criteria(success, signal_set, signals.catalogue())
-        unknown = explanation.unknowns(reading)
-        answer = explanation.answer(reading, proposed, asked)
+        unknown = explanation.unknowns(decision)
+        answer = explanation.answer(decision, proposed, asked)
     verdict: Verdict = {
         "schema_version": SCHEMA_VERSION,
         "bundle": bundle.bundle_id,
@@ -57,33 +60,33 @@ def judge(bundle: Bundle, reference: Bundle | None = None) -> Verdict:
         "replay_of": bundle.replay_of,
         "headline": answer.headline,
         "category": diagnosis.category,
-        "component": reading.component,
-        "confidence": reading.confidence,
-        "nodes": list(reading.nodes),
+        "component": decision.component,
+        "confidence": decision.confidence,
+        "nodes": list(decision.nodes),
         "since": since,
         "since_not_before": not_before,
         "findings": [],
         "code_locations": locations,
         "reasons": answer.reasons,
-        "alternatives": explanation.alternatives(reading),
+        "alternatives": explanation.alternatives(decision),
         "unknown": unknown,
         "missing_metrics": checks.missing_metrics(bundle),
-        "hard_stops": [advice.hard_stop(stop) for stop in reading.hard_stops],
+        "hard_stops": [advice.hard_stop(stop) for stop in reading.advice.hard_stops],
         "hypothesis": hypothesis,
         "next_experiment": answer.next_step,
         "fix_eligibility": advice.eligibility(
             diagnosis.category,
-            reading.component,
-            reading.confidence,
-            reading.nodes,
+            decision.component,
+            decision.confidence,
+            decision.nodes,
             locations[0] if diagnosis.code else None,
             by_environment=bool(diagnosis.code and diagnosis.code.remedy),
         ),
-        "symptom": reading.symptom.as_dict(),
-        "breakdown": reading.breakdown.as_dict(),
-        "walk": explanation.walk(reading),
+        "symptom": observed.symptom.as_dict(),
+        "breakdown": observed.breakdown.as_dict(),
+        "walk": explanation.walk(decision),
         "decided_by": diagnosis.rule,
-        "causes": explanation.causes_table(diagnosis, reading.states),
+        "causes": explanation.causes_table(diagnosis, observed.states),
         "scenario": {
             "name": run.scenario,
             "workload": dict(run.workload),
@@ -91,12 +94,12 @@ def judge(bundle: Bundle, reference: Bundle | None = None) -> Verdict:
             "duration_s": signal_set.number("window_seconds"),
             "success_criteria": asked,
         },
-        "settings": [setting.as_dict() for setting in reading.differing],
+        "settings": [setting.as_dict() for setting in reading.advice.differing],
         "evidence": answer.evidence,
         "inferred": [*bundle.inferred, *bundle.problems, *bundle.budget.statements()],
         "signals": _signal_table(signal_set),
     }
-    if not isinstance(reading, PastedReading):
+    if not isinstance(bundle, PastedFiles):
         verdict["deliveries"] = deliveries.document(bundle)
     plain: Verdict = _plain(verdict)
     # It has only typed values, and must not be cut off like other long texts.
@@ -126,9 +129,9 @@ def _worth_fixing(reading: Reading, stops: Sequence[HardStop]) -> list[WorthFixi
     """Return the findings that are worth fixing, each with its whole command."""
     testable = reading.run.repeatable and not hard_stops.before_code(stops)
     entries: list[WorthFixing] = _plain(
-        [findings.worth_fixing(f, f.gain) for f in reading.worth_fixing if f.gain]
+        [findings.worth_fixing(f, f.gain) for f in reading.decision.worth_fixing if f.gain]
     )
-    for entry, finding in zip(entries, reading.worth_fixing, strict=True):
+    for entry, finding in zip(entries, reading.decision.worth_fixing, strict=True):
         if testable and not finding.changed and finding.kind not in ("error", "panic"):
             entry["command"] = next_experiment.investigation(reading.run, finding.frame.name)
     return entries

@@ -5,7 +5,7 @@ from __future__ import annotations
 from operator import itemgetter
 
 from wktriage.core.model import Value
-from wktriage.diagnosis.document import CodeLocation, Verdict, WorthFixing
+from wktriage.diagnosis.document import CodeLocation, PastedHypothesis, Verdict, WorthFixing
 from wktriage.diagnosis.path_document import JourneyPath
 
 
@@ -16,12 +16,12 @@ def signal(verdict: Verdict, name: str) -> Value:
 
 def is_pasted(verdict: Verdict) -> bool:
     """Return whether a verdict is about loose files, of which nothing about a run is said."""
-    return "read" in verdict["evidence"]
+    return verdict["hypothesis"]["id"] in list(PastedHypothesis)
 
 
 def pasted_crash(verdict: Verdict) -> bool:
     """Return whether loose files show a crash. That is a problem, even without a category."""
-    return is_pasted(verdict) and any(p["kind"] == "panic" for p in verdict["code_locations"][:1])
+    return verdict["hypothesis"]["id"] == PastedHypothesis.CRASH
 
 
 def cause(verdict: Verdict) -> CodeLocation | None:

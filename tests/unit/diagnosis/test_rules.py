@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from tests.support.signalfakes import descent, element, run
+from tests.support.signalfakes import element, observations, run
 
 from wktriage.diagnosis.decision import rules
-from wktriage.diagnosis.decision.drilldown import Descent
+from wktriage.diagnosis.decision.drilldown import Observations
 from wktriage.diagnosis.findings.finding import Finding, Proof
 from wktriage.profiles.stacks import Frame
 
@@ -24,22 +24,24 @@ WEAK = Finding("lock", Frame("p.f", "p/f.go", 1, True), 0.9, (), (), Proof.WEAK)
 FIRM = replace(WEAK, proof=Proof.FIRM)
 
 CASES = {
-    "recorded_cause": descent(run({"wk-node2": {"node_paused": True}}, **SLOW), locations=[FIRM]),
-    "code_behind_link": descent(
+    "recorded_cause": observations(
+        run({"wk-node2": {"node_paused": True}}, **SLOW), locations=[FIRM]
+    ),
+    "code_behind_link": observations(
         run(BAD_LINK, **SLOW), locations=[replace(FIRM, nodes=("wk-node2",))]
     ),
-    "link_or_start": descent(run(BAD_LINK, **SLOW), locations=[FIRM]),
-    "firm_code": descent(run(**SLOW, host_cpu_busy=0.99), locations=[FIRM]),
-    "healthy": descent(run()),
-    "no_symptom": descent(run(send_errors=None)),
-    "bottleneck_of_stage": descent(run(**SLOW, **IN_POOL)),
-    "other_bottleneck": descent(run(**SLOW, host_cpu_busy=0.99), locations=[WEAK]),
-    "weak_code": descent(run(**SLOW), locations=[WEAK]),
-    "unexplained": descent(run(**SLOW)),
+    "link_or_start": observations(run(BAD_LINK, **SLOW), locations=[FIRM]),
+    "firm_code": observations(run(**SLOW, host_cpu_busy=0.99), locations=[FIRM]),
+    "healthy": observations(run()),
+    "no_symptom": observations(run(send_errors=None)),
+    "bottleneck_of_stage": observations(run(**SLOW, **IN_POOL)),
+    "other_bottleneck": observations(run(**SLOW, host_cpu_busy=0.99), locations=[WEAK]),
+    "weak_code": observations(run(**SLOW), locations=[WEAK]),
+    "unexplained": observations(run(**SLOW)),
 }
 
 
-def answer(case: Descent) -> object:
+def answer(case: Observations) -> object:
     try:
         diagnosis = rules.decide(case)
     except (LookupError, StopIteration):
@@ -57,7 +59,7 @@ def test_a_rule_decides_its_case(rule: rules.Rule, monkeypatch: pytest.MonkeyPat
 
 
 def test_a_busy_pool_gives_way_to_the_code_that_keeps_it_busy() -> None:
-    assert rules.decide(descent(run(**SLOW, **IN_POOL), locations=[WEAK])).code is WEAK
+    assert rules.decide(observations(run(**SLOW, **IN_POOL), locations=[WEAK])).code is WEAK
 
 
 def test_every_rule_has_a_reason() -> None:
@@ -67,6 +69,6 @@ def test_every_rule_has_a_reason() -> None:
 @pytest.mark.parametrize(("step", "cause"), [("bound", "cluster_link"), ("written", None)])
 def test_a_link_only_loses_deliveries_that_cross_it(step: str, cause: str | None) -> None:
     signals = run(BAD_LINK, deliveries_lost_ratio=0.03, step_of_loss=step, host_cpu_busy=0.99)
-    diagnosis = rules.decide(descent(signals, locations=[FIRM]))
+    diagnosis = rules.decide(observations(signals, locations=[FIRM]))
     assert (diagnosis.category, diagnosis.code) == ("delivery_path", None)
     assert (diagnosis.cause and diagnosis.cause.element) == cause

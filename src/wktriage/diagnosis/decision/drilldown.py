@@ -1,6 +1,9 @@
-"""The descent from the symptom to its cause: stage, resource, line of code.
+"""Follows a symptom to its cause: first to the slow stage, then to a resource or a line of code.
 
-This has the measurements that lead there, and the ways in which a path ends. ``rules.py`` chooses.
+This is drill-down analysis (Gregg, *Systems Performance*). For example: a send takes 900 ms, of
+which 800 ms pass in the queue of the append pool, whose workers are all busy.
+
+The rules in ``rules.py`` get :class:`Observations`, and return a :class:`Diagnosis`.
 """
 
 from __future__ import annotations
@@ -14,6 +17,7 @@ from wktriage.core.model import Citation, SignalSet, Tri
 from wktriage.core.times import parse_time
 from wktriage.diagnosis.decision.breakdown import COMPONENTS, STAGES, Breakdown, sources_of
 from wktriage.diagnosis.decision.causes import State
+from wktriage.diagnosis.decision.checks import Gap
 from wktriage.diagnosis.decision.symptom import (
     CAPACITY,
     DELIVERIES,
@@ -60,7 +64,7 @@ TITLES = {**STAGES, DELIVERY: "between commit and receiver"}
 
 @dataclass(frozen=True)
 class Hop:
-    """One step of the descent, with the mean seconds of a message that it accounts for.
+    """One step from the symptom to its cause, with the mean seconds that a message spends there.
 
     ``name`` is the kind of symptom, the stage, the cause or the function.
     """
@@ -73,7 +77,7 @@ class Hop:
 
 @dataclass(frozen=True)
 class Diagnosis:
-    """The result of the descent: its ``path``, which ends at a ``cause``, at ``code``, or open.
+    """The answer of a rule: its ``path``, which ends at a ``cause``, at ``code``, or open.
 
     A node that crashed has both: the event, and the line that panicked. ``others`` are other causes
     that hold, in their order. ``contested``: the evidence fits both code and a resource.
@@ -139,10 +143,13 @@ class Diagnosis:
 
 
 @dataclass(frozen=True)
-class Descent:
-    """The input of the rules. Causes (``states``) and ``findings`` are in their order.
+class Observations:
+    """All that was measured and found in a bundle, before anything is decided.
 
-    Without ``all_checked``, a check that was due could not be made.
+    ``states`` says of each known cause whether it holds, in the order in which causes are tried.
+    ``findings`` are lines of code, the most important first. ``gaps`` are checks that could not be
+    made. ``changes`` are functions that cost more than in the reference run: they are worth fixing,
+    but never the cause, since one pair of runs proves nothing.
     """
 
     symptom: Symptom
@@ -150,7 +157,13 @@ class Descent:
     signals: SignalSet
     states: Sequence[State]
     findings: Sequence[Finding] = ()
-    all_checked: bool = True
+    gaps: Sequence[Gap] = ()
+    changes: Sequence[Finding] = ()
+
+    @property
+    def all_checked(self) -> bool:
+        """Whether every check could be made that this kind of run requires."""
+        return not any(gap.due for gap in self.gaps)
 
     @cached_property
     def holding(self) -> list[State]:

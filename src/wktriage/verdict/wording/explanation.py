@@ -103,16 +103,16 @@ def answer(decision: Decision, proposed: NextExperiment, criteria: Sequence[Crit
             *_reasons(decision, missed),
             *_of_account(decision),
             *_worth_a_look(decision),
-            *_growing(decision.signals),
+            *_growing(decision.observed.signals),
         ],
         {**proposed, "action": _step_of_baseline(decision) or proposed["action"]},
-        evidence_lines(decision.bundle, decision.signals, decision.listed),
+        evidence_lines(decision.bundle, decision.observed.signals, decision.listed),
     )
 
 
 def step_formatter(decision: Decision) -> SentenceFormatter:
     """Return what fills a next step: with the cause, or in a healthy run the first finding."""
-    formatter = _formatter(decision.signals, decision.diagnosis.cause)
+    formatter = _formatter(decision.observed.signals, decision.diagnosis.cause)
     code = decision.lead
     call_site, error = (named(code.frame), code.error or "") if code else ("", "")
     words = step_words(decision.bundle, formatter.nodes, call_site, error)
@@ -160,7 +160,9 @@ def _step_of_baseline(decision: Decision) -> str:
     cause = next((p for p in _code_of_baseline(decision) if p["is_cause"]), None)
     call_site, error = (f"{cause['file']}:{cause['line']}", cause["error"]) if cause else ("", "")
     words = step_words(decision.bundle, decision.nodes, call_site, error or "")
-    sentence = SentenceFormatter(decision.signals, decision.nodes, words).format(plan.person)
+    sentence = SentenceFormatter(decision.observed.signals, decision.nodes, words).format(
+        plan.person
+    )
     return sentence.text if sentence else ""
 
 
@@ -197,9 +199,9 @@ def _said(part: Iterable[str], formatter: SentenceFormatter) -> list[Sentence]:
 
 def _headline(decision: Decision) -> str:
     """Return what happened in one sentence; for a failed baseline, add its own headline."""
-    diagnosis, signal_set = decision.diagnosis, decision.signals
+    diagnosis, signal_set = decision.diagnosis, decision.observed.signals
     if diagnosis.cause is None and decision.bundle.only_clients:
-        return _of_clients(decision.symptom, signal_set)
+        return _of_clients(decision.observed.symptom, signal_set)
     if decision.unchecked:
         return say("unchecked", gaps=[say("Gap", gap=gap) for gap in decision.unchecked])
     others = [_message(state, signal_set)[0].text for state in diagnosis.other_failures]
@@ -217,7 +219,9 @@ def _headline(decision: Decision) -> str:
         return say(
             "healthy",
             delivered=signal_set.value("delivery_delay") is not None,
-            no_leak_check=[lacking(gap.why) for gap in decision.gaps if gap.check == "heap_leaks"],
+            no_leak_check=[
+                lacking(gap.why) for gap in decision.observed.gaps if gap.check == "heap_leaks"
+            ],
             count=len(decision.worth_fixing),
             first=next(map(findings.text, decision.worth_fixing), ""),
         )
@@ -246,18 +250,18 @@ def _without_cause(decision: Decision) -> str:
 
 def _reasons(decision: Decision, missed: Sequence[Criterion]) -> list[Reason]:
     """Return the symptom and its cause with their citations; ``missed`` are success criteria."""
-    diagnosis, signal_set = decision.diagnosis, decision.signals
+    diagnosis, signal_set = decision.diagnosis, decision.observed.signals
     state, formatter = diagnosis.cause, _formatter(signal_set, diagnosis.cause)
     if state is None and diagnosis.category == HEALTHY:
         return [_reason(HEALTHY, _said(_templates("healthy"), formatter))]
     if state is None and diagnosis.category == ABSTAIN and not diagnosis.path:
-        return [_undecided(decision.bundle, signal_set, decision.gaps)]
+        return [_undecided(decision.bundle, signal_set, decision.observed.gaps)]
     stated, extra = list[Reason](), list[Reason]()
     if state is not None and state.cause.kind == "run":
         quotes = _refused_starts(signal_set) if state.element != "node_keeps_exiting" else []
         extra = quotes + _of_baseline(decision.bundle)
     else:
-        noticed = _said(_templates("symptoms").get(decision.symptom.kind, ()), formatter)
+        noticed = _said(_templates("symptoms").get(decision.observed.symptom.kind, ()), formatter)
         noticed = noticed or _missed(missed, signal_set)
         stated += [_reason("symptom", noticed)] if noticed else []
     if code := diagnosis.code:
@@ -281,7 +285,9 @@ def _of_account(decision: Decision) -> list[Reason]:
         Reason(rule="deliveries", text=each["text"], citations=cited[each["step"]] or cited["owed"])
         for each in account["miscounts"][:OTHERS]
     ]
-    if (routes := account["missing_routes"]) and decision.signals.value("routes_explain_loss"):
+    if (routes := account["missing_routes"]) and decision.observed.signals.value(
+        "routes_explain_loss"
+    ):
         stated.append(Reason(rule="routes", text=routes["text"], citations=routes["citations"]))
     return stated
 
@@ -407,8 +413,8 @@ def _of_baseline(bundle: Bundle) -> list[Reason]:
 
 
 def walk(decision: Decision) -> list[WalkStep]:
-    """Return each hop of the descent in words."""
-    diagnosis, signal_set = decision.diagnosis, decision.signals
+    """Return each step from the symptom to its cause in words."""
+    diagnosis, signal_set = decision.diagnosis, decision.observed.signals
 
     def text(hop: Hop) -> str:
         if hop.level == "code" and diagnosis.code:
@@ -419,9 +425,9 @@ def walk(decision: Decision) -> list[WalkStep]:
         if hop.level == "resource" and diagnosis.cause:
             return _message(diagnosis.cause, signal_set)[0].text
         if hop.level == "stage":
-            return _stage(hop, decision.breakdown, signal_set)
+            return _stage(hop, decision.observed.breakdown, signal_set)
         problem, late = _templates("problems")[hop.name], diagnosis.stage == DELIVERY
-        cluster = decision.breakdown.cluster
+        cluster = decision.observed.breakdown.cluster
         outside = hop.seconds == cluster.whole and cluster.stages.get("client")
         return say(
             "symptom", problem=problem, seconds=hop.seconds, of_deliveries=late, outside=outside
@@ -462,12 +468,12 @@ def _stage(hop: Hop, breakdown: Breakdown, signal_set: SignalSet) -> str:
 def alternatives(decision: Decision) -> list[Alternative]:
     """Return other possible categories, and why they were ruled out."""
     stated: dict[str, str] = {}
-    diagnosis, signal_set = decision.diagnosis, decision.signals
+    diagnosis, signal_set = decision.diagnosis, decision.observed.signals
     category = diagnosis.category
     if diagnosis.cause is not None:
         failures = {state.element for state in diagnosis.other_failures}
         for other in (state for state in diagnosis.others if state.element not in failures):
-            name = other.category(decision.symptom.kind)
+            name = other.category(decision.observed.symptom.kind)
             if name not in (None, category) and other.cause.kind not in ("run", "wait"):
                 stated.setdefault(str(name), say("also_seen", title=other.cause.entry.title))
     for entry in _templates("ruled_out"):
@@ -482,7 +488,11 @@ def alternatives(decision: Decision) -> list[Alternative]:
 
 def unknowns(decision: Decision) -> list[Unknown]:
     """Return the checks that were not made, and missing signals that could change the verdict."""
-    diagnosis, states, signal_set = decision.diagnosis, decision.states, decision.signals
+    diagnosis, states, signal_set = (
+        decision.diagnosis,
+        decision.observed.states,
+        decision.observed.signals,
+    )
     rows = _disturbances(signal_set)
     if diagnosis.category == HEALTHY and signal_set.value("delivery_delay") is None:
         rows.append(_unknown(**_templates("deliveries_unseen")))
@@ -497,7 +507,7 @@ def unknowns(decision: Decision) -> list[Unknown]:
         what = state.cause.entry.title
         rows.append(_unknown(name, what, f"{why.rstrip('.')}."))
     # That there was no simulator is said only once.
-    if decision.symptom.at_gateways:
+    if decision.observed.symptom.at_gateways:
         others = [row for row in rows if not str(row["signal"]).startswith(("sim_", "workload_"))]
         by_reason: dict[str, Unknown] = {}
         for row in others:
@@ -505,7 +515,7 @@ def unknowns(decision: Decision) -> list[Unknown]:
             if first is not row:
                 first["what"] += f", {row['what']}"
         rows = [_unknown(**_templates("clients_unseen")), *by_reason.values()]
-    return [*map(_of_gap, decision.gaps), *rows[:12]]
+    return [*map(_of_gap, decision.observed.gaps), *rows[:12]]
 
 
 def _of_gap(gap: Gap) -> Unknown:

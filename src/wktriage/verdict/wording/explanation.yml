@@ -46,7 +46,7 @@ ruled_out:
     if: recv_errors == 0 and not seen(deliveries_lost_ratio > 0 or deliveries_repeated_ratio > 0)
     say: No receive failed.
 
-# The first step of the descent, by kind of symptom.
+# The first step towards the cause, by kind of symptom.
 problems:
   failed_sends: Sends fail.
   failed_receives: Messages do not arrive.

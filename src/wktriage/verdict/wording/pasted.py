@@ -81,13 +81,14 @@ _PEER_FIELD = re.compile(
 """A field that names another node, as "name value". The value is safe to show in a step."""
 
 
-def answer(decision: Reading, proposed: NextExperiment) -> explanation.Wording:
+def answer(reading: Reading, proposed: NextExperiment) -> explanation.Wording:
     """Return what is said about pasted files."""
+    decision = reading.decision
     bundle, listed, read = decision.bundle, decision.listed, _how_read(decision.bundle)
-    of_runs = evidence_lines(bundle, decision.signals, listed)
+    of_runs = evidence_lines(bundle, decision.observed.signals, listed)
     first = next(iter(decision.worth_fixing or listed), None)
-    if decision.paths and (first is None or is_on_path(first)):
-        headline, action = critical_path.answer(decision.paths, first)
+    if reading.paths and (first is None or is_on_path(first)):
+        headline, action = critical_path.answer(reading.paths, first)
         step = _by_hand(proposed, action)
     elif (results := lines_read(bundle)[BENCHMARK]) and (not first or first.kind == "error"):
         headline = say("pasted_benchmarks", results=results, error=first and findings.text(first))
