@@ -8,7 +8,7 @@ causes:
     when: seen(workers_lost != 'none')
     category: {any: client_bottleneck}
     message:
-      - "The load generator lost a worker: {workers_lost}."
+      - "The load generator lost a worker: {{ workers_lost }}."
       - "Its messages and latencies are missing, so this run says nothing against the servers."
     incidents: [lost-worker]
     hypothesis: keep_workers
@@ -21,9 +21,9 @@ causes:
     category: {capacity: client_bottleneck}
     message:
       - >-
-        The load uses too few channels: only {in_flight_limit:message} can be in flight, too few for
-        {offered_rate}.
-      - "A send takes {send_server_latency_mean} in the servers."
+        The load uses too few channels: only {{ in_flight_limit | counted('message') }} can be in flight, too few for
+        {{ offered_rate }}.
+      - "A send takes {{ send_server_latency_mean }} in the servers."
     incidents: [one-sender]
     hypothesis: more_senders
 
@@ -34,8 +34,10 @@ causes:
     when: in_flight_limit_binds == true
     category: {capacity: client_bottleneck}
     message:
-      - "The simulator's concurrency allows only {in_flight_limit:message} in flight, too few for {offered_rate}."
-      - "A send takes {send_server_latency_mean} in the servers."
+      - >-
+        The simulator's concurrency allows only {{ in_flight_limit | counted('message') }} in flight, too few for
+        {{ offered_rate }}.
+      - "A send takes {{ send_server_latency_mean }} in the servers."
     incidents: [c02, one-in-flight]
     hypothesis: raise_concurrency
 
@@ -52,10 +54,10 @@ causes:
       and (send_errors == 0 or sendack_errors == 0) and not seen(any_node(sends_missing_vs_peers >= 0.5))
     category: {failed_sends: client_bottleneck, failed_receives: client_bottleneck, capacity: client_bottleneck}
     message:
-      - "The simulator has used up its CPU limit ({sim_cpu_of_limit})."
-      - "Its slowest worker is {slowest_worker}."
-      - "It was throttled in {sim_throttled_ratio} of the CPU periods."
-      - "A send takes only {send_server_latency_mean} in the servers."
+      - "The simulator has used up its CPU limit ({{ sim_cpu_of_limit }})."
+      - "Its slowest worker is {{ slowest_worker }}."
+      - "It was throttled in {{ sim_throttled_ratio }} of the CPU periods."
+      - "A send takes only {{ send_server_latency_mean }} in the servers."
     incidents: [quota-sim, s20261124-19]
     hypothesis: raise_client_cpu
 
@@ -66,10 +68,10 @@ causes:
     when: sim_descriptors_used >= 0.9 or sim_ports_used >= 0.9 or seen(sim_socket_shortage != 'none')
     category: {any: client_bottleneck}
     message:
-      - {if: seen(sim_socket_shortage != 'none'), say: "The simulator ran out of {sim_socket_shortage}."}
+      - {if: seen(sim_socket_shortage != 'none'), say: "The simulator ran out of {{ sim_socket_shortage }}."}
       - if: sim_descriptors_used >= 0.9
         say: >-
-          The simulator uses {sim_descriptors_used} of its file descriptors.
-      - {if: sim_ports_used >= 0.9, say: "The simulator uses {sim_ports_used} of its ports."}
+          The simulator uses {{ sim_descriptors_used }} of its file descriptors.
+      - {if: sim_ports_used >= 0.9, say: "The simulator uses {{ sim_ports_used }} of its ports."}
     incidents: [no-ports]
     hypothesis: more_client_sockets

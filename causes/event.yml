@@ -11,7 +11,7 @@ causes:
     category:
       {failed_sends: online_churn, failed_receives: online_churn, capacity: online_churn, no_impact: online_churn}
     message:
-      - "The kernel killed {nodes}{at} because {they} ran out of memory."
+      - "The kernel killed {{ nodes }}{{ at }} because {{ they }} ran out of memory."
     incidents: [oom1]
     hypothesis: more_memory
 
@@ -22,8 +22,8 @@ causes:
     when: disk_full_logged > 0 or disk_free_ratio <= 0.01
     category: {failed_sends: send_path, failed_receives: send_path, capacity: server_hot_path}
     message:
-      - "The disk of {nodes} is full{at}: the store refuses writes."
-      - "{disk_free_ratio} of the space is free."
+      - "The disk of {{ nodes }} is full{{ at }}: the store refuses writes."
+      - "{{ disk_free_ratio }} of the space is free."
     incidents: [full1]
     hypothesis: disk_space
 
@@ -34,7 +34,7 @@ causes:
     when: read_only_logged > 0
     category: {failed_sends: send_path, failed_receives: send_path, capacity: server_hot_path}
     message:
-      - "The disk of {nodes} became read-only{at}: the store refuses writes."
+      - "The disk of {{ nodes }} became read-only{{ at }}: the store refuses writes."
     incidents: [read-only]
     hypothesis: data_device
 
@@ -46,7 +46,7 @@ causes:
     when: disk_full_logged > 0 or read_only_logged > 0 or corrupt_state_logged > 0
     category: {no_impact: send_path}
     message:
-      - "{nodes} logged that {its} store is full, read-only or corrupt{at}."
+      - "{{ nodes }} logged that {{ its }} store is full, read-only or corrupt{{ at }}."
     incidents: []
     hypothesis: data_device
 
@@ -58,10 +58,11 @@ causes:
     category:
       {failed_sends: online_churn, failed_receives: online_churn, capacity: online_churn, no_impact: online_churn}
     message:
-      - {if: not seen(any_node(node_restarts > 1)), say: "{nodes} restarted{at}."}
+      - {if: not seen(any_node(node_restarts > 1)), say: "{{ nodes }} restarted{{ at }}."}
       - if: any_node(node_restarts > 1)
-        say: "{nodes} kept restarting, first{at}: {node_restarts:restart} of one node were seen."
-      - {if: sim_restarts == 0, say: "The simulator does not reconnect {its} users."}
+        say: >-
+          {{ nodes }} kept restarting, first{{ at }}: {{ node_restarts | counted('restart') }} of one node were seen.
+      - {if: sim_restarts == 0, say: "The simulator does not reconnect {{ its }} users."}
     incidents: [restart1]
     hypothesis: node_restart
 
@@ -72,10 +73,10 @@ causes:
     when: node_paused == true
     category: {failed_sends: send_path, failed_receives: send_path, capacity: distributed_lag}
     message:
-      - "{nodes} {was} paused{at}."
+      - "{{ nodes }} {{ was }} paused{{ at }}."
       - if: any_node(node_paused == true and node_unreachable_at_end == true)
         say: >-
-          {They} stayed paused until the run ended.
+          {{ They }} stayed paused until the run ended.
     incidents: [paused-node, two-paused, freeze1, freezeall]
     hypothesis: unpause
 
@@ -87,7 +88,7 @@ causes:
     when: node_paused == true and node_unreachable_at_end == true
     category: {no_impact: send_path}
     message:
-      - "{nodes} {was} paused{at} and stayed paused until the end."
+      - "{{ nodes }} {{ was }} paused{{ at }} and stayed paused until the end."
     incidents: [late-pause]
     hypothesis: unpause
 
@@ -98,7 +99,7 @@ causes:
     when: node_down_throughout == true
     category: {any: send_path}
     message:
-      - "{nodes} {was} already down or unreachable when the window began, and never answered."
+      - "{{ nodes }} {{ was }} already down or unreachable when the window began, and never answered."
     incidents: []
     hypothesis: node_answers
 
@@ -110,7 +111,7 @@ causes:
     when: node_host_silent == true and not known(sim_ever_running)
     category: {any: send_path}
     message:
-      - "{nodes} {is} missing: {hosts_lost} could not be reached."
+      - "{{ nodes }} {{ is }} missing: {{ hosts_lost }} could not be reached."
     incidents: []
     hypothesis: node_answers
 
@@ -124,9 +125,9 @@ causes:
       {failed_sends: send_path, failed_receives: send_path, capacity: send_path, no_impact: send_path}
     message:
       - if: not seen(any_node(node_restarted == true))
-        say: "{nodes} went down{at} and did not come back."
+        say: "{{ nodes }} went down{{ at }} and did not come back."
       # The end of a slow restart is too late to be the cause of the symptom, but its beginning is not.
-      - {if: any_node(node_restarted == true), say: "{nodes} went down{at}."}
+      - {if: any_node(node_restarted == true), say: "{{ nodes }} went down{{ at }}."}
     incidents: [kill-node1]
     hypothesis: node_back
 
@@ -138,7 +139,7 @@ causes:
     when: node_exited_after == true
     category: {no_impact: send_path}
     message:
-      - "{nodes} went down{at}, just after the window."
+      - "{{ nodes }} went down{{ at }}, just after the window."
     incidents: []
     hypothesis: node_back
 
@@ -150,8 +151,9 @@ causes:
     when: node_descriptors_used >= 0.9 or node_ports_used >= 0.9
     category: {failed_sends: send_path, failed_receives: delivery_path, capacity: server_hot_path}
     message:
-      - {if: any_node(node_descriptors_used >= 0.9), say: "{nodes} {has} hardly any file descriptors left{at}."}
-      - {if: any_node(node_ports_used >= 0.9), say: "{nodes} {has} hardly any ports left{at}."}
+      - if: any_node(node_descriptors_used >= 0.9)
+        say: "{{ nodes }} {{ has }} hardly any file descriptors left{{ at }}."
+      - {if: any_node(node_ports_used >= 0.9), say: "{{ nodes }} {{ has }} hardly any ports left{{ at }}."}
     incidents: [descriptors]
     hypothesis: more_descriptors
 
@@ -162,7 +164,7 @@ causes:
     when: answered_by_others > 0
     category: {failed_sends: send_path, failed_receives: delivery_path, capacity: distributed_lag}
     message:
-      - "Another node answers at the address of {nodes}."
+      - "Another node answers at the address of {{ nodes }}."
     incidents: [address-taken]
     hypothesis: node_network
 
@@ -181,7 +183,7 @@ causes:
       and known(send_errors)
     category: {failed_sends: send_path, failed_receives: delivery_path, capacity: distributed_lag}
     message:
-      - "{nodes} could not be reached{at}, although {its} process kept running."
+      - "{{ nodes }} could not be reached{{ at }}, although {{ its }} process kept running."
     incidents: [disconnect1]
     hypothesis: node_network
 
@@ -198,10 +200,10 @@ causes:
     message:
       - if: any_node(node_standstill_ratio > 0)
         say: >-
-          {nodes} froze{at}: {its} process used no CPU and did not answer while the other nodes worked.
+          {{ nodes }} froze{{ at }}: {{ its }} process used no CPU and did not answer while the other nodes worked.
       - if: not seen(any_node(node_standstill_ratio > 0))
         say: >-
-          {nodes} froze{at}: {they} did not answer while the other nodes worked.
+          {{ nodes }} froze{{ at }}: {{ they }} did not answer while the other nodes worked.
     incidents: [p01, q03]
     hypothesis: peer_stalls
 
@@ -219,8 +221,8 @@ causes:
       and not seen(known(sim_ever_running) and (node_unreachable_at_end == false or node_standstill_ratio == 0))
     category: {any: send_path}
     message:
-      - "{nodes} stopped answering{at}."
-      - "There was no answer for {node_unreachable_seconds} of the window."
+      - "{{ nodes }} stopped answering{{ at }}."
+      - "There was no answer for {{ node_unreachable_seconds }} of the window."
     incidents: []
     hypothesis: node_answers
 
@@ -231,7 +233,7 @@ causes:
     nodes: [corrupt_state_logged > 0]
     category: {failed_sends: send_path, failed_receives: delivery_path}
     message:
-      - "{nodes} logged that the state of a replica is corrupt ({corrupt_state_logged:line})."
+      - "{{ nodes }} logged that the state of a replica is corrupt ({{ corrupt_state_logged | counted('line') }})."
     incidents: [W10]
     hypothesis: unexplained
 
@@ -247,7 +249,7 @@ causes:
       {failed_sends: online_churn, failed_receives: online_churn, capacity: online_churn, no_impact: online_churn}
     message:
       - >-
-        {nodes} lost {connections_lost:client connection}{at} while {they} kept running.
+        {{ nodes }} lost {{ connections_lost | counted('client connection') }}{{ at }} while {{ they }} kept running.
       - {if: sim_restarts == 0, say: The simulator does not reopen them.}
     incidents: [gateway-reset3]
     hypothesis: connection_path
@@ -259,6 +261,6 @@ causes:
     when: node_restarted_before == true
     category: {any: online_churn}
     message:
-      - "{nodes} restarted{at}, {node_recent_start} before the window."
+      - "{{ nodes }} restarted{{ at }}, {{ node_recent_start }} before the window."
     incidents: []
     hypothesis: node_restart

@@ -11,7 +11,7 @@ causes:
     category: {failed_sends: send_path, failed_receives: send_path, capacity: server_hot_path}
     everywhere: {category: local_capacity, component: host}
     message:
-      - "GOMAXPROCS of {nodes} is {node_processors}, {node_processors_per_cpu} times the CPU quota."
+      - "GOMAXPROCS of {{ nodes }} is {{ node_processors }}, {{ node_processors_per_cpu }} times the CPU quota."
       - "All of these threads stop together when the quota is used up."
     incidents: [g02]
     hypothesis: go_processors
@@ -24,8 +24,8 @@ causes:
     when: node_gc_headroom <= 0.1
     category: {failed_sends: send_path, failed_receives: send_path, capacity: server_hot_path}
     message:
-      - "Garbage collection takes {node_gc_cpu_share} of the CPU of {nodes}."
-      - "A new collection starts after only {node_gc_headroom} of the heap has been allocated."
+      - "Garbage collection takes {{ node_gc_cpu_share }} of the CPU of {{ nodes }}."
+      - "A new collection starts after only {{ node_gc_headroom }} of the heap has been allocated."
     incidents: [g01]
     hypothesis: collector_pacing
 
@@ -40,8 +40,8 @@ causes:
     category: {failed_sends: send_path, failed_receives: send_path, capacity: server_hot_path}
     everywhere: {category: local_capacity, component: host}
     message:
-      - "{nodes} {has} used up {its} CPU quota of {node_cpu_limit_cores}."
-      - "{They} {was} throttled in {node_throttled_ratio} of the CPU periods."
+      - "{{ nodes }} {{ has }} used up {{ its }} CPU quota of {{ node_cpu_limit_cores }}."
+      - "{{ They }} {{ was }} throttled in {{ node_throttled_ratio }} of the CPU periods."
     incidents: [quota3, quotaall]
     hypothesis: more_quota
 
@@ -51,7 +51,9 @@ causes:
     when: activation_rejected > 0
     category: {failed_sends: send_path, capacity: server_hot_path}
     message:
-      - "The nodes refused to load {activation_rejected:channel}: the limit on loaded channels is reached."
+      - >-
+        The nodes refused to load {{ activation_rejected | counted('channel') }}: the limit on loaded channels is
+        reached.
     incidents: [channel-limit]
     hypothesis: more_channels
 
@@ -63,7 +65,7 @@ causes:
     when: recipient_queue_fill >= 0.9 and append_handoff_fill >= 0.9
     category: {failed_sends: delivery_path, failed_receives: delivery_path, capacity: delivery_path}
     message:
-      - "The delivery queue is full ({recipient_queue_fill}), and so is the one before it: sends are refused."
+      - "The delivery queue is full ({{ recipient_queue_fill }}), and so is the one before it: sends are refused."
     incidents: [H4]
     hypothesis: delivery_workers
 
@@ -75,6 +77,8 @@ causes:
     nodes: [storage_errors > 0]
     category: {failed_sends: send_path, failed_receives: send_path, capacity: server_hot_path}
     message:
-      - "The disk of {nodes} stopped responding: {storage_errors:commit} timed out, although it has free space."
+      - >-
+        The disk of {{ nodes }} stopped responding: {{ storage_errors | counted('commit') }} timed out, although it has
+        free space.
     incidents: [stuck1, attached-disk]
     hypothesis: data_device

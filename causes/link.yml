@@ -23,18 +23,21 @@ causes:
     category: {failed_sends: send_path, failed_receives: delivery_path, capacity: distributed_lag}
     message:
       - if: any_node(peer_connects >= 50)
-        say: "{nodes} cannot reach the other nodes: {they} tried to connect {peer_connects:time}."
+        say: >-
+          {{ nodes }} cannot reach the other nodes: {{ they }} tried to connect {{ peer_connects | counted('time') }}.
       - if: any_node(push_errors_to >= 3)
-        say: "Deliveries from the other nodes to {nodes} failed {push_errors_to:time}."
+        say: "Deliveries from the other nodes to {{ nodes }} failed {{ push_errors_to | counted('time') }}."
       - if: not seen(any_node(push_errors_to >= 3)) and not seen(any_node(peer_connects >= 50))
         say: >-
-          The cluster network of {nodes} is slow or loses packets.
+          The cluster network of {{ nodes }} is slow or loses packets.
       - if: any_node(push_rpc_latency_to_vs_others >= 4)
         say: >-
-          Calls to {nodes} take {push_rpc_latency_to_mean}, {push_rpc_latency_to_vs_others} times as long as calls
-          to the other nodes.
+          Calls to {{ nodes }} take {{ push_rpc_latency_to_mean }}, {{ push_rpc_latency_to_vs_others }} times as long as
+          calls to the other nodes.
       - if: any_node(quorum_wait_vs_peers >= 10)
-        say: "Appends of {nodes} wait {quorum_wait_mean} for their followers, {quorum_wait_vs_peers} times as long."
+        say: >-
+          Appends of {{ nodes }} wait {{ quorum_wait_mean }} for their followers, {{ quorum_wait_vs_peers }} times as
+          long.
     incidents: [d01, busy-outbound, busy-inbound, loss1, flap1]
     hypothesis: cluster_network
 
@@ -52,10 +55,11 @@ causes:
     category: {failed_sends: send_path, failed_receives: delivery_path, capacity: send_path}
     message:
       - if: any_node(sends_missing_vs_peers >= 0.5)
-        say: "{nodes} {keeps} {its} client connections but {receives} few of the messages sent over them."
+        say: >-
+          {{ nodes }} {{ keeps }} {{ its }} client connections but {{ receives }} few of the messages sent over them.
       - >-
-        Packets between the clients and {nodes} are lost: {sim_tcp_retransmit_ratio} of the simulator's had to be
-        sent again.
+        Packets between the clients and {{ nodes }} are lost: {{ sim_tcp_retransmit_ratio }} of the simulator's had to
+        be sent again.
     incidents: [gwloss3, gateway-loss, busy-gateway-loss]
     hypothesis: client_network
 
@@ -73,8 +77,8 @@ causes:
     category: {failed_sends: send_path, failed_receives: delivery_path, capacity: distributed_lag}
     message:
       - >-
-        {nodes} {is} slower than the other nodes in everything: a commit takes
-        {storage_commit_vs_peers} times as long, an append {append_vs_peers} times.
+        {{ nodes }} {{ is }} slower than the other nodes in everything: a commit takes {{ storage_commit_vs_peers }}
+        times as long, an append {{ append_vs_peers }} times.
     incidents: [freeze1/plain]
     hypothesis: peer_stalls
 
@@ -89,8 +93,8 @@ causes:
     category: {failed_sends: send_path, failed_receives: delivery_path, capacity: server_hot_path}
     message:
       - >-
-        {nodes} refused {append_errors_backpressured:append} as if it was overloaded, although an append waits only
-        {append_pool_wait_mean} for a worker: some channels are stuck.
+        {{ nodes }} refused {{ append_errors_backpressured | counted('append') }} as if it was overloaded, although an
+        append waits only {{ append_pool_wait_mean }} for a worker: some channels are stuck.
     incidents: [severed2]
     hypothesis: stuck_channels
 
@@ -103,7 +107,7 @@ causes:
     when: name_lookups_failed >= 20
     category: {failed_sends: send_path, failed_receives: delivery_path, capacity: distributed_lag}
     message:
-      - "{nodes} could not resolve the names of the other nodes."
+      - "{{ nodes }} could not resolve the names of the other nodes."
     incidents: [unresolved]
     hypothesis: name_lookup
 
@@ -115,6 +119,6 @@ causes:
     when: peer_resets >= 10
     category: {failed_sends: send_path, failed_receives: delivery_path, capacity: distributed_lag}
     message:
-      - "{nodes} lost {peer_resets:connection} to the other nodes."
+      - "{{ nodes }} lost {{ peer_resets | counted('connection') }} to the other nodes."
     incidents: [severed3]
     hypothesis: cluster_network

@@ -31,7 +31,7 @@ causes:
       and not known(window_seconds) and hosts_lost == 'none'
     category: {any: insufficient_evidence}
     message:
-      - "The run ended before its window began: {interruption}."
+      - "The run ended before its window began: {{ interruption }}."
     incidents: [interrupted-start]
     hypothesis: repeat_run
 
@@ -45,7 +45,7 @@ causes:
       or hosts_lost != 'none' and not known(sim_ever_running))
     category: {any: insufficient_evidence}
     message:
-      - "The run ended early: {interruption}."
+      - "The run ended early: {{ interruption }}."
     incidents: [interrupted-run]
     hypothesis: repeat_run
 
@@ -56,7 +56,7 @@ causes:
     category: {any: insufficient_evidence}
     message:
       - "The simulator restarted during the run, so this run cannot be judged."
-      - "It restarted {sim_restarts:time}, and its counters restarted at zero."
+      - "It restarted {{ sim_restarts | counted('time') }}, and its counters restarted at zero."
     incidents: [r01, sim-restart]
     hypothesis: repeat_run
 
@@ -66,7 +66,7 @@ causes:
     when: sim_ever_running == true and counter_intervals < 1 and window_seconds < 20
     category: {any: insufficient_evidence}
     message:
-      - "The window of {window_seconds} is too short: the simulator publishes its counters every 10 s."
+      - "The window of {{ window_seconds }} is too short: the simulator publishes its counters every 10 s."
     incidents: [short-window]
     hypothesis: longer_run
 
@@ -80,7 +80,7 @@ causes:
       and not seen(collector_jitter_p99_ms >= 10000)
     category: {any: insufficient_evidence}
     message:
-      - "The simulator did not answer for {status_longest_gap} of the window, so this run cannot be judged."
+      - "The simulator did not answer for {{ status_longest_gap }} of the window, so this run cannot be judged."
     incidents: [simpause]
     hypothesis: repeat_run
 
@@ -115,7 +115,8 @@ causes:
     when: seen(node_last_words != 'none')
     category: {any: baseline_health}
     message:
-      - "{nodes} {keeps} exiting at the start: {node_last_words}. That is about {node_last_words_about}."
+      - >-
+        {{ nodes }} {{ keeps }} exiting at the start: {{ node_last_words }}. That is about {{ node_last_words_about }}.
     incidents: [refused]
     hypothesis: fix_node_start
 
@@ -125,7 +126,7 @@ causes:
     when: seen(sim_last_words != 'none')
     category: {any: baseline_health}
     message:
-      - "The simulator keeps exiting at the start: {sim_last_words}. That is about {sim_last_words_about}."
+      - "The simulator keeps exiting at the start: {{ sim_last_words }}. That is about {{ sim_last_words_about }}."
     incidents: [workload-refused]
     hypothesis: fix_simulator_start
 
@@ -136,7 +137,7 @@ causes:
     when: sim_refusal != 'none' and not seen(sim_ever_running == true)
     category: {any: baseline_health}
     message:
-      - "The simulator refused its workload: {sim_refusal}."
+      - "The simulator refused its workload: {{ sim_refusal }}."
     incidents: [workload-refused/plain]
     hypothesis: fix_workload
 
@@ -154,7 +155,7 @@ causes:
       - node_never_up == true
     category: {any: baseline_health}
     message:
-      - {if: any_node(node_never_up == true), say: "{nodes} did not start."}
+      - {if: any_node(node_never_up == true), say: "{{ nodes }} did not start."}
       - {if: not seen(any_node(node_never_up == true)), say: "The simulator never ran, so there was no load."}
     incidents: [b01, missing-two, refused/plain]
     hypothesis: bring_up
@@ -165,7 +166,7 @@ causes:
     when: workload_mismatch > 0
     category: {any: baseline_health}
     message:
-      - "The simulator's workload differs from the requested one ({workload_mismatch:setting})."
+      - "The simulator's workload differs from the requested one ({{ workload_mismatch | counted('setting') }})."
     incidents: [workload-differs]
     hypothesis: fix_workload
 
@@ -178,7 +179,7 @@ causes:
       and (workload_ran == false or offered_rate < 0.1)
     category: {any: baseline_health}
     message:
-      - {if: offered_rate < 0.1, say: "The simulator was asked to send only {offered_rate}: too little to judge."}
-      - {if: not seen(offered_rate < 0.1), say: "The simulator ran for {window_seconds} and sent no message."}
+      - {if: offered_rate < 0.1, say: "The simulator was asked to send only {{ offered_rate }}: too little to judge."}
+      - {if: not seen(offered_rate < 0.1), say: "The simulator ran for {{ window_seconds }} and sent no message."}
     incidents: [tiny-rate]
     hypothesis: raise_rate

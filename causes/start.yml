@@ -8,7 +8,9 @@ causes:
     when: errors_early_share >= 0.9 and tail_meets_offer == true and routes_explain_loss == true
     category: {failed_receives: cold_start}
     message:
-      - "Nothing is delivered to a user without a presence route: {users_without_route:user} had none at the start."
+      - >-
+        Nothing is delivered to a user without a presence route: {{ users_without_route | counted('user') }} had none at
+        the start.
     incidents: [coldsc1, coldsc2]
     hypothesis: steady_leaders
 
@@ -23,8 +25,8 @@ causes:
     category: {failed_sends: cold_start, failed_receives: cold_start}
     message:
       - >-
-        Messages failed only at the start: {errors_early_share} of the errors came in the first third of the
-        window, and the last {error_free_tail} had none.
-      - "After the warm-up, {channel_metadata_created:channel} had still never been used."
+        Messages failed only at the start: {{ errors_early_share }} of the errors came in the first third of the window,
+        and the last {{ error_free_tail }} had none.
+      - "After the warm-up, {{ channel_metadata_created | counted('channel') }} had still never been used."
     incidents: [W6, W8]
     hypothesis: longer_warmup

@@ -13,8 +13,8 @@ causes:
     when: channel_metadata_created_ratio >= 0.2 and (channel_metadata_create_p99 >= 0.5 or pull_hint_errors > 0)
     category: {failed_sends: cold_start, capacity: cold_start}
     message:
-      - "{channel_metadata_created:channel} had to be created while the first message waited."
-      - "Creating one took up to {channel_metadata_create_p99}."
+      - "{{ channel_metadata_created | counted('channel') }} had to be created while the first message waited."
+      - "Creating one took up to {{ channel_metadata_create_p99 }}."
     incidents: [H29, H30]
     hypothesis: longer_warmup
 
@@ -27,8 +27,8 @@ causes:
     when: effect_pool_busy >= 0.65 and not seen(append_mean > 0.1)
     category: {failed_sends: send_path, capacity: server_hot_path}
     message:
-      - "Too few workers pass messages on to the append: they are busy {effect_pool_busy} of the time."
-      - "The append itself takes only {append_mean}."
+      - "Too few workers pass messages on to the append: they are busy {{ effect_pool_busy }} of the time."
+      - "The append itself takes only {{ append_mean }}."
     incidents: [appenders2, H17]
     hypothesis: append_pool
 
@@ -42,8 +42,8 @@ causes:
     category: {failed_sends: send_path, failed_receives: send_path, capacity: server_hot_path}
     message:
       - >-
-        Nodes wait {storage_collect_mean} before they write a batch of commits. Writing it takes
-        {storage_commit_mean}.
+        Nodes wait {{ storage_collect_mean }} before they write a batch of commits. Writing it takes
+        {{ storage_commit_mean }}.
     incidents: [commitwin]
     hypothesis: flush_window
 
@@ -65,12 +65,13 @@ causes:
     nodes: [storage_commit_vs_peers >= 3]
     category: {failed_sends: send_path, failed_receives: send_path, capacity: server_hot_path}
     message:
-      - "The disk of {nodes} is slow: a commit takes {storage_commit_mean}."
+      - "The disk of {{ nodes }} is slow: a commit takes {{ storage_commit_mean }}."
       - if: storage_device_share >= 0.5
-        say: "{storage_device_share} of that is the disk itself."
+        say: "{{ storage_device_share }} of that is the disk itself."
       - if: storage_device_share < 0.5
         say: >-
-          The disk itself takes only {storage_device_share} of that: something limits the writes before they reach it.
+          The disk itself takes only {{ storage_device_share }} of that: something limits the writes before they reach
+          it.
     incidents: [slowvol2, slowvol3, slowvol4, slowvol-all, s20261224-20]
     hypothesis: data_device
 
@@ -81,12 +82,12 @@ causes:
     when: host_cpu_busy >= 0.9 and (foreign_cpu_of_host >= 0.2 or host_cpu_steal >= 0.2)
     category: {failed_sends: local_capacity, failed_receives: local_capacity, capacity: local_capacity}
     message:
-      - "{host} has no CPU left: {host_cpu_busy} is in use."
-      - "Other programs use {foreign_cpu_of_host}."
-      - {if: not seen(other_programs == 'none'), say: "The largest are {other_programs}."}
-      - "The threads of a node waited up to {node_cpu_wait_share} of the time for a CPU."
-      - {if: host_cpu_steal >= 0.01, say: "The hypervisor takes {host_cpu_steal}."}
-      - "The nodes and the simulator get {containers_cpu_of_host}."
+      - "{{ host }} has no CPU left: {{ host_cpu_busy }} is in use."
+      - "Other programs use {{ foreign_cpu_of_host }}."
+      - {if: not seen(other_programs == 'none'), say: "The largest are {{ other_programs }}."}
+      - "The threads of a node waited up to {{ node_cpu_wait_share }} of the time for a CPU."
+      - {if: host_cpu_steal >= 0.01, say: "The hypervisor takes {{ host_cpu_steal }}."}
+      - "The nodes and the simulator get {{ containers_cpu_of_host }}."
     incidents: [busy3, overload, s20261124-11]
     hypothesis: free_cpu
 
@@ -106,18 +107,20 @@ causes:
       or (not known(host_cpu_busy) and push_rpc_latency_mean >= 0.04 and storage_commit_mean >= 0.01)
     category: {failed_sends: local_capacity, failed_receives: local_capacity, capacity: local_capacity}
     message:
-      - {if: not seen(host_cpu_busy < 0.9), say: "{host} has no CPU left."}
-      - {if: host_cpu_busy < 0.9, say: "{host} has little CPU left."}
-      - "{host_cpu_busy} of the CPU is in use."
-      - "The nodes and the simulator use {containers_cpu_of_host}."
-      - "{sent_rate} of the {offered_rate} offered were carried, and a message costs the nodes {cost_cpu} of CPU."
-      - {if: foreign_cpu_of_host >= 0.03, say: "Other processes use {foreign_cpu_of_host}."}
-      - {if: host_cpu_steal >= 0.01, say: "The hypervisor takes {host_cpu_steal}."}
+      - {if: not seen(host_cpu_busy < 0.9), say: "{{ host }} has no CPU left."}
+      - {if: host_cpu_busy < 0.9, say: "{{ host }} has little CPU left."}
+      - "{{ host_cpu_busy }} of the CPU is in use."
+      - "The nodes and the simulator use {{ containers_cpu_of_host }}."
+      - >-
+        {{ sent_rate }} of the {{ offered_rate }} offered were carried, and a message costs the nodes {{ cost_cpu }} of
+        CPU.
+      - {if: foreign_cpu_of_host >= 0.03, say: "Other processes use {{ foreign_cpu_of_host }}."}
+      - {if: host_cpu_steal >= 0.01, say: "The hypervisor takes {{ host_cpu_steal }}."}
       - if: store_task_mean >= 0.03 and storage_commit_mean < 0.03
         say: >-
-          A worker needs {store_task_mean} to store an append, although a commit to the disk takes only
-          {storage_commit_mean}.
-      - "The threads of a node waited up to {node_cpu_wait_share} of the time for a CPU."
+          A worker needs {{ store_task_mean }} to store an append, although a commit to the disk takes only
+          {{ storage_commit_mean }}.
+      - "The threads of a node waited up to {{ node_cpu_wait_share }} of the time for a CPU."
     incidents: [busy1, highrate, capacity-ends]
     by_load: true
     hypothesis: more_cpu
@@ -130,9 +133,9 @@ causes:
     category: {failed_sends: client_bottleneck, capacity: client_bottleneck}
     message:
       - >-
-        {cycle_share_outside_servers} of a message's time passes outside the servers, which take only
-        {send_server_latency_mean} for a send.
-      - "The slowest worker is {slowest_worker}, with {slowest_worker_latency_mean}."
+        {{ cycle_share_outside_servers }} of a message's time passes outside the servers, which take only
+        {{ send_server_latency_mean }} for a send.
+      - "The slowest worker is {{ slowest_worker }}, with {{ slowest_worker_latency_mean }}."
     incidents: [s20261225-01]
     hypothesis: client_network
 
@@ -151,7 +154,7 @@ causes:
     category: {failed_sends: send_path, failed_receives: delivery_path, capacity: distributed_lag}
     message:
       - "The network between the nodes is slow."
-      - "A call that needs no disk takes {push_rpc_latency_mean}."
+      - "A call that needs no disk takes {{ push_rpc_latency_mean }}."
     incidents: [lossy]
     hypothesis: cluster_network
 
@@ -163,7 +166,7 @@ causes:
     when: controller_queue_fill >= 0.5
     category: {failed_sends: send_path, capacity: server_hot_path}
     message:
-      - "The queue of the controller was {controller_queue_fill} full."
+      - "The queue of the controller was {{ controller_queue_fill }} full."
     incidents: [H28]
     hypothesis: unexplained
 
@@ -180,8 +183,8 @@ causes:
       and not seen(known(host_cpu_busy) and store_task_mean >= 0.03)
     category: {failed_sends: send_path, capacity: server_hot_path}
     message:
-      - "The workers that store messages are busy {worker_saturation} of the time."
-      - "An append waits {append_pool_wait_mean} for one of them."
+      - "The workers that store messages are busy {{ worker_saturation }} of the time."
+      - "An append waits {{ append_pool_wait_mean }} for one of them."
     incidents: [H16]
     hypothesis: store_workers
 
@@ -195,8 +198,8 @@ causes:
     message:
       - >-
         Messages queue for their channel, which appends one batch at a time: each channel has
-        {sends_in_servers_per_channel:message} in the servers.
-      - "The append itself takes {append_mean} of a send's {send_server_latency_mean}."
+        {{ sends_in_servers_per_channel | counted('message') }} in the servers.
+      - "The append itself takes {{ append_mean }} of a send's {{ send_server_latency_mean }}."
     incidents: [hot-channel]
     hypothesis: spread_channels
 
@@ -206,7 +209,7 @@ causes:
     when: routes_explain_loss == true
     category: {miscounted_deliveries: delivery_path, failed_receives: delivery_path}
     message:
-      - "Nothing is delivered to a user without a presence route: {users_without_route:user} had none."
+      - "Nothing is delivered to a user without a presence route: {{ users_without_route | counted('user') }} had none."
     incidents: [routes-at-start, accumulated, hotpath, presence]
     hypothesis: steady_leaders
 
@@ -218,7 +221,7 @@ causes:
     category: {failed_receives: delivery_path}
     message:
       - "Messages are stored but never delivered."
-      - "{push_errors:push|pushes} between the nodes failed."
-      - "{presence_lookup_failures:presence lookup} failed."
+      - "{{ push_errors | counted('push', 'pushes') }} between the nodes failed."
+      - "{{ presence_lookup_failures | counted('presence lookup') }} failed."
     incidents: [delivery-off, busy-delivery-off]
     hypothesis: delivery_workers

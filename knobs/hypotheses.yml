@@ -1,6 +1,7 @@
 ---
-# What to try next for each cause: a hypothesis and the one experiment that can refute it. In texts, {nodes} are the
-# nodes at fault, {is}, {was}, {has}, {does}, {it}, {its} agree with them, and {a_signal} is its value in the run.
+# What to try next for each cause: a hypothesis and the one experiment that can refute it. Texts are Jinja:
+# {{ nodes }} are the nodes at fault, words such as {{ is }} and {{ its }} agree with them, and {{ a_signal }} is its
+# value in the run.
 # kind: workload and config change a knob; state changes something else, by hand if person says what to do (check is
 # true in the next run if it was done); recur repeats the run unchanged; unset removes a setting of the nodes;
 # own resets one value of the load to the scenario's; none needs no run.
@@ -94,27 +95,27 @@ hypotheses:
     stop_condition: Stop at the first error.
     expect: achieved_rate_ratio >= 0.95
   bring_up:
-    statement: The load never started because {nodes} did not come up.
+    statement: The load never started because {{ nodes }} did not come up.
     falsification_test: Every node is ready, and the simulator still does not run.
     experiment:
       kind: state
-      variable: start of {nodes}
+      variable: start of {{ nodes }}
       from: fails
       to: succeeds
       scenario: smoke-default
-      person: Get {nodes} to start. A node's log says what stops it.
+      person: Get {{ nodes }} to start. A node's log says what stops it.
       check: nodes_never_up == 0
     expected_result: The simulator runs smoke-default, and the run is healthy.
     stop_condition: Stop when a node's log says why it refuses to start. Fix that first.
   fix_node_start:
-    statement: The last words of {nodes} say what stops {it}.
+    statement: The last words of {{ nodes }} say what stops {{ it }}.
     falsification_test: That is corrected, and a node still exits with the same words.
     experiment:
       kind: state
-      variable: start of {nodes}
+      variable: start of {{ nodes }}
       from: fails
       to: succeeds
-      person: Correct what the last words of {nodes} say. They are about {node_last_words_about}.
+      person: Correct what the last words of {{ nodes }} say. They are about {{ node_last_words_about }}.
       check: nodes_never_up == 0
     expected_result: Every node starts.
     stop_condition: Stop when a node exits with other words.
@@ -126,13 +127,13 @@ hypotheses:
       variable: start of the simulator
       from: fails
       to: succeeds
-      person: Correct what the last words of the simulator say. They are about {sim_last_words_about}.
+      person: Correct what the last words of the simulator say. They are about {{ sim_last_words_about }}.
       check: sim_ever_running == true
     expected_result: The simulator runs.
     stop_condition: Stop when it exits with other words.
   refused_setting:
-    statement: The nodes refuse to start because of the setting {setting}.
-    falsification_test: Remove {setting} and change nothing else. A node still refuses to start.
+    statement: The nodes refuse to start because of the setting {{ setting }}.
+    falsification_test: Remove {{ setting }} and change nothing else. A node still refuses to start.
     experiment: {kind: unset}
     expected_result: Every node starts.
     stop_condition: Stop when a node's log names another reason.
@@ -161,14 +162,14 @@ hypotheses:
     expected_result: The next run is healthy, too.
     stop_condition: Stop at the first missed criterion.
   shipped_setting:
-    statement: The setting {setting} = {value} causes this. The default is {shipped}.
-    falsification_test: Remove {setting} and change nothing else. The run fails as before.
+    statement: The setting {{ setting }} = {{ value }} causes this. The default is {{ shipped }}.
+    falsification_test: Remove {{ setting }} and change nothing else. The run fails as before.
     experiment: {kind: unset}
     expected_result: With the default value the run meets the criterion that it missed.
     stop_condition: Stop when a new kind of error appears.
   own_workload:
-    statement: The workload's {setting} = {value} causes this. The scenario has {shipped}.
-    falsification_test: Set {setting} back to {shipped} and change nothing else. The run fails as before.
+    statement: The workload's {{ setting }} = {{ value }} causes this. The scenario has {{ shipped }}.
+    falsification_test: Set {{ setting }} back to {{ shipped }} and change nothing else. The run fails as before.
     experiment: {kind: own}
     expected_result: With the scenario's value the run meets the criterion that it missed.
     stop_condition: Stop when a new kind of error appears.
@@ -178,7 +179,7 @@ hypotheses:
     statement: The simulator's limit on messages in flight holds the rate down, not the servers.
     falsification_test: Raise only the concurrency. The rate stays the same.
     experiment: {kind: workload, knob: concurrency, factor: 16, least: 128}
-    expected_result: At least 95 % of the load is sent ({achieved_rate_ratio} now).
+    expected_result: At least 95 % of the load is sent ({{ achieved_rate_ratio }} now).
     stop_condition: Stop at the first error, or when the simulator reaches its CPU limit.
     expect: achieved_rate_ratio >= 0.95
   more_senders:
@@ -268,99 +269,100 @@ hypotheses:
 
   # what happened to a node
   unpause:
-    statement: Messages fail or wait because {nodes} {was} paused.
-    falsification_test: "{nodes} {runs} throughout, and messages still fail or wait."
+    statement: Messages fail or wait because {{ nodes }} {{ was }} paused.
+    falsification_test: "{{ nodes }} {{ runs }} throughout, and messages still fail or wait."
     experiment:
       kind: state
-      variable: state of {nodes}
+      variable: state of {{ nodes }}
       from: paused
       to: running throughout
-      person: "Run: {unpause}. Find out who paused {it}."
+      person: "Run: {{ unpause }}. Find out who paused {{ it }}."
       check: not any_node(node_paused == true)
     expected_result: The same run is healthy.
-    stop_condition: Stop when {they} {is} paused again.
+    stop_condition: Stop when {{ they }} {{ is }} paused again.
   node_back:
-    statement: Messages fail because {nodes} {was} down. Its users and the channels that it leads are cut off.
-    falsification_test: "{nodes} {runs} throughout, and messages still fail."
+    statement: Messages fail because {{ nodes }} {{ was }} down. Its users and the channels that it leads are cut off.
+    falsification_test: "{{ nodes }} {{ runs }} throughout, and messages still fail."
     experiment:
       kind: state
-      variable: state of {nodes}
+      variable: state of {{ nodes }}
       from: down
       to: running throughout
-      person: "Read {its} exit code and last log lines in the report, and start {nodes} again ({start})."
+      person: "Read {{ its }} exit code and last log lines in the report, and start {{ nodes }} again ({{ start }})."
       check: nodes_unreachable == 0 and nodes_restarted == 0
     expected_result: The same run is healthy.
-    stop_condition: Stop when {they} {goes} down again.
+    stop_condition: Stop when {{ they }} {{ goes }} down again.
   node_answers:
-    statement: The users of {nodes} and the channels led there are cut off, because {they} {does} not answer.
-    falsification_test: "{nodes} {runs} and can be reached, and messages still fail."
+    statement: >-
+      The users of {{ nodes }} and the channels led there are cut off, because {{ they }} {{ does }} not answer.
+    falsification_test: "{{ nodes }} {{ runs }} and can be reached, and messages still fail."
     experiment:
       kind: state
-      variable: state of {nodes}
+      variable: state of {{ nodes }}
       from: not answering
       to: answering throughout
-      person: "Check that {nodes} {runs}, and that {its} host and API address can be reached."
+      person: "Check that {{ nodes }} {{ runs }}, and that {{ its }} host and API address can be reached."
       check: nodes_unreachable == 0 and nodes_restarted == 0
     expected_result: The same run is healthy.
-    stop_condition: Stop when {they} {goes} down again.
+    stop_condition: Stop when {{ they }} {{ goes }} down again.
   more_memory:
-    statement: "{nodes} {needs} more memory than {they} may use."
-    falsification_test: With twice the memory {they} {is} killed again.
+    statement: "{{ nodes }} {{ needs }} more memory than {{ they }} may use."
+    falsification_test: With twice the memory {{ they }} {{ is }} killed again.
     experiment:
       kind: state
-      variable: memory limit of {nodes}
+      variable: memory limit of {{ nodes }}
       from: reached
       to: twice as high
-      person: Raise the memory limit of {nodes}. If {its} memory keeps growing at a steady load, it is a leak.
+      person: Raise the memory limit of {{ nodes }}. If {{ its }} memory keeps growing at a steady load, it is a leak.
       check: not any_node(node_oom_killed == true)
-    expected_result: "{nodes} {runs} throughout, and the run is healthy."
-    stop_condition: Stop when {they} {is} killed again.
+    expected_result: "{{ nodes }} {{ runs }} throughout, and the run is healthy."
+    stop_condition: Stop when {{ they }} {{ is }} killed again.
   node_restart:
-    statement: Messages fail because {nodes} restarted and {its} users lost their connections.
+    statement: Messages fail because {{ nodes }} restarted and {{ its }} users lost their connections.
     falsification_test: No node restarts, and the run fails in the same way.
     experiment:
       kind: state
-      variable: state of {nodes}
+      variable: state of {{ nodes }}
       from: restarted
       to: running throughout
-      person: Find out what restarted {nodes}. The last log lines before the restart and the exit code say why.
+      person: Find out what restarted {{ nodes }}. The last log lines before the restart and the exit code say why.
       check: nodes_restarted == 0
     expected_result: The same run is healthy.
     stop_condition: Stop at the next restart.
   peer_stalls:
-    statement: Messages wait because {nodes} {keeps} freezing.
-    falsification_test: "{nodes} {works} throughout, and messages wait just as long."
+    statement: Messages wait because {{ nodes }} {{ keeps }} freezing.
+    falsification_test: "{{ nodes }} {{ works }} throughout, and messages wait just as long."
     experiment:
       kind: state
-      variable: process of {nodes}
+      variable: process of {{ nodes }}
       from: freezing at times
       to: working throughout
       person: >-
-        Find out what froze {nodes}: a debugger, a VM snapshot, a frozen cgroup or swapping.
+        Find out what froze {{ nodes }}: a debugger, a VM snapshot, a frozen cgroup or swapping.
       check: nodes_frozen == 0
     expected_result: A send takes less than 1 s inside the servers (p99).
     stop_condition: Stop when two runs without a freeze are just as slow.
   connection_path:
     statement: >-
-      Sends fail because the client connections of {nodes} were closed, and the simulator does not reopen them.
+      Sends fail because the client connections of {{ nodes }} were closed, and the simulator does not reopen them.
     falsification_test: The connections stay open, and sends still fail.
     experiment:
       kind: state
-      variable: client connections of {nodes}
+      variable: client connections of {{ nodes }}
       from: closed during the run
       to: kept open
-      person: Find out what closes the connections to {nodes}. Check its close reasons, then proxies and firewalls.
+      person: Find out what closes the connections to {{ nodes }}. Check its close reasons, then proxies and firewalls.
       check: connections_lost == 0
     expected_result: No connection is lost, and no send fails.
     stop_condition: Stop at the first lost connection.
 
   # limits of a node
   disk_space:
-    statement: "{nodes} cannot store messages because the disk is full."
+    statement: "{{ nodes }} cannot store messages because the disk is full."
     falsification_test: There is free space, and commits still fail.
     experiment:
       kind: state
-      variable: free disk space of {nodes}
+      variable: free disk space of {{ nodes }}
       from: none
       to: a tenth of the disk or more
       person: Free a tenth of the disk, or put the data on another one (--data-root DIR). Find out what filled it.
@@ -368,11 +370,11 @@ hypotheses:
     expected_result: No commit and no send fails.
     stop_condition: Stop when free space falls below a tenth again.
   data_device:
-    statement: Messages wait for the disk of {nodes}.
+    statement: Messages wait for the disk of {{ nodes }}.
     falsification_test: Keep the data in memory (tmpfs) for one run. Messages wait just as long.
     experiment:
       kind: state
-      variable: disk of {nodes}
+      variable: disk of {{ nodes }}
       from: too slow
       to: a fast one
       person: Put the data on a fast disk with free space (--data-root DIR), and remove any I/O limits.
@@ -380,51 +382,51 @@ hypotheses:
     expected_result: A commit takes less than 5 ms, and the run is healthy.
     stop_condition: Stop when less than a tenth of the disk is free, since disks slow down then.
   more_quota:
-    statement: "{nodes} {has} less CPU than the load needs."
+    statement: "{{ nodes }} {{ has }} less CPU than the load needs."
     falsification_test: Raise only the quota. The run fails in the same way.
     experiment:
       kind: state
-      variable: CPU quota of {nodes}
+      variable: CPU quota of {{ nodes }}
       from: used up
       to: twice as high
-      person: Raise the CPU quota of {nodes}.
+      person: Raise the CPU quota of {{ nodes }}.
       check: not any_node(node_throttled_ratio >= 0.3)
     expected_result: The same run is healthy.
     stop_condition: Stop when two runs with twice the quota fail in the same way.
   go_processors:
-    statement: GOMAXPROCS of {nodes} is too high for the CPU quota.
+    statement: GOMAXPROCS of {{ nodes }} is too high for the CPU quota.
     falsification_test: GOMAXPROCS fits the quota, and the rate stays the same.
     experiment:
       kind: state
-      variable: GOMAXPROCS of {nodes}
+      variable: GOMAXPROCS of {{ nodes }}
       from: too high for the quota
       to: Go's default
-      person: Unset GOMAXPROCS on {nodes}.
+      person: Unset GOMAXPROCS on {{ nodes }}.
       check: node_processors_per_cpu <= 2
     expected_result: At least 95 % of the load is sent.
     stop_condition: Stop when the nodes are throttled as much as before. Then the quota itself is too small.
   collector_pacing:
     statement: >-
-      The garbage collector of {nodes} takes the CPU that messages need, because GOGC or GOMEMLIMIT is too low.
+      The garbage collector of {{ nodes }} takes the CPU that messages need, because GOGC or GOMEMLIMIT is too low.
     falsification_test: Neither is set, and the rate stays the same.
     experiment:
       kind: state
-      variable: GOGC and GOMEMLIMIT of {nodes}
+      variable: GOGC and GOMEMLIMIT of {{ nodes }}
       from: too low
       to: not set
-      person: Unset GOGC and GOMEMLIMIT on {nodes}, or raise the memory limit.
+      person: Unset GOGC and GOMEMLIMIT on {{ nodes }}, or raise the memory limit.
       check: node_gc_headroom >= 0.3
     expected_result: At least 95 % of the load is sent.
     stop_condition: Stop when a node reaches its memory limit.
   more_descriptors:
-    statement: "{nodes} {has} no file descriptor left for a new connection or file."
+    statement: "{{ nodes }} {{ has }} no file descriptor left for a new connection or file."
     falsification_test: Descriptors are free, and the same calls fail.
     experiment:
       kind: state
-      variable: descriptor limit of {nodes}
+      variable: descriptor limit of {{ nodes }}
       from: used up
       to: twice as high
-      person: Raise the limit on open files of {nodes}.
+      person: Raise the limit on open files of {{ nodes }}.
       check: node_descriptors_used <= 0.7
     expected_result: No send and no receive fails.
     stop_condition: Stop when the number of open files keeps growing at a steady load. That is a leak.
@@ -438,66 +440,66 @@ hypotheses:
 
   # links
   cluster_network:
-    statement: The network between {nodes} and the others is slow, blocked or loses packets.
+    statement: The network between {{ nodes }} and the others is slow, blocked or loses packets.
     falsification_test: That network is fast and loses nothing, and calls over it are still slow or fail.
     experiment:
       kind: state
-      variable: cluster port of {nodes}
+      variable: cluster port of {{ nodes }}
       from: slow, lossy or blocked
       to: clean
-      person: Look for firewall rules, limits and packet loss on the cluster port of {nodes}, in both directions.
+      person: Look for firewall rules, limits and packet loss on the cluster port of {{ nodes }}, in both directions.
       check: push_errors == 0 and not any_node(push_rpc_latency_to_vs_others >= 4)
     expected_result: Calls to every node take the same time, and the run is healthy.
     stop_condition: Stop when two runs on a clean network show the same node.
   name_lookup:
-    statement: "{nodes} cannot resolve the names of the other nodes, so lost connections are not replaced."
-    falsification_test: The names can be resolved on {nodes}, and messages still fail.
+    statement: "{{ nodes }} cannot resolve the names of the other nodes, so lost connections are not replaced."
+    falsification_test: The names can be resolved on {{ nodes }}, and messages still fail.
     experiment:
       kind: state
-      variable: name resolution on {nodes}
+      variable: name resolution on {{ nodes }}
       from: failing
       to: working
       person: >-
-        Look up the other nodes' names on {nodes}, and read /etc/resolv.conf there. The errors in its log name the
+        Look up the other nodes' names on {{ nodes }}, and read /etc/resolv.conf there. The errors in its log name the
         name server and what it answered.
       check: name_lookups_failed == 0
     expected_result: No send fails.
     stop_condition: Stop when messages still fail within a minute after the names can be resolved.
   stuck_channels:
-    statement: Some channels that {nodes} leads have refused every message since a connection between nodes broke.
-    falsification_test: Restart {nodes} and change nothing else. The same channels still refuse messages.
+    statement: Some channels that {{ nodes }} leads have refused every message since a connection between nodes broke.
+    falsification_test: Restart {{ nodes }} and change nothing else. The same channels still refuse messages.
     experiment:
       kind: state
-      variable: process of {nodes}
+      variable: process of {{ nodes }}
       from: running with stuck channels
       to: restarted
       person: >-
-        Restart {nodes}, and look for the channels in its error log (channel_append_batch_failed). That they stay
+        Restart {{ nodes }}, and look for the channels in its error log (channel_append_batch_failed). That they stay
         stuck is a bug in the server.
       check: append_errors_backpressured == 0
     expected_result: No send fails.
     stop_condition: Stop when the restarted node refuses messages within a minute.
   node_network:
-    statement: "{nodes} {is} cut off from the network while {its} process runs."
-    falsification_test: "{nodes} can be reached throughout, and messages still fail."
+    statement: "{{ nodes }} {{ is }} cut off from the network while {{ its }} process runs."
+    falsification_test: "{{ nodes }} can be reached throughout, and messages still fail."
     experiment:
       kind: state
-      variable: network of {nodes}
+      variable: network of {{ nodes }}
       from: cut off
       to: connected
-      person: Connect {nodes} to the network again, and check that no other host has the same address.
+      person: Connect {{ nodes }} to the network again, and check that no other host has the same address.
       check: nodes_unreachable == 0
     expected_result: Every node answers, and no send fails.
     stop_condition: Stop when two runs on a clean network show the same node.
   client_network:
-    statement: Packets between the clients and {nodes} get lost, although the connections stay open.
+    statement: Packets between the clients and {{ nodes }} get lost, although the connections stay open.
     falsification_test: That path loses nothing, and still as few messages arrive.
     experiment:
       kind: state
-      variable: path from the clients to {nodes}
+      variable: path from the clients to {{ nodes }}
       from: lossy, slow or filtered
       to: clean
-      person: Look for firewall rules, limits and packet loss between the clients and {nodes}.
+      person: Look for firewall rules, limits and packet loss between the clients and {{ nodes }}.
       check: sim_tcp_retransmit_ratio < 0.02 and achieved_rate_ratio >= 0.95
     expected_result: No send fails.
     stop_condition: Stop when two runs on a clean path fail in the same way.
@@ -610,17 +612,17 @@ hypotheses:
       action: The reference ran other code. Compare both builds side by side.
     expected_result: Only this build fails, at the same step.
     stop_condition: Stop if both builds fail.
-  # a line of code: {call_site} is its function and line, {error} the text of its error
+  # a line of code: {{ call_site }} is its function and line, {{ error }} the text of its error
   finding:
-    statement: "{call_site} costs every message, whatever the load."
+    statement: "{{ call_site }} costs every message, whatever the load."
     falsification_test: Run the same build at a light load. Less than a third of its share is left.
     experiment:
       kind: light_load
-      action: "Test whether {call_site} is worth a fix: run the same build at a light load."
+      action: "Test whether {{ call_site }} is worth a fix: run the same build at a light load."
     expected_result: It keeps its share in both runs.
     stop_condition: Stop if it loses its share, and go on with the next finding.
   changed:
-    statement: "This build costs a message more than that of the reference, in {call_site}."
+    statement: "This build costs a message more than that of the reference, in {{ call_site }}."
     falsification_test: Run both builds side by side, pair after pair. They cost the same.
     experiment:
       kind: regress
@@ -628,18 +630,18 @@ hypotheses:
     expected_result: This build is worse, and the same function is named.
     stop_condition: Stop when the comparison has decided.
   finding_recurs:
-    statement: "{call_site} costs every message, not only in this window."
-    falsification_test: "Repeat the run unchanged. {call_site} is no finding any more."
+    statement: "{{ call_site }} costs every message, not only in this window."
+    falsification_test: "Repeat the run unchanged. {{ call_site }} is no finding any more."
     experiment: {kind: recur}
-    expected_result: "{call_site} is a finding again, with about the same share."
+    expected_result: "{{ call_site }} is a finding again, with about the same share."
     stop_condition: Stop after one more run.
   code_wait:
-    statement: "The wait in {call_site} holds the messages up."
-    falsification_test: "Remove only the wait in {call_site}. Messages are just as late."
+    statement: "The wait in {{ call_site }} holds the messages up."
+    falsification_test: "Remove only the wait in {{ call_site }}. Messages are just as late."
     experiment:
       kind: state
       in_code: true
-      variable: "code of {call_site}"
+      variable: "code of {{ call_site }}"
       from: with the wait
       to: without it
       person: "Remove that wait in a trial build, and run that."
@@ -647,12 +649,12 @@ hypotheses:
     expected_result: The run meets its criteria, and no goroutines are blocked at this line.
     stop_condition: Stop if the next run fails in the same way although it no longer names this call site.
   code_cpu:
-    statement: "{call_site} takes the CPU time that the messages need."
-    falsification_test: "Skip or cache only the work in {call_site}. Messages are just as late."
+    statement: "{{ call_site }} takes the CPU time that the messages need."
+    falsification_test: "Skip or cache only the work in {{ call_site }}. Messages are just as late."
     experiment:
       kind: state
       in_code: true
-      variable: "code of {call_site}"
+      variable: "code of {{ call_site }}"
       from: with this work
       to: without it
       person: "Skip or cache that function's work in a trial build, and run that."
@@ -660,12 +662,12 @@ hypotheses:
     expected_result: The CPU time per message falls by this function's share, and the run meets its criteria.
     stop_condition: Stop if the next run fails in the same way although it no longer names this call site.
   code_heap_leak:
-    statement: "What {call_site} allocates for a message is never released."
-    falsification_test: "Release only what {call_site} allocates. The live heap grows just as fast."
+    statement: "What {{ call_site }} allocates for a message is never released."
+    falsification_test: "Release only what {{ call_site }} allocates. The live heap grows just as fast."
     experiment:
       kind: state
       in_code: true
-      variable: "code of {call_site}"
+      variable: "code of {{ call_site }}"
       from: keeps the memory
       to: releases it
       person: "Find what keeps that memory. Release it in a trial build, and run that."
@@ -673,12 +675,12 @@ hypotheses:
     expected_result: The live heap levels off.
     stop_condition: Stop if the next run fails in the same way although it no longer names this call site.
   code_goroutine_leak:
-    statement: "The goroutines that wait in {call_site} never end."
-    falsification_test: "End only the goroutines in {call_site}. The number of goroutines grows just as fast."
+    statement: "The goroutines that wait in {{ call_site }} never end."
+    falsification_test: "End only the goroutines in {{ call_site }}. The number of goroutines grows just as fast."
     experiment:
       kind: state
       in_code: true
-      variable: "code of {call_site}"
+      variable: "code of {{ call_site }}"
       from: leaves goroutines behind
       to: ends them
       person: "Let those goroutines end in a trial build, and run that."
@@ -686,28 +688,28 @@ hypotheses:
     expected_result: The number of goroutines levels off.
     stop_condition: Stop if the next run fails in the same way although it no longer names this call site.
   code_error:
-    statement: "The code that returns '{error}' makes the messages fail."
-    falsification_test: "Change only what returns '{error}'. Just as many messages fail."
+    statement: "The code that returns '{{ error }}' makes the messages fail."
+    falsification_test: "Change only what returns '{{ error }}'. Just as many messages fail."
     experiment:
       kind: state
       in_code: true
-      variable: "code that returns '{error}'"
+      variable: "code that returns '{{ error }}'"
       from: returns the error
       to: does not
-      person: "Find out why '{error}' is returned. Prevent it in a trial build, and run that."
+      person: "Find out why '{{ error }}' is returned. Prevent it in a trial build, and run that."
       check: run_failed == false
     expected_result: The error is not logged any more, and no message fails.
     stop_condition: Stop if the next run fails in the same way although it no longer names this call site.
   code_panic:
-    statement: "The panic in {call_site} makes the run fail."
-    falsification_test: "Prevent only the panic in {call_site}. The run fails as before."
+    statement: "The panic in {{ call_site }} makes the run fail."
+    falsification_test: "Prevent only the panic in {{ call_site }}. The run fails as before."
     experiment:
       kind: state
       in_code: true
-      variable: "code of {call_site}"
+      variable: "code of {{ call_site }}"
       from: panics
       to: does not
-      person: "Read {call_site}. Prevent the panic in a trial build, and run that."
+      person: "Read {{ call_site }}. Prevent the panic in a trial build, and run that."
       check: run_failed == false
     expected_result: No node panics, and the run meets its criteria.
     stop_condition: Stop if the next run fails in the same way although it no longer names this call site.

@@ -7,6 +7,7 @@ import shutil
 from pathlib import Path
 
 import pytest
+import yaml
 from tests.support.signalfakes import diagnose, element, run, signal_set
 
 from wkload.steps import MET
@@ -20,7 +21,7 @@ from wktriage.diagnosis.decision import causes
 from wktriage.diagnosis.signals.hosts import BUSY, FULL
 from wktriage.request import scenarios
 from wktriage.verdict.wording import advice
-from wktriage.verdict.wording.sentences import SentenceFormatter
+from wktriage.verdict.wording.sentences import SentenceContext
 
 HALF = {"achieved_rate_ratio": 0.5, "worst_achieved_rate_ratio": 0.5}
 SLOW = {"send_server_latency_mean": 0.6, "send_server_latency_p99": 2.0, "sends_slow_share": 0.7}
@@ -98,7 +99,7 @@ def test_every_category_can_be_the_answer() -> None:
 def test_redaction_leaves_the_advice_for_mixed_traffic_alone() -> None:
     run = RunInputs("mixed-highrate", {}, "clean", 60)
     step = next_experiment.propose("more_cpu", run, isolate=True)
-    texts = filter(None, advice.next_step(step, SentenceFormatter(signal_set({})))[1].values())
+    texts = filter(None, advice.next_step(step, SentenceContext(signal_set({})))[1].values())
     assert [text for text in texts if redact_text(text) != text] == []
 
 
@@ -115,3 +116,14 @@ def test_the_offer_is_met_from_the_same_share_everywhere() -> None:
     assert [file.name for file in files if str(MET) in file.read_text()] == ["steps.py"]
     criteria = scenarios.load("smoke-default").success["all"]
     assert {"signal": "achieved_rate_ratio", "op": ">=", "value": MET} in criteria
+
+
+def test_every_sentence_is_jinja_and_knows_its_variables() -> None:
+    files = [*PROJECT.glob("causes/*.yml"), PROJECT / "knobs/hypotheses.yml"]
+    files += PROJECT.glob("src/wktriage/verdict/wording/explanation.yml")
+    words = ("at", "host", "call_site", "error", "function", "start", "unpause")
+    words += ("setting", "value", "shipped")
+    context = SentenceContext(signal_set({}), words=dict.fromkeys(words, ""))
+    for token in (token for file in files for token in yaml.scan(file.read_text())):
+        if isinstance(token, yaml.ScalarToken) and "{" in token.value:
+            assert "{" not in context.text(token.value)

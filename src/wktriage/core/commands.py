@@ -14,7 +14,9 @@ import re
 import shlex
 import shutil
 import sys
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from itertools import groupby, pairwise
 from pathlib import Path
 from typing import Any
 
@@ -94,6 +96,62 @@ def options(**variables: object) -> str:
             else:
                 words += [option(variable), str(value)]
     return shlex.join(words)
+
+
+@dataclass(frozen=True)
+class Command:
+    """A printed command as its words, so that options can be changed without editing text.
+
+    >>> (command,) = parse("wktriage experiment --control run-1 --proposal 2")
+    >>> command.subcommand, command.options
+    ('experiment', [('control', 'run-1'), ('proposal', '2')])
+    >>> chain([command.replacing("control", "run-1", "my runs/first")])
+    "wktriage experiment --control 'my runs/first' --proposal 2"
+    """
+
+    words: tuple[str, ...]
+
+    @property
+    def subcommand(self) -> str:
+        """The word after the name of the program, such as ``triage``."""
+        return "".join(self.words[1:2])
+
+    @property
+    def options(self) -> list[tuple[str, str]]:
+        """The variable of each long option, with the word that follows it."""
+        pairs = pairwise((*self.words, ""))
+        return [(word[2:].replace("-", "_"), value) for word, value in pairs if word[:2] == "--"]
+
+    def sets(self, variable: str) -> bool:
+        """Return whether the command has the option for a variable."""
+        return option(variable) in self.words
+
+    def replacing(self, variable: str, old: str, new: str | None) -> Command:
+        """Return the command with ``new`` where a variable is ``old``; None removes the option."""
+        for position, pair in enumerate(pairwise(self.words)):
+            if pair == (option(variable), old):
+                other = shlex.split(options(**{variable: new}))
+                return Command((*self.words[:position], *other, *self.words[position + 2 :]))
+        return self
+
+    def adding(self, quoted_options: str) -> Command:
+        """Return the command with more options at its end, as :func:`options` returns them."""
+        return Command((*self.words, *shlex.split(quoted_options)))
+
+
+def parse(text: str) -> list[Command]:
+    """Return the ``wktriage`` commands that ``&&`` joins in a line; none for any other text."""
+    try:
+        words = shlex.split(text) if text.startswith("wktriage ") else []
+    except ValueError:  # A quote is not closed.
+        return []
+    groups = groupby(words, lambda word: word == "&&")
+    return [Command(tuple(group)) for is_separator, group in groups if not is_separator]
+
+
+def chain(commands: Iterable[Command]) -> str:
+    """Return the shell line that runs these commands in turn, until one fails."""
+    return " && ".join(shlex.join(command.words) for command in commands)
 
 
 def option(variable: str) -> str:

@@ -71,7 +71,8 @@ class Signal:
 
     ``node`` is set for node-scoped signals. ``value`` None means unknown, and then ``why_unknown``
     says what is missing. ``since``/``since_not_before`` (ISO UTC) bound the moment when an
-    event-like signal began, given the sampling.
+    event-like signal began, given the sampling. ``fact`` has typed details that one value can't
+    hold, such as a forecast.
     """
 
     name: str
@@ -82,6 +83,7 @@ class Signal:
     since: str | None = None
     since_not_before: str | None = None
     why_unknown: str | None = None
+    fact: object = None
 
 
 @dataclass

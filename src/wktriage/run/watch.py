@@ -486,10 +486,12 @@ class Watch:
                     quantity: [point for point in list(points) if point[0] > now - span]
                     for quantity, points in dict(self._history.get(key, {})).items()
                 }
-                for signal, text in growth.forecasts(recent, room).items():
+                for signal, forecast in growth.forecasts(recent, room).items():
                     if now - self._reported_at.get((name, signal), 0.0) >= DAY:
                         self._reported_at[name, signal] = now
-                        found.append(f"{name}'s {text}.{self._holder(node, signal)}")
+                        text = say("forecast", **forecast._asdict())
+                        holder = self._holder(node, signal)
+                        found.append(say("growth", node=name, forecast=text, holder=holder))
         return found
 
     def _heap(self, node: Target) -> Profile | None:
@@ -500,11 +502,10 @@ class Watch:
         return None
 
     def _holder(self, node: Target, signal: str) -> str:
-        """If memory grows, return a sentence about the code that holds most of the new memory."""
+        """If memory grows, return the functions that hold most of the new memory."""
         if signal != growth.MEMORY.signal:
             return ""
-        holder = growth.holder(self._heaps.get(node["name"]), self._heap(node))
-        return f" Most of the new memory is held by {holder}." if holder else ""
+        return growth.holder(self._heaps.get(node["name"]), self._heap(node))
 
     # -- bundles ---------------------------------------------------------------------------------
 

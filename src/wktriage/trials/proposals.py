@@ -16,7 +16,7 @@ from wktriage.diagnosis.document import Hypothesis, NextExperiment
 from wktriage.diagnosis.reading import Reading, read
 from wktriage.request import scenarios
 from wktriage.verdict.wording import advice
-from wktriage.verdict.wording.explanation import step_formatter
+from wktriage.verdict.wording.explanation import step_context
 
 
 @dataclass(frozen=True)
@@ -64,7 +64,7 @@ def _proposal(
     step = next_experiment.step_of(
         name, reading.run, setting, reading.decision.observed.signals, reading.advice.function
     )
-    return Proposal(cause, share, *advice.next_step(step, step_formatter(reading.decision)))
+    return Proposal(cause, share, *advice.next_step(step, step_context(reading.decision)))
 
 
 @dataclass(frozen=True)

@@ -22,7 +22,7 @@ from wktriage.diagnosis.reading import Reading, read
 from wktriage.diagnosis.text import clean
 from wktriage.verdict import changes, critical_path
 from wktriage.verdict.wording import advice, deliveries, explanation, findings, pasted
-from wktriage.verdict.wording.sentences import criteria
+from wktriage.verdict.wording.sentences import criteria, stated_value
 
 SCHEMA_VERSION: Final = 2
 _CITATION = frozenset(Citation("", "").as_dict())
@@ -36,7 +36,7 @@ def judge(bundle: Bundle, reference: Bundle | None = None) -> Verdict:
     decision, observed = reading.decision, reading.decision.observed
     signal_set, diagnosis, run = observed.signals, decision.diagnosis, reading.run
     hypothesis, proposed = advice.next_step(
-        reading.advice.next_step, explanation.step_formatter(decision)
+        reading.advice.next_step, explanation.step_context(decision)
     )
     since, not_before = decision.since
     # A running cluster may have had its problem long before the window's first sample.
@@ -147,7 +147,7 @@ def _signal_table(signal_set: SignalSet) -> dict[str, Measurement]:
             entry["since"] = whole.since
         if whole is not None and whole.value is None and whole.why_unknown:
             entry["why_unknown"] = whole.why_unknown
-        nodes = {n: s.value for n, s in signal_set.per_node(name).items()}
+        nodes = {n: stated_value(s) for n, s in signal_set.per_node(name).items()}
         if nodes:
             entry["nodes"] = nodes
         entries[name] = entry

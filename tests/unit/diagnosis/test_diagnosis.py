@@ -12,7 +12,7 @@ from wktriage.core.model import Signal, SignalSet, Tri
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.decision import breakdown, causes, symptom
 from wktriage.diagnosis.text import show
-from wktriage.verdict.wording.sentences import SentenceFormatter
+from wktriage.verdict.wording.sentences import SentenceContext
 
 HALF = {"messages_sent": 6000, "achieved_rate_ratio": 0.5, "worst_achieved_rate_ratio": 0.4}
 FAILING = {"send_errors": 900, "send_error_ratio": 0.07}
@@ -303,7 +303,7 @@ def test_the_stage_is_named_where_no_cause_fits() -> None:
 def test_evidence_is_text_and_never_a_template() -> None:
     found = SignalSet(signals.catalogue())
     found.add(Signal("sendack_error_class", "string", "{send_errors} {{ 7 * 7 }}\x1b[31m\nred"))
-    said = SentenceFormatter(found).format("class {sendack_error_class}")
+    said = SentenceContext(found).sentence("class {{ sendack_error_class }}")
     assert said is not None
     assert said.text == "class {send_errors} {{ 7 * 7 }} [31m red"
 
@@ -311,11 +311,15 @@ def test_evidence_is_text_and_never_a_template() -> None:
 def test_a_sentence_with_an_unknown_figure_is_not_said() -> None:
     found = signal_set({"send_errors": 1, "recv_errors": 0, "push_errors": None})
     assert [
-        SentenceFormatter(found).format(text) is None
-        for text in ("{send_errors:send} failed", "{recv_errors} failed", "{push_errors} failed")
+        SentenceContext(found).sentence(text) is None
+        for text in (
+            "{{ send_errors | counted('send') }}",
+            "{{ recv_errors }}",
+            "{{ push_errors }}",
+        )
     ] == [False, True, True]
     with pytest.raises(UnknownSignalError, match="did you mean 'send_errors'"):
-        SentenceFormatter(found).format("{send_erors}")
+        SentenceContext(found).sentence("{{ send_erors }}")
 
 
 def test_what_cannot_be_counted_leaves_it_open_what_dominates() -> None:
@@ -357,8 +361,8 @@ def test_a_figure_is_that_of_the_node_at_fault_which_shows_it_most() -> None:
     nodes = {
         n: {"node_throttled_ratio": share} for n, share in zip(NODES, (0.9, 0.4, 0.6), strict=True)
     }
-    said = SentenceFormatter(signal_set({}, nodes), NODES[1:]).format(
-        "{nodes} {was} throttled {node_throttled_ratio}"
+    said = SentenceContext(signal_set({}, nodes), NODES[1:]).sentence(
+        "{{ nodes }} {{ was }} throttled {{ node_throttled_ratio }}"
     )
     assert said is not None
     assert said.text == "wk-node2 and wk-node3 were throttled 60 %"

@@ -21,7 +21,7 @@ from wktriage.diagnosis.verdict_files import decode, dump, write
 from wktriage.request import knobs, scenarios
 from wktriage.verdict.judging import judge, verdict_of
 from wktriage.verdict.wording import advice
-from wktriage.verdict.wording.sentences import SentenceFormatter
+from wktriage.verdict.wording.sentences import SentenceContext
 
 RUN = signals_of_run()
 
@@ -57,18 +57,18 @@ WORKLOAD = {
     "verify_recv": "none",
 }
 
-FORMATTER = SentenceFormatter(RUN, ("wk-node2",), {"start": "docker start wk-node2", "unpause": ""})
+CONTEXT = SentenceContext(RUN, ("wk-node2",), {"start": "docker start wk-node2", "unpause": ""})
 
 
 def propose(
-    name: str, run: RunInputs, formatter: SentenceFormatter, *given: Any, isolate: bool = False
+    name: str, run: RunInputs, context: SentenceContext, *given: Any, isolate: bool = False
 ) -> tuple[Any, Any]:
-    return advice.next_step(next_experiment.propose(name, run, *given, isolate=isolate), formatter)
+    return advice.next_step(next_experiment.propose(name, run, *given, isolate=isolate), context)
 
 
 def proposed(name: str, *, isolate: bool = False, **changes: Any) -> dict[str, Any]:
     run = RunInputs(changes.pop("scenario", "mixed-highrate"), WORKLOAD | changes, "clean", 60)
-    return propose(name, run, FORMATTER, isolate=isolate)[1]
+    return propose(name, run, CONTEXT, isolate=isolate)[1]
 
 
 def test_mixed_load_proposes_the_isolated_scenarios_and_nothing_else() -> None:
@@ -100,16 +100,16 @@ def test_experiment_changes_exactly_one_variable(
 def test_command_keeps_what_the_run_was_and_nothing_that_ansible_would_template() -> None:
     env = {"WK_CLUSTER_MAX_CHANNELS": "40", "WK_X": "{{ lookup('pipe', 'id') }}", "HOME": "x"}
     run = RunInputs("person-hotpath", WORKLOAD | {"group_channels": 0}, "clean", 60, env, 100)
-    _, experiment = propose("data_device", run, FORMATTER)
+    _, experiment = propose("data_device", run, CONTEXT)
     assert "--connect-rate 100 " in experiment["command"]
     assert "--node-env WK_CLUSTER_MAX_CHANNELS=40" in experiment["command"]
     assert "--profile-seconds" not in experiment["command"]
     # Seen on a real cluster: the command of a run without profiles took some, a second change.
     bare = replace(run, profiled="none", mode="accumulated")
-    _, experiment = propose("data_device", bare, FORMATTER)
+    _, experiment = propose("data_device", bare, CONTEXT)
     assert "--profile-seconds 0 " in experiment["command"]
     # The old data is evidence.
-    _, experiment = propose("accumulated_data", bare, FORMATTER)
+    _, experiment = propose("accumulated_data", bare, CONTEXT)
     assert "--mode clean" in experiment["command"]
     assert "--data-root .data-clean" in experiment["command"]
     hostile = {"rate": "{{ lookup('pipe', 'id') }}/s", "group_channels": 0}
@@ -128,7 +128,7 @@ def test_every_hypothesis_can_be_said_of_any_nodes(name: str, nodes: tuple[str, 
     hypothesis, experiment = propose(
         name,
         run,
-        replace(FORMATTER, nodes=nodes, words={**FORMATTER.words, "call_site": "f", "error": "e"}),
+        replace(CONTEXT, nodes=nodes, words={**CONTEXT.words, "call_site": "f", "error": "e"}),
         suspects.get(name),
     )
     texts = [*hypothesis.values(), experiment["expected_result"], experiment["action"] or "none"]
@@ -172,7 +172,7 @@ def test_a_workload_that_is_not_the_scenarios_own_is_suspected_as_settings_are()
     assert [s.name for s in settings.suspects(told, "node_process", way, by_load=False)] == [FLUSH]
     run = RunInputs("smoke-default", {"concurrency": 1}, "clean", 60, bundle="b-1")
     failed = signals_of_run(achieved_rate_ratio=0.4)
-    said = propose("raise_concurrency", run, SentenceFormatter(failed), named[0], failed)
+    said = propose("raise_concurrency", run, SentenceContext(failed), named[0], failed)
     assert [said[1][key] for key in ("variable", "from", "to")] == ["concurrency", 1, 128]
 
 
@@ -182,7 +182,7 @@ def test_the_setting_is_taken_away_before_anything_else_is_tried() -> None:
     )
     failed = signals_of_run(send_error_ratio=0.4, send_errors=40)
     suspect = Setting(FLUSH, "config", "400ms", "1ms")
-    hypothesis, step = propose("append_pool", run, SentenceFormatter(failed), suspect, failed)
+    hypothesis, step = propose("append_pool", run, SentenceContext(failed), suspect, failed)
     assert hypothesis["id"] == next_experiment.SHIPPED
     assert (hypothesis["variable"], step["from"], step["to"]) == (FLUSH, "400ms", "not set")
     assert (step["expect"], step["by"]) == ("send_error_ratio <= 0.001", "harness")
@@ -197,7 +197,7 @@ def test_what_a_person_must_do_says_how_it_is_checked() -> None:
     # A check that the failed run satisfies shows nothing.
     failed = signals_of_run(host_cpu_busy=0.8, achieved_rate_ratio=0.6)
     run = RunInputs("smoke-default", {}, "clean", 60)
-    _, step = propose("more_cpu", run, SentenceFormatter(failed), None, failed)
+    _, step = propose("more_cpu", run, SentenceContext(failed), None, failed)
     assert step["check"] == "achieved_rate_ratio >= 0.95"
 
 
@@ -271,7 +271,7 @@ def test_what_differs_from_the_shipped_configuration_is_listed() -> None:
 
 def test_proposed_clean_run_leaves_the_old_data_alone() -> None:
     run = RunInputs("accumulated-data", {}, "accumulated", 60)
-    _, experiment = propose("accumulated_data", run, SentenceFormatter(RUN))
+    _, experiment = propose("accumulated_data", run, SentenceContext(RUN))
     assert "--mode clean" in experiment["command"]
     assert "--data-root .data-clean" in experiment["command"]
 

@@ -37,13 +37,15 @@ _DAMAGE = (ValueError, KeyError, IndexError, TypeError, ArithmeticError, Attribu
 class Seen(NamedTuple):
     """A value with its citations, and the latest and earliest time (epoch seconds) of its start.
 
-    None is unknown, and a value without citations counts as unknown, too.
+    None is unknown, and a value without citations counts as unknown, too. ``fact`` has typed
+    details for the wording, such as a forecast.
     """
 
     value: Value
     cites: Sequence[Citation] = ()
     since: float | None = None
     not_before: float | None = None
+    fact: object = None
 
 
 Found = Seen | str | Mapping[str, Seen | str]
@@ -270,7 +272,7 @@ class Context:
             self.signals.add(Signal(name, unit, None, node, why_unknown=lacks))
             return
         times = iso(seen.since), iso(seen.not_before)
-        self.signals.add(Signal(name, unit, value, node, cites, *times))
+        self.signals.add(Signal(name, unit, value, node, cites, *times, fact=seen.fact))
 
     def value(self, name: str, node: str | None = None) -> Any:
         """Return the value of a signal, None if unknown."""

@@ -24,7 +24,6 @@ from wktriage.diagnosis.signals.metrics import (
     SENDACKS,
 )
 from wktriage.diagnosis.signals.trend import Points, Trend
-from wktriage.diagnosis.text import show
 from wktriage.profiles import consumers
 from wktriage.profiles.stacks import Profile, difference
 
@@ -40,26 +39,37 @@ HORIZON = 30 * 86_400.0
 
 
 class Quantity(NamedTuple):
-    """A resource that may grow: its signal, title, unit, metric, and whether it rises with load."""
+    """A resource that may grow: its signal, unit, metric, and whether it rises with load."""
 
     signal: str
-    title: str
     unit: str
     family: str
     by_load: bool = True
 
 
-MEMORY = Quantity("node_heap_growth", "heap", "bytes", HEAP)
-FILES = Quantity("node_descriptors_growth", "number of open descriptors", "count", OPEN_FILES)
-DATA = Quantity("node_data_growth", "data on disk", "bytes", DISK, by_load=False)
-COST = Quantity("node_cost_growth", "CPU time for each send", "s", CPU, by_load=False)
+MEMORY = Quantity("node_heap_growth", "bytes", HEAP)
+FILES = Quantity("node_descriptors_growth", "count", OPEN_FILES)
+DATA = Quantity("node_data_growth", "bytes", DISK, by_load=False)
+COST = Quantity("node_cost_growth", "s", CPU, by_load=False)
 GAUGES = (
     *(MEMORY, FILES, DATA),
-    Quantity("node_goroutines_growth", "number of goroutines", "count", GOROUTINES),
-    Quantity("node_queue_growth", "number of queued tasks", "count", QUEUES),
+    Quantity("node_goroutines_growth", "count", GOROUTINES),
+    Quantity("node_queue_growth", "count", QUEUES),
 )
 QUANTITIES = (*GAUGES, COST)
-LOAD = (Quantity("", "connections", "count", ACTIVE), Quantity("", "sends", "1/s", SENDACKS))
+LOAD = (Quantity("", "count", ACTIVE), Quantity("", "1/s", SENDACKS))
+
+
+class Forecast(NamedTuple):
+    """How much a quantity grows in an hour, in its unit, and the moment at which that matters.
+
+    At ``due`` it reaches its limit if it ``has_limit``, or else twice its present value.
+    """
+
+    quantity: Quantity
+    per_hour: float
+    due: datetime
+    has_limit: bool
 
 
 def readings(before: Scrape, after: Scrape, seconds: float) -> dict[Quantity, float]:
@@ -88,8 +98,8 @@ def steady(points: Points) -> float | None:
 
 def forecasts(
     history: Mapping[Quantity, Points], room_left: Mapping[Quantity, float | None]
-) -> dict[str, str]:
-    """Return a text for each growing quantity: how fast, and when it reaches its limit or doubles.
+) -> dict[str, Forecast]:
+    """Return a forecast for each quantity that grows steadily, by the name of its signal.
 
     ``room_left`` is the result of :func:`room`. If the load grows, too, quantities that rise with
     it are left out.
@@ -104,11 +114,7 @@ def forecasts(
         seconds = (value if left is None else max(0.0, left)) / rate
         if seconds <= HORIZON:
             end = datetime.fromtimestamp(time + seconds, UTC)
-            found[quantity.signal] = (
-                f"{quantity.title} grows by {show(3600 * rate, quantity.unit)} an hour; "
-                f"{'it doubles' if left is None else 'its limit is reached'} "
-                f"on {end:%A %Y-%m-%d at %H:%M} UTC"
-            )
+            found[quantity.signal] = Forecast(quantity, 3600 * rate, end, left is not None)
     return found
 
 
@@ -175,11 +181,10 @@ def _growth(ctx: Context, node: str) -> Found:
     disks = [host.rows[-1].data.get("disks") for host in ctx.hosts if host.name == homes.get(node)]
     left = room(last, min(memory, default=None), next(iter(disks), None))
     cites = [ctx.bundle.cite(scrape.file) for scrape in (steps[0][2], last)]
-    found = dict.fromkeys((quantity.signal for quantity in QUANTITIES), "none")
-    found |= forecasts(history, left)
+    found = {quantity.signal: Seen("none", cites) for quantity in QUANTITIES}
+    for name, forecast in forecasts(history, left).items():
+        found[name] = Seen("steady", cites, fact=forecast)
     heaps = profiles.read(ctx.bundle)[node].heaps[:2]
     grown = holder(*(heap.profile for heap in heaps)) if len(heaps) == 2 else ""
     both = [ctx.bundle.cite(heap.files[0]) for heap in heaps]
-    return {name: Seen(text, cites) for name, text in found.items()} | {
-        "node_heap_holder": Seen(grown or None, both)
-    }
+    return found | {"node_heap_holder": Seen(grown or None, both)}

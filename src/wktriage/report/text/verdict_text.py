@@ -10,8 +10,10 @@ from dataclasses import dataclass
 
 from wktriage.core import commands
 from wktriage.diagnosis.document import NextExperiment, Verdict
-from wktriage.diagnosis.text import LIKELY, clean, confidence_word, counted, rough_percent, show
+from wktriage.diagnosis.findings.finding import LEAKS
+from wktriage.diagnosis.text import LIKELY, confidence_word, counted
 from wktriage.verdict.queries import by_position, cause, is_pasted, signal
+from wktriage.verdict.wording.templates import say
 
 FAMILIES_SHOWN = 4
 NODES_SHOWN, MISMATCHES_SHOWN, DIGEST_SHOWN = 6, 5, 16
@@ -23,26 +25,18 @@ IMPACTS = {
 }
 """What happened to messages, with the kinds of the symptom that count for it."""
 
-DELIVERY_IMPACTS = {
-    "delivery_delay": ("deliveries take {}", "s"),
-    "deliveries_unacknowledged_ratio": ("{} of deliveries not acknowledged", "share"),
-    "deliveries_per_message": ("only {} deliveries per message", "ratio"),
-    "users_without_route_ratio": ("{} of the connected users got no deliveries", "share"),
-}
-"""Words and unit for each criterion of deliveries that can be missed."""
+DELIVERY_CRITERIA = (
+    "delivery_delay",
+    "deliveries_unacknowledged_ratio",
+    "deliveries_per_message",
+    "users_without_route_ratio",
+)
+"""The signals by which deliveries can fail a run. Each has a template in verdict_text.yml."""
 
-MISCOUNT_IMPACTS = {
-    "lost": "never happened",
-    "repeated": "happened twice",
-    "received": "were not acknowledged",
-}
-"""Words for each kind of miscount. At the last step, the client may be the one who is at fault."""
-
-LEAK_IMPACTS = {"heap_leak": "memory keeps growing", "goroutine_leak": "goroutines keep piling up"}
 
 CERTAIN = "certain"
 _OF_RUNS = ("impact", "where", "how sure", "expected", "category", "why not", "code", "bundle")
-_UNKNOWN_CLUSTER = commands.options(attach="CLUSTER")
+_RUN_VARIABLES = ("control", "bundle", "like")
 _NOT_FOR = {
     "triage": ("cases_dir",),
     "experiment": ("code",),
@@ -51,19 +45,6 @@ _NOT_FOR = {
     "verify-fix": ("wukongim_binary",),
 }
 """Options for the stack that a command does not have, or takes from its run."""
-
-NOTES = {
-    "--base REVISION": "REVISION is the commit that the reference ran.",
-    "--wkbench-scenario FILE": "FILE is your scenario file.",
-    _UNKNOWN_CLUSTER: "CLUSTER is its Compose project, or the API URLs of its nodes.",
-    "YOUR_BUILD_COMMAND": "Put your build command in again: it may contain a secret.",
-    **dict.fromkeys(
-        ("--control RUN", "--bundle RUN", "--like RUN"),
-        "The path of this run is not safe in a command: rename it, and put it in.",
-    ),
-    "--mode accumulated": "This uses the existing data: add --data-root DIR if it is elsewhere.",
-}
-"""Explanations for parts of a command."""
 
 
 @dataclass(frozen=True)
@@ -104,17 +85,17 @@ def impact(verdict: Verdict) -> str:
         symptom["kind"] == "miscounted_deliveries" and not miscounted
     ):
         parts += [
-            words.format(show(signal(verdict, name), unit))
-            for name, (words, unit) in DELIVERY_IMPACTS.items()
+            say(f"impact_{name}", value=signal(verdict, name))
+            for name in DELIVERY_CRITERIA
             if name in symptom["signs"]
         ]
-    if (place := cause(verdict)) and place["kind"] in LEAK_IMPACTS:
-        parts.append(LEAK_IMPACTS[place["kind"]])
+    if (place := cause(verdict)) and place["kind"] in LEAKS:
+        parts.append(say(f"impact_{place['kind']}"))
     if parts:
         return ", ".join(parts)
     simulated = signal(verdict, "workload_ran")
     if simulated is False and signal(verdict, "sim_ever_running") is not None:
-        return "no message was sent"
+        return say("impact_nothing_sent")
     # Only a simulator also counts the messages of users whose node has failed.
     counted_all = simulated and verdict["category"] != "insufficient_evidence"
     unharmed = verdict["category"] == "healthy" or (counted_all and symptom["kind"] == "none")
@@ -124,9 +105,10 @@ def impact(verdict: Verdict) -> str:
 def _miscounted(verdict: Verdict) -> list[str]:
     shares: dict[str, float] = {}
     for each in verdict["deliveries"]["miscounts"] if "deliveries" in verdict else ():
-        words = MISCOUNT_IMPACTS.get(each["step"], MISCOUNT_IMPACTS[each["kind"]])
-        shares[words] = shares.get(words, 0.0) + each["share"]
-    return [f"{rough_percent(share)} of the deliveries {words}" for words, share in shares.items()]
+        # At the last step, the client may be the one who is at fault.
+        kind = "received" if each["step"] == "received" else each["kind"]
+        shares[kind] = shares.get(kind, 0.0) + each["share"]
+    return [say("impact_miscount", kind=kind, share=share) for kind, share in shares.items()]
 
 
 def _rounded(share: float) -> str:
@@ -177,9 +159,9 @@ def since(verdict: Verdict) -> str:
     """Return when the problem began (UTC), or between which times; empty if there is none."""
     first, earliest = (verdict["since"] or "")[:19], (verdict["since_not_before"] or "")[:19]
     day, _, time = first.partition("T")
-    if earliest and earliest != first:
-        return f"{day} between {earliest[11:]} and {time} UTC"
-    return f"{day} {time} UTC{'' if earliest else ' or earlier'}" if first else ""
+    from_time = earliest[11:] if earliest != first else ""
+    text = say("problem_start", day=day, time=time, earliest=from_time, open_ended=not earliest)
+    return text if first else ""
 
 
 def how_sure(verdict: Verdict) -> str:
@@ -209,63 +191,49 @@ def next_step(
 
 
 def _change(step: NextExperiment) -> str:
-    variable, before, after = step["variable"], str(step["from"]), str(step["to"])
-    if step["action"]:
-        return step["action"]
-    if step["kind"] == "recur":
-        return "Repeat the run"
-    if step["kind"] == "isolate":
-        return f"Find out which traffic is the cause. Run {after}"
-    if before == after:
-        return variable
-    if after == "not set":
-        return f"Remove the setting {variable} (now {before})"
-    return f"Change {variable} {'' if step['kind'] == 'state' else f'from {before} '}to {after}"
+    values = {"variable": step["variable"], "before": str(step["from"]), "after": str(step["to"])}
+    return step["action"] or say("next_change", kind=step["kind"], **values)
 
 
-def naming(command: str, bundle: str, run: str | None) -> str:
-    """Return a command that names its run as ``run``, if that is given, and not by its id."""
-    for option in ("control", "bundle", "like") if run else ():
-        by_id, here = (commands.options(**{option: name}) for name in (bundle, run))
-        command = command.replace(by_id, here)
-    return command
+def naming(line: str, bundle: str, run: str | None) -> str:
+    """Return a command line with the name or path ``run``, if given, for the id ``bundle``."""
+    parsed = commands.parse(line) if run else []
+    for variable in _RUN_VARIABLES:
+        parsed = [command.replacing(variable, bundle, run) for command in parsed]
+    return commands.chain(parsed) or line
 
 
-def note(verdict: Verdict, command: str) -> str:
-    """Return what must be said about a command: its placeholders, and settings that it lacks."""
-    notes = [text for word, text in NOTES.items() if word in command]
-    tested = verdict["next_experiment"]["variable"]
+def note(verdict: Verdict, line: str) -> str:
+    """Explain the placeholders of a command line, and name the run's settings that it lacks."""
+    options = [pair for command in commands.parse(line) for pair in command.options]
+    covered = {value.partition("=")[0] for variable, value in options if variable == "node_env"}
+    covered.add(verdict["next_experiment"]["variable"])
     names = [s["name"] for s in verdict["settings"] if s["kind"] == "config"]
-    missing = [name for name in names if name != tested and f"{name}=" not in command]
-    if missing and "--scenario" in command:
-        notes.append(
-            f"The run also had {', '.join(_first(missing, NODES_SHOWN, 'more setting'))}. Only "
-            "known knobs are taken from a bundle: add the settings that you trust with --node-env."
-        )
-    return " ".join(notes)
-
-
-def completed(command: str, stack: Mapping[str, str]) -> str:
-    """Add the options for the stack to a command. What it sets itself, like data_root, is kept."""
-    if " && " in command:
-        return " && ".join(completed(each, stack) for each in command.split(" && "))
-    if not command.startswith("wktriage ") or not stack:
-        return command
-    command = command.removesuffix(f" {_UNKNOWN_CLUSTER}")
-    name = command.split()[1]
-    given = {"case": ("cases_dir", "wukongim_checkout")}.get(name, stack)
-    return " ".join(
-        [
-            command,
-            *(
-                stack[variable]
-                for variable in given
-                if variable in stack
-                and variable not in _NOT_FOR.get(name, ())
-                and commands.option(variable) not in command.split()
-            ),
-        ]
+    starts_a_run = "scenario" in dict(options)
+    left_out = [name for name in names if starts_a_run and name not in covered]
+    return say(
+        "command_note",
+        options=options,
+        unsafe_run=any((variable, "RUN") in options for variable in _RUN_VARIABLES),
+        left_out=_first(left_out, NODES_SHOWN, "more setting"),
     )
+
+
+def completed(line: str, stack: Mapping[str, str]) -> str:
+    """Add the options that say where the cluster runs to each command in a line.
+
+    ``stack`` has them by variable. What a command sets itself, like data_root, is kept.
+    """
+    parsed = commands.parse(line) if stack else []
+    return commands.chain(_with_stack(command, stack) for command in parsed) or line
+
+
+def _with_stack(command: commands.Command, stack: Mapping[str, str]) -> commands.Command:
+    command = command.replacing("attach", "CLUSTER", None)
+    wanted = ("cases_dir", "wukongim_checkout") if command.subcommand == "case" else stack
+    refused = _NOT_FOR.get(command.subcommand, ())
+    missing = [name for name in wanted if name not in refused and not command.sets(name)]
+    return command.adding(" ".join(stack[name] for name in missing if name in stack))
 
 
 def profile_command(verdict: Verdict) -> str:
@@ -318,20 +286,17 @@ def details(verdict: Verdict) -> list[tuple[str | None, str]]:
         ("read", verdict["evidence"].get("read")),
         ("how sure", how_sure(verdict)),
         ("do now", next_step(verdict).change),
-        ("expected", f"in the next run: {_condition(check)}" if check else None),
+        ("expected", say("expected_next", condition=_condition(check)) if check else None),
         *(("finding", text) for text in findings(verdict)),
         *(("because", text) for text in reasons if text != verdict["headline"]),
         *((stop, each["text"]) for each in verdict["hard_stops"]),
         ("changed", settings(verdict)),
         ("category", verdict["category"]),
         ("why not", f"{other['category']}: {other['why_not']}"),
-        (
-            "code",
-            None if healthy else f"change needed: {fix['code_change_needed']}. {fix['reason']}",
-        ),
+        ("code", None if healthy else say("code_change", **fix)),
         *(("unchecked", text) for text in unchecked(verdict)),
         ("no metrics", missing_metrics(verdict)),
-        ("unknown", f"{counted(missing, 'thing')}, listed in the report" if missing else None),
+        ("unknown", say("unknown_count", count=missing) if missing else None),
         ("bundle", identity(verdict)),
     ]
     left_out = _OF_RUNS if is_pasted(verdict) else ()
@@ -346,8 +311,8 @@ def unchecked(verdict: Verdict) -> list[str]:
 
 def missing_metrics(verdict: Verdict) -> str:
     """Name the first few metric families that the servers don't export; "" if there are none."""
-    names = ", ".join(_first(list(verdict["missing_metrics"]), FAMILIES_SHOWN, "more metric"))
-    return names and f"This server does not export {names}."
+    names = _first(list(verdict["missing_metrics"]), FAMILIES_SHOWN, "more metric")
+    return say("metrics_not_exported", names=names)
 
 
 def identity(verdict: Verdict) -> str:
@@ -365,13 +330,4 @@ def tampered(verdict: Verdict) -> list[str]:
 def left_on_hosts(entries: object) -> str:
     """Say which host still has what, and where, from that list of a manifest; empty if none has."""
     hosts = [e for e in entries if isinstance(e, Mapping)] if isinstance(entries, list) else []
-    sentences = [
-        f"{clean(host.get('host'), 60)} still has "
-        f"{'a copy of ' if host.get('fetched') else ''}its samples, logs and profiles, "
-        f"not redacted, in {clean(host.get('directory'), 200)}."
-        for host in hosts[:2]
-    ]
-    if hosts[2:]:
-        others = ", ".join(str(host.get("host")) for host in hosts[2:])
-        sentences.append(f"The same goes for {clean(others, 200)}.")
-    return " ".join(sentences)
+    return say("left_on_hosts", hosts=hosts, others=[host.get("host") for host in hosts[2:]])

@@ -21,7 +21,7 @@ from wktriage.diagnosis.document import (
 )
 from wktriage.diagnosis.signals.window import NO_TWIN
 from wktriage.request import knobs
-from wktriage.verdict.wording.sentences import SentenceFormatter
+from wktriage.verdict.wording.sentences import SentenceContext
 from wktriage.verdict.wording.templates import say
 
 _OF_ISOLATION = ("variable", "from", "to", "expected_result", "stop_condition")
@@ -66,14 +66,12 @@ def eligibility(
     }
 
 
-def next_step(
-    step: ProposedStep, formatter: SentenceFormatter
-) -> tuple[Hypothesis, NextExperiment]:
+def next_step(step: ProposedStep, context: SentenceContext) -> tuple[Hypothesis, NextExperiment]:
     """Return ``hypothesis`` and ``next_experiment``, with the sentences of the hypothesis."""
     entry, setting, change = knobs.hypotheses()[step.hypothesis], step.setting, step.change
     words = {"setting": setting.name, "value": setting.value}
     words["shipped"] = setting.shipped or "not known"
-    fill = replace(formatter, words={**formatter.words, **words}).whole
+    fill = replace(context, words={**context.words, **words}).text
     variable = fill(change.variable) if change.kind == "state" else change.variable
     action = getattr(entry.experiment, "person", None) or getattr(entry.experiment, "action", None)
     experiment = {

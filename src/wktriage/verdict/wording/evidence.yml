@@ -23,6 +23,3 @@ metrics: >-
   {%- if scraped_once %}, counted since each node started{% endif %}
   {%- if cost %}; a message costs {{ cost.text }}{% endif %}
 pprof: "{{ (findings | join(' ')).removesuffix('.') or 'nothing readable in ' ~ files }}"
-
-# On all nodes together; other load on the machine hardly changes it. The braces are signals, as in explanation.yml.
-message_cost: "{cost_cpu} of CPU, {cost_allocations} allocations, {cost_calls} calls between nodes"

@@ -10,7 +10,7 @@ from wktriage.core.model import SignalSet
 from wktriage.diagnosis.findings.finding import LEAKS, WAITS, Finding
 from wktriage.diagnosis.findings.ranking import first_of
 from wktriage.verdict.wording import findings
-from wktriage.verdict.wording.sentences import SentenceFormatter
+from wktriage.verdict.wording.sentences import SentenceContext, explanations
 from wktriage.verdict.wording.templates import say
 
 
@@ -35,7 +35,7 @@ def evidence_lines(
         between=sum(f.startswith("metrics/series/") for f in bundle.files),
         prometheus=[topology.project for node in topology.nodes if node.host == PROMETHEUS],
         scraped_once=bundle.scraped_once,
-        cost=SentenceFormatter(signal_set).format(say("message_cost")),
+        cost=SentenceContext(signal_set).sentence(explanations("message_cost")),
     )
     firsts = first_of(listed, LEAKS, WAITS, ["cpu"], ["allocated_bytes"])
     names = [f"pprof/{k}-{w}" for k in keys for w in ("cpu.pb.gz", "heap.pb.gz", "goroutine.txt")]

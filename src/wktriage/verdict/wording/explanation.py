@@ -6,8 +6,6 @@ import itertools
 import re
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
-from functools import cache
-from pathlib import Path
 from typing import Any, NamedTuple
 
 import msgspec
@@ -17,7 +15,6 @@ from wktriage.core import commands
 from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.core.model import Citation, SignalSet, Tri
 from wktriage.core.unwrap import unwrap
-from wktriage.core.yaml_files import read_mapping
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.decision import causes
 from wktriage.diagnosis.decision.breakdown import Breakdown
@@ -45,8 +42,8 @@ from wktriage.diagnosis.text import clean
 from wktriage.request import knobs
 from wktriage.verdict.wording import deliveries, findings
 from wktriage.verdict.wording.evidence_summary import evidence_lines
-from wktriage.verdict.wording.sentences import Sentence, SentenceFormatter
-from wktriage.verdict.wording.templates import lacking, say
+from wktriage.verdict.wording.sentences import Sentence, SentenceContext, explanations, stated_value
+from wktriage.verdict.wording.templates import lacking, say, variable_names
 
 CITATIONS = 4
 """Citations of one reason: enough to check it, few enough to read."""
@@ -72,12 +69,6 @@ DETAILS = {
     "send_server_latency_p99": "send_server_latency_mean",
 }
 """Criteria that are not listed if the other one was missed, too."""
-
-
-@cache
-def _templates(part: str) -> Any:
-    """Return a part of explanation.yml."""
-    return read_mapping(Path(__file__).with_suffix(".yml"))[part]
 
 
 _CALL_SITE = re.compile(r"[\w./*()\[\]-]+(?::\d+| \([\w.-]*(?::\d+)?\))")
@@ -110,14 +101,14 @@ def answer(decision: Decision, proposed: NextExperiment, criteria: Sequence[Crit
     )
 
 
-def step_formatter(decision: Decision) -> SentenceFormatter:
+def step_context(decision: Decision) -> SentenceContext:
     """Return what fills a next step: with the cause, or in a healthy run the first finding."""
-    formatter = _formatter(decision.observed.signals, decision.diagnosis.cause)
+    context = _context(decision.observed.signals, decision.diagnosis.cause)
     code = decision.lead
     call_site, error = (named(code.frame), code.error or "") if code else ("", "")
-    words = step_words(decision.bundle, formatter.nodes, call_site, error)
+    words = step_words(decision.bundle, context.nodes, call_site, error)
     words["function"] = code.frame.name if code else ""
-    return replace(formatter, words={**formatter.words, **words})
+    return replace(context, words={**context.words, **words})
 
 
 def step_words(bundle: Bundle, nodes: Sequence[str], call_site: str, error: str) -> dict[str, str]:
@@ -160,41 +151,41 @@ def _step_of_baseline(decision: Decision) -> str:
     cause = next((p for p in _code_of_baseline(decision) if p["is_cause"]), None)
     call_site, error = (f"{cause['file']}:{cause['line']}", cause["error"]) if cause else ("", "")
     words = step_words(decision.bundle, decision.nodes, call_site, error or "")
-    sentence = SentenceFormatter(decision.observed.signals, decision.nodes, words).format(
+    sentence = SentenceContext(decision.observed.signals, decision.nodes, words).sentence(
         plan.person
     )
     return sentence.text if sentence else ""
 
 
-def _formatter(signal_set: SignalSet, state: State | None) -> SentenceFormatter:
-    """Return a formatter for a cause, with its nodes and start time."""
+def _context(signal_set: SignalSet, state: State | None) -> SentenceContext:
+    """Return a context for a cause, with its nodes and start time."""
     nodes = () if state is None else state.nodes or (signal_set.nodes if state.everywhere else ())
     host = signal_set.value("busiest_host")
     words = {"host": f"Host {clean(host, 80)}" if host else "The host", "at": ""}
     if state is not None:
         moment = min((m for m, _ in state.moments), default=None)
         words["at"] = f" at {moment[11:19]}" if moment else ""
-    return SentenceFormatter(signal_set, nodes, words)
+    return SentenceContext(signal_set, nodes, words)
 
 
 def _message(state: State, signal_set: SignalSet) -> list[Sentence]:
     """Return the sentences about a cause, without those with unknown values."""
-    formatter = _formatter(signal_set, state)
+    context = _context(signal_set, state)
     sentences = []
     for part in state.cause.entry.message:
         if isinstance(part, Clause):
             applies = causes.condition(part.if_, "message").evaluate(signal_set).tri is Tri.YES
-            sentences.append(formatter.format(part.say) if applies else None)
+            sentences.append(context.sentence(part.say) if applies else None)
         else:
-            sentences.append(formatter.format(part))
+            sentences.append(context.sentence(part))
     return [s for s in sentences if s is not None] or [
         Sentence(say("cause", title=state.cause.entry.title), state.citations)
     ]
 
 
-def _said(part: Iterable[str], formatter: SentenceFormatter) -> list[Sentence]:
+def _said(part: Iterable[str], context: SentenceContext) -> list[Sentence]:
     """Return those of these sentences whose values are known."""
-    return [sentence for sentence in map(formatter.format, part) if sentence]
+    return [sentence for sentence in map(context.sentence, part) if sentence]
 
 
 def _headline(decision: Decision) -> str:
@@ -230,8 +221,8 @@ def _headline(decision: Decision) -> str:
 
 def _of_clients(symptom: Symptom, signal_set: SignalSet) -> str:
     """Return the headline of a report of the clients alone."""
-    templates = _templates("only_clients")
-    figures = _said(templates["figures"], SentenceFormatter(signal_set))
+    templates = explanations("only_clients")
+    figures = _said(templates["figures"], SentenceContext(signal_set))
     result = "missed" if symptom.signs else "met" if symptom.kind == "none" else "unknown"
     return " ".join([templates[result], *(each.text for each in figures), templates["limit"]])
 
@@ -243,7 +234,7 @@ def _without_cause(decision: Decision) -> str:
     leads = (f for f in decision.listed if f.kind in (*WAITS, "cpu") and is_worth_fixing(f))
     if diagnosis.stage and blames_servers and (lead := next(leads, None)):
         return say("best_lead", lead=findings.text(lead))
-    problem = _templates("problems")[diagnosis.path[0].name if blames_servers else "too_few"]
+    problem = explanations("problems")[diagnosis.path[0].name if blames_servers else "too_few"]
     stage, seconds = TITLES.get(diagnosis.stage), diagnosis.path[-1].seconds
     return say("open", problem=problem, stage=stage, seconds=seconds)
 
@@ -251,9 +242,9 @@ def _without_cause(decision: Decision) -> str:
 def _reasons(decision: Decision, missed: Sequence[Criterion]) -> list[Reason]:
     """Return the symptom and its cause with their citations; ``missed`` are success criteria."""
     diagnosis, signal_set = decision.diagnosis, decision.observed.signals
-    state, formatter = diagnosis.cause, _formatter(signal_set, diagnosis.cause)
+    state, context = diagnosis.cause, _context(signal_set, diagnosis.cause)
     if state is None and diagnosis.category == HEALTHY:
-        return [_reason(HEALTHY, _said(_templates("healthy"), formatter))]
+        return [_reason(HEALTHY, _said(explanations("healthy"), context))]
     if state is None and diagnosis.category == ABSTAIN and not diagnosis.path:
         return [_undecided(decision.bundle, signal_set, decision.observed.gaps)]
     stated, extra = list[Reason](), list[Reason]()
@@ -261,7 +252,7 @@ def _reasons(decision: Decision, missed: Sequence[Criterion]) -> list[Reason]:
         quotes = _refused_starts(signal_set) if state.element != "node_keeps_exiting" else []
         extra = quotes + _of_baseline(decision.bundle)
     else:
-        noticed = _said(_templates("symptoms").get(decision.observed.symptom.kind, ()), formatter)
+        noticed = _said(explanations("symptoms").get(decision.observed.symptom.kind, ()), context)
         noticed = noticed or _missed(missed, signal_set)
         stated += [_reason("symptom", noticed)] if noticed else []
     if code := diagnosis.code:
@@ -336,7 +327,7 @@ def _growing(signal_set: SignalSet) -> list[Reason]:
         for node, signal in signal_set.per_node(name).items():
             if signal.value not in (None, "none"):
                 holder = name == GROWTH[0] and signal_set.value("node_heap_holder", node)
-                text = say("growth", node=node, forecast=signal.value, holder=holder)
+                text = say("growth", node=node, forecast=stated_value(signal), holder=holder)
                 stated.append(_reason("growth", [Sentence(text, signal.citations)]))
     return stated
 
@@ -370,7 +361,7 @@ def _unexplained(diagnosis: Diagnosis, signal_set: SignalSet) -> Reason:
         text = say("slowest_stage", stage=TITLES[diagnosis.stage])
         latency = signal_set.get("send_server_latency_mean")
         sentences.append(Sentence(text, latency.citations if latency else ()))
-    sentences += _said(_templates("unexplained"), SentenceFormatter(signal_set))
+    sentences += _said(explanations("unexplained"), SentenceContext(signal_set))
     return _reason("unexplained", sentences)
 
 
@@ -426,7 +417,7 @@ def walk(decision: Decision) -> list[WalkStep]:
             return _message(diagnosis.cause, signal_set)[0].text
         if hop.level == "stage":
             return _stage(hop, decision.observed.breakdown, signal_set)
-        problem, late = _templates("problems")[hop.name], diagnosis.stage == DELIVERY
+        problem, late = explanations("problems")[hop.name], diagnosis.stage == DELIVERY
         cluster = decision.observed.breakdown.cluster
         outside = hop.seconds == cluster.whole and cluster.stages.get("client")
         return say(
@@ -452,14 +443,14 @@ def _stage(hop: Hop, breakdown: Breakdown, signal_set: SignalSet) -> str:
     text = say(
         "stage", seconds=hop.seconds, stage=TITLES[hop.name], by_node=by_node, slowest=slowest
     )
-    formatter = SentenceFormatter(signal_set, (slowest,) if slowest else ())
+    context = SentenceContext(signal_set, (slowest,) if slowest else ())
     skewed = (signal_set.number("appends_vs_peers", slowest) or 0) >= SKEWED
     templates = [
         t
-        for t in _templates("servers").get(hop.name, ())
-        if skewed or "{appends_vs_peers}" not in t
+        for t in explanations("servers").get(hop.name, ())
+        if skewed or "appends_vs_peers" not in variable_names(t)
     ]
-    return " ".join([text, *(sentence.text for sentence in _said(templates, formatter))])
+    return " ".join([text, *(sentence.text for sentence in _said(templates, context))])
 
 
 # -- alternatives, unknowns and all causes ---------------------------------------------------------
@@ -476,9 +467,9 @@ def alternatives(decision: Decision) -> list[Alternative]:
             name = other.category(decision.observed.symptom.kind)
             if name not in (None, category) and other.cause.kind not in ("run", "wait"):
                 stated.setdefault(str(name), say("also_seen", title=other.cause.entry.title))
-    for entry in _templates("ruled_out"):
+    for entry in explanations("ruled_out"):
         applies = causes.condition(entry["if"], "ruled_out").evaluate(signal_set).tri is Tri.YES
-        sentence = SentenceFormatter(signal_set).format(entry["say"]) if applies else None
+        sentence = SentenceContext(signal_set).sentence(entry["say"]) if applies else None
         if sentence is not None and entry["category"] not in (category, *stated):
             stated[entry["category"]] = sentence.text
     kept = list(stated.items())[:OTHERS] or [(HEALTHY, say("not_healthy"))]
@@ -495,7 +486,7 @@ def unknowns(decision: Decision) -> list[Unknown]:
     )
     rows = _disturbances(signal_set)
     if diagnosis.category == HEALTHY and signal_set.value("delivery_delay") is None:
-        rows.append(_unknown(**_templates("deliveries_unseen")))
+        rows.append(_unknown(**explanations("deliveries_unseen")))
     cause = diagnosis.cause
     before = states[: states.index(cause)] if cause in states else states
     for state in before:
@@ -514,7 +505,7 @@ def unknowns(decision: Decision) -> list[Unknown]:
             first = by_reason.setdefault(row["why"], row)
             if first is not row:
                 first["what"] += f", {row['what']}"
-        rows = [_unknown(**_templates("clients_unseen")), *by_reason.values()]
+        rows = [_unknown(**explanations("clients_unseen")), *by_reason.values()]
     return [*map(_of_gap, decision.observed.gaps), *rows[:12]]
 
 
@@ -530,9 +521,9 @@ def _unknown(signal: str, what: str, why: str) -> Unknown:
 def _disturbances(signal_set: SignalSet) -> list[Unknown]:
     """Return what is unknown because of a host, a clock or the collector itself."""
     rows: list[Unknown] = []
-    formatter = SentenceFormatter(signal_set)
-    for entry in _templates("disturbances"):
-        what, why = formatter.format(entry["what"]), formatter.format(entry["why"])
+    context = SentenceContext(signal_set)
+    for entry in explanations("disturbances"):
+        what, why = context.sentence(entry["what"]), context.sentence(entry["why"])
         if signal_set.value(entry["signal"]) not in (None, 0, "none") and what and why:
             text = what.text[:1].lower() + what.text[1:]
             rows.append(_unknown(entry["signal"], text, why.text))

@@ -1,41 +1,41 @@
 ---
-# Sentences that explain a verdict, beside those of the causes (causes/). {a_signal} becomes its value,
-# {a_count:send} becomes "290 sends". A sentence is left out if a value in it is unknown or zero.
+# Sentences that explain a verdict, beside those of the causes (causes/). In these Jinja templates, {{ a_signal }}
+# becomes its value with the unit. A sentence is left out if a value in it is unknown or zero.
 
 # What users noticed, by kind of symptom.
 symptoms:
   failed_sends:
-    - "{send_errors:send} failed, {send_error_ratio} of those attempted."
-    - "{recv_errors:message} did not arrive."
+    - "{{ send_errors | counted('send') }} failed, {{ send_error_ratio }} of those attempted."
+    - "{{ recv_errors | counted('message') }} did not arrive."
   failed_receives:
-    - "{recv_errors:message} did not arrive, although the servers had accepted them."
-    - "{send_errors:send} failed as well."
+    - "{{ recv_errors | counted('message') }} did not arrive, although the servers had accepted them."
+    - "{{ send_errors | counted('send') }} failed as well."
 
 # What a healthy run achieved.
 healthy:
-  - "The simulator sent {sent_rate} of the {offered_rate} offered, and nothing failed."
-  - "A send took {send_server_latency_mean} (p99 {send_server_latency_p99})."
-  - "Clients waited {client_latency_mean} for it (p99 {client_latency_p99})."
-  - "The load had waited {settling_seconds} for the leaders to settle."
+  - "The simulator sent {{ sent_rate }} of the {{ offered_rate }} offered, and nothing failed."
+  - "A send took {{ send_server_latency_mean }} (p99 {{ send_server_latency_p99 }})."
+  - "Clients waited {{ client_latency_mean }} for it (p99 {{ client_latency_p99 }})."
+  - "The load had waited {{ settling_seconds }} for the leaders to settle."
 
 # What is known if the cause is not.
 unexplained:
-  - "{send_errors:send} failed."
+  - "{{ send_errors | counted('send') }} failed."
 
 # Why other categories are ruled out, with the condition for each sentence.
 ruled_out:
   - category: client_bottleneck
     if: sim_cpu_of_limit < 0.7
-    say: "The simulator had capacity left: it used {sim_cpu_of_limit} of its CPU."
+    say: "The simulator had capacity left: it used {{ sim_cpu_of_limit }} of its CPU."
   - category: local_capacity
     if: host_cpu_busy < 0.8
-    say: "The host had CPU left: {host_cpu_busy} was in use."
+    say: "The host had CPU left: {{ host_cpu_busy }} was in use."
   - category: server_hot_path
     if: send_server_latency_mean < 0.1
-    say: "The servers were fast: a send took {send_server_latency_mean}."
+    say: "The servers were fast: a send took {{ send_server_latency_mean }}."
   - category: distributed_lag
     if: quorum_wait_mean < 0.05
-    say: "Appends waited only {quorum_wait_mean} for their followers."
+    say: "Appends waited only {{ quorum_wait_mean }} for their followers."
   - category: online_churn
     if: connections_lost == 0
     say: No node lost a client connection.
@@ -60,43 +60,44 @@ problems:
 servers:
   append_pool:
     - >-
-      {nodes} has {store_workers:worker} for appends, busy {store_workers_busy} of the time: they handle
-      {appends_rate}, at {store_task_mean} each.
-    - "{nodes} leads {appends_vs_peers} times as many appends as the other nodes."
-    - &commit "A commit to the disk takes {storage_commit_mean}, of which the disk itself takes {storage_device_share}."
+      {{ nodes }} has {{ store_workers | counted('worker') }} for appends, busy {{ store_workers_busy }} of the time:
+      they handle {{ appends_rate }}, at {{ store_task_mean }} each.
+    - "{{ nodes }} leads {{ appends_vs_peers }} times as many appends as the other nodes."
+    - &commit >-
+      A commit to the disk takes {{ storage_commit_mean }}, of which the disk itself takes {{ storage_device_share }}.
   own_store:
     - *commit
   followers:
-    - "That is {quorum_wait_share} of an append."
-    - "An exchange with a follower takes {peer_exchange_mean}."
+    - "That is {{ quorum_wait_share }} of an append."
+    - "An exchange with a follower takes {{ peer_exchange_mean }}."
     - *commit
   delivery:
-    - "A batch of deliveries takes {delivery_batch_mean}."
-    - "{delivery_backlog:batch|batches} waited for a worker on one node."
+    - "A batch of deliveries takes {{ delivery_batch_mean }}."
+    - "{{ delivery_backlog | counted('batch', 'batches') }} waited for a worker on one node."
 
 # What is unknown because of a host, a clock or this tool.
 disturbances:
   - signal: hosts_lost
-    what: "what happened on {hosts_lost}"
+    what: "what happened on {{ hosts_lost }}"
     why: Nothing could be fetched from there, or the collector there died.
   - signal: metrics_since_start
     what: what the nodes measured in the window alone
     why: Each was scraped only once, so its metrics cover all the time since it started, with the warm-up.
   - signal: node_recent_start
     what: what happened before the last start of a node
-    why: "That was only {node_recent_start} before the window."
+    why: "That was only {{ node_recent_start }} before the window."
   - signal: unsettled
     what: whether the cluster had settled when the load began
-    why: "The wait ended because {unsettled}."
+    why: "The wait ended because {{ unsettled }}."
   - signal: routes_awaited
     what: how many deliveries were lost before the window
-    why: "It was put off, since {routes_awaited:connected user} had no presence route."
+    why: "It was put off, since {{ routes_awaited | counted('connected user') }} had no presence route."
   - signal: clock_step
-    what: "the order of events on {clock_step_host} and on other hosts"
-    why: "Its clock was set by {clock_step} during the run."
+    what: "the order of events on {{ clock_step_host }} and on other hosts"
+    why: "Its clock was set by {{ clock_step }} during the run."
   - signal: profiled_in_window_seconds
     what: how the window would have continued without profiles
-    why: "CPU profiles were taken in it for {profiled_in_window_seconds}."
+    why: "CPU profiles were taken in it for {{ profiled_in_window_seconds }}."
 
 # What is unknown about a cluster that runs without WuKongIM's simulator.
 clients_unseen:
@@ -115,7 +116,10 @@ only_clients:
   missed: The clients' limits are missed.
   unknown: Not all of the clients' limits could be checked.
   figures:
-    - "{sent_rate} of the {offered_rate} offered were sent, with a p99 of {client_latency_p99}."
-    - "{send_errors:send} failed."
-    - "{recv_errors:message} did not arrive."
+    - "{{ sent_rate }} of the {{ offered_rate }} offered were sent, with a p99 of {{ client_latency_p99 }}."
+    - "{{ send_errors | counted('send') }} failed."
+    - "{{ recv_errors | counted('message') }} did not arrive."
   limit: The report has no evidence of the servers.
+
+# On all nodes together; other load on the machine hardly changes it.
+message_cost: "{{ cost_cpu }} of CPU, {{ cost_allocations }} allocations, {{ cost_calls }} calls between nodes"

@@ -5,17 +5,21 @@ The templates are the project's own. Values from evidence are never treated as t
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from functools import cache
+from pathlib import Path
 from typing import Any
 
-from wktriage.core.model import Citation, Signal, SignalSet
+from wktriage.core.model import Citation, Signal, SignalSet, Value
+from wktriage.core.yaml_files import read_mapping
 from wktriage.diagnosis.document import Criterion
 from wktriage.diagnosis.predicates import OPERATORS
-from wktriage.diagnosis.text import clean, counted, join, show
+from wktriage.diagnosis.signals.growth import Forecast
+from wktriage.diagnosis.text import clean, join, show
+from wktriage.verdict.wording import templates
 
-FORMS = {
+PLURALS = {
     "is": "are",
     "was": "were",
     "has": "have",
@@ -35,8 +39,7 @@ FORMS = {
 }
 """Words of templates with their plurals. ``they`` is the subject, ``it`` the object."""
 
-_SUBJECTS = {"they": "it", "They": "It"}
-_PLACEHOLDER = re.compile(r"\{(\w+)(?::([^{}|]+)(?:\|([^{}]+))?)?\}")
+_SINGULAR_SUBJECTS = {"they": "it", "They": "It"}
 
 
 @dataclass(frozen=True)
@@ -48,64 +51,49 @@ class Sentence:
 
 
 @dataclass(frozen=True)
-class SentenceFormatter:
-    """Fills templates of sentences with measured values.
+class SentenceContext:
+    """The variables of a Jinja sentence about a run: its signals, and the nodes at fault.
 
-    ``{a_signal}`` becomes its value (on a node at fault, if it has values by node), and
-    ``{a_count:send}`` becomes "290 sends" (irregular: ``{a_count:push|pushes}``). ``{nodes}`` are
-    the nodes at fault; words in braces from :data:`FORMS` agree with their number. ``words`` has
-    more placeholders.
+    ``{{ a_signal }}`` becomes its value with the unit, on a node at fault if it has values by node.
+    ``{{ nodes }}`` are the nodes at fault, and the words of :data:`PLURALS` agree with their
+    number. ``words`` has more variables. An unknown name raises UnknownSignalError.
+
+    For example, ``{{ nodes }} {{ was }} throttled {{ node_throttled_ratio }}`` becomes
+    "wk-node2 and wk-node3 were throttled 60 %".
     """
 
     signals: SignalSet
     nodes: tuple[str, ...] = ()
     words: Mapping[str, str] = field(default_factory=dict)
 
-    def format(self, template: str, *, whole: bool = False) -> Sentence | None:
-        """Return the sentence, or None if a value in it is unknown or zero.
+    def sentence(self, template: str) -> Sentence | None:
+        """Return the sentence with the citations of its signals; None if one is unknown or zero."""
+        used = [value for value in self._variables(template).values() if isinstance(value, Signal)]
+        if any(not signal.value or signal.value == "none" for signal in used):
+            return None
+        citations = (citation for signal in used for citation in signal.citations)
+        return Sentence(self.text(template), tuple(dict.fromkeys(citations)))
 
-        With ``whole``, it is always returned, and such values are shown as they are.
-        """
-        citations: list[Citation] = []
-        text, end = "", 0
-        for match in _PLACEHOLDER.finditer(template):
-            name, one, many = match.groups()
-            word = self._word(name)
-            if word is None:
-                signal = self._signal(name)
-                value = signal.value if signal is not None else None
-                if not whole and (not value or value == "none"):
-                    return None
-                counts = one and isinstance(value, int | float)
-                word = counted(float(value or 0), one, many or "") if counts else self._show(signal)
-                citations += signal.citations if signal is not None else ()
-            text += template[end : match.start()] + word
-            end = match.end()
-        text = clean(text + template[end:])
-        if template.startswith("{nodes}") and not self.nodes:
-            text = text[:1].upper() + text[1:]
-        return Sentence(text, tuple(dict.fromkeys(citations)))
+    def text(self, template: str) -> str:
+        """Return the text of a sentence, even if a signal in it is unknown or zero."""
+        text = clean(templates.compiled(template).render(self._variables(template)))
+        # The name of a node keeps its small letter at the start of a sentence; "the nodes" doesn't.
+        if template.startswith("{{ nodes }}") and not self.nodes:
+            return text[:1].upper() + text[1:]
+        return text
 
-    def whole(self, template: str) -> str:
-        """Return the text of a sentence, even if a value in it is unknown or zero."""
-        sentence = self.format(template, whole=True)
-        return sentence.text if sentence is not None else ""
+    def _variables(self, template: str) -> dict[str, str | Signal]:
+        return {name: self._variable(name) for name in templates.variable_names(template)}
 
-    @staticmethod
-    def _show(signal: Signal | None) -> str:
-        if signal is not None and isinstance(signal.value, str):
-            return clean(signal.value)
-        return "unknown" if signal is None else show(signal.value, signal.unit)
-
-    def _word(self, name: str) -> str | None:
+    def _variable(self, name: str) -> str | Signal:
+        single = len(self.nodes or self.signals.nodes) == 1
         if name in self.words:
             return self.words[name]
         if name == "nodes":
-            return join(self.nodes) or ("the node" if len(self.signals.nodes) == 1 else "the nodes")
-        if name not in FORMS:
-            return None
-        single = len(self.nodes or self.signals.nodes) == 1
-        return _SUBJECTS.get(name, name) if single else FORMS[name]
+            return join(self.nodes) or ("the node" if single else "the nodes")
+        if name in PLURALS:
+            return _SINGULAR_SUBJECTS.get(name, name) if single else PLURALS[name]
+        return self._signal(name) or Signal(name, "", None)
 
     def _signal(self, name: str) -> Signal | None:
         """Return the signal's highest value on the nodes at fault, else that of the cluster."""
@@ -114,6 +102,19 @@ class SentenceFormatter:
         numbers = [s for s in mine if isinstance(s.value, int | float)]
         worst = max(numbers, key=lambda s: float(s.value or 0), default=None)
         return worst or next(iter(mine), None) or self.signals.get(name)
+
+
+def stated_value(signal: Signal) -> Value:
+    """Return the value of a signal as a verdict states it: a forecast in words, all else as is."""
+    if isinstance(signal.fact, Forecast):
+        return templates.say("forecast", **signal.fact._asdict())
+    return signal.value
+
+
+@cache
+def explanations(part: str) -> Any:
+    """Return the sentences that explanation.yml has under a top-level key."""
+    return read_mapping(Path(__file__).with_name("explanation.yml"))[part]
 
 
 _LIMITS = {

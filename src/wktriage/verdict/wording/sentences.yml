@@ -24,6 +24,17 @@ missed: "{{ title | capitalize }}: {{ value }} (limit: {{ limit }})."
 unproven: No cause is proven.
 slowest_stage: "Messages spend most of their time here: {{ stage }}."
 worth_a_look: "Worth a look: {{ text }}"
+forecast: >-
+  {% set titles = {
+    'node_heap_growth': 'heap',
+    'node_descriptors_growth': 'number of open descriptors',
+    'node_data_growth': 'data on disk',
+    'node_cost_growth': 'CPU time for each send',
+    'node_goroutines_growth': 'number of goroutines',
+    'node_queue_growth': 'number of queued tasks',
+  } %}
+  {{ titles[quantity.signal] }} grows by {{ per_hour | show(quantity.unit) }} an hour;
+  {{ 'its limit is reached' if has_limit else 'it doubles' }} on {{ due.strftime('%A %Y-%m-%d at %H:%M') }} UTC
 growth: >-
   {{ node }}'s {{ forecast | clean }}.
   {% if holder %}Most of the new memory is held by {{ holder | clean }}.{% endif %}

@@ -7,6 +7,7 @@ from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from wktriage.core.model import Signal
 from wktriage.core.times import iso
 from wktriage.core.yaml_files import read_mapping
 from wktriage.diagnosis.decision.checks import Lack
@@ -14,7 +15,7 @@ from wktriage.diagnosis.findings.finding import named
 from wktriage.diagnosis.text import clean, confidence_word, counted, join, rough_percent, show
 
 if TYPE_CHECKING:
-    from jinja2 import Environment
+    from jinja2 import Environment, Template
 
 FILES = (
     "findings.yml",
@@ -26,6 +27,7 @@ FILES = (
     "deliveries.yml",
     "advice.yml",
     "evidence.yml",
+    "verdict_text.yml",
 )
 """What a file has under ``words``, all templates can use."""
 
@@ -33,6 +35,22 @@ FILES = (
 def say(name: str, /, **values: object) -> str:
     """Return a template's text on one line. Values are only inserted, never rendered themselves."""
     return " ".join(environment().get_template(name).render(values).split())
+
+
+@cache
+def compiled(source: str) -> Template:
+    """Compile a template from one of the project's own files. Never pass text from evidence."""
+    return environment().from_string(source)
+
+
+@cache
+def variable_names(source: str) -> tuple[str, ...]:
+    """Return the variables that a template reads, in the order in which they first appear."""
+    from jinja2 import meta, nodes
+
+    tree = environment().parse(source)
+    free = meta.find_undeclared_variables(tree)
+    return tuple(dict.fromkeys(n.name for n in tree.find_all(nodes.Name) if n.name in free))
 
 
 def lacking(lack: Lack) -> str:
@@ -49,15 +67,29 @@ def environment() -> Environment:
     texts: dict[str, Any] = {}
     # Plain text: whoever shows it escapes it.
     jinja = Environment(loader=DictLoader(texts), undefined=StrictUndefined)  # noqa: S701
+    jinja.finalize = _with_unit
     for name in FILES:
         texts |= read_mapping(Path(__file__).with_name(name))
         jinja.globals.update(texts.pop("words", ()))
-    jinja.filters.update(show=show, counted=counted, listing=join, named=named, clean=clean)
+    jinja.filters.update(show=show, counted=_counted, listing=join, named=named, clean=clean)
     jinja.filters.update(
         goroutines=_goroutines, factor=_factor, some=_some, confidence=confidence_word
     )
     jinja.filters.update(percent=rough_percent, clock=_clock)
     return jinja
+
+
+def _with_unit(value: object) -> object:
+    """Turn a signal that a template prints into its value with the unit; leave all else alone."""
+    if not isinstance(value, Signal):
+        return value
+    return clean(value.value) if isinstance(value.value, str) else show(value.value, value.unit)
+
+
+def _counted(count: float | Signal, one: str, many: str = "") -> object:
+    """Return a number or a signal with its noun: "290 sends". An unknown signal gets no noun."""
+    number = count.value if isinstance(count, Signal) else count
+    return counted(number, one, many) if isinstance(number, int | float) else count
 
 
 def _clock(epoch_seconds: float) -> str:
