@@ -45,10 +45,6 @@ hypothesis.settings.register_profile(
 )
 hypothesis.settings.load_profile("any_machine")
 
-# For the programs that tests start; most of the suite's CPU time is theirs.
-os.environ["PYTHONPATH"] = os.pathsep.join(
-    filter(None, (str(sshhosts.STARTUP.parent), os.environ.get("PYTHONPATH")))
-)
 # No test reads or changes what the developer has had remembered.
 os.environ["WKTRIAGE_SETTINGS"] = "off"
 # Ansible polls while it waits for a task, which costs 1 % of a core at 0.01.

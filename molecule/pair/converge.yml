@@ -1,5 +1,5 @@
 ---
-# A pair of which one side fails. tests/e2e/test_searches.py has pairs that work.
+# A pair of which one side fails, and then one that works on the same two stacks.
 - name: Run two stacks, of which one has no working simulator
   hosts: wk_stack
   gather_facts: false
@@ -10,14 +10,13 @@
       runs_dir: "{{ runs_dir }}"
       data_root: "{{ data_root }}"
       stack_project: "{{ stack_project }}"
-      port_offset: 9000
       wukongim_binary: "{{ playbook_dir }}/files/idle"
       wkbench_binary: "{{ playbook_dir }}/files/idle"
       bundle_id: "{{ wk_first_bundle }}"
     second:
       data_root: "{{ data_root }}-beside"
       stack_project: "{{ stack_project }}-beside"
-      port_offset: 9100
+      port_offset: 100
       wkbench_binary: "{{ playbook_dir }}/files/broken"
       bundle_id: "{{ wk_second_bundle }}"
   tasks:
@@ -45,3 +44,49 @@
           - (runs_dir ~ '/.processes/' ~ stack_project ~ '-beside') is not exists
         fail_msg: "{{ failed_with | default('no failure') }}; {{ lookup('ansible.builtin.pipe', 'ls -A ' ~ runs_dir) }}"
         quiet: true
+
+- name: Run two stacks that work
+  hosts: wk_stack
+  gather_facts: false
+  vars:
+    first:
+      scenario: custom
+      duration: 10 # seconds, so that a machine that hangs for two of them does not spoil the window
+      users: 20
+      person_channels: 5
+      profile_seconds: 0
+      runs_dir: "{{ runs_dir }}"
+      data_root: "{{ data_root }}"
+      stack_project: "{{ stack_project }}"
+      wukongim_binary: "{{ wukongim_binary }}"
+      wkbench_binary: "{{ wkbench_binary }}"
+      bundle_id: 20260101T000000Z-custom-0003
+    second:
+      data_root: "{{ data_root }}-beside"
+      stack_project: "{{ stack_project }}-beside"
+      port_offset: 100
+      bundle_id: 20260101T000000Z-custom-0004
+  tasks:
+    - name: Do both runs
+      ansible.builtin.include_role:
+        name: wukongim.triage.pair
+      vars:
+        pair_extra_vars: ["{{ first }}", "{{ first | combine(second) }}"]
+        pair_judge: false
+
+    - name: Both were measured at the same time, and nothing runs
+      ansible.builtin.assert:
+        that:
+          - manifests | map(attribute='complete') == [true, true]
+          - windows | map(attribute='valid') == [true, true]
+          - windows | map(attribute='start') | max < windows | map(attribute='end') | min
+          - query('ansible.builtin.fileglob', runs_dir ~ '/.pending/*.json') == []
+          - (runs_dir ~ '/.processes/' ~ first.stack_project) is not exists
+          - (runs_dir ~ '/.processes/' ~ second.stack_project) is not exists
+        fail_msg: "Got {{ windows }}; {{ manifests | map(attribute='collectors') }}"
+        quiet: true
+      vars:
+        one: "{{ runs_dir }}/{{ first.bundle_id }}/"
+        other: "{{ runs_dir }}/{{ second.bundle_id }}/"
+        windows: "{{ query('file', one ~ 'window.json', other ~ 'window.json') | map('from_json') }}"
+        manifests: "{{ query('file', one ~ 'manifest.json', other ~ 'manifest.json') | map('from_json') }}"

@@ -5,6 +5,5 @@ ansible:
       ansible_playbook:
         - --inventory=${MOLECULE_PROJECT_DIRECTORY}/inventory/processes
         - --extra-vars=@${MOLECULE_PROJECT_DIRECTORY}/molecule/shared/vars/common.yml
-        - --extra-vars={"wk_node_count":1}
-scenario:
-  test_sequence: [destroy, converge, destroy]
+        - --extra-vars=@${MOLECULE_PROJECT_DIRECTORY}/molecule/shared/vars/binaries.yml
+        - --extra-vars={"wk_node_count":1,"wk_first_port":25700}

@@ -30,7 +30,6 @@ NETWORK = "10.213.{}.{}"
 SSHD = "/usr/sbin/sshd"
 START_SECONDS = 20.0
 CHECKOUT = Path(__file__).resolve().parents[2]
-STARTUP = CHECKOUT / "tests/support/startup/sitecustomize.py"
 
 SSHD_CONFIG = """\
 ListenAddress {address}
@@ -45,7 +44,6 @@ PermitRootLogin prohibit-password
 MaxStartups 200
 # The default takes a tenth of a second of CPU time for each connection.
 KexAlgorithms curve25519-sha256
-SetEnv PYTHONPATH=/mnt/startup
 Subsystem sftp internal-sftp
 """
 
@@ -220,12 +218,10 @@ def _make_switch(hosts: Hosts) -> None:
 def _make_host(hosts: Hosts, host: Host) -> None:
     number = host.address.rpartition(".")[2]
     space = f"{hosts.switch}-{number}"
-    for folder in ("srv", "tmp", "startup", f"home/{BENCH_USER}"):
+    for folder in ("srv", "tmp", f"home/{BENCH_USER}"):
         (host.folder / folder).mkdir(parents=True)
     os.chown(host.folder / "home" / BENCH_USER, BENCH_ID, BENCH_ID)
     (host.folder / "tmp").chmod(0o1777)
-    (host.folder / "startup").chmod(0o1777)
-    shutil.copy(STARTUP, host.folder / "startup")
     key = host.folder / "host_key"
     run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", host.name, "-f", str(key))
     shutil.copy(hosts.base / "key.pub", host.folder / "authorized_keys")
