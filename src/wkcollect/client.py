@@ -18,7 +18,7 @@ RESTART_SECONDS = 30.0
 
 
 def over(status: dict[str, Any]) -> bool:
-    """Return whether the measured run has ended, or will never begin."""
+    """Return whether a status says that the measured load has ended, or will never begin."""
     return status.get("measuring") is False
 
 
@@ -45,7 +45,7 @@ def collect(run: Run) -> None:
 
 
 def await_load(run: Run) -> None:
-    """Wait for the load that follows the measured run, if profiles are due."""
+    """If profiles are still to be taken, wait until the load has started again for them."""
     if _has_clients(run) and run.window.opened and run.spec.get("profile_seconds"):
         _wait(run, RESTART_SECONDS, lambda status: status.get("state") in ("running", "stopped"))
 

@@ -52,9 +52,10 @@ class Collector:
             self._finish()
 
     def conclude(self, reason: str, bring: Callable[[], float]) -> None:
-        """Finish a window that an earlier run has sampled, because of the problem ``reason``.
+        """Complete a bundle for ``watch``: profile the nodes now, and add earlier samples.
 
-        ``bring`` copies its samples into the evidence, and returns when it started (monotonic).
+        ``reason`` is the problem that was seen. ``bring`` copies those samples into the evidence,
+        and returns the monotonic time at which they start.
         """
         window = self.run.window
         try:

@@ -22,7 +22,7 @@ NOTHING = "nothing"
 
 
 def make(out: str) -> None:
-    """Create the collector's directory. Its file ``made`` has the topmost parent that is new."""
+    """Create the collector's directory, and note the topmost new parent for its removal."""
     first = out
     while not os.path.exists(os.path.dirname(first)):
         first = os.path.dirname(first)
@@ -74,7 +74,7 @@ def remove(out: str) -> None:
 
 
 def _run(out: str, program: bytes, *words: str) -> None:
-    """Become the collector with these arguments. Its file is written if it is missing or cut."""
+    """Replace this process with the collector, writing its zipapp first if that is incomplete."""
     file = f"{out}/{PROGRAM}"
     if len(_read(file)) != len(program):
         _write(file, program)

@@ -22,7 +22,7 @@ except ImportError:  # a Python without libffi
     ctypes = None
 
 Counters = Dict[str, int]
-SECTOR = 512
+SECTOR_BYTES = 512
 CLONE_NEWNET = 0x40000000
 PORT_RANGE = "/proc/sys/net/ipv4/ip_local_port_range"
 #: Samples between two reads of the port range, which needs a thread.
@@ -297,6 +297,6 @@ def disk_counters(proc: Proc, disks: dict[str, list[str]]) -> list[dict[str, Any
         for place, key in _DISK.items():
             # Kernels before 5.5 count no flushes.
             value = int(words[3 + place]) if 3 + place < len(words) else None
-            row[key] = value * SECTOR if value and key.endswith("_bytes") else value
+            row[key] = value * SECTOR_BYTES if value and key.endswith("_bytes") else value
         rows.append(row)
     return rows or None

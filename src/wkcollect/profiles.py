@@ -22,7 +22,7 @@ from wkcollect.http import Unanswered, get_object
 from wkcollect.run import Run, Target
 from wkcollect.window import one_line
 
-LONGEST = 5.0
+MAX_PROFILE_SECONDS = 5.0
 """Longest CPU profile in the window, in seconds: profiling disturbs the measurement."""
 
 STACKS_EVERY, STACK_SAMPLES = 1.0, 30
@@ -155,7 +155,7 @@ class Profiles:
         """Profile all nodes now; ``reason`` is the problem."""
         run = self._run
         logging.info("onset: %s", reason)
-        seconds = max(1, round(min(self._seconds, LONGEST)))
+        seconds = max(1, round(min(self._seconds, MAX_PROFILE_SECONDS)))
         run.window.profile["onset"] = {"at": run.clock.iso(), "reason": reason, "seconds": seconds}
 
         def take(node: Target) -> None:

@@ -67,7 +67,10 @@ def start(run: Run) -> None:
 
 
 def _costly(sampler: Callable[..., None], run: Run, *arguments: Any) -> None:
-    """Take a sample that a quiet window does without, and a short step, whose p99 it would be."""
+    """Call a sampler, unless its request would distort what is being measured.
+
+    That is the case in a window that measures costs, and in a short step of a capacity search.
+    """
     if not ((run.quiet and run.window.opened) or run.window.latest.get("step_rate")):
         sampler(run, *arguments)
 

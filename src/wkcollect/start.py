@@ -9,11 +9,11 @@ FAILED_START = "failed-start"
 """File in the collector's directory that says that the stack won't start. The collector creates it,
 or the controller if that was seen on another host."""
 
-RECENT = 25.0
+RECENT_EXIT_SECONDS = 25.0
 """Exits count for so many seconds. A node that waits for slow peers exits every 30 s
 (lifecycle.go), and may well start in the end."""
 
-LEAST = 3.0
+MIN_LOOP_SECONDS = 3.0
 """Seconds from the first to the last exit of a loop. What passes sooner, such as a port that the
 last run still holds, does not end a run."""
 
@@ -35,9 +35,11 @@ class Start:
         if restarts is None or restarts <= before:
             return
         self._restarts[name] = restarts
-        exits = self._exits[name] = [t for t in self._exits.get(name, ()) if now - t < RECENT]
+        exits = self._exits[name] = [
+            t for t in self._exits.get(name, ()) if now - t < RECENT_EXIT_SECONDS
+        ]
         exits.append(now)
-        if now - exits[0] >= LEAST:
+        if now - exits[0] >= MIN_LOOP_SECONDS:
             self._looping = self._looping or name
 
     def failed(self) -> bool:

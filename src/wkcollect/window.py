@@ -115,7 +115,7 @@ class Window:
         self.invalid = self.invalid or reason
 
     def may_wait(self, status: dict[str, Any]) -> bool:
-        """Return whether the load runs, and the window can still wait for presence routes."""
+        """Return whether the window may still be put off until all users have routes."""
         overdue = (
             self.running_at is not None and time.monotonic() > self.running_at + ROUTES_SECONDS
         )
@@ -172,7 +172,7 @@ class Window:
         self._counters = counters
 
     def open_unmoved(self, settle: float) -> None:
-        """Start the window although no message was counted: that is a result, too."""
+        """Start the window although no message was counted, so that this failure is recorded."""
         self._remark = f"no counter moved within {settle:g} s of running"
         self.start = time.monotonic()
 

@@ -24,7 +24,7 @@ from wkload.steps import Document, counted, judged, next_rate, outcome, recovere
 
 TOKEN = "WK_BENCH_WORKER_TOKEN"
 #: Counters are published at the start, which opens the window, and then as by dev-sim.
-PUBLICATIONS = 10.0
+PUBLICATION_SECONDS = 10.0
 #: The measured run outlasts the window by the time until that opens, and by one more sample.
 MARGIN_SECONDS = 3
 #: More for several workers, whose runs don't begin at the same moment.
@@ -149,7 +149,7 @@ class Worker:
 
     @property
     def began(self) -> bool:
-        """Whether it was seen after its warm-up."""
+        """Whether this worker was seen to have finished its warm-up in the current run."""
         phases = self.status.get("active_phase"), self.status.get("completed_phase")
         return "run" in phases or "cooldown" in phases
 
@@ -228,7 +228,10 @@ class Load:
         self._enter("stopped", measuring=False)
 
     def _step(self, plan: Document, drained: bool) -> float:
-        """Vary the rate, and return that of the window. ``drained`` is about the run before."""
+        """Run the steps of a capacity search; return the messages per second to measure afterwards.
+
+        ``drained`` says whether the load before them ended without a backlog.
+        """
         seconds = CONFIRM_SECONDS if plan["confirm"] else STEP_SECONDS
         steps: list[Document] = []
         connecting = 0.0  # nothing is sent meanwhile, so it is a part of the pause
@@ -285,7 +288,7 @@ class Load:
             )
             if self.status["state"] != "running":
                 self._enter("running")
-            due += PUBLICATIONS
+            due += PUBLICATION_SECONDS
         self._enter("waiting", last_error=self._errors())
 
     def _finish(self, rate: float, seconds: int) -> Document:

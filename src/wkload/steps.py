@@ -1,4 +1,22 @@
-"""What the workers measured in a run, and the steps of a capacity search that follow from it."""
+"""Chooses the rates of a capacity search, and adds up what the load's workers measured.
+
+A *step* is a few seconds of load at one rate. The search is exponential search, then bisection at
+the geometric mean. With a limit of 0.2 s for the p99:
+
+>>> plan = {"p99": 0.2, "max_rate": 1000, "confirm": False}
+>>> def step(rate, p99):
+...     usual = {"lost": [], "drained": True, "doubtful": False}
+...     return dict(usual, offered_rate=rate, sendack={"p99": p99}, passed=p99 <= 0.2)
+>>> steps = [step(100, 0.04), step(200, 0.1), step(400, 0.9), step(283, 0.4)]
+>>> [next_rate(steps[:done], 100.0, plan) for done in range(5)]
+[100.0, 200.0, 400.0, 283.0, 100.0]
+
+The last step repeats an easy rate, to show that the cluster has recovered from the overload.
+Interpolation puts the limit at 238 messages/s, and the run's measured window a little below it:
+
+>>> window_rate(steps, plan)
+214.0
+"""
 
 from __future__ import annotations
 
@@ -11,11 +29,11 @@ MOST_STEPS = 16
 #: So many confirming steps expect the limit to be near.
 NEAR_STEPS = 4
 #: Steps end when the rates that passed and failed are this close: their latencies tell the rest.
-RESOLUTION = 1.45
+FINAL_GAP_RATIO = 1.45
 #: The ratio of a bracket's ends: at most 1.25 after rounding.
-WIDTH = 1.237
+BRACKET_RATIO = 1.237
 #: The offer counts as met from this share on. Scenarios, causes and faults write $offer_met.
-MET = 0.952
+OFFER_MET_SHARE = 0.952
 ERRORS_KEPT = 3
 
 
@@ -32,7 +50,7 @@ def ends(steps: list[Document]) -> tuple[Document | None, Document | None]:
 
 
 def after_overload(steps: list[Document]) -> list[Document]:
-    """Return the steps after the highest one, if that failed."""
+    """Return the steps that ran after the one with the highest rate; none if that one passed."""
     highest = max(reversed(steps), key=rate_of)
     return [] if highest["passed"] else steps[[s is highest for s in steps].index(True) + 1 :]
 
@@ -53,7 +71,7 @@ def next_rate(steps: list[Document], first: float, plan: Document) -> float | No
     only_failure = sum(not step["passed"] for step in steps) == 1
     if last["doubtful"] and only_failure and not (confirm and low):
         return rate_of(last)
-    stride = WIDTH if confirm and len(steps) <= NEAR_STEPS else 2.0
+    stride = BRACKET_RATIO if confirm and len(steps) <= NEAR_STEPS else 2.0
     if high is None:
         if last["passed"] and last["sendack"]["p99"] > plan["p99"] / 2:
             # Latency grows faster than the rate here, so twice the rate would only be an overload.
@@ -62,7 +80,7 @@ def next_rate(steps: list[Document], first: float, plan: Document) -> float | No
         return more if more > rate_of(low or last) else None
     if low is None:
         return _rounded(rate_of(high) / stride) if rate_of(high) > first / 8 else None
-    if rate_of(high) / rate_of(low) > (1.01 * WIDTH if confirm else RESOLUTION):
+    if rate_of(high) / rate_of(low) > (1.01 * BRACKET_RATIO if confirm else FINAL_GAP_RATIO):
         return _rounded(math.sqrt(rate_of(low) * rate_of(high)))
     # Only a step that passes shows that the failures were not due to the overload before them.
     easiest = min(rate_of(step) for step in steps if step["passed"])
@@ -79,7 +97,10 @@ def recovered(steps: list[Document], plan: Document) -> bool | None:
 
 
 def counted(steps: list[Document], plan: Document) -> list[Document]:
-    """Add whether each step ``counts``. A failure doesn't if a stall or an overload explains it."""
+    """Return the steps with a key ``counts``, which is false for failures that prove nothing.
+
+    Those are at a rate that passed another time, or follow an overload without a recovery.
+    """
     passed = {rate_of(step) for step in steps if step["passed"]}
     damaged = after_overload(steps) if recovered(steps, plan) is False else []
     return [
@@ -89,10 +110,10 @@ def counted(steps: list[Document], plan: Document) -> list[Document]:
 
 
 def window_rate(steps: list[Document], plan: Document) -> float:
-    """Return the rate of the window after the steps: the upper end if they ``confirm``.
+    """Return the messages per second for the long, profiled measurement that follows the steps.
 
-    Otherwise it is the lower end of a bracket that has the limit in its middle, since a rate close
-    to the limit passes or fails by chance.
+    In a confirming run, that is the lowest rate that failed. Otherwise it is a tenth below the
+    interpolated capacity, since a rate close to that passes or fails by chance.
     """
     low, high = ends(steps)
     if low is None or high is None or plan["confirm"]:
@@ -101,7 +122,9 @@ def window_rate(steps: list[Document], plan: Document) -> float:
     share = 0.5
     if above > plan["p99"] > below > 0:
         share = math.log(plan["p99"] / below) / math.log(above / below)
-    return _rounded(rate_of(low) * (rate_of(high) / rate_of(low)) ** share / math.sqrt(WIDTH))
+    return _rounded(
+        rate_of(low) * (rate_of(high) / rate_of(low)) ** share / math.sqrt(BRACKET_RATIO)
+    )
 
 
 def _rounded(rate: float) -> float:
@@ -109,8 +132,11 @@ def _rounded(rate: float) -> float:
 
 
 def judged(step: Document, p99: float) -> Document:
-    """Add whether a step met its offer without errors, within a limit for the p99 (seconds)."""
-    carried = step["sent"] >= MET * (step["sent"] + step["unsent"])
+    """Return a step with ``passed``: all was sent, without errors, and within ``p99`` seconds.
+
+    It also gets ``doubtful``: it failed although its median was fast, as after a single stall.
+    """
+    carried = step["sent"] >= OFFER_MET_SHARE * (step["sent"] + step["unsent"])
     clean = carried and not (step["send_errors"] or step["recv_errors"] or step["lost"])
     latency = step["sendack"] if clean and step["drained"] else None
     passed = bool(latency and latency["p99"] <= p99)
@@ -166,7 +192,10 @@ def summary(snapshots: list[Document]) -> Document:
 
 
 def outcome(snapshots: dict[str, Document | None], rate: float, seconds: float) -> Document:
-    """Return a run for load.json, given each worker's metrics; None for one that was lost."""
+    """Return the totals of one period of load for load.json, from each worker's metrics.
+
+    ``snapshots`` has None for a worker that stopped answering.
+    """
     known = {name: each for name, each in snapshots.items() if each is not None}
     return {
         **summary(list(known.values())),

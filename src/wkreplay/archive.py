@@ -33,14 +33,14 @@ BUNDLE_LIMITS = Limits(members=20_000, member_bytes=1 << 30, total_bytes=2 << 30
 DEPTH_CAP = 16
 """Deepest directory level that is read of a bundle."""
 
-RATIO, SMALL = 1000, 64 << 20
-"""Largest compression ratio, for content above ``SMALL`` bytes. Evidence has about 50, a file of
-zeros 7000."""
+MAX_RATIO, SMALL_BYTES = 1000, 64 << 20
+"""Largest compression ratio, for content above ``SMALL_BYTES`` bytes. Evidence has about 50, a file
+of zeros 7000."""
 
-DICTIONARY = 128 << 20
+MAX_DICTIONARY_BYTES = 128 << 20
 """Memory limit for unpacking xz, in bytes; ``xz -9`` needs 65 MiB."""
 
-HEADER = 64 << 10
+MAX_HEADER_BYTES = 64 << 10
 """Largest header of a member, in bytes, with its name and extended headers."""
 
 _BLOCK = 1 << 20
@@ -130,7 +130,7 @@ class _Xz:
 
     def __init__(self, source: IO[bytes]) -> None:
         self._source = source
-        self._decoder = lzma.LZMADecompressor(lzma.FORMAT_XZ, memlimit=DICTIONARY)
+        self._decoder = lzma.LZMADecompressor(lzma.FORMAT_XZ, memlimit=MAX_DICTIONARY_BYTES)
 
     def read(self, size: int) -> bytes:
         data = b""
@@ -147,14 +147,14 @@ class _Bounded:
 
     def __init__(self, source: Any, most: int) -> None:
         self._source, self._left = source, float(most)
-        self.header_left = float(HEADER)
+        self.header_left = float(MAX_HEADER_BYTES)
 
     def read(self, size: int) -> bytes:
         data: bytes = self._source.read(size)
         self._left -= len(data)
         self.header_left -= len(data)
         if self.header_left < 0:
-            raise tarfile.ReadError(f"a header is longer than {HEADER} bytes")
+            raise tarfile.ReadError(f"a header is longer than {MAX_HEADER_BYTES} bytes")
         if self._left < 0:
             raise tarfile.ReadError("the archive is too large")
         return data
@@ -173,7 +173,7 @@ def _members(archive: Path, limits: Limits) -> Iterator[tuple[tarfile.TarFile, t
             source = gzip.GzipFile(fileobj=handle)
         elif magic.startswith(b"BZh"):
             source = bz2.BZ2File(handle)
-        bounded = _Bounded(source, min(most, max(SMALL, RATIO * archive.stat().st_size)))
+        bounded = _Bounded(source, min(most, max(SMALL_BYTES, MAX_RATIO * archive.stat().st_size)))
         with tarfile.open(fileobj=cast("IO[bytes]", bounded), mode="r|") as tar:
             stream = cast("Any", tar)
             while True:
@@ -185,7 +185,7 @@ def _members(archive: Path, limits: Limits) -> Iterator[tuple[tarfile.TarFile, t
                 # Skip unread content, and clear tarfile's list of members, which would grow.
                 stream.fileobj.seek(stream.offset)
                 stream.members = []
-                bounded.header_left = HEADER
+                bounded.header_left = MAX_HEADER_BYTES
 
 
 def _reason(member: tarfile.TarInfo, name: PurePosixPath, limits: Limits) -> str | None:

@@ -188,7 +188,7 @@ class ControlSurface(Surface):
         self._processes = {process.name: process for process in processes}
 
     def own(self, path: str, query: str, moment: int) -> Answer:
-        """See Surface: /_replay/<process>/<what>."""
+        """Return the recorded data for a path of the form /_replay/<process>/<what>."""
         match = re.fullmatch(r"/_replay/([\w-]+)/(.+)", path)
         process = self._processes.get(match[1]) if match else None
         return process.harness(match[2], moment) if match and process else UNKNOWN_PATH
@@ -211,15 +211,15 @@ class SimSurface(Surface):
         return event
 
     def reachable(self, moment: int) -> str:
-        """See Surface."""
+        """Return whether the simulator answered, hung or refused at that recorded moment."""
         return _status_state(self._event(moment))
 
     def mute(self, since: int, moment: int) -> bool:
-        """See Surface."""
+        """Return whether a request to the simulator that was sent at ``since`` still hangs."""
         return self.reachable(since) == HANG
 
     def own(self, path: str, query: str, moment: int) -> Answer:
-        """See Surface."""
+        """Return the simulator's recorded response for a path at that moment."""
         if path == "/healthz":
             return json_answer({"status": "ok"})
         if path != "/status":
@@ -240,12 +240,12 @@ class NodeSurface(Surface):
     _profiled = False
 
     def reachable(self, moment: int) -> str:
-        """See Surface."""
+        """Return whether the node answered, hung or refused at that moment of the recording."""
         event = self.recording.reach[self.name].at_or_first(moment)
         return str(event.row["state"]) if event else UNKNOWN
 
     def own(self, path: str, query: str, moment: int) -> Answer:
-        """See Surface."""
+        """Return the node's recorded response for a path at that moment."""
         if path in ("/healthz", "/readyz"):
             return self._probe(path[1:], moment)
         if path == "/metrics":

@@ -10,7 +10,7 @@ import pytest
 import yaml
 from tests.support.signalfakes import diagnose, element, run, signal_set
 
-from wkload.steps import MET
+from wkload.steps import OFFER_MET_SHARE
 from wktriage.bundle.redaction import redact_text
 from wktriage.core.categories import SERVERS
 from wktriage.core.errors import UsageError
@@ -18,7 +18,7 @@ from wktriage.core.paths import PROJECT
 from wktriage.diagnosis.advice import next_experiment
 from wktriage.diagnosis.advice.inputs import RunInputs
 from wktriage.diagnosis.decision import causes
-from wktriage.diagnosis.signals.hosts import BUSY, FULL
+from wktriage.diagnosis.signals.hosts import BUSY_CPU_SHARE, FULL_CPU_SHARE
 from wktriage.request import scenarios
 from wktriage.verdict.wording import advice
 from wktriage.verdict.wording.sentences import SentenceContext
@@ -107,15 +107,15 @@ def test_a_host_is_busy_or_full_from_the_same_usage_everywhere() -> None:
     files = [*PROJECT.glob("causes/*.yml"), *PROJECT.glob("src/wktriage/verdict/wording/*.yml")]
     usage = re.compile(r"host_cpu_busy [<>]=? ([\d.]*\d)")
     limits = {float(limit) for file in files for limit in usage.findall(file.read_text())}
-    assert limits == {BUSY, FULL}
+    assert limits == {BUSY_CPU_SHARE, FULL_CPU_SHARE}
 
 
 def test_the_offer_is_met_from_the_same_share_everywhere() -> None:
     files = [f for top in ("scenarios", "causes", "tools/faults") for f in PROJECT.glob(f"{top}/*")]
     files += PROJECT.glob("src/**/*.py")
-    assert [file.name for file in files if str(MET) in file.read_text()] == ["steps.py"]
+    assert [file.name for file in files if str(OFFER_MET_SHARE) in file.read_text()] == ["steps.py"]
     criteria = scenarios.load("smoke-default").success["all"]
-    assert {"signal": "achieved_rate_ratio", "op": ">=", "value": MET} in criteria
+    assert {"signal": "achieved_rate_ratio", "op": ">=", "value": OFFER_MET_SHARE} in criteria
 
 
 def test_every_sentence_is_jinja_and_knows_its_variables() -> None:

@@ -20,7 +20,10 @@ class OtherNumbers:
     """All numbers but two, which would take long to try."""
 
     def __contains__(self, name: object) -> bool:
-        tried = ("number signals.traffic.COUNTERS_STALLED_S", "number detectors.leaks.CROWD")
+        tried = (
+            "number signals.traffic.COUNTERS_STALLED_S",
+            "number detectors.leaks.CROWD_GOROUTINES",
+        )
         return str(name).startswith("number") and name not in tried
 
 
@@ -30,7 +33,7 @@ def test_only_what_decides_a_verdict_changes_it() -> None:
     assert changed["cause window_too_short"]
     assert changed["threshold window_too_short: window_seconds < 20"]
     assert changed["number signals.traffic.COUNTERS_STALLED_S"]
-    assert changed.get("number detectors.leaks.CROWD") is False
+    assert changed.get("number detectors.leaks.CROWD_GOROUTINES") is False
     assert not changed["rule firm_code"]
     assert not changed["cause paused"]
 

@@ -66,7 +66,7 @@ def test_the_function_behind_a_real_change_is_named(
     assert healthy.bundle_id in case.evidence(comment.PAGE).read_text()
     location = verdict["code_locations"][0]
     shares = [call_site.share_of(location, run) for run in (healthy, broken)]
-    assert shares[0] < call_site.REMAINS * location["share"] < shares[1]
+    assert shares[0] < call_site.MIN_REMAINING_SHARE * location["share"] < shares[1]
 
 
 def test_a_function_explains_no_more_than_the_signal_changed(tmp_path: Path) -> None:

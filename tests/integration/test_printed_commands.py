@@ -147,7 +147,7 @@ def test_the_search_after_a_baseline_that_fills_the_host_needs_no_baseline(
     run_printed(shown(verdict, console.variable_options(wukongim_checkout=checkout), run))
     asked, bench = OPTIONS["capacity"].read(accepted[-1]), Bench("compose", True, checkout.parent)
     search = RateSearch(bench, asked.run, asked.p99, asked.max_rate, asked.foreign_load)
-    assert not baseline.needed(bench.check(search._finding()), baseline.COMPARISON)
+    assert not baseline.needed(bench.check(search._first_run()), baseline.COMPARISON)
 
 
 def test_a_load_is_spread_over_more_channels_by_its_command(

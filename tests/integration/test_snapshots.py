@@ -61,13 +61,16 @@ def test_a_changed_snapshot_is_seen(data: Path) -> None:
 
 @pytest.mark.parametrize(
     ("free", "largest", "says"),
-    [(snapshots.SPARE + 5, 99, "no space for"), (snapshots.SPARE * 9, 5, "are limited to")],
+    [
+        (snapshots.SPARE_BYTES + 5, 99, "no space for"),
+        (snapshots.SPARE_BYTES * 9, 5, "are limited to"),
+    ],
 )
 def test_what_does_not_fit_is_said_before_anything_is_copied(
     data: Path, monkeypatch: pytest.MonkeyPatch, free: int, largest: int, says: str
 ) -> None:
     monkeypatch.setattr(shutil, "disk_usage", lambda of: shutil._ntuple_diskusage(9, 9, free))
-    monkeypatch.setattr(snapshots, "LARGEST", largest)
+    monkeypatch.setattr(snapshots, "MAX_BYTES", largest)
     with pytest.raises(UsageError, match=says):
         snapshots.take(data, NODES, "before")
     assert not snapshots.directory(data).exists()

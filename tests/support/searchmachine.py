@@ -136,7 +136,7 @@ class Machine:
         """Add what comparisons would learn on a quiet machine: two pairs are enough then."""
         (own,) = self.folder.glob("noise/*/*.json")
         memory = noise.Memory(own.parent, "calibrated.json", json.loads(own.read_text())["rate"])
-        memory.remember(dict.fromkeys(LIMITS, Variance(0.002**2, noise.TRUSTED)))
+        memory.remember(dict.fromkeys(LIMITS, Variance(0.002**2, noise.TRUSTED_DEGREES)))
 
     def comparison(self) -> tuple[str, dict[str, str]]:
         """Return the outcome in comparison.json, and the change of each signal that decides."""

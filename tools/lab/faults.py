@@ -13,7 +13,7 @@ from msgspec import Meta
 
 from tools.lab.actions import LoadKind, Step
 from tools.lab.containers import Containers
-from wkload.steps import MET
+from wkload.steps import OFFER_MET_SHARE
 from wktriage.core.categories import CategoryName, ComponentName
 from wktriage.core.declarations import Declared, PredicateTree, Purpose, convert, shown
 from wktriage.core.errors import UsageError
@@ -131,7 +131,7 @@ def _like(default: object, value: Any, where: str) -> Any:
 def _fill(value: Any, parameters: Mapping[str, Any], where: str) -> Any:
     """Replace values that are exactly ``$name`` with that parameter, at any depth."""
     if value == scenarios.OFFER_MET:
-        return MET
+        return OFFER_MET_SHARE
     if isinstance(value, str) and value.startswith("$"):
         name = value[1:]
         if name not in parameters:

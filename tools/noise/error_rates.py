@@ -80,7 +80,7 @@ class Machine:
             result, seen = self._compare(random, self.factor, change, noise.learned(memory))
             if self.knows == LEARNED:
                 memory.insert(0, seen)
-            del memory[noise.REMEMBERED :]
+            del memory[noise.REMEMBERED_DEGREES :]
             results.append(result)
         return results[WARM_UP:]
 

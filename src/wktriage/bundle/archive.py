@@ -157,7 +157,10 @@ def _is_zip(file: Path) -> bool:
 
 
 class _SmallReads(io.FileIO):
-    """Python reads a zip's whole index at once, and then needs ten times its size."""
+    """A file that refuses large reads, so that a zip with a huge index can't exhaust memory.
+
+    Python reads the whole index at once, and then needs ten times its size.
+    """
 
     def read(self, size: int | None = -1) -> bytes:
         if size is not None and size > _INDEX_CAP:
@@ -167,7 +170,7 @@ class _SmallReads(io.FileIO):
 
 def _unzip(archive: Path, target: Path, limits: archives.Limits) -> list[str]:
     """Unpack a zip within the limits of a tar archive, or return why it is refused."""
-    most = min(limits.total_bytes, max(archives.SMALL, _ZIP_RATIO * archive.stat().st_size))
+    most = min(limits.total_bytes, max(archives.SMALL_BYTES, _ZIP_RATIO * archive.stat().st_size))
     try:
         with _SmallReads(archive) as raw, zipfile.ZipFile(raw) as packed:
             members = {

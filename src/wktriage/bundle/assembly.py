@@ -174,7 +174,7 @@ def _fill(
 
 
 def _at_its_rate(run: RunRecord, stage: Path) -> RunRecord:
-    """Return the run with the rate that its steps chose for the window, if it had any."""
+    """Return the run's record with the rate that its capacity steps chose, if it had such steps."""
     rate = number((read_object(stage / "load.json") or {}).get("offered_rate"))
     if not (run.load and run.load.get("steps") and rate and rate > 0):
         return run
@@ -182,7 +182,10 @@ def _at_its_rate(run: RunRecord, stage: Path) -> RunRecord:
 
 
 def _by_user(document: Any) -> Any:
-    """Correct the reason of those who missed a Ctrl-C, and only saw the controller go."""
+    """Return a JSON document that gives the user, not the controller, as the reason for the end.
+
+    After Ctrl-C, collectors only notice that the controller has gone.
+    """
     ended_by = manifest.ENDED_BY
     return json.loads(json.dumps(document).replace(ended_by["controller"], ended_by["user"]))
 

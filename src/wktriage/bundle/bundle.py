@@ -93,7 +93,7 @@ class Bundle(EvidenceFiles):
 
     @cached_property
     def texts(self) -> list[str]:
-        """The files that may each have log lines, stacks and pprof's table. A run has none."""
+        """The pasted text files, which may hold logs, stacks or pprof's table; empty for a run."""
         return []
 
     @cached_property

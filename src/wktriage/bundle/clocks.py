@@ -13,7 +13,7 @@ SCHEMA_VERSION: Final = 1
 SUFFIX = ".clock.json"
 """Suffix of the file with one host's clock readings."""
 
-DRIFT = 200e-6
+MAX_DRIFT_RATE = 200e-6
 """Largest normal drift between two clocks, in seconds per second: twice that of quartz clocks."""
 
 
@@ -82,7 +82,7 @@ def step(before: ClockReading | None, after: ClockReading | None) -> float | Non
     if begin is None or end is None:
         return None
     change = float(after["offset_s"]) - float(before["offset_s"])
-    explained = before["uncertainty_s"] + after["uncertainty_s"] + DRIFT * abs(end - begin)
+    explained = before["uncertainty_s"] + after["uncertainty_s"] + MAX_DRIFT_RATE * abs(end - begin)
     return round(change, 6) if abs(change) > explained else 0.0
 
 

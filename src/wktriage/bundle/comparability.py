@@ -47,7 +47,7 @@ def fingerprint_of(bundle: Bundle) -> Mapping[str, Any]:
 
 
 def _has_its_mappings(document: Mapping[str, Any]) -> bool:
-    """Return whether a fingerprint has inputs, and nothing else where a mapping belongs."""
+    """Return whether a fingerprint has ``inputs``, and all its sections are mappings."""
     if not isinstance(inputs := document.get("inputs"), dict):
         return False
     load = inputs.get("load")
@@ -77,7 +77,10 @@ def at(inputs: Mapping[str, Any], path: str) -> Any:
 
 
 def other_class(one: Mapping[str, Any], other: Mapping[str, Any]) -> dict[str, str]:
-    """Return why two runs are different classes of evidence, and the remedy, by reason code."""
+    """Return why two runs are of kinds that can't be compared, such as on clean and on old data.
+
+    Each text includes the remedy, and is keyed by a code for the reason.
+    """
     found = {}
     modes = measured_mode(one), measured_mode(other)
     if None in modes or modes[0] != modes[1]:

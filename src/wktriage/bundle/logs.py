@@ -94,7 +94,7 @@ class Repeats:
 
     @classmethod
     def starting_with(cls, entry: Entry, stamp: bytes) -> Repeats:
-        """Start with the first entry."""
+        """Create the record of a repeated error from its first log entry."""
         shared = {
             written: f"{name} {value}"
             for name, value, written in log_entries.fields(entry.fields)
@@ -114,7 +114,7 @@ class Repeats:
         return cls(entry, stamp, stamp, shared, details)
 
     def add(self, entry: Entry, stamp: bytes) -> None:
-        """Take another entry into account."""
+        """Add another log entry of this error, keeping only the values that all entries share."""
         if stamp:
             self.first, self.last = min(self.first or stamp, stamp), max(self.last, stamp)
         self.survived = False
@@ -261,7 +261,7 @@ def _mark_survived(errors: Iterable[Template], file: str, ready_at: bytes) -> No
 
 
 def _last_words(tail: bytes) -> list[bytes]:
-    """Return the last line of a text, if it is a wrapped error without a level, or says so."""
+    """Return the last line of a log if it looks like the error that ended the program."""
     for line in reversed(tail.splitlines()[-10:]):
         text = unwrap(line).text.strip(b" \t`")
         if text and not log_entries.SUPERVISOR.match(text):

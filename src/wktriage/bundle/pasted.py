@@ -91,7 +91,10 @@ def to_bundle(given: Sequence[Path], target: Path) -> Path:
 
 
 def _profile(file: Path) -> bytes:
-    """Return what may be a profile in its binary form. One that is too large stays so."""
+    """Return a file's bytes, converted to binary pprof if it is a heap profile in text form.
+
+    Of an oversized file, just enough is read for the caller to refuse it.
+    """
     data = b"".join(islice(_blocks(file), pprof.CAP // _BLOCK + 1))
     return (len(data) <= pprof.CAP and pprof.of_text(data)) or data
 

@@ -77,7 +77,7 @@ class NodeProfiles:
 
     @property
     def through_window(self) -> list[Source]:
-        """The samples in their order; of those outside a quiet window, only the last before it."""
+        """The goroutine samples in order, from the last before the window to the last in it."""
         before = sum("/before-" in sample.files[0] for sample in self.samples)
         return [s for s in self.samples[max(0, before - 1) :] if "/after-" not in s.files[0]]
 

@@ -23,13 +23,13 @@ from wktriage.core.times import iso
 from wktriage.core.topology import Node, api_node
 from wktriage.core.yaml_files import read_mapping
 
-SCRAPES = 60
+MAX_SCRAPES = 60
 """Most scrapes to fetch per node; in a longer window they are evenly spaced."""
 
-BEFORE = 120
+LOOKBACK_SECONDS = 120
 """Seconds before the window in which to look for each node's first scrape."""
 
-MISSED = 3
+MAX_MISSED_SCRAPES = 3
 """After so many scrape intervals without a sample, a target is gone. One is normal, and the newest
 sample may still be on its way."""
 
@@ -64,7 +64,7 @@ def fetch(server: Prometheus, folder: Path, start: float, end: float) -> Scraped
         api_node(n, PROMETHEUS, by_id[n][-1].address, identified=n in ids) for n in sorted(by_id)
     ]
     newest = max(max(target.up) for target in targets)
-    if newest <= start or end - newest > MISSED * _interval(targets):
+    if newest <= start or end - newest > MAX_MISSED_SCRAPES * _interval(targets):
         raise UsageError(
             f"Prometheus has nothing about {', '.join(node.name for node in nodes)} after "
             f"{iso(newest)}: either all of them were gone, or it did not scrape. Choose a window "
@@ -79,7 +79,7 @@ def fetch(server: Prometheus, folder: Path, start: float, end: float) -> Scraped
     _write_rows(folder / "health.jsonl", probes)
     hosts = {_host(target.address) for target in targets}
     for file, fields in read_mapping(Path(__file__).with_suffix(".yml")).items():
-        _write_rows(folder / file, _of_hosts(_rows(server, file, fields, start, end), hosts))
+        _write_rows(folder / file, _rows_of_hosts(_rows(server, file, fields, start, end), hosts))
     groups = sorted({target.matchers(prometheus_targets.CLUSTER_LABELS) for target in targets})
     return ScrapedCluster(nodes, server.selector or " or ".join(groups))
 
@@ -102,7 +102,7 @@ def _scrapes(targets: Sequence[Target], newest: float) -> Scrapes:
     }
     # Service discovery removes the target of a node that is gone, so that nothing fails.
     last = max(scrapes)
-    if (missed := int((newest - last) / interval)) >= MISSED:
+    if (missed := int((newest - last) / interval)) >= MAX_MISSED_SCRAPES:
         scrapes |= dict.fromkeys(newest - n * interval for n in range(missed))
     return dict(sorted(scrapes.items()))
 
@@ -121,12 +121,12 @@ def _write_scrapes(
         file.write_bytes(gzip.compress(text) if file.suffix == ".gz" else text)
 
     inside = [time for time in scrapes if time > start]
-    before = [time for time in scrapes if start - BEFORE < time <= start][-1:]
+    before = [time for time in scrapes if start - LOOKBACK_SECONDS < time <= start][-1:]
     for time in [time for time in (*before, *inside) if scrapes[time]][:1] or inside[:1]:
         write(f"node{number}-before.prom", time)
     for time in inside[-1:]:
         write(f"node{number}.prom", time)
-    for time in inside[:: -(-len(inside) // SCRAPES) or 1]:
+    for time in inside[:: -(-len(inside) // MAX_SCRAPES) or 1]:
         write(f"series/node{number}/{round(time * 1000)}.prom.gz", time)
 
 
@@ -144,7 +144,7 @@ def _durations(
 
 
 def _probes(node: str, scrapes: Scrapes, durations: Mapping[float, float]) -> list[dict[str, Any]]:
-    """Return a health row for each scrape. Those before the window tell a restart from a start."""
+    """Return a row of health.jsonl for each scrape of a node: healthy if the scrape succeeded."""
     return [
         {
             "sample_time": iso(time),
@@ -165,8 +165,8 @@ def _host(address: str) -> str:
     return re.sub(r":\d+$", "", address)
 
 
-def _of_hosts(rows: list[dict[str, Any]], hosts: Collection[str]) -> list[dict[str, Any]]:
-    """Return the rows of the nodes' hosts. The only host is theirs even under another name."""
+def _rows_of_hosts(rows: list[dict[str, Any]], hosts: Collection[str]) -> list[dict[str, Any]]:
+    """Keep the rows that are about these hosts; if all are about one host, keep them anyway."""
     alone = len({row["host"] for row in rows}) == 1
     return [row for row in rows if alone or _host(row["host"]) in hosts]
 

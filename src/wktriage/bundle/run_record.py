@@ -29,7 +29,10 @@ class FailedTask(msgspec.Struct, frozen=True):
 
 
 class RunRecord(msgspec.Struct, frozen=True):
-    """A run may end at any step, so every field may be unknown. Durations are in seconds."""
+    """The contents of run.json. Any field may be unknown, since a run may end at any step.
+
+    Durations are in seconds.
+    """
 
     # From the request.
     bundle_id: str = ""

@@ -15,7 +15,7 @@ from wktriage.core.errors import InfraError, UsageError
 NAMESPACE = "wktriage"
 """Signature namespace (ssh-keygen -n): signatures made for other purposes are not accepted."""
 
-SECONDS = 20
+TIMEOUT_SECONDS = 20
 
 
 def signer(bundle: Path, signature: Path, allowed: Path) -> tuple[str | None, str]:
@@ -44,7 +44,7 @@ def _keygen(
     words = ["ssh-keygen", "-Y", action, "-s", str(signature), "-f", str(allowed), *more]
     try:
         done = subprocess.run(
-            words, input=manifest, capture_output=True, timeout=SECONDS, check=False
+            words, input=manifest, capture_output=True, timeout=TIMEOUT_SECONDS, check=False
         )
     except (OSError, subprocess.TimeoutExpired) as exc:
         raise InfraError(f"ssh-keygen does not work: {exc}") from exc

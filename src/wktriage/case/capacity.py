@@ -10,12 +10,14 @@ NAME = "capacity.json"
 
 
 class RatePoint(msgspec.Struct, frozen=True):
-    """A short ``step`` (from 1) or the window (0) of a run, at an offered ``rate`` in messages/s.
+    """One measurement of a capacity search: whether an offered ``rate`` (messages/s) passed.
 
-    ``clean`` is false on the cluster that found the region of the limit. ``p99`` and ``mean`` are
-    the clients' send latency, ``stages`` its known parts, in seconds. A failure doesn't count if a
-    single stall, an earlier overload or the profilers explain it. A step that passed doesn't count
-    if a whole window at its rate had errors or a crash.
+    ``step`` numbers the short steps of a run from 1; 0 is its full-length window. ``clean`` is
+    false on the first cluster, which the search overloads. ``p99`` and ``mean`` are the clients'
+    send latency, and ``stages`` its parts, in seconds.
+
+    ``counts`` is false for a failure that a single stall, an earlier overload or the profilers
+    explain, and for a passed step at whose rate a window had errors or a crash.
     """
 
     rate: float
@@ -55,13 +57,20 @@ class Capacity(msgspec.Struct, frozen=True):
 
     @property
     def contradiction(self) -> tuple[float, float] | None:
-        """The highest rate that passed and the lowest that failed, if that one is no higher."""
+        """The highest rate that passed and the lowest that failed, if they contradict each other.
+
+        None in the normal case, in which every failed rate is above every passed one.
+        """
         passed, failed = self._highest_pass, self._lowest_failure
         return (passed, failed) if passed >= failed else None
 
     @property
     def lower(self) -> RatePoint | None:
-        """The highest pass below every failure, up to what a clean cluster carried."""
+        """The lower bound of the capacity: the highest rate that safely passed; None if none did.
+
+        It must be below every rate that failed, and a freshly started cluster must have passed this
+        rate or a higher one.
+        """
         passes = self._those(passed=True)
         confirmed = max((point.rate for point in passes if point.clean), default=0.0)
         safe = [p for p in passes if p.rate < self._lowest_failure and p.rate <= confirmed]
@@ -69,7 +78,11 @@ class Capacity(msgspec.Struct, frozen=True):
 
     @property
     def upper(self) -> RatePoint | None:
-        """The lowest failure above every pass, from where a clean cluster failed."""
+        """The upper bound of the capacity: the lowest rate that surely fails; None if none does.
+
+        It must be above every rate that passed, and a freshly started cluster must have failed at
+        this rate or a lower one.
+        """
         failures = self._those(passed=False)
         confirmed = min((point.rate for point in failures if point.clean), default=math.inf)
         over = [p for p in failures if p.rate > self._highest_pass and p.rate >= confirmed]

@@ -20,10 +20,10 @@ from wktriage.diagnosis import signals
 from wktriage.diagnosis.document import CodeLocation
 from wktriage.diagnosis.findings.finding import named
 from wktriage.diagnosis.scaling.document import Fit, GrowthEntry, amount
-from wktriage.diagnosis.scaling.fit import EXCESS
+from wktriage.diagnosis.scaling.fit import EXCESS_EXPONENT
 from wktriage.diagnosis.text import show
 from wktriage.profiles.stacks import Frame
-from wktriage.request.dimensions import DIMENSIONS, UNSEEN, Along
+from wktriage.request.dimensions import DIMENSIONS, TEST_SIZE_FACTOR, Along
 
 VERSION = 2
 CALL_SITE_SERIES, UNSEEN_SERIES = "call_site", "unseen"
@@ -45,7 +45,10 @@ busy machine, and the rate is the offered one. A side whose deliveries are late 
 
 
 class Flaw(msgspec.Struct, frozen=True):
-    """Why a run supports no passing answer. ``text`` ends a sentence that begins with the run."""
+    """A crash, error, loss or lack of evidence that keeps a run from counting as a success.
+
+    ``text`` completes a sentence that begins with the run's name.
+    """
 
     kind: Literal["crash", "errors", "lost_deliveries", "missing_evidence"]
     text: str
@@ -71,7 +74,7 @@ class Run(msgspec.Struct, frozen=True):
 
     @property
     def lacks_evidence(self) -> bool:
-        """Whether a crash, an error or a lost delivery may have gone unseen in it."""
+        """Whether the run's evidence is too incomplete to rule out crashes, errors and losses."""
         return self.flaw is not None and self.flaw.kind == "missing_evidence"
 
     @property
@@ -126,12 +129,12 @@ class Series:
 
     @property
     def counted(self) -> list[Trial]:
-        """The trials that count."""
+        """The trials that were not excluded, for example as disturbed."""
         return [trial for trial in self.trials if trial.excluded is None]
 
     @property
     def runs(self) -> list[Run]:
-        """The runs that count."""
+        """The runs of all trials that were not excluded."""
         return [run for trial in self.counted for run in trial.runs]
 
     @property
@@ -147,7 +150,7 @@ class Series:
         return len(list(takewhile(lambda trial: trial.disturbed, reversed(self.trials))))
 
     def counted_runs(self, side: Side) -> list[Run]:
-        """Return the runs of a side that count."""
+        """Return the control's or the treatment's runs, without those of excluded trials."""
         return [run for trial in self.counted for its, run in trial.by_side if its is side]
 
 
@@ -210,7 +213,7 @@ class SignalChange(msgspec.Struct, frozen=True):
 
     @property
     def idle_parts(self) -> str:
-        """The idle parts with their unit; empty if they were not measured."""
+        """What base and head cost without any load, with the unit; empty if not measured."""
         return ", ".join(map(self._shown, self.idle)) if any(self.idle) else ""
 
     def _shown(self, value: float | None) -> str:
@@ -310,7 +313,7 @@ class Growth(msgspec.Struct, frozen=True):
     at: int
 
     def far(self, cost: GrowthEntry) -> float:
-        """Return the extrapolated value of a cost."""
+        """Return a cost extrapolated to the size ``at``."""
         return cost.at(self.at / self.fit.sizes[-1])
 
     def extrapolation(self, cost: GrowthEntry) -> str:
@@ -347,7 +350,7 @@ class GrowthTest(msgspec.Struct, frozen=True):
     def expectation(self) -> str:
         """The prediction and what would refute it, as sentences."""
         cost = self.finding
-        least = cost.values[-1] * UNSEEN ** (cost.expected_exponent + EXCESS)
+        least = cost.values[-1] * TEST_SIZE_FACTOR ** (cost.expected_exponent + EXCESS_EXPONENT)
         return (
             f"With {self.size} {self.items}, the fit predicts {amount(self.predicted, cost.unit)} "
             f"for {cost.name}. Less than {amount(least, cost.unit)} would refute its growth."
@@ -446,7 +449,7 @@ class CaseFile(msgspec.Struct, frozen=True):
 
     @property
     def counted(self) -> Series:
-        """The trials of all series that count."""
+        """All trials of the case that were not excluded."""
         return Series(Series(self.trials).counted)
 
     @property
@@ -457,7 +460,7 @@ class CaseFile(msgspec.Struct, frozen=True):
 
     @property
     def proven(self) -> CallSiteTest | GrowthTest | None:
-        """The test of a call site, if it supports that call site."""
+        """The test of a suspected line of code, if it confirmed that line; or else None."""
         test = self.call_site or self.growth_test
         return test if test and test.outcome is Outcome.SUPPORTED else None
 

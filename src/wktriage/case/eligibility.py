@@ -140,7 +140,10 @@ def _unnamed(verdict: Verdict) -> str | None:
 
 
 def _leaders_proven(case: Case) -> bool:
-    """Return whether a settled start cured missing routes. It is a workaround, and no setting."""
+    """Return whether an experiment showed that waiting for stable leaders cures missing routes.
+
+    That is only a workaround, so the code may still need a change.
+    """
     return any(
         each.registration.variable.knob == "start_at_once" and each.outcome is Outcome.SUPPORTED
         for each in (case.experiments if case.verdict["component"] == "presence" else ())

@@ -229,7 +229,10 @@ class Case:
 
 
 def _foreign(document: CaseFile) -> CaseFile:
-    """Return a case without its author's options and next steps: either can be any command."""
+    """Mark somebody else's case as foreign, and drop its options and suggested commands.
+
+    Either could make the user run anything.
+    """
 
     def quoted(answer: Answer | None) -> Answer | None:
         return replace(answer, next=(), command="") if answer else None

@@ -85,7 +85,7 @@ def _words(
     given: int | tuple[str, ...],
     change: Callable[[str], str] = str,
 ) -> list[str]:
-    """Return an option in the form for ansible-playbook."""
+    """Turn a parsed Click option back into command-line arguments for ansible-playbook."""
     name = option.opts[-1]
     if isinstance(given, int):
         return [name] * given

@@ -52,7 +52,7 @@ def is_name(text: object) -> bool:
 
 
 def name(text: object, placeholder: str) -> str:
-    """Return a name from evidence as an argument of :func:`line`, or else the placeholder."""
+    """Return ``text`` if it is a plain name that is safe in a command, or else the placeholder."""
     return str(text) if is_name(text) else placeholder
 
 
@@ -160,7 +160,7 @@ def option(variable: str) -> str:
 
 
 def argument(text: str, placeholder: str) -> str:
-    """Return a name or path of any origin as an argument of :func:`line`, or the placeholder."""
+    """Return a name or path if it is safe in a printed command, or else the placeholder."""
     return str(_safe(text, placeholder))
 
 

@@ -88,7 +88,7 @@ def note_named(directory: str) -> None:
 
 
 def surrounding_checkout() -> str | None:
-    """Return what looks like a WuKongIM checkout around the current directory. Anybody's may."""
+    """Return the WuKongIM checkout that contains the current directory; it may be untrusted."""
     here = Path.cwd()
     top = next((each for each in (here, *here.parents) if (each / ".git").exists()), None)
     if top is None:

@@ -11,7 +11,7 @@ REPLACED = "WKTRIAGE_REPLACED"
 
 
 def noted(changed: Mapping[str, str]) -> dict[str, str]:
-    """Return a changed environment for a child process, in which :func:`original` works."""
+    """Return a child's environment with a note of our changes, for :func:`original` to undo."""
     user = original()
     replaced = {name: user.get(name) for name in changed if changed[name] != user.get(name)}
     return {**changed, REPLACED: json.dumps(replaced)}

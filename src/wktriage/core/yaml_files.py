@@ -15,7 +15,7 @@ T = TypeVar("T")
 # The C loader is ten times as fast; loading YAML takes most of the startup time.
 _LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 
-DEPTH, EVENTS, MERGED = 40, 400_000, 5_000
+MAX_DEPTH, MAX_EVENTS, MAX_MERGED_KEYS = 40, 400_000, 5_000
 """Limits for YAML from evidence: nesting depth, parser events, keys of a mapping after merging."""
 
 
@@ -25,7 +25,7 @@ class _EvidenceLoader(_LOADER):  # type: ignore[misc, valid-type] # one of two c
     def flatten_mapping(self, node: yaml.MappingNode) -> None:
         """Apply the merge keys of a mapping."""
         super().flatten_mapping(node)
-        if len(node.value) > MERGED:
+        if len(node.value) > MAX_MERGED_KEYS:
             raise yaml.YAMLError("merge keys make a mapping too large")
 
 
@@ -42,7 +42,7 @@ def parse_evidence(text: str) -> Any:
                 depth += 1
             elif isinstance(event, yaml.CollectionEndEvent):
                 depth -= 1
-            if depth > DEPTH or number > EVENTS:
+            if depth > MAX_DEPTH or number > MAX_EVENTS:
                 raise ValueError("too deep or too large")
         return yaml.load(text, Loader=_EvidenceLoader)  # noqa: S506 (safe)
     except (

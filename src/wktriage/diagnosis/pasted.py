@@ -72,7 +72,7 @@ def choose_hypothesis(decision: Decision) -> str:
 
 
 def _classified(diagnosis: Diagnosis) -> Diagnosis:
-    """Give a crash only the category and component that its stack shows: there is no symptom."""
+    """Set a pasted crash's category from the function names in its stack, for lack of a symptom."""
     if diagnosis.code is None:
         return diagnosis
     ours = [frame.function for frame in diagnosis.code.frames if frame.function.startswith(MODULE)]
@@ -101,7 +101,7 @@ def is_on_path(finding: Finding) -> bool:
 
 
 def _of_one_process(crash: Finding) -> Finding:
-    """Name no node. Nothing else shows why the process gave up, so its own words are the cause."""
+    """Adapt a crash to pasted files: it names no node, and is the cause if it is in own code."""
     facts = msgspec.structs.replace(crash.facts[0], nodes=()), *crash.facts[1:]
     return replace(crash, facts=facts, proof=Proof.FIRM if crash.frame.own else Proof.NONE)
 

@@ -14,7 +14,7 @@ from collections.abc import Container, Iterable, Iterator, Sequence
 from itertools import islice, pairwise
 from typing import NamedTuple
 
-from wktriage.profiles.consumers import MOST
+from wktriage.profiles.consumers import DOMINANT_SHARE
 from wktriage.profiles.path_costs import PathChange
 from wktriage.profiles.stacks import Frame, Frames
 
@@ -205,7 +205,10 @@ class ProfileDiff:
     def _deepest(self, key: Key) -> Key:
         """Follow a change down to the last function that has most of it, and of its evidence."""
         stacks = self._unexplained_stacks(key)
-        whole, least = self._excess(stacks), max(self._needed, MOST * self._evidence(stacks))
+        whole, least = (
+            self._excess(stacks),
+            max(self._needed, DOMINANT_SHARE * self._evidence(stacks)),
+        )
         calls = self._heaviest(stacks).calls
         for call in reversed(list(pairwise(calls[calls.index(key[0]) :]))):
             # The whole function, unless one of its calls shows the change more clearly.
@@ -214,7 +217,8 @@ class ProfileDiff:
             )
             if (
                 evidence >= least
-                and self._excess(self._unexplained_stacks(deeper) & stacks) / whole >= MOST
+                and self._excess(self._unexplained_stacks(deeper) & stacks) / whole
+                >= DOMINANT_SHARE
             ):
                 return deeper
         return key
@@ -262,7 +266,7 @@ class ProfileDiff:
         in_callee = self._excess(self._stacks[cost.calls[depth : depth + 2]] & stacks)
         return FunctionChange(
             key[0],
-            cost.calls[depth + 1] if abs(in_callee) >= MOST * abs(excess) else "",
+            cost.calls[depth + 1] if abs(in_callee) >= DOMINANT_SHARE * abs(excess) else "",
             before * self._before.scale,
             now * scale,
             excess * scale,

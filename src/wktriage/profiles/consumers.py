@@ -8,10 +8,10 @@ from dataclasses import dataclass, field
 
 from wktriage.profiles.stacks import Frame, Frames, Stack, launchers, owner
 
-HELPERS = 3
+HELPER_DEPTH = 3
 """How many calls deep a function's helpers are. What a dispatcher passes on is done deeper down."""
 
-MOST = 2 / 3
+DOMINANT_SHARE = 2 / 3
 """A function of whose cost one callee has this share only passes the work on."""
 
 FORCED_COLLECTION = "runtime.GC"
@@ -43,7 +43,7 @@ class Consumer:
     callees: dict[str, float] = field(default_factory=lambda: defaultdict(float))
 
     def add(self, node: str, frame: Frame, stack: Stack) -> None:
-        """Count a stack of a node for one of the function's lines."""
+        """Add the value of a node's sampled stack to this function, and to its line ``frame``."""
         self.value += stack.value
         self.lines[frame] += stack.value
         self.nodes[node] += stack.value
@@ -89,7 +89,7 @@ def with_helpers(stacks: Mapping[str, Iterable[Stack]]) -> dict[str, Consumer]:
         counted: list[str] = []
         for frame in own:
             name = frame.declaration
-            if len(counted) > HELPERS or (counted and name in wrappers):
+            if len(counted) > HELPER_DEPTH or (counted and name in wrappers):
                 break
             if name not in counted:
                 consumers[name].add(node, frame, stack)

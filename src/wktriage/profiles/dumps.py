@@ -30,10 +30,10 @@ UNSTATED = "blocked or running"
 MARKS = (b"goroutine ", b"panic", b"PANIC", b"fatal", b"FATAL\t", b"DATA RACE", b"SIG")
 """A dump or a crash starts with a line that has one of these."""
 
-NEARBY = 40
+MAX_GAP_LINES = 40
 """Most lines between a message and its stack: gin prints the whole request there."""
 
-INTERRUPTIONS = 5
+MAX_INTERLEAVED_LINES = 5
 """Most log lines between the lines of one goroutine. With more, the log has simply gone on."""
 
 _LINE_CAP, _IDS_CAP = 1000, 10_000
@@ -100,9 +100,10 @@ class PrintedCrash(NamedTuple):
 
 @dataclass
 class Traces:
-    """The stacks of a text. ``logged`` has the first others, by the line that they belong to.
+    """All Go stack traces in a text: goroutine dumps, crashes, and stacks that a logger printed.
 
-    ``lines`` are the numbers of those that are nothing but a stack, as far as they were counted.
+    ``logged`` has the first few of the latter, by the number of their log line. ``lines`` are the
+    numbers of the lines that hold nothing but a part of a stack.
     """
 
     dumps: list[Profile] = field(default_factory=list)
@@ -190,7 +191,7 @@ class _Stream:
         self._known: dict[tuple[bytes, bytes], Frame] = {}
 
     def repeats(self, number: int, text: bytes) -> bool:
-        """Read a line if it is a call or source that was seen before, as most of a dump are."""
+        """Try the fast path for a stack line that was parsed before; return whether it applied."""
         entry = self._entry
         if entry is None or not entry.state:
             return False
@@ -202,7 +203,7 @@ class _Stream:
             self._call = function
         else:
             return False
-        self._after_blank, self.until = False, number + NEARBY
+        self._after_blank, self.until = False, number + MAX_GAP_LINES
         return True
 
     def feed(self, number: int, text: bytes) -> bool:
@@ -234,9 +235,9 @@ class _Stream:
         self._end_dump()
 
     def _is_wanted(self, text: bytes) -> bool:
-        """Return whether the stack in a line may be a crash, a dump, or one of the first others.
+        """Return whether a stack that is embedded in a log line is worth parsing.
 
-        Reading it takes a millisecond, and a log may have one in every line.
+        Crashes and dumps are, but only the first few others: each takes a millisecond.
         """
         if self._crash or self._alarm or (self._counted and len(self._traces.logged) < STACKS_CAP):
             return True
@@ -248,13 +249,13 @@ class _Stream:
         if self._stack_line(number, text[:_LINE_CAP]):
             self._after_blank = False
             if self._crash or self._alarm or (self._entry and self._entry.state):
-                self.until = number + NEARBY
+                self.until = number + MAX_GAP_LINES
             # A sentence may end like a call: only the source below it shows that it is one.
             return self._entry is not None or self._call_line != number
         # A log line may get in between the lines of a goroutine.
         aside, entry = bool(_ASIDE.match(text)), self._entry
         inside = (aside or not self._after_blank) and number <= self.until and not _alarms(text)
-        if entry and entry.state and inside and entry.interruptions < INTERRUPTIONS:
+        if entry and entry.state and inside and entry.interruptions < MAX_INTERLEAVED_LINES:
             entry.interruptions += not aside
             return aside
         self._other(number, text)
@@ -289,7 +290,7 @@ class _Stream:
             self._entry = _Entry(number, ignored=True)
         elif _NEW_DUMP.search(text):
             self.finish()
-            self.until = number + NEARBY
+            self.until = number + MAX_GAP_LINES
         else:
             return False
         return True
@@ -338,7 +339,7 @@ class _Stream:
         if race or self._crash is None or self._crash.origin == "race":
             self.finish()
             self._crash = PrintedCrash("race" if race else "runtime", message, number)
-        self.until = number + NEARBY
+        self.until = number + MAX_GAP_LINES
 
     def _other(self, number: int, text: bytes) -> None:
         self._end_stack()
@@ -348,7 +349,10 @@ class _Stream:
             # The message goes on, as that of a parser does with its first complaint.
             self._crash = crash._replace(heading=b"%s %s" % (crash.heading, text[:400].strip()))
         if _alarms(text):
-            self._alarm, self.until = PrintedCrash("log", text[:4000], number), number + NEARBY
+            self._alarm, self.until = (
+                PrintedCrash("log", text[:4000], number),
+                number + MAX_GAP_LINES,
+            )
 
     def _end_stack(self) -> None:
         entry, self._entry, self._after_gin = self._entry, None, False

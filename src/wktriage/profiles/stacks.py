@@ -16,10 +16,10 @@ MODULE = "github.com/WuKongIM/WuKongIM/"
 DEPTH, NAME_CAP = 128, 300
 """Frames kept of a stack (as many as Go records), and characters kept of a name."""
 
-LAUNCHED = 5
+MIN_LAUNCHED_PACKAGES = 5
 """A function that starts so many different ones is a wrapper around ``go``, not a worker."""
 
-WRAPPERS = 5
+MAX_LOGGER_FRAMES = 5
 """Most frames that a logger and its wrappers put on top of the line that called them."""
 
 _CLOSURE = re.compile(r"(?:\.(?:func|gowrap|deferwrap)\d|-fm$|-range\d).*")
@@ -155,7 +155,7 @@ def _names(function: str, file: str) -> tuple[str, str, bool]:
 
 
 def _as_written(function: str, file: str) -> str:
-    """Return a closure of Go's library to its package: inlined, it has the name of its caller."""
+    """Correct the package of an inlined closure of Go's library, which has its caller's name."""
     folder = _IN_GOROOT.search(file.rpartition("/")[0]) if _CLOSURE.search(function) else None
     package, _, rest = function.rpartition("/")[2].partition(".")
     # A program's own packages can have the same folders, above all "internal".
@@ -165,7 +165,7 @@ def _as_written(function: str, file: str) -> str:
 
 
 def package_of(file: str) -> str:
-    """Return what stands for the import path of a source file: gin's stacks have no other."""
+    """Guess a package's import path from a source file, since gin's stacks don't name it."""
     folder = file.rpartition("/")[0]
     standard = _IN_GOROOT.search(folder)
     return standard[1] if standard else _VERSION.sub("", folder)
@@ -235,20 +235,25 @@ def blamed(frames: Frames, message: str) -> Frames:
         # The last call is only the one that found no room.
         suspects = [frame for frame, _ in Counter(suspects).most_common(1)]
     elif "runtime error" not in message:
-        raising = (n + 1 for n, f in enumerate(suspects[:WRAPPERS]) if _RAISES.search(f.function))
+        raising = (
+            n + 1 for n, f in enumerate(suspects[:MAX_LOGGER_FRAMES]) if _RAISES.search(f.function)
+        )
         outside = suspects[max(raising, default=0) :]
         suspects = list(dropwhile(lambda f: _HELPS.search(f.function), outside)) or suspects
     return frames[frames.index(suspects[0]) :] if suspects else ()
 
 
 def launchers(stacks: Iterable[Sequence[Frame]]) -> set[str]:
-    """Return the wrappers around ``go``, given the server's own frames of many stacks."""
+    """Return the helper functions that only start goroutines for others, such as a ``SafeGo``.
+
+    They are at the root of stacks that go on into many different packages.
+    """
     launched: dict[str, set[str]] = defaultdict(set)
     for frames in filter(None, stacks):
         root = frames[-1].declaration
         first = next((f for f in reversed(frames) if f.declaration != root), None)
         launched[root].update([first.package] if first else [])
-    return {root for root, packages in launched.items() if len(packages) >= LAUNCHED}
+    return {root for root, packages in launched.items() if len(packages) >= MIN_LAUNCHED_PACKAGES}
 
 
 def size_of(frames: Frames) -> int:

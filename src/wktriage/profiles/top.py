@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 from wktriage.core.unwrap import unwrap
-from wktriage.profiles.consumers import MOST
+from wktriage.profiles.consumers import DOMINANT_SHARE
 from wktriage.profiles.stacks import MODULE, Frame, frame
 
 _VALUE = rb"(-?[\d.]{1,20}[^\s\d]{0,5}) +(-?\d{1,3}(?:\.\d{1,9})?(?:e-\d\d)?)%"
@@ -40,7 +40,7 @@ class Table(NamedTuple):
     def responsible(self) -> TopRow | None:
         """The innermost function of the program that most of the program's cost goes through."""
         own = [row for row in self.rows if row.frame.own and row.cum > 0]
-        least = MOST * max((row.cum for row in own), default=0)
+        least = DOMINANT_SHARE * max((row.cum for row in own), default=0)
         return min(
             (row for row in own if row.cum >= least),
             key=lambda row: (row.flat < row.cum / 2, row.cum),

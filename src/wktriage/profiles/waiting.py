@@ -85,7 +85,7 @@ class CallSite:
 
     @cached_property
     def goroutines(self) -> float:
-        """The mean number on all nodes together."""
+        """The mean number of goroutines at this line, on all nodes together."""
         return sum(self.nodes.values())
 
     @cached_property
@@ -95,7 +95,7 @@ class CallSite:
 
     @property
     def in_library(self) -> bool:
-        """Whether they are inside a third-party library, such as the storage engine."""
+        """Whether these goroutines are inside a third-party library, such as the storage engine."""
         return any(frame.third_party for frame in takewhile(lambda f: not f.own, self.frames))
 
 
@@ -118,7 +118,7 @@ def activity(frames: Frames, state: str) -> Activity:
 
 
 def call_sites(samples: Mapping[str, Sequence[Profile]], idle: Iterable[Profile]) -> list[CallSite]:
-    """Return where goroutines with work were in the samples of each node, the most first.
+    """Group the sampled goroutines by line of code, without idle workers; the fullest line first.
 
     ``idle`` are samples from before the load, if there are any.
     """
@@ -221,7 +221,10 @@ def holder(waiters: CallSite, others: Iterable[CallSite]) -> CallSite | None:
 
 
 def _meanwhile(waiters: CallSite, other: CallSite, call_paths: Iterable[Frames]) -> float:
-    """Return the share of the waiters that were seen with a goroutine on a path to ``other``."""
+    """Return the share of the ``waiters`` that were sampled while a goroutine was at ``other``.
+
+    Only goroutines with one of the ``call_paths`` count. A high share suggests the lock's holder.
+    """
     samples = {sample for path in call_paths for sample in other.samples[path]}
     together = sum(waiters.counts[node][n] for node, n in samples if node in waiters.counts)
     return together / sum(map(sum, waiters.counts.values()))

@@ -92,7 +92,7 @@ def written_here(report: Path) -> bool:
 
 
 def altered(bundle: Bundle, verdict: Verdict) -> list[str]:
-    """Return the names of the reports in a bundle that this version does not make of its evidence.
+    """Return the names of a bundle's reports that differ from what its evidence renders to.
 
     Raises OSError if one can't be read.
     """

@@ -15,7 +15,7 @@ from wktriage.core.times import iso
 from wktriage.diagnosis.text import BEFORE_UNIT, clean, counted
 
 CAP = 700
-WIDE = 28
+PHONE_LINE_CHARACTERS = 28
 """Characters of a heading that fit on a line of a phone."""
 _SPECIAL = re.compile(r"[\\`*\[\]<>|~#]|(?<!\w)_|_(?!\w)")
 # GitHub turns mentions and URLs into links even if they are escaped, but not in code.
@@ -57,7 +57,9 @@ def words(text: str) -> Markup:
 
 def _word(text: str) -> Markup:
     pieces = Markup("<wbr>").join(re.split(r"(?<=/)|(?<=\)\.)", text))
-    return Markup('<span class="word{}">{}</span>').format(" wide" * (len(text) > WIDE), pieces)
+    return Markup('<span class="word{}">{}</span>').format(
+        " wide" * (len(text) > PHONE_LINE_CHARACTERS), pieces
+    )
 
 
 def _unbroken(value: object) -> object:

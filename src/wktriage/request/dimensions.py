@@ -12,11 +12,11 @@ from typing import Any, Literal
 
 Along = Literal["users", "channels", "members", "history"]
 
-WINDOW, SHORT_WINDOW = 20, 5
+WINDOW_SECONDS, SHORT_WINDOW_SECONDS = 20, 5
 """Seconds. The longer window has one heartbeat of each user, the shorter one none."""
-HEARTBEAT = 30
+HEARTBEAT_SECONDS = 30
 """Seconds between two heartbeats of a user, in the simulator's preset."""
-UNSEEN = 4
+TEST_SIZE_FACTOR = 4
 """A fit is tested at so many times its largest size."""
 
 _HISTORY_RATE = 100
@@ -28,7 +28,9 @@ _PERSON_SHARE = 8
 
 @dataclass(frozen=True)
 class Dimension:
-    """What grows. ``load`` returns the extra vars for a size, given the largest of the fit.
+    """One respect in which a cluster can be larger, such as its number of users or channels.
+
+    ``load`` returns the Ansible extra vars for a size, given the largest size of the fit.
 
     ``varied`` are the fingerprint inputs in which sizes differ. ``steady`` is the exponent to
     expect of work that goes on while the cluster runs, ``heap`` that of live memory. With
@@ -70,7 +72,7 @@ def _users(size: int, _largest: int) -> dict[str, Any]:
 def _channels(size: int, largest: int) -> dict[str, Any]:
     person = size // _PERSON_SHARE
     return {
-        "users": max(10, 2 * UNSEEN * largest // _PERSON_SHARE),
+        "users": max(10, 2 * TEST_SIZE_FACTOR * largest // _PERSON_SHARE),
         "person_channels": person,
         "group_channels": size - person,
         "rate": f"{20 / size:.9f}".rstrip("0").rstrip(".") + "/s",
@@ -80,7 +82,12 @@ def _channels(size: int, largest: int) -> dict[str, Any]:
 
 
 def _members(size: int, largest: int) -> dict[str, Any]:
-    return {"users": UNSEEN * largest, "group_channels": 10, "group_members": size, "rate": "1/s"}
+    return {
+        "users": TEST_SIZE_FACTOR * largest,
+        "group_channels": 10,
+        "group_members": size,
+        "rate": "1/s",
+    }
 
 
 def _history(size: int, _largest: int) -> dict[str, Any]:
@@ -115,10 +122,10 @@ DIMENSIONS: Mapping[str, Dimension] = {
 def run_of(along: str, size: int, largest: int, *, short: bool = False) -> dict[str, Any]:
     """Return the extra vars of a run at one size, in a fit whose ``largest`` size is given."""
     values = {"scenario": "custom", "mode": "clean", "counters": True, "warmup": "2s"}
-    values |= {"duration": SHORT_WINDOW if short else WINDOW}
+    values |= {"duration": SHORT_WINDOW_SECONDS if short else WINDOW_SECONDS}
     values |= DIMENSIONS[along].load(size, largest)
     # A profile after the window would add to the run, and miss the rest of it.
     return values | {
         "profile": "during",
-        "profile_seconds": min(WINDOW, int(str(values["duration"]))),
+        "profile_seconds": min(WINDOW_SECONDS, int(str(values["duration"]))),
     }

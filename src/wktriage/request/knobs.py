@@ -81,13 +81,16 @@ class StateChange(Declared, frozen=True, tag_field="kind", tag="state"):
 
 
 class LightLoad(Declared, frozen=True, tag_field="kind", tag="light_load"):
-    """The experiment of ``investigate --function``. ``action`` says it to the user."""
+    """An experiment that checks whether a function is still expensive at a light load.
+
+    ``action`` is the instruction that the user reads.
+    """
 
     action: str
 
 
 class TwoBuilds(Declared, frozen=True, tag_field="kind", tag="regress"):
-    """The experiment of ``regress``. ``action`` says it to the user."""
+    """An experiment that compares two builds; ``action`` is the instruction that the user reads."""
 
     action: str
 

@@ -76,7 +76,7 @@ def require_trusted(settings: Mapping[str, Any], given: object) -> None:
 
 
 def _ask_for(settings: Mapping[str, object]) -> str:
-    """List settings with their values. The option to copy has none of these values."""
+    """Return the error that asks the user to confirm untrusted node settings by typing them."""
     names = sorted(settings)[:_SHOWN]
     option = commands.options(node_env={name: "VALUE" for name in names if NODE_ENV.match(name)})
     return "\n".join(

@@ -10,7 +10,7 @@ from typing import Annotated, Any, Literal
 import msgspec
 from msgspec import Meta
 
-from wkload.steps import MET
+from wkload.steps import OFFER_MET_SHARE
 from wktriage.core.declarations import Declared, PredicateTree, Purpose, shown
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import PROJECT
@@ -65,12 +65,14 @@ def load(name: str, directory: Path = DIRECTORY) -> Scenario:
         raise UsageError(f"{shown(path)}: at /name: must be {name!r}, like the file's name")
     for position, other in enumerate(scenario.isolates):
         require_known(other, known, f"{shown(path)}: at /isolates/{position}: unknown scenario")
-    success = json.loads(json.dumps(scenario.success).replace(f'"{OFFER_MET}"', str(MET)))
+    success = json.loads(
+        json.dumps(scenario.success).replace(f'"{OFFER_MET}"', str(OFFER_MET_SHARE))
+    )
     return msgspec.structs.replace(scenario, success=success)
 
 
 def adjustable(name: str) -> str:
-    """Return the scenario that runs another workload with the load generator of this one."""
+    """Return ``name`` if that scenario accepts changes to its workload, or else "custom"."""
     return name if name in names() and load(name).wkbench else CUSTOM
 
 

@@ -15,7 +15,7 @@ from itertools import islice
 from pathlib import Path
 from typing import Any
 
-from wkload.steps import MET
+from wkload.steps import OFFER_MET_SHARE
 from wktriage.bundle import fingerprint
 from wktriage.bundle.comparability import CODE
 from wktriage.bundle.layout import MANIFEST
@@ -155,7 +155,7 @@ def missed_closely(verdict: Verdict) -> bool:
         return False
     met = values.get("achieved_rate_ratio")
     errors = (values.get("send_errors"), values.get("recv_errors"))
-    return errors == (0, 0) and isinstance(met, int | float) and met >= MET
+    return errors == (0, 0) and isinstance(met, int | float) and met >= OFFER_MET_SHARE
 
 
 def find_twin(runs_dir: Path, inputs: Mapping[str, Any], image_digest: str | None) -> Found | None:

@@ -28,7 +28,10 @@ from wktriage.stack import builds, drivers
 
 CONNECT_RATE, START_AT_ONCE = "connect_rate", "start_at_once"
 _INCIDENTAL = frozenset({"bundle_id", "runs_dir", "host_dir", "fail_on", "keep_stack", codes.CODE})
-"""Parts of a request that change no result. A case has its commits apart."""
+"""Fields of a request that are left out of the hash of its inputs.
+
+They change no result, except for the code to build, which a case records separately.
+"""
 
 
 @dataclass(frozen=True)
@@ -71,7 +74,7 @@ class Bench:
         )
 
     def digest(self, values: Mapping[str, Any], *, built: bool = False) -> str:
-        """Return a hash of all that decides what runs with these extra vars show.
+        """Return a hash of all inputs of a run with these extra vars, to notice when one changes.
 
         It covers the inventory, and the content of the scenario, of its file and, if they are
         ``built``, of the binaries. Raises UsageError.

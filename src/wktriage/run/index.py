@@ -106,7 +106,7 @@ def _old_builds(runs_dir: Path) -> Iterator[Built]:
     if directory.is_symlink() or not directory.is_dir() or record.under_way(runs_dir):
         return
     for entry in sorted(directory.iterdir()):
-        if time.time() - entry.lstat().st_mtime >= builds.SECONDS:
+        if time.time() - entry.lstat().st_mtime >= builds.TIMEOUT_SECONDS:
             files = [Path(where) / name for where, _, names in os.walk(entry) for name in names]
             yield Built(entry, sum(file.lstat().st_size for file in files or [entry]))
 

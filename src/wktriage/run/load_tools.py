@@ -104,7 +104,7 @@ def _clients(files: EvidenceFiles, name: str) -> foreign.Clients:
     workload = own.workload({})
     scenario = scenarios.as_run(scenario_file.SCENARIO, own.limits, workload)
     criteria = [each for each in scenario.success["all"] if each["signal"] not in _NEED_STATUS]
-    short = run["sent"] < steps.MET * (run["sent"] + run["unsent"])
+    short = run["sent"] < steps.OFFER_MET_SHARE * (run["sent"] + run["unsent"])
     return foreign.Clients(
         {"schema_version": 1, "run": run, "failed": report.status != "passed"},
         msgspec.structs.replace(scenario, success={"all": criteria}),

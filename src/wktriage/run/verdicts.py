@@ -65,9 +65,9 @@ def judge_together(first: Path, second: Path) -> None:
 
 
 def cached_summary(bundle: Path) -> bytes:
-    """Return what a message costs in a run of the user's, as its successors take it along.
+    """Return a run's encoded costs per message, against which later runs are compared.
 
-    It is kept in the run, so that they need not read its profiles. Raises UsageError if the
+    They are cached in the run, to spare reading its profiles again. Raises UsageError if the
     directory is not a bundle.
     """
     state, file = _inputs(bundle), bundle / layout.COSTS
@@ -108,7 +108,7 @@ _judged_once = lru_cache(maxsize=8)(_judged)
 
 
 def _state(folder: Path) -> list[tuple[str, int, int]]:
-    """Describe all files. Unlike the time of modification, that of the last change can't be set."""
+    """Return path, size and ctime of each file, to detect edits. An mtime could be forged."""
     return [
         (path := f"{folder}/{name}", size, os.lstat(path).st_ctime_ns)
         for name, size in layout.walk(folder)

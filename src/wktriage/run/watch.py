@@ -101,9 +101,9 @@ EVENTS = {
 KNOWN_MINUTES = 10
 """Minutes to observe before limits are learned from them."""
 
-TIMES, LEAST = 5.0, 0.5
-"""A learned limit is TIMES the value of quieter minutes (first quartile), but at least LEAST times
-the scenario's limit, as users don't notice less."""
+LIMIT_FACTOR, MIN_LIMIT_SHARE = 5.0, 0.5
+"""A learned limit is LIMIT_FACTOR the value of quieter minutes (first quartile), but at least
+MIN_LIMIT_SHARE times the scenario's limit, as users don't notice less."""
 
 
 class Step(NamedTuple):
@@ -132,7 +132,7 @@ class RecentDeliveries:
         self.trouble: str | None = None
 
     def add(self, node: str, counts: NodeCounts) -> None:
-        """Take a node's counts. Those of all nodes within a second make a cut."""
+        """Add a scrape's message counts; those of all nodes within a second form one reading."""
         with self._lock:
             self._round = {n: c for n, c in self._round.items() if abs(counts.time - c.time) < 1}
             self._round[node] = counts
@@ -419,7 +419,9 @@ class Watch:
         for signal in limits.keys() - self._request.limits.keys():
             values = sorted(minute.get(signal, 0.0) for minute in self._minutes)
             if len(values) >= KNOWN_MINUTES:
-                limits[signal] = max(TIMES * values[len(values) // 4], LEAST * limits[signal])
+                limits[signal] = max(
+                    LIMIT_FACTOR * values[len(values) // 4], MIN_LIMIT_SHARE * limits[signal]
+                )
         return limits
 
     # -- scrapes ---------------------------------------------------------------------------------

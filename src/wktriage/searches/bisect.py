@@ -78,7 +78,9 @@ class Bisect(Search[Options]):
         return find_or_create(options.cases, options.case, subject, question, dry=dry)
 
     def step(self, case: Case) -> Plan | Answer:
-        """Raises BuildError when the good or the bad commit doesn't build, and UsageError when the
+        """Return the next trial of the bisection, or the answer.
+
+        Raises BuildError when the good or the bad commit doesn't build, and UsageError when the
         good one doesn't meet the expectation.
         """
         options, bench = self.options, self.bench
@@ -111,7 +113,7 @@ class Bisect(Search[Options]):
         return answer
 
     def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
-        """Failing commits are what it looks for."""
+        """Return the runs that passed; failed ones are expected in a bisection, and are no flaw."""
         return (run for run in case.document.counted.runs if run.passed)
 
 

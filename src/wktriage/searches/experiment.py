@@ -32,7 +32,7 @@ class ExperimentSearch(Search[Options]):
     """Which of its case's experiments this command is about, from 1."""
 
     def begin(self, *, dry: bool) -> Case | None:
-        """Raises BuildError, too, for code that can't be built."""
+        """Register the experiment, and return its case. Raises UsageError or BuildError."""
         if self.options.extend is not None:
             return None if dry else self._extended(self.options.extend)
         if dry:
@@ -49,7 +49,7 @@ class ExperimentSearch(Search[Options]):
         return experiment.supporting(case.document.series(experiment_series(self._current(case))))
 
     def keep(self, case: Case, answer: Answer | None) -> None:
-        """Each experiment has its own outcome. The control's report gets a link to the case."""
+        """Link the control run's report to the case, once the experiment has ended."""
         if answer is not None:
             control = case.experiments[self._current(case) - 1].registration.control
             case_page.link(case, control.open(self.bench.runs_dir).root, self.bench.runs_dir)

@@ -24,7 +24,7 @@ from wktriage.case.store import Case, find_or_create
 from wktriage.core import commands, git
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis import signals
-from wktriage.diagnosis.signals.hosts import FULL
+from wktriage.diagnosis.signals.hosts import FULL_CPU_SHARE
 from wktriage.diagnosis.text import counted
 from wktriage.request.options import described
 from wktriage.run.bench import Bench
@@ -35,7 +35,7 @@ from wktriage.trials.engine import Plan
 from wktriage.trials.search import Search
 
 CLAIM = re.compile(r"^perf\b|optimi[sz]|faster", re.IGNORECASE)
-CLAIMS = 3
+CLAIMS_SHOWN = 3
 """Most claims to show for a change."""
 
 
@@ -106,7 +106,7 @@ class HistorySearch(Search[Options]):
         return answer
 
     def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
-        """A revision that fails is a change. The case may have runs of other revisions, too."""
+        """Return the runs that passed; a failing revision is a result, and voids no answer."""
         return (run for run in case.document.counted.runs if run.passed)
 
 
@@ -130,7 +130,7 @@ def _row(
         row,
         bundle=runs[-1].bundle.bundle_id,
         problem=None if usable else runs[-1].failure or "Nothing was measured.",
-        full=any(run.get("host_cpu_busy", 0.0) > FULL for run in usable),
+        full=any(run.get("host_cpu_busy", 0.0) > FULL_CPU_SHARE for run in usable),
         values={name: median(each) for name, each in values.items() if each},
     )
 
@@ -156,7 +156,7 @@ def _answer(
         ]
         what = f"{', '.join(moved)}." if moved else each.result.why
         claims = [f'"{commit.subject}"' for commit in between if CLAIM.search(commit.subject)]
-        claimed = f" Claimed: {', '.join(claims[:CLAIMS])}" if claims else ""
+        claimed = f" Claimed: {', '.join(claims[:CLAIMS_SHOWN])}" if claims else ""
         details.append(f"{days[each.head]}, {span}: {what}{claimed}")
         if len(between) > 1 and each.result.outcome in MOVED:
             ends = commands.options(good=each.base[:12], bad=each.head[:12])

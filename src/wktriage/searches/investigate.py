@@ -51,7 +51,7 @@ SETTINGS, WORKLOAD, CONFIGURATION = "settings", "workload", "configuration"
 MAY_CHANGE = (SETTINGS, WORKLOAD, CONFIGURATION)
 """What an investigation may change, in this order. ``settings`` resets settings to defaults."""
 BUDGET = "45m"
-LEAST = 0.03
+MIN_PROBABILITY = 0.03
 """Causes that the verdict finds less likely than this are not tried."""
 GOES_ON = "budget"
 """The outcome when the time is used up: the same command continues."""
@@ -170,7 +170,7 @@ class Investigate(Search[Options]):
         return case
 
     def _inputs(self, subject: Subject) -> str:
-        """Return the hash of what this command's runs depend on, as the subject's search has it."""
+        """Return the hash of the runs' inputs, computed as by the search that began the case."""
         run = self.options.run
         if subject.program == "scale":
             return sizes.digest(self.bench, run, subject.run["along"], subject.run["sizes"])
@@ -219,7 +219,7 @@ class Investigate(Search[Options]):
         return self._in_time(case, control, self._experiment(case, control))
 
     def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
-        """The run that is investigated may fail, unless the answer is that it is healthy."""
+        """Return the runs that must be flawless for this answer: those of the deciding test."""
         document = case.document
         if answer.outcome == "healthy":
             return document.series(REPEAT).runs or document.series(FIRST).runs
@@ -364,7 +364,7 @@ def _candidates(control: Bundle) -> list[tuple[str | None, float, Proposal | Par
     found = [(WORKLOAD, 1.0, part) for part in parts(control)]
     for proposal in proposals(control):
         proposed = proposal.experiment
-        if proposal.share < LEAST:
+        if proposal.share < MIN_PROBABILITY:
             continue
         if proposed["by"] == "person":
             found.append((None, proposal.share, proposal))

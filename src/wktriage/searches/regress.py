@@ -55,7 +55,7 @@ class Regress(Search[Options]):
     EXIT_CODES = {"same": 0, "better": 0, "worse": 3}
 
     def __init__(self, options: Options, *rest: Any) -> None:
-        """Raises UsageError if the run that ``like`` names can't be used."""
+        """Take the options. Raises UsageError if the run that ``like`` names can't be used."""
         if options.like == LATEST:
             raise UsageError("give --like the id of a run: the latest changes with every pair")
         if options.like is not None:
@@ -84,7 +84,10 @@ class Regress(Search[Options]):
         return find_or_create(options.cases, options.case, subject, question, dry=dry)
 
     def step(self, case: Case) -> Plan | Answer:
-        """Raises BuildError; there is a comment even then."""
+        """Return the next pair of runs, or the answer.
+
+        Raises BuildError, after writing the comment for the pull request that says so.
+        """
         base, head = case.document.request.commits
 
         def without_runs(answer: Answer) -> Answer:
@@ -94,7 +97,9 @@ class Regress(Search[Options]):
         itself, repository = self._measures_noise(base, head), self.bench.code(head).repository
         if not itself and not git.code_differs(Path(repository), base, head):
             return without_runs(Answer("same", "The code is the same, so nothing was run."))
-        fewest = (self.options.repeats or noise.TRUSTED + 1) if itself else commits.FEWEST_PAIRS
+        fewest = (
+            (self.options.repeats or noise.TRUSTED_DEGREES + 1) if itself else commits.FEWEST_PAIRS
+        )
         question = commits.Question(self.options.run, fewest=fewest)
         try:
             compared = commits.step(case, (base, head), question, self.options, self.bench)
@@ -111,7 +116,7 @@ class Regress(Search[Options]):
         return answer
 
     def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
-        """The base may fail: that can be why the head is better."""
+        """Return the head's runs, which must be flawless. The base's may fail."""
         return case.document.counted.counted_runs(Side.TREATMENT)
 
     def _measures_noise(self, base: str, head: str) -> bool:

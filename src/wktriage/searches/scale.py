@@ -30,7 +30,7 @@ from wktriage.verdict.wording import growth as growth_words
 
 DEFAULT = "users"
 GROWS, AS_EXPECTED = "grows", "as_expected"
-FAR = 25
+EXTRAPOLATION_FACTOR = 25
 """By default, findings are extrapolated to so many times the largest size: 100 000 users."""
 HOW_TO_COUNT = (
     f"Counts need nodes that stop cleanly, built with `go build {codes.COUNTER_FLAGS}`. "
@@ -62,10 +62,10 @@ class Options(search.Options, frozen=True):
             return dimension.sizes
         words = [word.strip() for word in self.sizes.split(",")]
         given = sorted(int(word) for word in words if word.isdecimal() and len(word) < 9)
-        apart = all(larger >= sizes.STEP * smaller for smaller, larger in pairwise(given))
-        if len(given) < max(len(words), sizes.FEWEST) or not apart or given[0] < dimension.least:
+        apart = all(larger >= sizes.MIN_SIZE_RATIO * smaller for smaller, larger in pairwise(given))
+        if len(given) < max(len(words), sizes.MIN_SIZES) or not apart or given[0] < dimension.least:
             raise UsageError(
-                f"sizes={self.sizes}: must be at least {sizes.FEWEST} whole numbers from "
+                f"sizes={self.sizes}: must be at least {sizes.MIN_SIZES} whole numbers from "
                 f"{dimension.least} on, each at least twice the one before, such as "
                 f"{','.join(map(str, dimension.sizes))}"
             )
@@ -131,7 +131,7 @@ class Scale(Search[Options]):
         )
 
     def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
-        """A size that failed was replaced by a smaller one."""
+        """Return the runs that the fit used, without those of sizes that failed."""
         growth = case.document.growth
         return self._ladder(case).fitted(growth.fit.sizes) if growth else case.document.counted.runs
 
@@ -144,7 +144,7 @@ class Scale(Search[Options]):
             return found
         runs, failed = found
         largest, fit = runs.bundles[-1], growth_words.fit(runs)
-        at = self.options.at or FAR * fit.sizes[-1]
+        at = self.options.at or EXTRAPOLATION_FACTOR * fit.sizes[-1]
         growth = Growth(
             case.document.request.run["along"],
             tuple(ladder.planned),

@@ -96,7 +96,10 @@ class VerifyFix(Search[Options]):
         return case
 
     def step(self, case: Case) -> Plan | Answer:
-        """It ends with the first failure. Raises BuildError for a ref that doesn't build."""
+        """Return the next trial that verifies the fix, or the answer; the first failure ends it.
+
+        Raises BuildError for a ref that doesn't build.
+        """
         before, base, fix = self._refs(case)
         if problem := self._test(case, before, base, fix):
             return _no(problem)
@@ -135,7 +138,7 @@ class VerifyFix(Search[Options]):
         return replace(improved, why=why, next=(then,), command=record)
 
     def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
-        """The base may fail, and so may earlier fixes."""
+        """Return the runs of this fix, which must be flawless, unlike those of its base."""
         fix = self._refs(case)[2]
         compared = {each.series for each in case.document.comparisons}
         return (
@@ -146,7 +149,7 @@ class VerifyFix(Search[Options]):
         )
 
     def keep(self, case: Case, answer: Answer | None) -> None:
-        """The case keeps the answer of its investigation, too."""
+        """Save the answer as the case's verification, beside the answer of its investigation."""
         case.save(verification=answer)
 
     def _refs(self, case: Case) -> tuple[TestRun, str, str]:

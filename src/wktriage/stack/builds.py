@@ -26,7 +26,7 @@ from wktriage.request.code import COMMAND, COUNTER_FLAGS, Code
 from wktriage.stack import versions
 from wktriage.stack.driver import Driver
 
-SECONDS = 1800
+TIMEOUT_SECONDS = 1800
 """Time limit in seconds, the same as for images that the compose driver builds."""
 
 OUTPUT = "output.txt"
@@ -63,7 +63,7 @@ def build(
     code: Code,
     driver: Driver,
     say: Callable[[str], None] = lambda _: None,
-    seconds: float = SECONDS,
+    seconds: float = TIMEOUT_SECONDS,
 ) -> Build:
     """Build the ref, unless it is built already.
 

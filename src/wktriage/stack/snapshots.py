@@ -21,9 +21,9 @@ from wktriage.stack import data_root as roots
 
 NAME = re.compile(r"[a-z0-9][a-z0-9-]{0,62}\Z")
 FACTS = "snapshot.json"
-LARGEST = 20 * 1024**3
+MAX_BYTES = 20 * 1024**3
 """Maximum size of a snapshot in bytes: each run copies all of it, which takes minutes."""
-SPARE = 1024**3
+SPARE_BYTES = 1024**3
 """Bytes to leave free on the disk. Latency is not comparable on a nearly full disk (below 10 %)."""
 _BLOCK = 1024 * 1024
 
@@ -88,16 +88,16 @@ def _checked(name: str) -> str:
 
 
 def _fits(total: int, data_root: Path) -> None:
-    if total > LARGEST:
+    if total > MAX_BYTES:
         raise UsageError(
             f"{data_root} has {_size(total)} of data, but snapshots are limited to "
-            f"{_size(LARGEST)}, since every run copies them. Use less data, or a clean control"
+            f"{_size(MAX_BYTES)}, since every run copies them. Use less data, or a clean control"
         )
     free = shutil.disk_usage(data_root.parent).free
-    if total + SPARE > free:
+    if total + SPARE_BYTES > free:
         raise UsageError(
             f"no space for {_size(total)} of data: the disk of {data_root} has {_size(free)} free, "
-            f"and {_size(SPARE)} must stay free. Free some, or set data_root to another disk"
+            f"and {_size(SPARE_BYTES)} must stay free. Free some, or set data_root to another disk"
         )
 
 

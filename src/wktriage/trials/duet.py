@@ -11,7 +11,7 @@ from typing import Any, Literal
 from wktriage.case.registration import Variable
 from wktriage.core.errors import UsageError
 from wktriage.core.model import SignalSet
-from wktriage.diagnosis.signals.hosts import BUSY, FULL
+from wktriage.diagnosis.signals.hosts import BUSY_CPU_SHARE, FULL_CPU_SHARE
 from wktriage.request import code as codes
 from wktriage.run.bench import START_AT_ONCE, Bench
 from wktriage.stack import drivers
@@ -24,10 +24,10 @@ SUFFIX, PORT_OFFSET = "-beside", 1000
 FIRST_RATE = 50.0
 """Messages per second of each side in the probe: two such clusters fit on two cores."""
 
-LEAST, AIM = 0.25, 0.55
-"""Shares of the host's CPU. If both stacks use less than LEAST, most of their cost is idle work.
-Until the host is full, less load gains little: on two cores, a third less took the
-stacks from 85 to 76 %."""
+MIN_CPU_SHARE, TARGET_CPU_SHARE = 0.25, 0.55
+"""Shares of the host's CPU. If both stacks use less than MIN_CPU_SHARE, most of their cost is idle
+work. Until the host is full, less load gains little: on two cores, a third less took the stacks
+from 85 to 76 %."""
 
 SHARED = frozenset({"storage_commit", "host"})
 """Components that both stacks would compete for."""
@@ -79,7 +79,7 @@ def has_room(control: SignalSet, component: str, variable: Variable) -> bool:
     used, sent = control.number("containers_cpu_of_host"), control.number("achieved_rate_ratio")
     if used is None or not sent or component in SHARED or variable.kind == "workload":
         return False
-    return 2 * used / min(1.0, sent) <= BUSY
+    return 2 * used / min(1.0, sent) <= BUSY_CPU_SHARE
 
 
 def fitted(share: float, used: float, busy: float) -> float:
@@ -89,6 +89,10 @@ def fitted(share: float, used: float, busy: float) -> float:
     that others starve use little, too, so the load only grows into CPU that was free. It only
     shrinks if the stacks themselves fill the host, with what kernel and hypervisor do for them.
     """
-    if busy > FULL and used > BUSY * busy:
-        return share * AIM / used
-    return min(1.0, share * AIM / max(used, busy)) if used < LEAST and busy < AIM else share
+    if busy > FULL_CPU_SHARE and used > BUSY_CPU_SHARE * busy:
+        return share * TARGET_CPU_SHARE / used
+    return (
+        min(1.0, share * TARGET_CPU_SHARE / max(used, busy))
+        if used < MIN_CPU_SHARE and busy < TARGET_CPU_SHARE
+        else share
+    )

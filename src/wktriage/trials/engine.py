@@ -177,7 +177,7 @@ def adopt_recording(case: Case, plan: Plan, bench: Bench) -> bool:
 
 
 def too_disturbed(case: Case, trial: Trial) -> Answer | None:
-    """Return the answer if this trial used up its attempts. The next command gets as many again."""
+    """Return an answer that ends the search if a trial was disturbed three times in a row."""
     if not trial.disturbed or case.document.series(trial.series).disturbed_in_a_row % ATTEMPTS:
         return None
     return Answer(

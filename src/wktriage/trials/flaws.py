@@ -85,7 +85,10 @@ def first(runs: Iterable[Run]) -> str | None:
 
 
 def checked(answer: Answer, supporting: Iterable[Run], trials: Iterable[Trial]) -> Answer:
-    """Return an answer that names the flawed runs, and is withdrawn if one is ``supporting`` it."""
+    """Replace an answer with "no answer" if a run that it rests on crashed or had errors.
+
+    Those runs are the ``supporting`` ones. Flaws of other runs are only mentioned.
+    """
     if why := first(supporting):
         then = "Triage that run with `wktriage open`, and start again with a new --case <id>."
         return Answer(UNUSABLE, f"No answer. {why}", (then,))

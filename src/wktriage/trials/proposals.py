@@ -10,7 +10,7 @@ import msgspec
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.categories import HEALTHY
 from wktriage.diagnosis.advice import next_experiment
-from wktriage.diagnosis.advice.next_experiment import UNEXPLAINED, of_setting
+from wktriage.diagnosis.advice.next_experiment import UNEXPLAINED, setting_hypothesis
 from wktriage.diagnosis.advice.settings import Setting
 from wktriage.diagnosis.document import Hypothesis, NextExperiment
 from wktriage.diagnosis.reading import Reading, read
@@ -46,7 +46,7 @@ def proposals(bundle: Bundle) -> list[Proposal]:
     found: dict[str, Proposal] = {}
     suspected = reading.advice.suspect_settings
     for position, setting in enumerate(suspected):
-        name = of_setting(setting)
+        name = setting_hypothesis(setting)
         cause = name if position == 0 else setting.name
         found[cause] = _proposal(name, confidence / len(suspected), reading, cause, setting)
     names = [state.cause.entry.hypothesis for state in diagnosis.others]

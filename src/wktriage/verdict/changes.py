@@ -38,7 +38,7 @@ def short(function: str) -> str:
 
 
 def document(compared: Compared, command: str | None = None) -> Changes:
-    """Return ``changes`` of verdict.json. ``command`` proves them."""
+    """Return ``changes`` of verdict.json; ``command`` would confirm them with repeated runs."""
     return {
         "reference": clean(compared.reference, 130),
         "commit": compared.base.commit,

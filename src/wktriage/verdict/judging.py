@@ -26,7 +26,7 @@ from wktriage.verdict.wording.sentences import criteria, stated_value
 
 SCHEMA_VERSION: Final = 2
 _CITATION = frozenset(Citation("", "").as_dict())
-MISMATCHES = 20
+MISMATCHES_LISTED = 20
 """Most differences from the manifest that a verdict lists."""
 
 
@@ -156,8 +156,8 @@ def _signal_table(signal_set: SignalSet) -> dict[str, Measurement]:
 
 def _first_of(mismatches: Sequence[str]) -> list[str]:
     """Return the first differences from the manifest, and how many more there are."""
-    more = len(mismatches) - MISMATCHES
-    return [*mismatches[:MISMATCHES], *([f"and {more} more"] if more > 0 else [])]
+    more = len(mismatches) - MISMATCHES_LISTED
+    return [*mismatches[:MISMATCHES_LISTED], *([f"and {more} more"] if more > 0 else [])]
 
 
 def _plain(value: Any) -> Any:

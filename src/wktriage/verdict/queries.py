@@ -15,7 +15,7 @@ def signal(verdict: Verdict, name: str) -> Value:
 
 
 def is_pasted(verdict: Verdict) -> bool:
-    """Return whether a verdict is about loose files, of which nothing about a run is said."""
+    """Return whether a verdict is about pasted logs, dumps or profiles, and not about a run."""
     return verdict["hypothesis"]["id"] in list(PastedHypothesis)
 
 

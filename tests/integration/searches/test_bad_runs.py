@@ -109,7 +109,7 @@ PASSING: dict[str, Setup] = {
 
 def prepared(name: str, lab: Lab, request: pytest.FixtureRequest) -> tuple[Lab, dict[str, Any]]:
     """Return the lab and the options with which a search passes."""
-    known = dict.fromkeys(COSTS, Variance(1e-6, noise.TRUSTED))
+    known = dict.fromkeys(COSTS, Variance(1e-6, noise.TRUSTED_DEGREES))
     lab.monkeypatch.setattr(noise.Memory, "recall", lambda _: known)
     lab.monkeypatch.setattr(case_page, "write", lambda case: case.directory)
     lab.monkeypatch.setattr(changes, "publish", lambda *given: given[4])

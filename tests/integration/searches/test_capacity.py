@@ -46,7 +46,7 @@ def test_a_sharp_limit_is_bracketed_closely(limit: float) -> None:
 @pytest.mark.parametrize(("p99", "limit"), [(0.21, 200), (20, 141)])
 def test_the_ends_keep_away_from_where_the_latencies_put_the_limit(p99: float, limit: int) -> None:
     lower = LOAD.window_rate([step(141, 0.15), step(200, p99)], plan())
-    assert 1.05 * lower < limit < LOAD.WIDTH * lower / 1.05
+    assert 1.05 * lower < limit < LOAD.BRACKET_RATIO * lower / 1.05
 
 
 @pytest.mark.parametrize(("in_steps", "clean"), [(282, 400), (283, 200), (400, 150), (140, 400)])

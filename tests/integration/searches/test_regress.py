@@ -65,7 +65,7 @@ def regress(
 
     lab.shows = shows
     if known:
-        learned = dict.fromkeys(LIMITS, Variance(0.005**2, noise.TRUSTED))
+        learned = dict.fromkeys(LIMITS, Variance(0.005**2, noise.TRUSTED_DEGREES))
         lab.monkeypatch.setattr(noise.Memory, "recall", lambda _: learned)
     stack = {"wukongim_checkout": str(checkout), "stack_build_command": "make"}
     return str(lab.play("regress", base="base", **stack, **asked).get("outcome"))
@@ -186,7 +186,7 @@ def test_a_new_machine_takes_more_pairs_and_keeps_what_it_learns(lab: Lab) -> No
     for times in (1, 2):
         itself = lab.play("regress", base="base", head="base", **stack)["ending"]
         assert (itself["exit_code"], len(itself["answer"]["details"])) == (0, len(LIMITS))
-        assert len(lab.ran) - before == times * 2 * (noise.TRUSTED + 1)
+        assert len(lab.ran) - before == times * 2 * (noise.TRUSTED_DEGREES + 1)
     assert compared("later") == (2, False)
     assert compared("longer-windows", duration=40) == first
     assert compared("elsewhere", noise_dir=str(lab.root / "other")) == first

@@ -50,7 +50,7 @@ def test_a_hostile_zip_is_refused(
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr("wkreplay.archive.SMALL", 1 << 20)
+    monkeypatch.setattr("wkreplay.archive.SMALL_BYTES", 1 << 20)
     with zipfile.ZipFile(tmp_path / "a.zip", "w") as packed:
         packed.writestr(member, b"x" * size, method)
     with pytest.raises(UsageError):

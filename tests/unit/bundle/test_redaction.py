@@ -196,7 +196,7 @@ def test_hashes_tell_what_changed_and_no_more() -> None:
 def test_configuration_that_cannot_be_read_is_left_out(
     file: str, text: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("wktriage.bundle.redaction.redactor.NODES", 1000)
+    monkeypatch.setattr("wktriage.bundle.redaction.redactor.MAX_VALUES", 1000)
     path = tmp_path / file
     path.parent.mkdir(exist_ok=True)
     path.write_text(text)
@@ -413,7 +413,7 @@ def test_no_bytes_break_it(data: bytes, name: str) -> None:
 
 
 def test_a_bundle_may_have_many_files_of_configuration(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("wktriage.bundle.redaction.redactor.NODES", 1000)
+    monkeypatch.setattr("wktriage.bundle.redaction.redactor.MAX_VALUES", 1000)
     redactor = Redactor()
     text = "".join(f"a{n} = {n}\n" for n in range(20))
     assert {redact(f"config/node{n}.toml", text, redactor) for n in range(60)} == {text}

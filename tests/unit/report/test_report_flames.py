@@ -53,7 +53,7 @@ def test_amounts_that_are_not_comparable_become_shares(healthy: flames.Measured)
 def test_a_huge_profile_keeps_its_total_and_its_widest_boxes() -> None:
     calls = {f"f{n} " * 20: 1.0 for n in range(500)} | {"deep " * 100: 100}
     boxes = by_path(flames.graph("cpu", measured(calls), None, str))
-    assert len(boxes) == flames.BOXES
+    assert len(boxes) == flames.MAX_BOXES
     assert (boxes[""], boxes[" ".join(["deep"] * 100)]) == ([600], [100])
 
 

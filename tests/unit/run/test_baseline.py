@@ -11,7 +11,7 @@ import pytest
 from tests.support.baselinefakes import HEALTHY, INPUTS, NOW, STACK, bundle, gate
 from tests.support.experimentlab import StandIn
 
-from wkload.steps import MET
+from wkload.steps import OFFER_MET_SHARE
 from wktriage.core.errors import UsageError
 from wktriage.run import baseline
 from wktriage.run.baseline import find_baseline, find_twin
@@ -176,7 +176,7 @@ def test_a_failed_twin_counts_unless_that_says_nothing(tmp_path: Path) -> None:
 def test_a_baseline_that_was_only_a_little_slow_runs_once_more(
     tmp_path: Path, change: dict[str, Any], close: bool
 ) -> None:
-    values = {"send_errors": 0, "recv_errors": 0, "achieved_rate_ratio": MET, **change}
+    values = {"send_errors": 0, "recv_errors": 0, "achieved_rate_ratio": OFFER_MET_SHARE, **change}
     for runs, again in ((1, close), (2, False)):
         directory = tmp_path / str(runs)
         answer = gate(directory, now=["local_capacity"] * runs, signals=values)

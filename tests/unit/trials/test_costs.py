@@ -88,8 +88,8 @@ def test_only_known_values_have_a_ratio_and_zero_has_one_too() -> None:
 
 
 def test_a_machine_learns_from_its_newest_comparisons() -> None:
-    newer, older = ({"x": Variance(value, noise.REMEMBERED // 2)} for value in (1.0, 3.0))
-    assert noise.learned([newer, older, older]) == {"x": Variance(2.0, noise.TRUSTED)}
+    newer, older = ({"x": Variance(value, noise.REMEMBERED_DEGREES // 2)} for value in (1.0, 3.0))
+    assert noise.learned([newer, older, older]) == {"x": Variance(2.0, noise.TRUSTED_DEGREES)}
     assert noise.learned([{"x": Variance(1.0, 1)}, {"y": Variance()}]) == {
         "x": Variance(1.0, 1),
         "y": Variance(),

@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 from wkreplay.surfaces import parse_size
 from wktriage.bundle.files import LINE_CAP, EvidenceFiles
 from wktriage.bundle.readers import status
-from wktriage.bundle.readers.jsonl import FIGURES, number
+from wktriage.bundle.readers.jsonl import REDUCED_ROW_BYTES, number
 from wktriage.core.durations import parse_duration
 from wktriage.core.json_files import parse_object
 from wktriage.core.times import parse_time
@@ -69,7 +69,7 @@ def _objects(bundle: EvidenceFiles) -> Iterator[tuple[int, dict[str, Any]]]:
             first, text = line, b""
         text += raw.strip()
         if text.endswith((b"}", b"},")):
-            size += FIGURES + len(text)
+            size += REDUCED_ROW_BYTES + len(text)
             if not bundle.budget.keep(FILE, size):
                 return
             if data := parse_object(text.removesuffix(b",")):

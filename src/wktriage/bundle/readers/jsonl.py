@@ -24,7 +24,7 @@ class Row(Struct, frozen=True):
 
 ROW_TIME = re.compile(rb'"(?:sample_time|time)"\s*:\s*"([^"]{1,40})"')
 
-FIGURES = 500
+REDUCED_ROW_BYTES = 500
 """Estimated memory of a row of which only some numbers are kept, in bytes."""
 
 
@@ -41,7 +41,7 @@ def rows(
     for number, raw in bundle.lines(rel):
         if not raw.strip():
             continue
-        kept += FIGURES + (OBJECT_FACTOR if whole else 1) * len(raw)
+        kept += REDUCED_ROW_BYTES + (OBJECT_FACTOR if whole else 1) * len(raw)
         if not bundle.budget.keep(rel, kept):
             break
         repeated += lines.setdefault(raw, number) != number

@@ -149,7 +149,10 @@ def _classic(part: bytes) -> bytes:
 
 
 def _ends(name: bytes, part: bytes) -> bool:
-    """Return whether a part ends with a series of its family, and at most one HELP line."""
+    """Return whether the text of a metric family ends properly, with one of its own series.
+
+    Only the HELP line of the next family may follow.
+    """
     end = part.rfind(b"\n# ")
     end = len(part) if end < 0 else end
     return part.count(b"\n# ") <= 1 and part.startswith(name, part.rfind(b"\n", 0, end) + 1)
@@ -258,7 +261,10 @@ class Histogram:
         return min(1.0, above / self.count)
 
     def without(self, stage: Histogram) -> Histogram:
-        """Remove the observations that went through a stage; each took at least as long as it."""
+        """Return this latency histogram without the requests that also went through ``stage``.
+
+        Each is taken from the lowest bucket possible: it took at least as long as that stage.
+        """
         buckets, removed = [], 0.0
         for upper, inside in self.buckets:
             due = sum(count for bound, count in stage.buckets if bound <= upper) - removed

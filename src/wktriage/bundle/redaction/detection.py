@@ -135,7 +135,10 @@ def _named(text: str) -> Iterator[Span]:
 
 
 def _odd(text: str) -> Iterator[Span]:
-    """Yield the words of a sentence that are not known, and name no user, host or place."""
+    """Yield the positions of a sentence's unknown words, which may be secrets.
+
+    Names of users, hosts and places are left out.
+    """
     words, before = list(PROSE_WORD.finditer(text)), ""
     # A single word is a name, not a sentence.
     for match in words if len(words) > 1 else ():

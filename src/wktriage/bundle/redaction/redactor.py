@@ -20,7 +20,7 @@ from wktriage.bundle.redaction.vocabulary import names_secret
 from wktriage.core.json_files import parse_object
 from wktriage.core.text import HIDDEN
 
-NODES = 50_000
+MAX_VALUES = 50_000
 """Most values in a configuration document: YAML aliases can expand to any number."""
 
 TEXT_CAP = 1 << 16
@@ -29,7 +29,7 @@ TEXT_CAP = 1 << 16
 LONG_NUMBER = re.compile(r"\d{8,}")
 """A secret number of this length is hidden everywhere: a counter hardly ever has the same value."""
 
-REMEMBERED = 100_000
+MAX_CACHED_TEXTS = 100_000
 """Most harmless texts that are kept in memory; a node has about 6 000 series."""
 
 NUMERALS = b"0123456789.e+-\n"
@@ -122,7 +122,7 @@ class Redactor:
 
     def remember(self, harmless: Iterable[bytes | tuple[str, str]]) -> None:
         """Note what has no secret, so that it isn't searched again."""
-        if len(self.harmless) > REMEMBERED:
+        if len(self.harmless) > MAX_CACHED_TEXTS:
             self.harmless.clear()
         self.harmless.update(harmless)
 
@@ -185,7 +185,7 @@ class Redactor:
 
     def _setting(self, value: Any, path: tuple[str, ...]) -> Any:
         self._nodes += 1
-        if self._nodes > NODES:
+        if self._nodes > MAX_VALUES:
             raise ValueError("more values than any real configuration has")
         if isinstance(value, dict):
             return {key: self._setting(inner, (*path, str(key))) for key, inner in value.items()}

@@ -78,7 +78,10 @@ def has_word(name: str, kind: str) -> bool:
 
 
 def weak(name: str) -> int:
-    """Return the length from which a made-up value of an ambiguous name is secret, else 0."""
+    """For an ambiguous name such as "key", return from which length a random value is secret.
+
+    It is 0 for all other names.
+    """
     last = _words(name)[-1:]
     if not last or has_word(name, "data"):
         return 0
@@ -117,7 +120,7 @@ def looks_generated(value: str, length: int = 6) -> bool:
 
 
 def stands_out(name: str, word: str) -> bool:
-    """Return whether a word after a name must be its value, even without a sign between them."""
+    """Return whether the word after a name like "token" looks secret, even without a ``=``."""
     odd = looks_generated(word, weak(name) or 6) and not is_harmless(word)
     return odd or is_code(name, word)
 

@@ -84,7 +84,7 @@ def show_command(case_id: str, cases_dir: Path, as_json: bool) -> None:
         say(
             clean(
                 f"fix: {document.verification.outcome}. {document.verification.why}",
-                case_text.LONGEST,
+                case_text.LINE_CAP,
             )
         )
     say("\n".join(screen.lines([(screen.REPORT, shown_path(page))])))

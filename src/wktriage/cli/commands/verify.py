@@ -22,7 +22,7 @@ from wktriage.diagnosis.verdict_files import NAME
 from wktriage.report.text import verdict_text
 from wktriage.verdict.judging import judge
 
-WRONG = 3
+MISMATCH_EXIT_CODE = 3
 SHOWN = 200
 
 
@@ -82,7 +82,7 @@ def verify(bundle: Path, signature: Path | None, allowed_signers: Path) -> int:
     else:
         agrees = "differs from" if differences else "is"
         say(f"Verdict: {NAME} {agrees} what the evidence says: {verdict_text.headline(fresh)}")
-    return WRONG if amiss or differences else 0
+    return MISMATCH_EXIT_CODE if amiss or differences else 0
 
 
 def _altered(evidence: Bundle, fresh: Verdict) -> list[str]:

@@ -53,7 +53,7 @@ def applicable(
 
 
 def before_code(stops: Iterable[HardStop]) -> bool:
-    """Return whether a stop must be dealt with before a line of code can be tested."""
+    """Return whether one of these hard stops forbids experiments on the code for now."""
     return any(stop["id"] in ("client_is_the_limit", "isolate_before_mixed") for stop in stops)
 
 

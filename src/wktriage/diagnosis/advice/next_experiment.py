@@ -92,7 +92,7 @@ def propose(
     ``isolate`` proposes the isolated scenarios first. For the rest, see :func:`step_of`.
     """
     if suspect is not None:
-        name = of_setting(suspect)
+        name = setting_hypothesis(suspect)
     elif run.refused:
         name = "refused_setting"
     if run.mode == ATTACHED:
@@ -190,7 +190,7 @@ def unmet(expect: str | None, seen: SignalSet | None) -> str | None:
     return next((text for text in wanted if _holds(text, seen) is Tri.NO), None)
 
 
-def of_setting(suspect: Setting) -> str:
+def setting_hypothesis(suspect: Setting) -> str:
     """Return the hypothesis that a setting is the cause."""
     return SHIPPED if suspect.kind == "config" else OWN
 
@@ -246,7 +246,10 @@ def _change(
 
 
 def _spread(plan: knobs.StateChange, run: RunInputs) -> dict[str, Any] | None:
-    """Return the workload values with more channels; None if only a person can change them."""
+    """Return workload values that spread the same load over more channels.
+
+    None if the plan does not ask for that, or the load is not one that this tool controls.
+    """
     workload = workloads.valid(run.workload)
     ours = run.mode != ATTACHED and run.scenario != scenario_file.SCENARIO
     known = len(workload) == len(workloads.KEYS) and workloads.offered(workload) > 0

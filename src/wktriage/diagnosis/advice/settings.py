@@ -13,7 +13,7 @@ from wktriage.diagnosis.text import clean
 from wktriage.request import knobs, scenarios
 from wktriage.request.workload import KEYS
 
-LARGEST = 60
+VALUE_CHARACTERS = 60
 """Characters that are shown of a value."""
 
 
@@ -70,7 +70,14 @@ def _setting(
     name: str, kind: str, value: object, shipped: str | None, knob: knobs.Knob | None
 ) -> Setting:
     components, affects = (knob.components, knob.affects) if knob else ((), "")
-    return Setting(clean(name, LARGEST), kind, clean(value, LARGEST), shipped, components, affects)
+    return Setting(
+        clean(name, VALUE_CHARACTERS),
+        kind,
+        clean(value, VALUE_CHARACTERS),
+        shipped,
+        components,
+        affects,
+    )
 
 
 def suspects(

@@ -48,7 +48,7 @@ COMPONENTS: Mapping[str, ComponentName] = {
 }
 """The component that each stage belongs to."""
 
-MATTERS = 0.2
+MIN_STAGE_RATIO = 0.2
 """Shortest stage that can explain slow messages, as a share of the largest one.
 Without a smaller one, messages would be hardly faster."""
 
@@ -110,9 +110,9 @@ class Breakdown:
     baseline: Mapping[str, float] = field(default_factory=dict)
 
     def slowest(self) -> list[str]:
-        """Return the stages that take at least ``MATTERS`` of the slowest one, slowest first."""
+        """Return the stages that take at least a fifth as long as the slowest, slowest first."""
         known = {stage: seconds for stage, seconds in self.cluster.stages.items() if seconds}
-        least = MATTERS * max(known.values(), default=0.0)
+        least = MIN_STAGE_RATIO * max(known.values(), default=0.0)
         return sorted((s for s in known if known[s] >= least), key=lambda s: -known[s])
 
     def holds_most(self, stage: str) -> bool:

@@ -15,7 +15,7 @@ from typing import Annotated, Literal
 import msgspec
 from msgspec import Meta
 
-from wkload.steps import MET
+from wkload.steps import OFFER_MET_SHARE
 from wktriage.core.categories import CategoryName, ComponentName
 from wktriage.core.declarations import Declared, Purpose, shown
 from wktriage.core.errors import UsageError
@@ -38,7 +38,7 @@ measurements, and causes of slow stages come last."""
 
 
 class Clause(Declared, frozen=True):
-    """A sentence with a condition."""
+    """A sentence of a cause's message (``say``) that is only shown if its condition holds."""
 
     if_: str = msgspec.field(name="if")
     say: Purpose = ""
@@ -147,7 +147,7 @@ class State:
 
     @property
     def moments(self) -> list[tuple[str, str]]:
-        """The latest and earliest possible start of each of its signs (ISO times in UTC)."""
+        """For each comparison that holds, the latest and earliest time that it began (ISO, UTC)."""
         holding = (leaf for leaf in self.evaluation.leaves if leaf.result is Tri.YES)
         mine = (leaf for leaf in holding if leaf.node is None or leaf.node in self.nodes)
         return [(leaf.since, leaf.since_not_before or leaf.since) for leaf in mine if leaf.since]
@@ -192,5 +192,5 @@ def states(signal_set: SignalSet) -> list[State]:
 
 def condition(text: str, where: str, *, of_node: bool = False) -> Predicate:
     """Parse a condition on the run, or on a node if ``of_node``. Raises UsageError."""
-    tree = typed_predicates.tree(text.replace(scenarios.OFFER_MET, str(MET)), where)
+    tree = typed_predicates.tree(text.replace(scenarios.OFFER_MET, str(OFFER_MET_SHARE)), where)
     return predicates.parse(tree, where, signals.catalogue(), of_node=of_node)

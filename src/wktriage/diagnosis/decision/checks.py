@@ -1,8 +1,8 @@
 """Finds the checks that could not be made, and the evidence for causes that is missing.
 
 A run is only healthy if every check that was due was made on every node. What the user switched
-off, or a way in can't provide, is stated, but is not due. And a cause is only likely if nothing is
-missing that could have shown another one.
+off, or the source of the evidence can't provide, is stated, but is not due. And a cause is only
+likely if nothing is missing that could have shown another one.
 """
 
 from __future__ import annotations
@@ -32,11 +32,11 @@ DELIVERIES = (metrics.DELIVERY, metrics.DELIVERY_QUEUE, metrics.DELIVERED, metri
 CONNECTIONS = (metrics.ACTIVE, metrics.STARTED)
 """The metric families that these checks need of every node."""
 
-SAMPLED_WINDOW = leaks.SHORTEST_LEAK_S + 10
+MIN_SAMPLED_SECONDS = leaks.SHORTEST_LEAK_S + 10
 """Shortest window (s) that must have enough samples to show a leak. The first and the last
 one of the goroutines may each be 5 s away from its ends."""
 
-STATUS_END = 5.0
+STATUS_END_SECONDS = 5.0
 """The simulator's status must be known until so many seconds before the end of the window. That is
 half the time between two updates of its counters."""
 
@@ -76,7 +76,7 @@ class Gap:
 
 
 def gaps(bundle: Bundle, signal_set: SignalSet) -> list[Gap]:
-    """Return the checks that were not made, those that were due first."""
+    """Return the checks for which a run lacks evidence; first those that "healthy" requires."""
     if bundle.only_clients:
         unseen: Sequence[Check] = ("deliveries", "connections")
         return [Gap(check, Lack("only_clients"), due=True, may_hide=True) for check in unseen]
@@ -137,7 +137,10 @@ def missing_metrics(bundle: Bundle) -> dict[str, list[str]]:
 
 @dataclass(frozen=True)
 class _Evidence:
-    """Each method says what is lacking, or why it is not expected; None if there is nothing."""
+    """Checks each kind of a bundle's evidence for completeness.
+
+    Each method returns what is missing, or why it can't be expected; None if all is there.
+    """
 
     bundle: Bundle
     scrapes: Metrics
@@ -155,13 +158,16 @@ class _Evidence:
         )
 
     def clients(self) -> Lack | None:
-        """The simulator's status shows what clients saw; without one, only the probes do."""
+        """Return what is missing of the clients' view of the run; None if it is complete.
+
+        That view is the simulator's status file, or without a simulator the health probes.
+        """
         bundle, file = self.bundle, "status.jsonl"
         if not bundle.exists(file):
             return self.rows([name for name in bundle.expected_rows if name == "health.jsonl"])
         # By time, not by line: rows may be out of order.
         last = max((sample.row.time or 0.0 for sample in status.samples(bundle)), default=0.0)
-        early = bundle.window and last < bundle.window[1] - STATUS_END
+        early = bundle.window and last < bundle.window[1] - STATUS_END_SECONDS
         damaged = not last or early or self._last_row(file) is None
         return Lack("ends_early", [file]) if damaged else None
 
@@ -205,8 +211,8 @@ class _Evidence:
         # WuKongIM's script has no such input, and our versions without heap profiles had a boolean.
         if not isinstance(self._profiled, str):
             return Lack("heap_not_sampled")
-        if self._seconds < SAMPLED_WINDOW:
-            return Lack("short_window", want=SAMPLED_WINDOW)
+        if self._seconds < MIN_SAMPLED_SECONDS:
+            return Lack("short_window", want=MIN_SAMPLED_SECONDS)
         return None
 
     def why_no_goroutine_trend(self) -> Lack | None:
@@ -231,10 +237,12 @@ class _Evidence:
         return self.unread([metrics.HEAP], node) or self._scrape_series(node)
 
     def cpu_and_dump(self, node: str) -> Lack | None:
-        of, key = profiles.read(self.bundle)[node], self.bundle.metrics_key(node)
-        if of.cpu is None:
+        taken, key = profiles.read(self.bundle)[node], self.bundle.metrics_key(node)
+        if taken.cpu is None:
             return self._lost(f"pprof/{key}-cpu.pb.gz")
-        if not of.samples or (of.samples == [of.dump] and self._cut(of.samples[0].files[0])):
+        if not taken.samples or (
+            taken.samples == [taken.dump] and self._cut(taken.samples[0].files[0])
+        ):
             return self._lost(f"pprof/{key}-goroutine.txt")
         return None
 
@@ -277,7 +285,7 @@ class _Evidence:
     def _early(self, last: float | None) -> bool:
         """Return whether samples that end at this time miss the second half of the window."""
         window = self.bundle.window
-        if last is None or window is None or self._seconds < SAMPLED_WINDOW:
+        if last is None or window is None or self._seconds < MIN_SAMPLED_SECONDS:
             return False
         return last < sum(window) / 2
 
@@ -299,7 +307,10 @@ class _Evidence:
 
 
 def _other_program(source: Source) -> Lack | None:
-    """Only the program's own code is searched for leaks, so a profile without any shows none."""
+    """Return a lack if a profile has none of the server's own code, or else None.
+
+    Only that code is searched for leaks, so such a profile can't rule one out.
+    """
     frames = (frame for stack in source.profile.stacks for frame in stack.frames)
     if any(frame.own and frame.package != "main" for frame in frames):
         return None

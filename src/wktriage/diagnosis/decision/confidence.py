@@ -17,7 +17,7 @@ from wktriage.diagnosis.decision.drilldown import Diagnosis, Observations
 from wktriage.diagnosis.decision.symptom import ANY, FAILED_SENDS
 from wktriage.diagnosis.findings import ranking
 from wktriage.diagnosis.findings.finding import Finding
-from wktriage.diagnosis.signals.hosts import FULL
+from wktriage.diagnosis.signals.hosts import FULL_CPU_SHARE
 from wktriage.diagnosis.text import POSSIBLE
 
 CONFIDENCE = dict.fromkeys((HEALTHY, "run", "client", "event", "limit"), 0.95)
@@ -46,7 +46,7 @@ def estimate(
     if diagnosis.miscounted:
         confidence = CONFIDENCE_OF_STEP
     busy, cause = observed.signals.number("host_cpu_busy"), diagnosis.cause
-    full = busy is not None and busy >= FULL
+    full = busy is not None and busy >= FULL_CPU_SHARE
     inferred = kind in ("link", "start", "wait") or (cause and cause.cause.entry.inferred)
     by_host = diagnosis.category == "local_capacity"
     # Missing routes are counted, however slow the host is.

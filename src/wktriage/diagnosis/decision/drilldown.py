@@ -32,7 +32,7 @@ from wktriage.diagnosis.decision.symptom import (
 from wktriage.diagnosis.document import Level
 from wktriage.diagnosis.findings.finding import LEAKS, WAITS, Finding, Proof
 from wktriage.diagnosis.signals.deliveries import LOST, REPEATED
-from wktriage.diagnosis.signals.hosts import BUSY
+from wktriage.diagnosis.signals.hosts import BUSY_CPU_SHARE
 
 UNEXPLAINED = {
     FAILED_SENDS: "send_path",
@@ -44,7 +44,7 @@ UNEXPLAINED = {
 """The category for each symptom if no rule names another."""
 
 
-COVERED = 0.8
+MIN_COVERED_SHARE = 0.8
 """Share of the window that the simulator's counters must cover before a run is called healthy."""
 
 LATE_S = 10.0
@@ -52,7 +52,7 @@ LATE_S = 10.0
 stopped node refuses sends for up to 10 s before it ends (the container engine's timeout)."""
 
 
-OUTSIDE = 2.5
+OUTSIDE_P99_RATIO = 2.5
 """From this ratio of the clients' p99 to the servers', most of it passes outside the servers.
 Theirs is read from buckets whose limits are up to 2.5 times apart."""
 
@@ -136,7 +136,7 @@ class Diagnosis:
 
     @property
     def by_load(self) -> bool:
-        """Whether load or contention is the problem, as far as is known."""
+        """Whether too much load or contention is the problem, and not a failure or a defect."""
         if self.cause is None:
             return not (self.code or self.miscounted or self.category in (HEALTHY, ABSTAIN))
         return self.cause.cause.entry.by_load
@@ -178,12 +178,12 @@ class Observations:
     @property
     def slow(self) -> bool:
         """Whether sends take too long in the servers."""
-        outside = (self.signals.number("client_p99_vs_servers") or 0.0) >= OUTSIDE
+        outside = (self.signals.number("client_p99_vs_servers") or 0.0) >= OUTSIDE_P99_RATIO
         return self.symptom.missed[SLOW] is Tri.YES and not outside
 
     @property
     def fast(self) -> bool:
-        """Whether messages fail although sends are fast, so that no stage of them is the reason."""
+        """Whether sends are measured to be fast, so that no slow stage can explain the symptom."""
         timed = self.signals.value("send_server_latency_mean") is not None
         return self.symptom.kind != CAPACITY and timed and not self.slow
 
@@ -196,7 +196,7 @@ class Observations:
 
     @property
     def server_stage(self) -> str:
-        """The slowest of them inside the servers, or ""."""
+        """The slowest stage inside the servers that can explain the symptom, or ""."""
         return next((stage for stage in self.stages if stage != "client"), "")
 
     @property
@@ -209,11 +209,11 @@ class Observations:
                 self.signals.value("sendack_errors", n) is not None for n in self.signals.nodes
             )
         else:
-            seen = isinstance(covered, int | float) and covered >= COVERED
+            seen = isinstance(covered, int | float) and covered >= MIN_COVERED_SHARE
         return seen and not any(map(self.signals.value, ("last_error_seen", "node_panics")))
 
     def category(self, state: State) -> str | None:
-        """Return the category for a cause with this symptom, or None.
+        """Return the verdict's category if this cause explains the symptom; None if it can't.
 
         If the kind of the symptom is unknown, all possible kinds must have the same category.
         """
@@ -250,7 +250,7 @@ class Observations:
     def _fills_host(self, finding: Finding) -> bool:
         """Return whether a function takes the CPU of a host that the cluster itself keeps busy."""
         ours, whole = (self.signals.number(n) for n in ("containers_cpu_of_host", "host_cpu_busy"))
-        return finding.kind == "cpu" and (ours or whole or 0.0) >= BUSY
+        return finding.kind == "cpu" and (ours or whole or 0.0) >= BUSY_CPU_SHARE
 
     def _explained_by(self, finding: Finding) -> bool:
         """Return whether a line of code can account for the symptom."""
@@ -273,7 +273,10 @@ class Observations:
         return bool(send and finding.per_message and finding.per_message > 2 * send)
 
     def to_resource(self, state: State, stage: str = "", panic: Finding | None = None) -> Diagnosis:
-        """End at an event, a limit or a resource, which serves ``stage`` if that is not ""."""
+        """Return the diagnosis that blames a known cause: an event, a limit or a resource.
+
+        ``stage`` is the stage of a message that it slows down, if any; ``panic`` the crashed line.
+        """
         measure = state.cause.entry.seconds
         seconds = self.signals.number(measure) if measure else None
         path = (*self._to_stage(stage), Hop("resource", state.element, seconds, state.citations))
@@ -282,12 +285,15 @@ class Observations:
         return Diagnosis(category, state.component, state, others, panic, path + _code_hop(panic))
 
     def to_measured(self, state: State, stage: str = "") -> Diagnosis:
-        """End at a resource that was only measured to be slow, so that slow code contests it."""
+        """Return the diagnosis that blames a resource which was measured to be slow.
+
+        It is marked as contested if a line of code could explain the symptom as well.
+        """
         contested = any(finding.kind != "error" for finding in self.suspects)
         return replace(self.to_resource(state, stage), contested=contested)
 
     def to_code(self, finding: Finding) -> Diagnosis:
-        """End at a line of the server's code."""
+        """Return the diagnosis that blames this finding's line of the server's code."""
         timed = finding.kind in (*WAITS, "cpu")
         path = self._to_stage(self.server_stage if timed else "") + _code_hop(finding)
         # A leak is a symptom of its own, and has nothing to do with lost deliveries.
@@ -304,7 +310,7 @@ class Observations:
         )
 
     def open(self) -> Diagnosis:
-        """End where the time is, without a cause."""
+        """Return a diagnosis without a cause: only the symptom and the slowest stage."""
         kind, stage = self.symptom.kind, self.server_stage
         if kind == CAPACITY and not self.slow:
             # The servers are fast enough, so there is no evidence against them.

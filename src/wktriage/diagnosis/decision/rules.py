@@ -128,7 +128,7 @@ def decide(observed: Observations) -> Diagnosis:
 
 
 def reasons() -> dict[str, str]:
-    """Return the reason of each exclusion and rule, by name and in their order."""
+    """Return the docstring of each exclusion and rule on one line, by name and in their order."""
     both: list[Exclusion | Rule] = [*EXCLUSIONS, *RULES]
     return {each.__name__: " ".join((inspect.getdoc(each) or "").split()) for each in both}
 
@@ -142,7 +142,7 @@ def _firm(observed: Observations) -> list[Finding]:
 
 
 def _slows_down(finding: Finding, nodes: tuple[str, ...]) -> bool:
-    """Return whether a line of code can make these nodes look far away.
+    """Return whether a line of code can explain why these nodes seem to have a slow network.
 
     It must be on just these nodes, or use up the CPU of all. A cut link makes goroutines wait on
     both of its sides, and only the peers spin and retry.

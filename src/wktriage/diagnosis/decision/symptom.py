@@ -123,7 +123,7 @@ class Symptom:
 
     @property
     def kind(self) -> SymptomKind:
-        """The dominant kind, ``none`` if every criterion is met, else ``unknown``."""
+        """The main kind of symptom: ``none`` if all criteria are met, ``unknown`` if unclear."""
         if self.criteria is Tri.YES:
             if MISCOUNTS.intersection(self.deliveries) and "delivery_delay" not in self.deliveries:
                 return MISCOUNTED
@@ -204,8 +204,8 @@ def _met(criteria: Mapping[str, Any], signal_set: SignalSet) -> Tri:
 
 def _shares(missed: Mapping[str, Tri], signal_set: SignalSet) -> dict[str, float | None]:
     sent = signal_set.number("achieved_rate_ratio")
-    failed = _of_offer("send_errors", "send_error_ratio", sent, signal_set)
-    lost = _of_offer("recv_errors", "recv_error_ratio", sent, signal_set)
+    failed = _failed_share("send_errors", "send_error_ratio", sent, signal_set)
+    lost = _failed_share("recv_errors", "recv_error_ratio", sent, signal_set)
     gap = None if sent is None or failed is None else max(0.0, 1 - sent - failed)
     displaced = _displaced(failed, lost, gap, signal_set)
     not_sent: float | None = 0.0
@@ -228,13 +228,18 @@ def _shares(missed: Mapping[str, Tri], signal_set: SignalSet) -> dict[str, float
 def _shares_at_gateways(
     missed: Mapping[str, Tri], signal_set: SignalSet
 ) -> dict[str, float | None]:
-    """Return the shares of the sends that reached a gateway, as the offered load is unknown."""
+    """Return the share of messages with each kind of symptom, for a cluster without a simulator.
+
+    The offered load is unknown there, so these are shares of the sends that reached a gateway.
+    """
     failed = signal_set.number("sendack_error_ratio")
     shares: dict[str, float | None] = dict.fromkeys((FAILED_RECEIVES, DISPLACED, NOT_SENT), 0.0)
     return {**shares, FAILED_SENDS: failed, SLOW: _slow(missed[SLOW], failed, 1.0, signal_set)}
 
 
-def _of_offer(count: str, ratio: str, sent: float | None, signal_set: SignalSet) -> float | None:
+def _failed_share(
+    count: str, ratio: str, sent: float | None, signal_set: SignalSet
+) -> float | None:
     """Return failed messages as a share of the offered ones, from counts or else their ratio."""
     failures = signal_set.number(count)
     if failures == 0:
@@ -281,11 +286,11 @@ def _slow(
 
 
 def _families(missed: Mapping[str, Tri], shares: Mapping[str, float | None]) -> tuple[Tri, Tri]:
-    """Return whether failures account for most of the symptom, and whether capacity does."""
+    """Return whether the symptom is mainly failed messages, and whether mainly slow or unsent."""
     errors = kleene_or([missed[FAILED_SENDS], missed[FAILED_RECEIVES]])
     other = kleene_or([missed[NOT_SENT], missed[SLOW]])
     if errors is Tri.YES and other is Tri.YES:
-        most = _most(shares)
+        most = _failures_dominate(shares)
         return most, ~most
     # Only one of them is known to exist, so it dominates.
     if errors is Tri.YES:
@@ -301,7 +306,7 @@ def _receives(missed: Mapping[str, Tri], signal_set: SignalSet) -> Tri:
     return Tri.from_bool(None if received is None or failed is None else received > failed)
 
 
-def _most(shares: Mapping[str, float | None]) -> Tri:
+def _failures_dominate(shares: Mapping[str, float | None]) -> Tri:
     """Return whether failures are at least half of the impact on users.
 
     Unknown shares are tried with 0 and with all that is left of the offered messages. If both give

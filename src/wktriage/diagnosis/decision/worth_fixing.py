@@ -37,7 +37,10 @@ def select(diagnosis: Diagnosis, findings: Sequence[Finding]) -> list[Finding]:
 
 
 def _despite_crowd(finding: Finding) -> bool:
-    """Return whether a finding is more than a lack of CPU explains, which slows all waits."""
+    """Return whether a finding still counts on a host whose CPU other programs are using up.
+
+    A lack of CPU makes all waits longer, so small waits don't.
+    """
     if finding.proof or finding.changed or finding.kind == "sleep":
         return True
     if finding.kind in WAITS:

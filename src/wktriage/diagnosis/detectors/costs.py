@@ -18,16 +18,16 @@ from wktriage.diagnosis.findings.evidence import (
 from wktriage.diagnosis.findings.finding import EXPLAINS, Fact, Finding, Gain, Proof
 from wktriage.diagnosis.findings.ranking import LEAST_GAIN, LISTED, ranked, stands_out
 from wktriage.profiles import consumers, pprof
-from wktriage.profiles.consumers import MOST, Consumer
+from wktriage.profiles.consumers import DOMINANT_SHARE, Consumer
 from wktriage.profiles.stacks import Frame
 
 MOST_FUNCTIONS = 30
 """The largest functions of each kind that are examined."""
 
-ONE_CORE = 0.6
+BUSY_CORE_SHARE = 0.6
 """Utilisation of one core from which a single goroutine's work queues up (M/M/1)."""
 
-SIBLINGS = 3
+MIN_SIBLINGS = 3
 """Fewest methods of one type that are added up, if none of them has half of their sum."""
 
 SAMPLE_TYPES: dict[str, CostKind] = {
@@ -39,9 +39,10 @@ SAMPLE_TYPES: dict[str, CostKind] = {
 
 
 class Consumes(Fact, frozen=True):
-    """A function has the finding's share, perhaps with its callees or with ``siblings``.
+    """The fact that a function uses much CPU time or memory; the finding has its share.
 
-    Those are other methods of its type. ``since_start``: the profile is not of the window alone.
+    That share includes its callees if ``with_callees``, and so many ``siblings``, which are other
+    methods of its type. ``since_start``: the profile covers the whole life of the process.
     """
 
     with_callees: bool
@@ -57,23 +58,19 @@ class CallsConsumer(Fact, frozen=True):
 
 
 def find(evidence: Evidence) -> Iterator[Finding]:
-    """Yield the largest consumers of each kind."""
+    """Yield the functions that use the most CPU time, live heap and allocations."""
     costs = usage(evidence.bundle)
     for cost in costs.values():
-        largest = [
-            _finding(evidence, cost, consumer, siblings)
-            for consumer, siblings in _grouped(_consumers(cost, costs["allocated_bytes"]))[
-                :MOST_FUNCTIONS
-            ]
-        ]
+        groups = _grouped(_consumers(cost, costs["allocated_bytes"]))[:MOST_FUNCTIONS]
+        largest = [_finding(evidence, cost, consumer, siblings) for consumer, siblings in groups]
         yield from largest
         if largest and stands_out(first := ranked(largest)[0]):
             yield from _caller(evidence, cost, first)
     for file in evidence.bundle.texts:
-        yield from _of_table(evidence.bundle, file)
+        yield from _table_findings(evidence.bundle, file)
 
 
-def _of_table(bundle: Bundle, file: str) -> Iterator[Finding]:
+def _table_findings(bundle: Bundle, file: str) -> Iterator[Finding]:
     """Yield the largest functions in the text of ``pprof -top``, the program's own first."""
     table = profiles.table(bundle, file)
     kind = SAMPLE_TYPES.get(table.kind)
@@ -82,9 +79,9 @@ def _of_table(bundle: Bundle, file: str) -> Iterator[Finding]:
     largest = sorted(table.rows, key=lambda row: -row.flat)[:LISTED]
     own = table.responsible
     # What Go does in the background, such as collecting garbage, has no caller in the program.
-    first = [own] if own and own.cum >= MOST * largest[0].flat else []
+    first = [own] if own and own.cum >= DOMINANT_SHARE * largest[0].flat else []
     for row in dict.fromkeys([*first, *largest]):
-        calls = row in first and row.flat < MOST * row.cum
+        calls = row in first and row.flat < DOMINANT_SHARE * row.cum
         share = row.cum if calls else row.flat
         # The program's own function answers for the largest one.
         most = max(share, largest[0].flat) if row in first else share
@@ -102,7 +99,7 @@ def _of_table(bundle: Bundle, file: str) -> Iterator[Finding]:
 
 
 def _consumers(cost: ClusterProfile, allocated: ClusterProfile) -> list[Consumer]:
-    """Return each function with its helpers, or alone if one of them has most of their sum.
+    """Return the cost of each function, including its callees unless one of these dominates it.
 
     The garbage collector's CPU time is charged to the function that forces collections, or else to
     those that allocate.
@@ -110,7 +107,7 @@ def _consumers(cost: ClusterProfile, allocated: ClusterProfile) -> list[Consumer
     spread = {
         name: consumer
         for name, consumer in cost.with_helpers.items()
-        if 0 < max(consumer.callees.values(), default=0) < MOST * consumer.value
+        if 0 < max(consumer.callees.values(), default=0) < DOMINANT_SHARE * consumer.value
     }
     functions = cost.functions | spread
     for node, source in cost.sources.items() if cost.kind == "cpu" else ():
@@ -126,7 +123,7 @@ def _consumers(cost: ClusterProfile, allocated: ClusterProfile) -> list[Consumer
 
 
 def _caller(evidence: Evidence, cost: ClusterProfile, callee: Finding) -> Iterator[Finding]:
-    """Yield the caller that a consumer does most of its work for, to be listed right after it.
+    """Yield a finding for the caller that causes most of an expensive function's cost, if any.
 
     A profile does not show whether a function is slow, or is called too often.
     """
@@ -134,7 +131,7 @@ def _caller(evidence: Evidence, cost: ClusterProfile, callee: Finding) -> Iterat
     for caller in cost.with_helpers.values():
         if (
             caller.callees.get(name, 0)
-            >= MOST * max(caller.value, cost.with_helpers[name].value)
+            >= DOMINANT_SHARE * max(caller.value, cost.with_helpers[name].value)
             > 0
         ):
             found = _finding(evidence, cost, caller, [])
@@ -145,7 +142,11 @@ def _caller(evidence: Evidence, cost: ClusterProfile, callee: Finding) -> Iterat
 
 
 def _grouped(functions: list[Consumer]) -> list[tuple[Consumer, list[Consumer]]]:
-    """Return each consumer with the smaller methods of its type that are counted with it."""
+    """Return pairs of a function and the sibling methods whose cost is added to it, largest first.
+
+    Three or more methods of a type are one group if none has half of their sum. All other functions
+    get an empty list.
+    """
     by_type = defaultdict(list)
     groups: list[tuple[Consumer, list[Consumer]]] = []
     for consumer in sorted(functions, key=lambda c: -c.value):
@@ -155,7 +156,7 @@ def _grouped(functions: list[Consumer]) -> list[tuple[Consumer, list[Consumer]]]
         # A helper is part of its caller's cost already.
         helpers = {name for method in methods for name in method.callees}
         apart = [method for method in methods if method.frame.declaration not in helpers]
-        if len(apart) >= SIBLINGS and apart[0].value < sum(other.value for other in apart[1:]):
+        if len(apart) >= MIN_SIBLINGS and apart[0].value < sum(other.value for other in apart[1:]):
             groups.append((apart[0], apart[1:]))
         else:
             groups += [(method, []) for method in methods]
@@ -177,17 +178,15 @@ def _finding(
     share = min(1.0, value / sum(cost.totals[node] for node in nodes or cost.totals))
     per_message = cost.per_message(value, evidence.rate)
     fact = Consumes(
-        sum(consumer.callees.values()) >= (1 - MOST) * value,
+        sum(consumer.callees.values()) >= (1 - DOMINANT_SHARE) * value,
         len(siblings),
         value if cost.kind == "heap" else None,
         cost.seconds <= 0,
     )
-    proof, gain = (
-        Proof.NONE,
-        _gain(usage(evidence.bundle), cost, consumer, value, share, per_message),
-    )
+    proof = Proof.NONE
+    gain = _gain(usage(evidence.bundle), cost, consumer, value, share, per_message)
     if cost.kind == "cpu" and gain and gain.sure >= EXPLAINS and not siblings:
-        on_one_core = 0 < ONE_CORE * cost.seconds * 1e9 <= max(consumer.nodes.values())
+        on_one_core = 0 < BUSY_CORE_SHARE * cost.seconds * 1e9 <= max(consumer.nodes.values())
         delays = bool(per_message and evidence.send and per_message >= EXPLAINS * evidence.send)
         proof = Proof.FIRM if evidence.host_busy or on_one_core or delays else Proof.NONE
     most = sorted(consumer.nodes, key=lambda node: -consumer.nodes[node])
@@ -214,7 +213,10 @@ def _gain(
     share: float,
     per_message: float | None,
 ) -> Gain | None:
-    """Return what a consumer costs, with the number of samples that show it."""
+    """Return what removing a function's cost would save, with the number of samples behind it.
+
+    None for live heap, and for allocations that include the start of the process.
+    """
     if cost.kind == "cpu":
         return Gain("cpu_time", share, per_message, value / pprof.CPU_PERIOD)
     # What was allocated since the start has the start in it.

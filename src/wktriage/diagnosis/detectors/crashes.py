@@ -58,7 +58,7 @@ class Repeated(Fact, frozen=True):
 
 
 def find(evidence: Evidence) -> Iterator[Finding]:
-    """Yield a finding for each line: first what ended the process, then what happened first."""
+    """Yield a finding for each line that crashed or raced: fatal ones first, then the earliest."""
     bundle = evidence.bundle
     by_line: dict[str, dict[str, list[Crash]]] = defaultdict(lambda: defaultdict(list))
     for node in bundle.nodes:
@@ -116,7 +116,7 @@ def _remedy(crash: Crash, message: str) -> str:
 
 
 def _called(crash: Crash) -> Frames:
-    """Return the frames inside the line to blame."""
+    """Return the top of a crash's stack: the frames that the blamed line had called."""
     return tuple(takewhile(lambda frame: frame not in crash.frames[:1], crash.stack))
 
 

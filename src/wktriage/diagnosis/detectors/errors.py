@@ -24,13 +24,13 @@ from wktriage.profiles.stacks import Frame
 LEAST_ERRORS = 5
 """Least number of equal errors that prove anything."""
 
-RETRIES = 2
+MAX_LOGS_PER_FAILURE = 2
 """How often one call site may log the error of a single message."""
 
 WEIGHTS = {"WARN": 0.3, log_entries.GUESSED: 0.3}
 """The weight of an entry of a pasted log; one of level ERROR has 1."""
 
-CONSEQUENCE = 0.03
+CONSEQUENCE_WEIGHT = 0.03
 """The weight of a pasted error that only reports a delay or an overload: less than any wait."""
 
 MOST_ERRORS = 30
@@ -78,7 +78,7 @@ def find(evidence: Evidence) -> Iterator[Finding]:
 
 
 def _by_failures(evidence: Evidence) -> Iterator[Finding]:
-    """Weigh the errors of a run against the failed messages that they must explain."""
+    """Yield each error in the nodes' logs, rated by how well its count matches failed messages."""
     bundle, context = evidence.bundle, Context(evidence.bundle)
     counts = map(evidence.signals.number, ("send_errors", "sendack_errors", "recv_errors"))
     failures = max((count for count in counts if count), default=None)
@@ -104,7 +104,10 @@ def _by_failures(evidence: Evidence) -> Iterator[Finding]:
         file, _, line = site.rpartition(":")
         times = count / (failures or logged)
         # An error that is logged far more often than messages fail comes from something else.
-        share, error = min(1.0, times, RETRIES / times), clean(bundle.shown(error), 200)
+        share, error = (
+            min(1.0, times, MAX_LOGS_PER_FAILURE / times),
+            clean(bundle.shown(error), 200),
+        )
         explains = not _CONSEQUENCE.search(error) and (failures or not bundle.window)
         cited = list(sites[site].values())[:CITED]
         yield Finding(
@@ -121,7 +124,11 @@ def _by_failures(evidence: Evidence) -> Iterator[Finding]:
 
 
 def _by_gravity(bundle: Bundle) -> Iterator[Finding]:
-    """Yield the errors of logs without metrics: last words, the system's errors, then floods."""
+    """Yield the errors of pasted logs, the gravest first.
+
+    That is what was logged just before the process ended, then errors of the operating system, then
+    the most frequent ones.
+    """
     crashed = (crash for node in bundle.nodes for crash in traces.crashes(bundle, node))
     crashes = {(crash.file, crash.line): crash.message for crash in crashed}
     messages = " ".join(set(crashes.values()))
@@ -176,8 +183,8 @@ def _weigh(template: Template, repeats: Repeats, logged: int) -> tuple[float, st
         return 0.5 * WEIGHTS.get(template.level, 1.0) + share, remedy
     weight = WEIGHTS.get(template.level, 1.0) * min(1.0, template.count / LEAST_ERRORS)
     if _CONSEQUENCE.search(template.key) or log_entries.EXITED.search(repeats.entry.message):
-        return CONSEQUENCE * share * weight, ""
-    return max(share * weight, CONSEQUENCE * (template.level == "ERROR") * (1 + share)), ""
+        return CONSEQUENCE_WEIGHT * share * weight, ""
+    return max(share * weight, CONSEQUENCE_WEIGHT * (template.level == "ERROR") * (1 + share)), ""
 
 
 def _is_harmless(template: Template, repeats: Repeats) -> bool:

@@ -24,23 +24,23 @@ from wktriage.profiles import consumers, pprof
 from wktriage.profiles.consumers import Consumer
 from wktriage.profiles.stacks import Frame, Frames, difference, owner
 
-GOES_ON = 0.4
+MIN_FINAL_SPEED_SHARE = 0.4
 """Growth has levelled off if it ends at less than this share of its mean speed."""
 
-LEAK_TREND = Trend(parts=4, last_step=GOES_ON)
+LEAK_TREND = Trend(parts=4, last_step=MIN_FINAL_SPEED_SHARE)
 """A window has only about a dozen samples."""
 
 SHORTEST_LEAK_S = 15.0
 """Least seconds of growth for a leak: timeouts keep work alive for up to 10 s."""
 
-GOROUTINES, BYTES = 100, 16e6
+MIN_LEAKED_GOROUTINES, MIN_LEAKED_BYTES = 100, 16e6
 """Least growth on a node. That is a worker pool, or 32 samples at the default rate of Go."""
 
-SIGMAS, KEPT = 4, 1000
+MIN_SIGMAS, MIN_BYTES_PER_MESSAGE = 4, 1000
 """A smaller leak fails no run, but is a finding from this many standard deviations above the noise,
 and bytes per message. The caches of unchanged code keep up to 300 while they fill."""
 
-CROWD = 1000
+CROWD_GOROUTINES = 1000
 """Least goroutines in one function of a single dump. A healthy node has about 600 in all."""
 
 
@@ -84,13 +84,21 @@ def find(evidence: Evidence) -> Iterator[Finding]:
 
 
 def _least(growth: float, evidence: Evidence) -> float:
-    """Return the least growth for a leak: more while held-up messages add to it."""
+    """Return the threshold for a leak: ``growth``, or ten times that while sends are slow.
+
+    Messages that are held up keep memory and goroutines alive without any leak.
+    """
     return 10 * growth if evidence.is_slow else growth
 
 
 def _beyond_chance(before: float, after: float, evidence: Evidence) -> bool:
-    """Return whether a count grew by more than its noise (Poisson), with no messages held up."""
-    return not evidence.is_slow and after - before > SIGMAS * math.sqrt(max(0.0, before + after))
+    """Return whether a count grew by more than four standard deviations of Poisson noise.
+
+    It is never true while sends are slow, since waiting messages make counts grow, too.
+    """
+    return not evidence.is_slow and after - before > MIN_SIGMAS * math.sqrt(
+        max(0.0, before + after)
+    )
 
 
 def span(samples: Sequence[Source]) -> float:
@@ -99,11 +107,11 @@ def span(samples: Sequence[Source]) -> float:
 
 
 def _goroutines(evidence: Evidence, nodes: list[str], seconds: float) -> Iterator[Finding]:
-    of = profiles.read(evidence.bundle)
+    taken = profiles.read(evidence.bundle)
     grown: dict[Frame, dict[str, float]] = defaultdict(dict)
     call_paths: dict[Frame, Frames] = {}
     for node in nodes:
-        samples, counts = of[node].through_window, dict[Frame, list[float]]()
+        samples, counts = taken[node].through_window, dict[Frame, list[float]]()
         if span(samples) < SHORTEST_LEAK_S:
             continue
         for position, sample in enumerate(samples):
@@ -112,15 +120,15 @@ def _goroutines(evidence: Evidence, nodes: list[str], seconds: float) -> Iterato
                     counts.setdefault(frame, [0.0] * len(samples))[position] += stack.value
                     call_paths[frame] = stack.frames
         for frame, series in counts.items():
-            large = series[-1] - series[0] >= _least(GOROUTINES, evidence)
+            large = series[-1] - series[0] >= _least(MIN_LEAKED_GOROUTINES, evidence)
             grew = large or _beyond_chance(series[0], series[-1], evidence)
             if grew and LEAK_TREND.growth([*enumerate(series)]):
                 grown[frame][node] = series[-1] - series[0]
     for frame, by_node in grown.items():
         added = sum(by_node.values())
-        alive = sum(of[node].through_window[-1].profile.total for node in by_node)
-        files = [of[node].through_window[end].files[0] for node in by_node for end in (0, -1)]
-        share, large = added / max(added, alive), max(by_node.values()) >= GOROUTINES
+        alive = sum(taken[node].through_window[-1].profile.total for node in by_node)
+        files = [taken[node].through_window[end].files[0] for node in by_node for end in (0, -1)]
+        share, large = added / max(added, alive), max(by_node.values()) >= MIN_LEAKED_GOROUTINES
         per_message = added / seconds / evidence.rate if evidence.rate else None
         yield Finding(
             "goroutine_leak",
@@ -142,16 +150,24 @@ def _crowds(evidence: Evidence) -> Iterator[Finding]:
     They may be idle workers or serve one connection each, so that is no proof. Of several dumps
     that are no samples of a window, the last is compared with the first.
     """
-    for node, of in profiles.read(evidence.bundle).items():
-        if not of.samples or (of.samples[1:] and evidence.bundle.window):
+    for node, taken in profiles.read(evidence.bundle).items():
+        if not taken.samples or (taken.samples[1:] and evidence.bundle.window):
             continue
-        dump, files = of.samples[-1]
-        before, now = (consumers.by_function({node: of.samples[n].profile.stacks}) for n in (0, -1))
+        dump, files = taken.samples[-1]
+        before, now = (
+            consumers.by_function({node: taken.samples[n].profile.stacks}) for n in (0, -1)
+        )
         grown = {name: c.value - before.get(name, Consumer()).value for name, c in now.items()}
-        name = max(now, key=lambda name: (grown[name] >= GOROUTINES, now[name].value), default="")
+        name = max(
+            now,
+            key=lambda name: (grown[name] >= MIN_LEAKED_GOROUTINES, now[name].value),
+            default="",
+        )
         crowd, more = now.get(name, Consumer()), grown.get(name, 0)
-        at_first = crowd.value - more if of.samples[1:] else None
-        if more >= GOROUTINES or crowd.value >= max(_least(CROWD, evidence), dump.total / 2):
+        at_first = crowd.value - more if taken.samples[1:] else None
+        if more >= MIN_LEAKED_GOROUTINES or crowd.value >= max(
+            _least(CROWD_GOROUTINES, evidence), dump.total / 2
+        ):
             called = takewhile(lambda frame: not frame.own, crowd.heaviest.frames)
             inside = next((frame for frame in called if frame.third_party), None)
             yield Finding(
@@ -167,11 +183,11 @@ def _crowds(evidence: Evidence) -> Iterator[Finding]:
 
 
 def _heap(evidence: Evidence, nodes: list[str], seconds: float) -> Iterator[Finding]:
-    of = profiles.read(evidence.bundle)
+    taken = profiles.read(evidence.bundle)
     speeds: dict[str, dict[str, float]] = defaultdict(dict)
     holders: dict[str, Consumer] = {}
     for node in nodes:
-        heaps = of[node].heaps
+        heaps = taken[node].heaps
         if len(heaps) == 3:
             growing = _by_profiles({node: heaps})
         else:
@@ -179,12 +195,14 @@ def _heap(evidence: Evidence, nodes: list[str], seconds: float) -> Iterator[Find
                 heaps, Metrics.from_bundle(evidence.bundle).levels(node, HEAP), seconds
             )
         for consumer, speed in growing:
-            if speed * seconds < _least(BYTES, evidence):
+            if speed * seconds < _least(MIN_LEAKED_BYTES, evidence):
                 continue
             speeds[consumer.frame.declaration][node] = speed
             holders[consumer.frame.declaration] = consumer
     large = set(speeds)
-    for name, consumer in _on_all_nodes({node: of[node].heaps for node in nodes}, evidence).items():
+    for name, consumer in _on_all_nodes(
+        {node: taken[node].heaps for node in nodes}, evidence
+    ).items():
         if name not in large:
             speeds[name] = {
                 node: size / seconds for node, size in consumer.nodes.items() if size > 0
@@ -192,9 +210,9 @@ def _heap(evidence: Evidence, nodes: list[str], seconds: float) -> Iterator[Find
             holders[name] = consumer
     for name, by_node in speeds.items():
         frame, speed = holders[name].frame, sum(by_node.values())
-        live = sum(of[node].heaps[-1].profile.total for node in by_node)
+        live = sum(taken[node].heaps[-1].profile.total for node in by_node)
         per_message = speed / evidence.rate if evidence.rate else None
-        files = [heap.files[0] for node in by_node for heap in of[node].heaps]
+        files = [heap.files[0] for node in by_node for heap in taken[node].heaps]
         share = speed * seconds / max(speed * seconds, live)
         yield Finding(
             "heap_leak",
@@ -211,15 +229,21 @@ def _heap(evidence: Evidence, nodes: list[str], seconds: float) -> Iterator[Find
 
 
 def _on_all_nodes(heaps: Mapping[str, Sequence[Source]], evidence: Evidence) -> dict[str, Consumer]:
-    """Return what each function gained in the window, if that shows when nodes are added up."""
-    whole = {node: of for node, of in heaps.items() if len(of) == 3}
-    start = consumers.by_function({node: of[0].profile.stacks for node, of in whole.items()})
-    sample = max((of[0].profile.period for of in whole.values()), default=0) or pprof.DEFAULT_PERIOD
+    """Return the functions whose live heap grew beyond noise in the sum of all nodes.
+
+    This finds leaks that are too small to show on a single node.
+    """
+    whole = {node: taken for node, taken in heaps.items() if len(taken) == 3}
+    start = consumers.by_function({node: taken[0].profile.stacks for node, taken in whole.items()})
+    sample = (
+        max((taken[0].profile.period for taken in whole.values()), default=0)
+        or pprof.DEFAULT_PERIOD
+    )
     found = {}
     for consumer, speed in _by_profiles(whole):
         before = start.get(consumer.frame.declaration, Consumer()).value / sample
         grew = _beyond_chance(before, before + consumer.value / sample, evidence)
-        if grew and speed >= KEPT * (evidence.rate or 0.0):
+        if grew and speed >= MIN_BYTES_PER_MESSAGE * (evidence.rate or 0.0):
             found[consumer.frame.declaration] = consumer
     return found
 
@@ -230,7 +254,7 @@ def _by_profiles(heaps: Mapping[str, Sequence[Source]]) -> Iterator[tuple[Consum
     Each node has three profiles: from the window's start, from its end, and a later one.
     """
     during, after = (
-        {node: difference(of[n].profile, of[n + 1].profile) for node, of in heaps.items()}
+        {node: difference(taken[n].profile, taken[n + 1].profile) for node, taken in heaps.items()}
         for n in (0, 1)
     )
     seconds, more = (min((p.duration for p in d.values()), default=0) for d in (during, after))
@@ -239,7 +263,10 @@ def _by_profiles(heaps: Mapping[str, Sequence[Source]]) -> Iterator[tuple[Consum
     later = consumers.by_function({node: profile.stacks for node, profile in after.items()})
     for name, consumer in consumers.by_function({n: p.stacks for n, p in during.items()}).items():
         speed = consumer.value / seconds
-        if later.get(name, Consumer()).value / more >= GOES_ON * speed and not consumer.in_library:
+        if (
+            later.get(name, Consumer()).value / more >= MIN_FINAL_SPEED_SHARE * speed
+            and not consumer.in_library
+        ):
             yield consumer, speed
 
 

@@ -26,7 +26,7 @@ from wktriage.diagnosis.findings.evidence import (
 from wktriage.diagnosis.findings.finding import EXPLAINS, Fact, Finding, Gain, Proof
 from wktriage.diagnosis.findings.ranking import LEAST_GAIN
 from wktriage.profiles import waiting
-from wktriage.profiles.consumers import HELPERS
+from wktriage.profiles.consumers import HELPER_DEPTH
 from wktriage.profiles.stacks import Frame
 from wktriage.profiles.waiting import PASSIVE, Activity, CallSite
 
@@ -231,7 +231,7 @@ class _Waits:
             return False
         calls = self._calls.get(site.frame.declaration, set())
         timer = any(callee.function in _TIMERS for _, callee in calls)
-        step = self._comes_before_work(site, HELPERS)
+        step = self._comes_before_work(site, HELPER_DEPTH)
         if _HANDS_OVER.search(site.frame.name):
             return timer and step
         return timer or step

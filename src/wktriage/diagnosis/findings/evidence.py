@@ -13,7 +13,7 @@ from wktriage.bundle.comparability import CodeVersion
 from wktriage.bundle.profiles import Source
 from wktriage.core.model import Citation, SignalSet
 from wktriage.diagnosis.findings.traced import TracedPair, covers
-from wktriage.diagnosis.signals.hosts import BUSY
+from wktriage.diagnosis.signals.hosts import BUSY_CPU_SHARE
 from wktriage.diagnosis.signals.plain import SLOW_S
 from wktriage.profiles import consumers, pprof, waiting
 from wktriage.profiles.changes import FunctionChange
@@ -123,7 +123,7 @@ class Evidence:
     def host_busy(self) -> bool:
         """Whether the host is known to have little CPU left."""
         usage = map(self.signals.number, ("host_cpu_busy", "containers_cpu_of_host"))
-        return any(share is not None and share >= BUSY for share in usage)
+        return any(share is not None and share >= BUSY_CPU_SHARE for share in usage)
 
     def affected(self, by_node: Mapping[str, float]) -> tuple[str, ...]:
         """Return the nodes with at least a tenth of the largest value; none if that is all."""

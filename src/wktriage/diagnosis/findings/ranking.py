@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from wktriage.diagnosis.document import Kind
 from wktriage.diagnosis.findings.finding import GARBAGE, LEAKS, WAITS, Finding
-from wktriage.profiles.consumers import HELPERS
+from wktriage.profiles.consumers import HELPER_DEPTH
 
 
 class Rank(NamedTuple):
@@ -122,7 +122,7 @@ def _same_work(one: Finding, other: Finding) -> bool:
     """Return whether two findings measure one function, or a function and its helper."""
 
     def callers(finding: Finding) -> list[str]:
-        depth = None if finding.law else HELPERS + 1
+        depth = None if finding.law else HELPER_DEPTH + 1
         return [frame.declaration for frame in finding.frames if frame.own][:depth]
 
     if (one.kind in LEAKS) != (other.kind in LEAKS):

@@ -1,4 +1,18 @@
-"""What grows faster with the size of a cluster than it should, from runs at several sizes."""
+"""Finds the code whose cost grows faster with the size of a cluster than it should.
+
+The method is empirical computational complexity (Goldsmith, Aiken & Wilkerson 2007, *trend-prof*):
+run one build at several sizes, such as numbers of users, and fit ``cost = c * size ** exponent``
+for each piece of code. The message rate stays the same, so work for messages should not grow at all
+(exponent 0), and work that is done once for each user may grow in proportion (exponent 1).
+
+    users                          250      1000        4000    exponent
+    a loop in the login         31 000   500 000   8 000 000           2    a finding
+    creating a session             250      1000        4000           1    as expected
+    storing a message              600       600         600           0    as expected
+
+``fit.py`` computes exponents. ``statements.py`` applies them to the exact counts of Go's coverage
+counters, and ``window.py`` to profiles and metrics. :func:`fit` ranks and merges what both find.
+"""
 
 from __future__ import annotations
 
@@ -14,25 +28,27 @@ from wktriage.diagnosis.findings.finding import Finding, named
 from wktriage.diagnosis.scaling import window
 from wktriage.diagnosis.scaling.document import GrowthEntry
 from wktriage.diagnosis.scaling.fit import Runs, loaded_seconds, offered
-from wktriage.diagnosis.scaling.statements import Statements, runs_of
+from wktriage.diagnosis.scaling.statements import Statements, executions
 from wktriage.diagnosis.signals.metrics import SENDACKS, Metrics
 from wktriage.request.dimensions import Dimension
 
-AS_EXPECTED = 3
+EXPECTED_COSTS_SHOWN = 3
 """Number of costs with the expected exponent that are shown beside the findings."""
 
-CARRIED = 0.8
+MIN_CARRIED_SHARE = 0.8
 """A run is fitted if this share of its load was acknowledged: 0.16 of an exponent at most."""
 
-COMPLETE = 0.8
+MIN_FUNCTIONS_SHARE = 0.8
 """Runs of one build execute much the same functions, whatever their size: in six real searches,
 their number differed by less than 2 %."""
 
 
 class Scaling(NamedTuple):
-    """What grows too fast, as ranked groups of findings, and some that grows ``as_expected``.
+    """The result of fitting all costs against the size of the cluster.
 
-    ``unknown`` is what could not be looked at. ``counted`` is false without Go's counters.
+    ``groups`` has the findings that grow too fast, the worst first; a group is about the same code.
+    ``as_expected`` has a few costs that grow normally, for contrast. ``unknown`` is what could not
+    be measured. ``counted`` is false if the build had no coverage counters.
     """
 
     groups: list[list[Finding]]
@@ -42,13 +58,16 @@ class Scaling(NamedTuple):
 
 
 def shortfall(bundle: Bundle) -> str | None:
-    """Say how much of its load a run lacked; None if it had it. Latency doesn't matter here."""
+    """Return a phrase such as "12 of 20 messages/s were acknowledged" if a run fell short.
+
+    None if the servers acknowledged at least 80 % of the offered messages, however slowly.
+    """
     # The simulator's own counters don't move in a short window.
     metrics, acknowledged = Metrics.from_bundle(bundle), 0.0
     for node in bundle.nodes:
         by_reason = metrics.growth_by(node, SENDACKS, "reason")
         acknowledged += by_reason.get("success", 0.0) / (metrics.seconds(node) or math.inf)
-    if acknowledged >= CARRIED * (offer := offered(bundle)) > 0:
+    if acknowledged >= MIN_CARRIED_SHARE * (offer := offered(bundle)) > 0:
         return None
     return f"{acknowledged:.3g} of {offer:.3g} messages/s were acknowledged"
 
@@ -56,13 +75,17 @@ def shortfall(bundle: Bundle) -> str | None:
 def value_of(
     cost: GrowthEntry, bundle: Bundle, dimension: Dimension, *, same_build: bool = True
 ) -> float | None:
-    """Return what the line of a cost costs in another run, in its unit; None if unknown."""
+    """Measure a fitted cost, such as the executions of one line, again in another run.
+
+    The result is in ``cost.unit``; None if that run lacks the evidence. Without ``same_build``,
+    line numbers may have moved, so the function's busiest line is taken.
+    """
     if cost.kind == "statements":
         nodes = counts.read(bundle)
         if isinstance(nodes, str):
             return None
         longer = loaded_seconds(bundle, dimension) / cost.seconds if cost.seconds else 1.0
-        return runs_of(cost, nodes, same_build=same_build) / longer
+        return executions(cost, nodes, same_build=same_build) / longer
     meter = next(meter for meter in window.METERS if meter.kind == cost.kind)
     measured = meter.read(
         bundle,
@@ -72,9 +95,10 @@ def value_of(
 
 
 def fit(runs: Runs) -> Scaling:
-    """Return what grows in these runs.
+    """Return the costs that grow too fast with the size in these runs.
 
-    On a full host, retries and queues jump, too. So a jump there is unknown, and no finding.
+    A cost that only shoots up at the largest size is listed as unknown unless the host had spare
+    CPU there, since an overload makes retries and queues shoot up, too.
     """
     found = _fit(runs)
     if not runs.jumps:
@@ -87,7 +111,7 @@ def fit(runs: Runs) -> Scaling:
 
 
 def _names(finding: Finding) -> list[str]:
-    """Return the function of a finding and its helpers, or else the label of its counter."""
+    """Return the functions that a finding is about; without any, the label of its metric."""
     label = finding.law.label if finding.law else ""
     return [frame.declaration for frame in finding.frames] or [label]
 
@@ -100,7 +124,7 @@ def _fit(runs: Runs) -> Scaling:
     whys = [each for each in read if isinstance(each, str)]
     unknown = [Lack("not_counted", want=window.LEAST_SHARE, detail=why) for why in whys[:1]]
     functions = [sum(len(node.rows) for node in run) for run in nodes]
-    if statements and min(functions) < COMPLETE * max(functions):
+    if statements and min(functions) < MIN_FUNCTIONS_SHARE * max(functions):
         unknown.append(Lack("counts_incomplete", have=min(functions), want=max(functions)))
     if statements and statements.may_miss_idle_work:
         unknown.append(Lack("idle_work_missed"))
@@ -109,5 +133,5 @@ def _fit(runs: Runs) -> Scaling:
         found += costs or ()
         if costs is None:
             unknown.append(Lack("not_measured", detail=meter.kind))
-    expected = statements.as_expected(AS_EXPECTED) if statements else []
+    expected = statements.as_expected(EXPECTED_COSTS_SHOWN) if statements else []
     return Scaling(ranking.merged(ranking.ranked(found)), expected, bool(statements), unknown)

@@ -7,11 +7,11 @@ import msgspec
 from wktriage.core.model import Cited
 from wktriage.diagnosis.findings.finding import MeterKind
 from wktriage.diagnosis.text import show
-from wktriage.request.dimensions import UNSEEN
+from wktriage.request.dimensions import TEST_SIZE_FACTOR
 
 
 class RunCitation(Cited):
-    """A citation in one of several bundles."""
+    """A reference to a place in the evidence, with the id of the run that it is from."""
 
     bundle: str
 
@@ -57,18 +57,19 @@ class GrowthEntry(msgspec.Struct, frozen=True):
 
     @property
     def weight(self) -> float:
-        """The share, grown to the size at which a fit is tested."""
-        return float(self.share * UNSEEN**self.exponent)
+        """The cost extrapolated to four times the largest size, relative to today's total."""
+        return float(self.share * TEST_SIZE_FACTOR**self.exponent)
 
     def at(self, ratio: float) -> float:
-        """Extrapolate the value to so many times the largest size."""
+        """Predict the cost at ``ratio`` times the largest measured size, by the power law."""
         return float(self.values[-1] * ratio**self.exponent)
 
 
 class Fit(msgspec.Struct, frozen=True):
-    """The costs at these ``sizes``: ``findings``, the heaviest first, and some ``as_expected``.
+    """The stored result of fitting costs against these cluster ``sizes``.
 
-    ``unknown`` says what could not be looked at. ``counted`` is false without Go's counters.
+    ``findings`` grow too fast, the worst first; ``as_expected`` are a few that grow normally.
+    ``unknown`` says what could not be measured. ``counted`` is false without coverage counters.
     """
 
     sizes: tuple[int, ...]

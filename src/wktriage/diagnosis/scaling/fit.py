@@ -1,4 +1,25 @@
-"""Exponents: the slope of a cost's logarithm over that of the size."""
+"""Fits a power law, ``cost = c * size ** exponent``, to a cost that was measured at several sizes.
+
+This is log-log regression: the exponent is the slope of log(cost) over log(size). If four times
+the users cost sixteen times as much, it is 2:
+
+>>> from wktriage.request.dimensions import DIMENSIONS
+>>> runs = Runs(DIMENSIONS["users"], sizes=[250, 1000, 4000], bundles=[])
+>>> round(runs.exponent([100, 1600, 25_600]), 2)
+2.0
+
+Constant work hides growth at small sizes. With 1000 added to each cost, a line through all three
+points has a slope of 1.15. So if the last step is steeper than that line, it alone counts:
+
+>>> round(runs.exponent([1100, 2600, 26_600]), 2)
+1.68
+
+A cost that only rises at the largest size is a *jump*, and no power law. An overloaded host causes
+jumps, too, so they only count if ``Runs.jumps`` is set:
+
+>>> runs.exceeds([100, 1600, 25_600], 1.5), runs.exceeds([100, 100, 25_600], 1.5)
+(True, False)
+"""
 
 from __future__ import annotations
 
@@ -16,28 +37,29 @@ from wktriage.core.times import parse_time
 from wktriage.diagnosis.findings.finding import Fact, Finding, Gain, PowerLaw
 from wktriage.profiles.stacks import Frame, Frames
 from wktriage.request import workload
-from wktriage.request.dimensions import UNSEEN, Dimension
+from wktriage.request.dimensions import TEST_SIZE_FACTOR, Dimension
 
-EXCESS = 0.5
+EXCESS_EXPONENT = 0.5
 """An exponent is too high from so much above the expected one on: halfway to the next power."""
 
-FLATTENED = 0.05
+LAST_SLOPE_MARGIN = 0.05
 """If the last step is this much steeper than the whole fit, its slope is the exponent. With 0.15,
 the exponents of five repeats differed by 0.23."""
 
-JUMP = 1.5
-"""No slope of a growth is so much steeper than that before: a square after linear work has 1."""
+MAX_SLOPE_RISE = 1.5
+"""A slope that rises by more than this in one step is a jump. From linear to quadratic is 1."""
 
-STEEPEST = 3.0
+MAX_EXPONENT = 3.0
 """The exponent of a jump is cut off here. Work that begins at some size is no power at all."""
 
 
 @dataclass(frozen=True)
 class Runs:
-    """A run at each size, the smallest first, and perhaps a ``short`` one at the largest.
+    """The input of a fit: one run for each cluster size, the smallest first.
 
-    The ``followed`` functions and labels are findings if they grow, however small their share. With
-    ``jumps``, so is a sudden rise at the largest size: set it if the host had room there.
+    ``short`` is an extra, shorter run at the largest size. ``followed`` names functions and metric
+    labels that are reported if they grow, however small they are. With ``jumps``, a sudden rise at
+    only the largest size counts as growth; set it if the host had spare CPU there.
     """
 
     dimension: Dimension
@@ -48,27 +70,31 @@ class Runs:
     jumps: bool = False
 
     def fitted(self, values: Sequence[float], least: float = 0.0) -> list[tuple[int, float]]:
-        """Return the sizes and values that show an exponent; none without the two largest.
+        """Choose the (size, value) points to fit an exponent to, given a value for each size.
 
-        Values up to ``least`` are mostly chance. And where constant work hides the growth at the
-        small sizes, only the largest show it.
+        Values up to ``least`` are noise and are dropped; if one of the last two is, the result is
+        empty, unless it counts as a jump. If the last step is steeper than the whole fit, only its
+        two points are returned, since constant work hides growth at small sizes.
         """
         if self.jumps and 0 < least < values[-1] and values[-2] <= least:
             return [(self.sizes[-2], least), (self.sizes[-1], values[-1])]
         if min(values[-2:]) <= least:
             return []
         points = [(s, v) for s, v in zip(self.sizes, values, strict=True) if v > least]
-        return points[-2:] if _slope(points[-2:]) - _slope(points) > FLATTENED else points
+        last_step = points[-2:]
+        steeper_at_end = _slope(last_step) - _slope(points) > LAST_SLOPE_MARGIN
+        return last_step if steeper_at_end else points
 
     def exponent(self, values: Sequence[float], least: float = 0.0) -> float | None:
-        """Return the exponent of a value for each size; None if too few are above ``least``."""
-        return min(_slope(points), STEEPEST) if (points := self.fitted(values, least)) else None
+        """Return k in ``value = c * size ** k``; None if too few values are above ``least``."""
+        return min(_slope(points), MAX_EXPONENT) if (points := self.fitted(values, least)) else None
 
     def exceeds(self, values: Sequence[float], exponent: float, least: float = 0.0) -> bool:
-        """Return whether values grow like a power with at least this exponent.
+        """Return whether the values, one for each size, grow at least like ``size ** exponent``.
 
-        The step to the largest size decides, since constant work flattens the ones before. But
-        those must rise, too, unless ``jumps`` count. A jump is at least in proportion to the size.
+        The step to the largest size must be that steep, and earlier steps half as steep. With
+        ``jumps``, the last step is enough if it is also at least linear. Values up to ``least`` are
+        ignored as noise.
         """
         before = max(values[-2], least)
         if self.jumps and 0 < before < values[-1]:
@@ -79,8 +105,10 @@ class Runs:
             return False
         points = [(s, v) for s, v in zip(self.sizes, values, strict=True) if v > least]
         *earlier, last = (_slope(pair) for pair in pairwise(points))
-        first = min(earlier, default=min(last, 1.0))
-        return last >= exponent and first >= exponent / 2 and last <= max(first, 1.0) + JUMP
+        flattest = min(earlier, default=min(last, 1.0))
+        rose_before = flattest >= exponent / 2
+        is_jump = last > max(flattest, 1.0) + MAX_SLOPE_RISE
+        return last >= exponent and rose_before and not is_jump
 
 
 def _slope(points: Sequence[tuple[int, float]]) -> float:
@@ -101,7 +129,11 @@ def running_since(bundle: Bundle) -> float:
 
 
 def loaded_seconds(bundle: Bundle, dimension: Dimension) -> float:
-    """Return for how long the cluster had its size. While users connect, it has half of it."""
+    """Return the seconds that a run was under load, from its warm-up to the end of its window.
+
+    If the size is a number of users, half the time in which they connected is added, since half of
+    them were there on average.
+    """
     (_, end), running = bundle.window or (0.0, 1.0), running_since(bundle)
     warmup = parse_duration(bundle.workload.get("warmup")) or 0.0
     began = next((sample.time for sample in status.samples(bundle) if sample.state), running)
@@ -112,12 +144,13 @@ def loaded_seconds(bundle: Bundle, dimension: Dimension) -> float:
 def finding(
     frames: Frames, share: float, law: PowerLaw, fact: Fact, cited: Mapping[str, Sequence[Citation]]
 ) -> Finding:
-    """Return a cost that grows as a finding; ``frames`` are its line, then its helpers.
+    """Build the finding for a cost that grows too fast with the size of the cluster.
 
-    ``cited`` has citations by bundle. The gain is that at the size at which a fit is tested, beside
-    all of today's work.
+    ``frames`` are its line, then the functions that grow with it. ``share`` is its part of all work
+    now, and ``cited`` has citations by run. The gain of a fix is the part that this cost would have
+    at four times the largest size.
     """
-    grown = share * UNSEEN ** round(law.exponent, 2)
+    grown = share * TEST_SIZE_FACTOR ** round(law.exponent, 2)
     return Finding(
         "growth",
         next(iter(frames), Frame("", "", 0, True)),

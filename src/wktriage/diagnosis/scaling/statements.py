@@ -1,7 +1,22 @@
 """Finds the loops that run too often at a larger size, from Go's coverage counters.
 
-Counts cover a whole process. Connecting users and scanning them every second both grow in
-proportion, so a short run tells them apart: only the scan goes on.
+A build with ``-cover`` counts how often each basic block runs. As in *trend-prof* (Goldsmith, Aiken
+& Wilkerson 2007), a power law is fitted to the counts of each block. The *size* is the number of
+*items*, such as users or channels.
+
+Counts cover the whole life of a process, so they mix one-time work with *steady* work, which
+repeats for as long as the cluster runs. A shorter run at the largest size tells them apart:
+
+    users, seconds of load   250, 30   1000, 30    4000, 30    4000, 15   exponent
+    accept a connection          250       1000        4000        4000   1, one-time
+    scan all users each second  7500     30 000     120 000      60 000   1, steady: suspect
+    search a list at login    31 000    500 000   8 000 000   8 000 000   2, one-time: suspect
+
+1. A block is *suspect* if it grows faster than in proportion, or if it is steady and visits all
+   items again and again.
+2. The functions that a suspect loop calls grow with it. They are its *helpers*, and are reported
+   with it. Counters don't record callers, so these come from profiles, or from equal counts.
+3. A suspect with its helpers is a finding if it has enough of all executed statements.
 """
 
 from __future__ import annotations
@@ -20,7 +35,7 @@ from wktriage.core.model import Citation
 from wktriage.diagnosis.findings.finding import Fact, Finding, PowerLaw
 from wktriage.diagnosis.scaling.document import GrowthEntry
 from wktriage.diagnosis.scaling.fit import (
-    EXCESS,
+    EXCESS_EXPONENT,
     Runs,
     finding,
     loaded_seconds,
@@ -36,23 +51,27 @@ NOISE_COUNT, LEAST_COUNT = 20, 300
 """Counts up to the first are mostly noise; below the second, at the largest size, they cost
 nothing."""
 
-SUPERLINEAR = 0.3
+SUPERLINEAR_MARGIN = 0.3
 """Counts are exact, so they need less excess than samples: only more than the 0.2 that the
 logarithm in the cost of sorting or of a tree adds at these sizes."""
 
 LEAST_STATEMENT_SHARE = 1e-4
-"""A finding has this share of all statements, at least. A square then needs a hundred times the
-size to cost as much as the rest."""
+"""A finding has this share of all statements, at least. Quadratic work then needs a hundred
+times the size to cost as much as the rest."""
 
-LATER = 1.4
-"""A function ran up to so many times as often as a counter says, which is read before the end."""
+MAX_CALLS_PER_METRIC = 1.4
+"""Coverage counts may be this many times a metric of the same calls, which is scraped earlier."""
 
-SAME_CALLS = 0.03
+SAME_CALLS_TOLERANCE = 0.03
 """Counts that differ by less are taken for the same calls. Other callers add a few."""
 
 
 class StatementsGrow(Fact, frozen=True):
-    """A block runs too often; ``points`` are the fitted sizes and counts."""
+    """The fact that a block of code runs too often as the cluster grows.
+
+    ``points`` are pairs of size and execution count. ``of_messages`` means that the work is done
+    for messages, and not for idle users or channels.
+    """
 
     dimension: Dimension
     points: list[tuple[int, float]]
@@ -61,9 +80,10 @@ class StatementsGrow(Fact, frozen=True):
 
 @dataclass(eq=False)
 class Function:
-    """A function with the counts of its blocks on all nodes: for each size, then the short run.
+    """A Go function, and how often each of its basic blocks ran on all nodes together.
 
-    ``statements`` is how many it executed at the largest size.
+    ``counts`` maps a block's first and last line to a count for each size, followed by that of the
+    short run. ``statements`` is how many it executed at the largest size.
     """
 
     frame: Frame
@@ -72,15 +92,17 @@ class Function:
 
     @property
     def calls(self) -> list[int]:
-        """The counts of its first block."""
+        """How often the function was called in each run: the counts of its first block."""
         return next(iter(self.counts.values()))
 
 
 @dataclass(frozen=True, eq=False)
 class GrowingBlock:
-    """The block of a function that grows most. If it is ``steady``, it goes on all the time.
+    """The basic block of a function whose execution count grows most with the cluster's size.
 
-    ``loops`` means that each call does more at a larger size.
+    ``values`` has its count for each size. ``steady``: it runs all the time, not once for each
+    item. ``loops``: each call does more at a larger size. ``suspect``: it grows more than it
+    should.
     """
 
     function: Function
@@ -98,7 +120,10 @@ class GrowingBlock:
 
 
 class Statements:
-    """The counts of all runs. ``nodes`` has those of each node, for each size and the short run."""
+    """Analyses the coverage counts of all runs for code that grows with the cluster's size.
+
+    ``nodes`` has a list of per-node counts for each size, and then one for the short run.
+    """
 
     def __init__(self, runs: Runs, nodes: Sequence[Sequence[Counts]]) -> None:
         self._runs, self._nodes = runs, nodes
@@ -115,9 +140,9 @@ class Statements:
 
     def _add(self, position: int, node: Counts) -> None:
         for frame, (_, row) in node.rows.items():
-            function = self._functions.get(frame) or self._functions.setdefault(
-                frame, Function(frame)
-            )
+            if frame not in self._functions:
+                self._functions[frame] = Function(frame)
+            function = self._functions[frame]
             for first, last, statements, runs in row.blocks:
                 function.counts.setdefault((first, last), [0] * len(self._nodes))[position] += runs
                 function.statements += statements * runs if position == self._largest else 0
@@ -125,64 +150,81 @@ class Statements:
     # -- what grows
 
     def _growth(self, function: Function) -> GrowingBlock | None:
-        """Return the block that grows most, one that grows too fast before any other."""
+        """Return a function's fastest-growing block, preferring a suspect; None if none grows."""
         busy = (
             block
             for block, counts in function.counts.items()
             if counts[self._largest] >= LEAST_COUNT
         )
         return max(
-            filter(None, (self._of_block(function, block) for block in busy)),
+            filter(None, (self._block_growth(function, block) for block in busy)),
             key=lambda growth: (growth.suspect, growth.power, growth.values[-1], -growth.block[0]),
             default=None,
         )
 
-    def _of_block(self, function: Function, block: tuple[int, int]) -> GrowingBlock | None:
+    def _block_growth(self, function: Function, block: tuple[int, int]) -> GrowingBlock | None:
         runs, counts = self._runs, function.counts[block]
-        steady = self._goes_on(counts)
-        too_fast = runs.exceeds(self._fitted(counts, steady=steady), 1 + SUPERLINEAR, NOISE_COUNT)
+        steady = self._is_steady(counts)
+        too_fast = runs.exceeds(
+            self._by_size(counts, steady=steady), 1 + SUPERLINEAR_MARGIN, NOISE_COUNT
+        )
         too_fast = too_fast and not self._is_branch(function, block)
-        # A square doubles the noise of a count, so its calls tell better whether it goes on.
-        steady &= not too_fast or self._goes_on(function.calls)
-        values = self._fitted(counts, steady=steady)
-        if not runs.exceeds(values, EXCESS, NOISE_COUNT):
+        if too_fast:
+            # If 10 % more items happen to be there, a quadratic count is 21 % higher, which may
+            # look like steady work. The calls of the function vary less, so they have to agree.
+            steady = steady and self._is_steady(function.calls)
+        values = self._by_size(counts, steady=steady)
+        if not runs.exceeds(values, EXCESS_EXPONENT, NOISE_COUNT):
             return None
-        if (exponent := runs.exponent(values, NOISE_COUNT) or 0.0) < EXCESS:
+        if (exponent := runs.exponent(values, NOISE_COUNT) or 0.0) < EXCESS_EXPONENT:
             return None
-        of_calls = runs.exponent(self._fitted(function.calls, steady=steady)) or 0.0
+        calls_exponent = runs.exponent(self._by_size(function.calls, steady=steady)) or 0.0
         # A branch that is taken more often, such as a cache miss, is no loop.
         repeats = counts[self._largest] > 2 * function.calls[self._largest]
-        loops = repeats and exponent - of_calls >= EXCESS
-        in_proportion = exponent >= 1 - EXCESS / 2
-        suspect = too_fast or (steady and in_proportion and self._for_all(function, counts))
+        loops = repeats and exponent - calls_exponent >= EXCESS_EXPONENT
+        in_proportion = exponent >= 1 - EXCESS_EXPONENT / 2
+        scans_all = steady and in_proportion and self._visits_all_items(function, counts)
+        suspect = too_fast or scans_all
         return GrowingBlock(function, block, values, exponent, steady, loops, suspect)
 
     def _is_branch(self, function: Function, block: tuple[int, int]) -> bool:
-        """Return whether a block ran no more often than the one before it, which has its condition.
+        """Return whether a block is the body of an ``if``, and not of a loop.
 
-        It may be taken more and more often, as for collisions in a table, but never more than that.
+        Such a block runs no more often than the one before it, which has its condition. So its
+        growth has a ceiling, like that of collisions in a hash table.
         """
         before = max((other for other in function.counts if other < block), default=None)
         counts, largest = function.counts, self._largest
         return before is not None and counts[block][largest] <= counts[before][largest]
 
-    def _goes_on(self, counts: Sequence[int]) -> bool:
-        """Return whether a count is nearer to growing with the time than to staying the same."""
+    def _is_steady(self, counts: Sequence[int]) -> bool:
+        """Return whether work repeats while the cluster runs, instead of being done once.
+
+        It does if its count is clearly higher in the long run than in the short one of equal size.
+        """
         if self._runs.short is None:
             return False
-        return counts[self._largest] >= self._once * math.sqrt(self._longer) * counts[-1]
+        in_long_run, in_short_run = counts[self._largest], counts[-1]
+        # One-time work has a ratio of 1, steady work that of the durations. This is their
+        # geometric mean.
+        dividing_ratio = self._one_time_ratio * math.sqrt(self._duration_ratio)
+        return in_long_run >= dividing_ratio * in_short_run
 
     @property
-    def _longer(self) -> float:
+    def _duration_ratio(self) -> float:
         return max(1.0, self._seconds[self._largest] / self._seconds[-1])
 
     @property
     def may_miss_idle_work(self) -> bool:
-        """Whether the warm-up left out so many channels that idle work looks like creating them."""
-        return self._once > math.sqrt(self._longer)
+        """Whether periodic work for idle channels may be mistaken for one-time work.
+
+        That happens if the warm-up created too few channels, since both kinds of work then grow
+        with the length of the run.
+        """
+        return self._one_time_ratio > math.sqrt(self._duration_ratio)
 
     @cached_property
-    def _once(self) -> float:
+    def _one_time_ratio(self) -> float:
         """The ratio of one-time work, such as creating channels, in the long run to the short one.
 
         That is 1, unless a busy host kept the warm-up from creating all of many channels. The
@@ -192,19 +234,23 @@ class Statements:
             return 1.0
         return max(1.0, self._runs.sizes[-1] / max(1.0, _warmed_up(self._nodes[-1][0].bundle)))
 
-    def _fitted(self, counts: Sequence[int], *, steady: bool) -> list[float]:
-        """Return the counts by size, those that go on scaled to the length of the largest run."""
+    def _by_size(self, counts: Sequence[int], *, steady: bool) -> list[float]:
+        """Return one count for each size; ``steady`` ones are scaled to runs of equal length."""
         length = self._seconds[self._largest]
         pairs = zip(counts[: self._largest + 1], self._seconds, strict=False)
         return [count * (length / seconds if steady else 1) for count, seconds in pairs]
 
-    def _for_all(self, function: Function, counts: Sequence[int]) -> bool:
-        """Return whether a block is run for all items again and again, and not for their events."""
+    def _visits_all_items(self, function: Function, counts: Sequence[int]) -> bool:
+        """Return whether a block repeatedly scans all users or channels.
+
+        It does if it runs more often than their own events, such as heartbeats, explain, or if each
+        call goes through more than half of a node's items.
+        """
         size, largest = self._runs.sizes[-1], self._largest
         if counts[largest] - counts[-1] > self._runs.dimension.events * size:
             return True
         each_call = counts[largest] / max(1, function.calls[largest])
-        return self._goes_on(function.calls) and each_call > size / len(self._nodes[largest]) / 2
+        return self._is_steady(function.calls) and each_call > size / len(self._nodes[largest]) / 2
 
     # -- who calls whom: counts don't say, but profiles do for some
 
@@ -215,23 +261,27 @@ class Statements:
             by_file[frame.file].append(frame)
         return by_file
 
-    def _at(self, frame: Frame) -> Function | None:
-        """Return the function with a profile's line. Their names differ for generic types."""
+    def _function_at(self, frame: Frame) -> Function | None:
+        """Return the counted function that contains a profile's frame, found by file and line.
+
+        Names can't be used, since profiles and counters spell generic types differently.
+        """
         starts = self._by_file.get(frame.file, [])
         position = bisect_right(starts, frame.line, key=lambda start: start.line)
         return self._functions[starts[position - 1]] if position else None
 
     @cached_property
     def _callers(self) -> dict[Function, Counter[Function]]:
-        """For each function, the growing ones above it in the profiles of the largest run.
+        """For each function, its direct and indirect callers whose counts grow, with a weight.
 
-        The nearest counts most. Functions that are in no profile are missing.
+        They come from the profiles of the largest run, and nearer callers weigh more. Functions
+        that are in no profile are missing.
         """
         stacks = set()
         for node in profiles.read(self._runs.bundles[-1]).values():
             for source in filter(None, (node.cpu, node.allocated(pprof.ALLOCATED), *node.samples)):
                 stacks |= {stack.frames for stack in source.profile.stacks}
-        functions = {frame: self._at(frame) for frame in set().union(*stacks) if frame.own}
+        functions = {frame: self._function_at(frame) for frame in set().union(*stacks) if frame.own}
         callers: dict[Function, Counter[Function]] = defaultdict(Counter)
         for frames in sorted(stacks):
             chain = list(dict.fromkeys(filter(None, map(functions.get, frames))))
@@ -245,26 +295,30 @@ class Statements:
         """The functions that goroutines were in before the load: loops that wait for work."""
         nodes = profiles.read(self._runs.bundles[-1]).values()
         stacks = (stack for node in nodes if node.idle for stack in node.idle.profile.stacks)
-        return {self._at(frame) for stack in stacks for frame in stack.frames if frame.own}
+        return {self._function_at(frame) for stack in stacks for frame in stack.frames if frame.own}
 
     def _goes_through_items(self, growth: GrowingBlock) -> bool:
         called = growth.function.calls[self._largest] > NOISE_COUNT
         return growth.loops and called and growth.function not in self._resident
 
     def _is_origin(self, growth: GrowingBlock) -> bool:
-        """Return whether a function makes its own work grow.
+        """Return whether a function's own loop causes its growth, rather than one of its callers.
 
-        One that is hardly called, and is no worker, has only made closures that others call.
+        A function that is hardly ever called, and is no long-lived worker, only seems to loop: its
+        counts are those of closures that others call.
         """
         called = growth.function.calls[self._largest] > len(self._nodes[self._largest])
         return growth.loops and (called or growth.function in self._resident)
 
     def responsible(self, frames: Frames) -> Frame:
-        """Return the frame of a stack that makes its work grow.
+        """Return the frame of a stack to blame for work that grows with the cluster's size.
 
-        That is the innermost loop over more items, or else the outermost that is called more often.
+        That is the innermost function whose loop gets longer, or else the outermost one that is
+        called more often, or else the top frame.
         """
-        growing = [(f, self._growing[at]) for f in frames if (at := self._at(f)) in self._growing]
+        growing = [
+            (f, self._growing[at]) for f in frames if (at := self._function_at(f)) in self._growing
+        ]
         loops = [frame for frame, growth in growing if self._goes_through_items(growth)]
         called = [frame for frame, growth in reversed(growing) if not growth.loops]
         return [*loops, *called, frames[0]][0]
@@ -272,10 +326,10 @@ class Statements:
     def _caller(
         self, helper: GrowingBlock, suspects: Sequence[GrowingBlock]
     ) -> GrowingBlock | None:
-        """Return the suspect that a function follows, as far as that is known.
+        """Guess which growing function calls ``helper``, and so causes its growth; None if none.
 
-        That is one above it in a profile, or else one with a block that ran as often as it was
-        called, or else a larger one or a loop in its package.
+        The best evidence is a caller in a profile. Next is a suspect with a block that ran as often
+        as ``helper`` was called, and then one in its package with the same exponent.
         """
         if self._is_origin(helper):
             return None
@@ -290,24 +344,25 @@ class Statements:
             larger &= other is not helper
             if other is not helper and (larger or other.loops):
                 blocks = (counts[self._largest :] for counts in other.function.counts.values())
-                as_often = any(_alike(counts, calls, SAME_CALLS) for counts in blocks)
+                as_often = any(_alike(counts, calls, SAME_CALLS_TOLERANCE) for counts in blocks)
                 near = other.function.frame.package == frame.package and other.power == helper.power
                 if as_often or near:
-                    ranked.append(
-                        ((as_often, near, other.function.frame.file == frame.file), other)
-                    )
+                    same_file = other.function.frame.file == frame.file
+                    ranked.append(((as_often, near, same_file), other))
         if ranked:
             return max(ranked, key=lambda entry: entry[0])[1]
         if helper.function in self._callers or not helper.steady:
             return None
-        # No profile has it, so it is a leaf: it follows the largest idle work of its shape.
+        # It is too small for any profile. Guess the largest steady work with a similar exponent.
         seen = (other for other in suspects if other.steady and other.function in self._callers)
-        return next((o for o in seen if abs(o.exponent - helper.exponent) < EXCESS / 2), None)
+        return next(
+            (o for o in seen if abs(o.exponent - helper.exponent) < EXCESS_EXPONENT / 2), None
+        )
 
     # -- results
 
     def findings(self) -> Iterator[Finding]:
-        """Yield what grows faster than it should, with the helpers that only follow it."""
+        """Yield a finding for each function that grows too fast, including its callees."""
         suspects = [growth for growth in self._growing.values() if growth.suspect]
         groups: dict[GrowingBlock, list[Function]] = defaultdict(list)
         order = list(self._growing.values())
@@ -315,9 +370,11 @@ class Statements:
             chain = [growth]
             while (caller := self._caller(chain[-1], suspects)) and caller not in chain:
                 chain.append(caller)
-            # Of functions that follow each other, the largest stands for all.
+            # If the guessed callers form a circle, the largest function in it stands for all.
             first = min(chain[chain.index(caller) :], key=order.index) if caller else chain[-1]
-            groups[first] += [] if first is growth else [growth.function]
+            helpers = groups[first]
+            if first is not growth:
+                helpers.append(growth.function)
         for growth, helpers in groups.items():
             cost = self._cost(growth, helpers, self._runs.dimension.steady if growth.steady else 1)
             followed = any(frame.function in self._runs.followed for frame in cost.frames)
@@ -326,34 +383,38 @@ class Statements:
                 yield cost
 
     def _is_called_too_often(self, growth: GrowingBlock) -> bool:
-        """Return whether a function that has no loop is a finding.
+        """Return whether the number of calls alone grows enough to report a function without loop.
 
         The loop that calls it may be in a library, or each item may have a timer.
         """
         runs, calls = self._runs, growth.function.calls
-        if runs.exceeds(self._fitted(calls, steady=growth.steady), 1 + EXCESS, NOISE_COUNT):
+        if runs.exceeds(
+            self._by_size(calls, steady=growth.steady), 1 + EXCESS_EXPONENT, NOISE_COUNT
+        ):
             return True
         # Messages find colder caches among more channels, but that doesn't grow in proportion.
-        in_proportion = (runs.exponent(self._fitted(calls, steady=True)) or 0) >= 1 - EXCESS / 2
-        return runs.dimension.idle_calls and self._goes_on(calls) and in_proportion
+        in_proportion = (
+            runs.exponent(self._by_size(calls, steady=True)) or 0
+        ) >= 1 - EXCESS_EXPONENT / 2
+        return runs.dimension.idle_calls and self._is_steady(calls) and in_proportion
 
     def as_expected(self, most: int) -> list[Finding]:
-        """Return the largest functions that grow in proportion, as they may."""
+        """Return up to ``most`` of the busiest functions whose linear growth is harmless."""
         linear = (g for g in self._growing.values() if not g.suspect and abs(g.exponent - 1) < 0.1)
         return [self._cost(growth, [], 1) for growth in list(linear)[:most]]
 
     def making(self, totals: Sequence[float], words: Sequence[str]) -> list[Frame]:
-        """Return the functions that make the calls or commits of a counter.
+        """Guess which functions perform the RPCs or commits that a metric counts.
 
-        They ran as often as it says, and have all these words in their names. The loop that
-        calls one of them comes first.
+        They were called about as often as its ``totals`` at each size, and have all ``words`` of
+        its label in their names. If a growing loop calls one of them, that loop comes first.
         """
         named = [
             function
             for frame, function in sorted(self._functions.items())
             if words and all(word in frame.name.lower() for word in words)
             if all(
-                total - NOISE_COUNT <= calls <= LATER * total + NOISE_COUNT
+                total - NOISE_COUNT <= calls <= MAX_CALLS_PER_METRIC * total + NOISE_COUNT
                 for calls, total in zip(function.calls, totals, strict=False)
             )
         ]
@@ -404,8 +465,11 @@ def _alike(counts: Sequence[float], others: Sequence[float], tolerance: float) -
     )
 
 
-def runs_of(cost: GrowthEntry, nodes: Sequence[Counts], *, same_build: bool) -> float:
-    """Return the count of a cost's line in another run; in another build, that of the busiest."""
+def executions(cost: GrowthEntry, nodes: Sequence[Counts], *, same_build: bool) -> float:
+    """Return how often the line of a fitted cost was executed on these nodes of another run.
+
+    In another build, lines may have moved, so the function's busiest line is taken.
+    """
     by_line: Counter[int] = Counter()
     for node in nodes:
         for _, row in node.rows.values():

@@ -15,23 +15,24 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.profiles import NodeProfiles, Source
 from wktriage.core.model import Citation
 from wktriage.diagnosis.findings.finding import Fact, Finding, MeterKind, PowerLaw
-from wktriage.diagnosis.scaling.fit import EXCESS, Runs, finding
+from wktriage.diagnosis.scaling.fit import EXCESS_EXPONENT, Runs, finding
 from wktriage.diagnosis.scaling.statements import Statements
 from wktriage.diagnosis.signals.metrics import RPC, Metrics, P
 from wktriage.profiles import consumers, pprof, waiting
 from wktriage.profiles.stacks import Frame, Frames, scaled
-from wktriage.request.dimensions import HEARTBEAT, Dimension
+from wktriage.request.dimensions import HEARTBEAT_SECONDS, Dimension
 
 COMMITS = P + "storage_commit_batch_duration_seconds"
 
 LEAST_SHARE = 0.05
 """Below this part of its kind at the largest size, a sampled cost is too uncertain to fit."""
 
-SAMPLES = 30
+MIN_SAMPLES = 30
 """Fewest samples at the largest size; the noise of their count is then below a fifth (Poisson)."""
 
-FOLLOWED_SAMPLES = SAMPLES // 3
-"""Fewest samples of a cost that was a finding before; noise doesn't take SAMPLES down to this."""
+FOLLOWED_SAMPLES = MIN_SAMPLES // 3
+"""Fewest samples of a cost that was a finding before; noise doesn't take MIN_SAMPLES down to
+this."""
 
 Blame = Callable[[Frames], Frame]
 """Returns the frame of a stack that a wait is counted for."""
@@ -59,7 +60,10 @@ class MeasuredCost:
 
 
 class CostGrows(Fact, frozen=True):
-    """A sampled cost or a counter grows too fast; ``points`` are the fitted sizes and values."""
+    """The fact that a profiled cost or a metric grows too fast with the size of the cluster.
+
+    ``points`` are the pairs of size and value that were fitted.
+    """
 
     dimension: Dimension
     points: list[tuple[int, float]]
@@ -178,8 +182,11 @@ METERS = (
 )
 
 
-def expected_of(kind: MeterKind, runs: Runs) -> int:
-    """Return the exponent to expect. A message to more members needs no more calls or waits."""
+def expected_exponent(kind: MeterKind, runs: Runs) -> int:
+    """Return the exponent with which a kind of cost may normally grow with the cluster's size.
+
+    For heap, CPU and allocations, it depends on what grows. For RPCs, commits and waits it is 0.
+    """
     if kind == "heap":
         return runs.dimension.heap
     return runs.dimension.steady if kind in ("cpu", "allocated_bytes") else 0
@@ -198,20 +205,20 @@ def findings(meter: Meter, runs: Runs, statements: Statements | None) -> list[Fi
 def _growing(
     meter: Meter, runs: Runs, measured: list[MeasuredCost], statements: Statements | None
 ) -> Iterator[Finding]:
-    by_size, expected = measured[: len(runs.sizes)], expected_of(meter.kind, runs)
+    by_size, expected = measured[: len(runs.sizes)], expected_exponent(meter.kind, runs)
     largest = by_size[-1]
     total = sum(value for value in largest.values.values() if value > 0)
     for name, value in largest.values.items():
         # A cost that was not seen is below one sample.
         values = [max(each.values.get(name, 0.0), each.sample) for each in by_size]
-        least = max(LEAST_SHARE * total, SAMPLES * largest.sample)
+        least = max(LEAST_SHARE * total, MIN_SAMPLES * largest.sample)
         large = value >= (FOLLOWED_SAMPLES * largest.sample if name in runs.followed else least)
         # Heartbeats are only in the longer window.
         goes_on = measured[-1].values.get(name, 0.0) >= value / 2
         if runs.dimension.of_users and name in largest.totals:
             # When connecting takes long, the short one has them, too. Each may make one call.
-            goes_on &= (value - values[0]) * HEARTBEAT > runs.sizes[-1]
-        if not (large and goes_on and runs.exceeds(values, expected + EXCESS)):
+            goes_on &= (value - values[0]) * HEARTBEAT_SECONDS > runs.sizes[-1]
+        if not (large and goes_on and runs.exceeds(values, expected + EXCESS_EXPONENT)):
             continue
         known = largest.frames.get(name)
         frames = known or _making(name, by_size, statements)
@@ -226,7 +233,7 @@ def _growing(
 
 
 def _making(label: str, by_size: list[MeasuredCost], statements: Statements | None) -> list[Frame]:
-    """Return the functions that make the calls or commits of a counter, if counts show them."""
+    """Guess from coverage counts which functions make the RPCs or commits with a metric's label."""
     totals = [each.totals.get(label, 0.0) for each in by_size]
     words = re.findall("[a-z]+", label.lower())
     return statements.making(totals, words) if statements else []

@@ -61,10 +61,11 @@ PERIOD_SHARE = 0.95
 
 
 class Traffic(NamedTuple):
-    """A known load: offered messages per second, and how many members of a group are ``online``.
+    """The load that was offered: its users, and messages per second to persons and to groups.
 
-    All channels together have ``seats`` for so many receivers. The ``sent_rate`` that the load
-    generator measured is given if the times of the scrapes are not known.
+    A group has ``members``, of whom ``online`` are connected. ``seats`` is the number of receivers
+    of all channels together. ``sent_rate`` is what the load generator measured; it is only given if
+    the times of the scrapes are unknown.
     """
 
     users: float
@@ -86,9 +87,11 @@ class Traffic(NamedTuple):
 
 
 class Delays(NamedTuple):
-    """Seconds that a ``delivery`` and a ``client`` take, and by which ``scrapes`` may be apart.
+    """The delays, in seconds, by which counters may lag behind each other without any loss.
 
-    If the last is None, the nodes' own clocks have to tell. They lag on a node without CPU left.
+    ``delivery`` is the time to deliver a message, ``client`` the time to acknowledge it, and
+    ``scrapes`` the time between the scrapes of different nodes. If that is None, it is estimated
+    from the nodes' own clocks, which lag on a node without spare CPU.
     """
 
     delivery: float = 0.0
@@ -97,13 +100,16 @@ class Delays(NamedTuple):
 
 
 class StepTolerance(NamedTuple):
-    """How many deliveries ``fewer`` or ``more`` a step may count; infinite if that is unknown."""
+    """How many deliveries ``fewer`` or ``more`` than the step before it a step may count.
+
+    Messages in flight explain that much. It is infinite if their number is unknown.
+    """
 
     fewer: float
     more: float
 
     def exceeded_by(self, difference: float) -> bool:
-        """Return whether a difference is a loss or a repetition."""
+        """Return whether a difference in counts is too large: a real loss or repetition."""
         return not -self.fewer <= difference <= self.more
 
 
@@ -126,7 +132,10 @@ class Miscount:
 
 @dataclass(frozen=True)
 class Balance:
-    """What the nodes counted between the ``first`` and the ``last`` cut."""
+    """Compares how many deliveries each step of the delivery pipeline counted in a period.
+
+    ``first`` and ``last`` are its ends. A *cut* is one reading of the counters of all nodes.
+    """
 
     first: Cut
     last: Cut
@@ -147,12 +156,12 @@ class Balance:
 
     @cached_property
     def grown(self) -> dict[str, float]:
-        """The same for the cluster."""
+        """The increase of each counter in the period, summed over all nodes."""
         return {name: exact_sum(nodes.values()) for name, nodes in self.by_node.items()}
 
     @cached_property
     def seconds(self) -> float:
-        """The time between the cuts."""
+        """The length of the period between the first and the last reading of the counters."""
         if self.traffic and self.traffic.sent_rate and self.acknowledged:
             return self.acknowledged / self.traffic.sent_rate
         return max(time_of(self.last) - time_of(self.first), SCRAPE_SECONDS)
@@ -166,7 +175,10 @@ class Balance:
 
     @cached_property
     def _known_mix(self) -> Traffic | None:
-        """The traffic, if it tells how many of the messages went to groups."""
+        """The offered load, if its split into person and group messages can be trusted, or None.
+
+        With both kinds, it can't if the acknowledged messages are more than 5 % off the offer.
+        """
         traffic = self.traffic
         if traffic is None or not (traffic.person_rate and traffic.group_rate):
             return traffic
@@ -252,12 +264,15 @@ class Balance:
 
     @cached_property
     def _slack(self) -> float:
-        """The deliveries that pass while the counters are read, and a message at each cut."""
+        """The tolerance of every step, in deliveries, since counters are not read at one instant.
+
+        It is what is delivered during one scrape, plus one message at each end of the period.
+        """
         return self._rate * (SCRAPE_SECONDS + self.delays.delivery) + 2 * self._largest_fanout
 
     @cached_property
     def _skew(self) -> float:
-        """The deliveries that pass between the scrapes of two nodes."""
+        """The extra tolerance, in deliveries, because nodes are scraped at different times."""
         ages = self.by_node.get("seconds", {}).values() or [0.0]
         # Clocks that count whole seconds differ by one even at the same moment.
         by_clocks = max(ages) - min(ages) + 1 if max(ages) - min(ages) > 1 else 0.0
@@ -286,7 +301,10 @@ class Balance:
         return self._rate / max(receivers, 1.0) * (closed * RECONNECT_SECONDS + away * self.seconds)
 
     def _in_delivery(self, cut: Cut, other: Cut) -> float:
-        """Return the most deliveries that the workers hold at a cut, beyond those at the other."""
+        """Return at most how many more deliveries are pending at ``cut`` than at ``other``.
+
+        Both are readings of all counters. It is infinite if the length of the queues is unknown.
+        """
         if (queued := total(cut, "queued")) is None:
             return inf
         # Equally long queues only differ in their messages to groups, by three standard deviations.
@@ -295,7 +313,10 @@ class Balance:
         return batches * self._largest_fanout
 
     def _in_handover(self) -> StepTolerance:
-        """Return the messages that are stored and not yet handed over, or not yet answered."""
+        """Return the tolerance between acknowledging messages and handing them to delivery.
+
+        At either end of the period, a stored message may have done only one of the two.
+        """
         fewer, more = _unanswered(self.first), _unanswered(self.last)
         if self.grown.get("stored"):
             # Most unanswered sends are not stored yet, so they can't have been handed over.
@@ -309,7 +330,11 @@ class Balance:
         return StepTolerance(fewer * self._fanout, more * self._fanout if self.traffic else inf)
 
     def _mix_error(self) -> float:
-        """Return the error of the owed deliveries if all that is off the offer is of one kind."""
+        """Return by how many deliveries the expected total may be wrong, in the worst case.
+
+        If more or fewer messages were sent than offered, it is unknown whether those were for
+        persons or for groups, which have more receivers.
+        """
         if (traffic := self._known_mix) is None:
             return inf
         if not (traffic.person_rate and traffic.group_rate):
@@ -322,7 +347,7 @@ class Balance:
 
     @cached_property
     def _in_flight(self) -> Mapping[DeliveryStep, StepTolerance]:
-        """What can be between each step and the one before it."""
+        """For each step, by how much messages in flight can make it differ from the one before."""
         queued_before = self._in_delivery(self.first, self.last)
         queued_after = self._in_delivery(self.last, self.first)
         left, mix = self._missed_by_leavers, self._mix_error()
@@ -343,7 +368,7 @@ class Balance:
         }
 
     def tolerance(self, previous: DeliveryStep, step: DeliveryStep) -> StepTolerance:
-        """Return by how much a step may differ from an earlier one."""
+        """Return by how many deliveries the counts of two steps may differ without any defect."""
         passed = STEPS[STEPS.index(previous) + 1 : STEPS.index(step) + 1]
         between_nodes = previous not in ("bound", "written")
         slack = self._slack + (self._skew if between_nodes else 0.0)
@@ -360,7 +385,10 @@ class Balance:
         return counted[step] - counted[previous] if {previous, step} <= counted.keys() else 0.0
 
     def node_differences(self, previous: DeliveryStep, step: DeliveryStep) -> dict[str, float]:
-        """Return the same for each node; nothing if a node's counters don't tell."""
+        """Return for each node how many more deliveries ``step`` counted than ``previous``.
+
+        The result is empty if the counters can't be attributed to nodes.
+        """
         grown, nodes = self.by_node, list(self.last)
         if step == "handed" and self.grown.get("stored") and "handed" in grown:
             return {n: (grown["handed"][n] - grown["stored"][n]) * self._fanout for n in nodes}
@@ -417,7 +445,10 @@ class Balance:
             yield from (self._miscount(previous, step, part, node) for node, part in beyond.items())
 
     def _against_fair_share(self, previous: DeliveryStep, step: DeliveryStep) -> dict[str, float]:
-        """Return what each node got beyond its users' share: all may drop their pushes to one."""
+        """Return how many more deliveries each node counted than its share of connections implies.
+
+        This finds a node to which all the others fail to push.
+        """
         each = self.deliveries[previous] / max(_level(self.last, "connections"), 1.0)
         return {
             node: self.by_node[step][node] - each * counts.values.get("connections", 0.0)
@@ -434,7 +465,7 @@ class Balance:
 
 
 class MessageAccount(NamedTuple):
-    """The ``balance`` of a whole window, and its ``miscounts`` with their times."""
+    """The check of a run for lost or repeated deliveries: all counts, and those that disagree."""
 
     balance: Balance
     miscounts: Sequence[Miscount]
@@ -451,7 +482,7 @@ class MessageAccount(NamedTuple):
 
     @property
     def unchecked(self) -> list[DeliveryStep]:
-        """The steps at which a loss of :data:`COARSE_SHARE` would not show."""
+        """The delivery steps whose tolerance is so wide that a loss of 5 % would go unnoticed."""
         balance, checked = self.balance, {"owed"}
         for previous, step in pairwise(balance.deliveries):
             unseen = balance.tolerance(previous, step).fewer / max(balance.deliveries[previous], 1)
@@ -466,7 +497,7 @@ class MessageAccount(NamedTuple):
 def account_for(
     cuts: Sequence[Cut], traffic: Traffic | None, delays: Delays
 ) -> MessageAccount | None:
-    """Return the account from the first to the last of at least two cuts.
+    """Check for lost and repeated deliveries, given two or more readings of all nodes' counters.
 
     None if a node restarted, which resets its counters, or if either end was not counted.
     """
@@ -485,9 +516,10 @@ def account_for(
 
 
 def _cancelled_later(partial: Sequence[Balance], whole: Balance) -> list[Miscount]:
-    """Return a loss that a later repetition makes up for, or the reverse.
+    """Return miscounts that show partway through the window, but not in its totals.
 
-    It must show at two cuts in a row, since one slow scrape looks the same.
+    A later repetition can make up for a loss, or the reverse. It must show in two readings in a
+    row, since one slow scrape looks the same.
     """
     for earlier, later in pairwise(partial):
         before = {(each.step, each.difference > 0) for each in earlier.miscounts}
@@ -503,7 +535,7 @@ def _cancelled_later(partial: Sequence[Balance], whole: Balance) -> list[Miscoun
 
 
 def _with_times(miscount: Miscount, cuts: Sequence[Cut], whole: Balance) -> Miscount:
-    """Add the shortest period between two cuts in which nearly all of a miscount came about."""
+    """Return a miscount with ``since`` and ``until``: the shortest period that holds 95 % of it."""
     times, link = [time_of(cut) for cut in cuts], (miscount.previous, miscount.step)
     sign = 1 if miscount.difference > 0 else -1
     aligned = (replace(whole, last=_aligned(cuts, time)) for time in times[1:-1])

@@ -43,7 +43,10 @@ SERIES_SECONDS = 10.0
 
 
 class Deliveries(NamedTuple):
-    """What a bundle's ``cuts`` show. Without an ``account``, messages could not be counted."""
+    """The check of a run for lost deliveries and missing routes.
+
+    ``cuts`` are the readings of all nodes' counters. ``account`` is None if they did not suffice.
+    """
 
     cuts: Sequence[Cut]
     account: MessageAccount | None
@@ -206,7 +209,7 @@ def _unrouted(ctx: Context) -> Found:
 
 @of_run("routes_explain_loss", why="the presence routes were not scraped on every node")
 def _explained(ctx: Context) -> Found:
-    """Return whether deliveries are lost where routes are looked up, and enough routes lack."""
+    """Return whether users without a presence route account for the lost deliveries."""
     _, account, outage = read_deliveries(ctx.bundle, ctx)
     if outage is None:
         explained = False

@@ -37,9 +37,9 @@ def load() -> Families:
 def missing(
     wanted: Iterable[str], scrape: Scrape, text: bytes, earlier: Scrape | None
 ) -> dict[str, str]:
-    """Return the families that are unknown and not zero, each with what the node does not export.
+    """Return the wanted metric families that a node should export but doesn't, as after a rename.
 
-    That is the family itself, or its successful series. ``text`` is that of ``scrape``.
+    Each maps to what is absent: the family, or its series for success. ``text`` is the raw scrape.
     """
     if scrape.cut or not scrape.whole:
         return {}

@@ -34,7 +34,7 @@ a cache that fills up, or random changes."""
 SHORTEST_GROWTH_S = 600.0
 """Shortest window for growth, in seconds: before that, it may just be warm-up."""
 
-HORIZON = 30 * 86_400.0
+HORIZON_SECONDS = 30 * 86_400.0
 """Growth is only reported if the limit is reached within this time, in seconds."""
 
 
@@ -112,7 +112,7 @@ def forecasts(
             continue
         (time, value), left = history[quantity][-1], room_left.get(quantity)
         seconds = (value if left is None else max(0.0, left)) / rate
-        if seconds <= HORIZON:
+        if seconds <= HORIZON_SECONDS:
             end = datetime.fromtimestamp(time + seconds, UTC)
             found[quantity.signal] = Forecast(quantity, 3600 * rate, end, left is not None)
     return found

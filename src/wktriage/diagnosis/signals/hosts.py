@@ -29,10 +29,10 @@ from wktriage.diagnosis.signals.context import (
 from wktriage.diagnosis.signals.metrics import MCACHE_IN_USE, MCACHE_SYS, MOST_FILES, OPEN_FILES
 from wktriage.diagnosis.text import clean, join
 
-BUSY = 0.8
+BUSY_CPU_SHARE = 0.8
 """From this usage of the host's CPU on, work waits longer for one of two CPUs than it runs (M/M/2).
 That also holds if the stack alone uses as much."""
-FULL = 0.9
+FULL_CPU_SHARE = 0.9
 """From this usage on, the host has no CPU left, and times say little about a single node."""
 
 COMPOSE_CAP = 1024 * 1024
@@ -473,9 +473,9 @@ def _peer_connects(ctx: Context, node: str) -> Found:
 
 
 def _if_most(ctx: Context, node: str, counter: str, times: float, clients: float = 0) -> Found:
-    """Return a node's count without that of clients, or 0.
+    """Return the increase of a node's network counter if it stands out among the nodes, or 0.
 
-    It is 0 unless it is at least so many ``times`` that of all other nodes together.
+    It must be at least ``times`` that of all others together. ``clients`` is subtracted from each.
     """
     if any(_shared_network(ctx, name) for name in ctx.nodes):
         return SHARED

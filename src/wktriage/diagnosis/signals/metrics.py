@@ -324,7 +324,7 @@ class Metrics:
         return dict(grown_by)
 
     def between(self, node: str) -> list[tuple[float, Scrape]]:
-        """Return the series after the scrape that opens the window; it may begin a bit earlier."""
+        """Return a node's periodic scrapes with their times, from the window's start on."""
         start = self.bundle.window[0] if self.bundle.window and self.before(node) else 0.0
         return [(time, scrape) for time, scrape in self.series(node) if time >= start]
 

@@ -74,7 +74,10 @@ for _name in ("never_up", "unreachable", "frozen", "restarted"):
 
 
 def _event(signs: Iterable[Seen], looked: Sequence[Citation]) -> Seen:
-    """Return true since the first sign of an event; without signs, false with ``looked`` cited."""
+    """Combine the signs of an event into a signal that is true since the earliest of them.
+
+    Without any, it is false, and cites the evidence that was ``looked`` at.
+    """
     ordered = sorted(signs, key=lambda s: float("inf") if s.since is None else s.since)
     if not ordered:
         return Seen(False, looked)
@@ -242,9 +245,10 @@ def _states(ctx: Context, node: str) -> list[UsageSample]:
 def _state_seen(
     ctx: Context, node: str, states: list[UsageSample], found: list[UsageSample]
 ) -> Seen:
-    """Return true since the first of ``found``, the samples with a certain state.
+    """Return a true signal that is dated by the first sample in which a container had a state.
 
-    If the first sample already has it, it is unknown since when.
+    ``found`` are those of all ``states`` samples that have it. If that includes the first, the
+    signal has no date.
     """
     before = [s.time for s in states if s.time < found[0].time]
     cites = ctx.cite_usage(node, found[:2], "state")
@@ -333,7 +337,7 @@ def _gone(ctx: Context, node: str) -> Found:
 
 @of_nodes("node_exited_after", why=NO_STATES)
 def _exited_after(ctx: Context, node: str) -> Found:
-    """The load goes on while profiles are taken, and we stop no node before the recording ends."""
+    """Return whether a node died after the window, while profiles were still being taken."""
     samples = ctx.usage[node].samples if node in ctx.usage else []
     states = [s for s in samples if s.state is not None]
     signs = _events_after_window(ctx, node, "die")

@@ -25,7 +25,7 @@ PUSHES = P + "delivery_push_rpc_total"
 LINK_FAILURES = 5
 """Least number of failures between two nodes to suspect their link: a restart causes fewer."""
 
-SENDERS = 10
+MIN_SENDERS_PER_NODE = 10
 """Least number of channels per node for an even distribution of senders, as each channel has one.
 
 With an even number of nodes it is never even: users are assigned to nodes in turn, and always the
@@ -186,7 +186,7 @@ def _at_start(ctx: Context, node: str) -> Seen | None:
 
 
 def _opened(ctx: Context, node: str) -> Seen | None:
-    """Return how many connections were opened; beyond its share of users they are of older runs."""
+    """Return how many connections a node has accepted, capped at its share of this run's users."""
     scrape, users = ctx.metrics.after(node), number(ctx.asked("total_users", "users"))
     if scrape is None or not users or not (points := scrape.points(OPENED, event="open")):
         return None
@@ -257,7 +257,7 @@ def _sends_missing(ctx: Context) -> tuple[dict[str, float], list[Citation]]:
             answered[node], rates[node] = grown[0], grown[0] / float(users.value) / seconds
             cites += ctx.metrics.cite_counter(node, SENDACKS, grown[1])[:2]
     peers, answers = beside(rates), beside(answered)
-    evenly = len(ctx.nodes) % 2 == 1 and sum(channels) >= SENDERS * len(ctx.nodes)
+    evenly = len(ctx.nodes) % 2 == 1 and sum(channels) >= MIN_SENDERS_PER_NODE * len(ctx.nodes)
     missing = {
         node: max(0.0, 1 - rates[node] / peer)
         for node, peer in peers.items()

@@ -30,7 +30,9 @@ ten slots has ten times as many users."""
 
 
 class Outage(NamedTuple):
-    """At the ``worst`` cut, so many ``users`` of those ``connected`` had no route.
+    """A period in which connected users had no presence route, and so got no deliveries.
+
+    At the ``worst`` reading of the counters, that was ``users`` of those ``connected``.
 
     It began ``not_before``, and showed from ``first_seen`` to ``last_seen``; all routes were
     ``back`` then, if ever. Times are epoch seconds.
@@ -73,7 +75,7 @@ class _View(msgspec.Struct):
 
 
 def find_outage(cuts: Sequence[Cut]) -> Outage | None:
-    """Return when routes were missing; None if no cut shows that."""
+    """Return the worst period in which the nodes had fewer routes than connections, if any."""
     cuts = [cut for cut in cuts if total(cut, "routes") is not None and total(cut, "connections")]
     lacking = {}
     for position, cut in enumerate(cuts if len(cuts) > 1 else ()):
@@ -115,7 +117,7 @@ def find_outage(cuts: Sequence[Cut]) -> Outage | None:
 
 
 def moves_behind(bundle: Bundle, outage: Outage) -> list[LeaderMove]:
-    """Return the elections that can have cost these routes, the earliest first."""
+    """Return the leader elections that may have caused an outage of routes, the earliest first."""
     latest: dict[int, _Slot] = {}
     moves = []
     for row in jsonl.rows(bundle, CLUSTER_VIEWS, whole=False):

@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from wkcollect.start import RECENT
+from wkcollect.start import RECENT_EXIT_SECONDS
 from wktriage.bundle.readers import usage
 from wktriage.bundle.readers.usage import SIM
 from wktriage.core.model import Citation
@@ -23,7 +23,7 @@ WAITED = "cluster write readiness"
 
 IN_USE = "address already in use"
 
-QUOTED = 160
+QUOTED_CHARACTERS = 160
 """Characters that are quoted. The middle is left out, since a Go error ends with its cause."""
 
 NO_RESTARTS = "restarts are not recorded"
@@ -93,7 +93,7 @@ def _loops(samples: list[usage.UsageSample]) -> bool:
     count, last = samples[0].restart_count or 0, None
     for sample in samples:
         if (more := (sample.restart_count or 0) - count) > 0:
-            if more > 1 or (last is not None and sample.time - last < RECENT):
+            if more > 1 or (last is not None and sample.time - last < RECENT_EXIT_SECONDS):
                 return True
             count, last = count + more, sample.time
     return False
@@ -131,8 +131,8 @@ def _exit_code(event: dict[str, object]) -> int | None:
 
 def _quoted(text: str, status: int | None) -> str:
     """Return last words in quotes; say so if a signal ended the process, and not what it said."""
-    if len(text) > QUOTED:
-        text = f"{text[: QUOTED // 3]}…{text[-2 * QUOTED // 3 :]}"
+    if len(text) > QUOTED_CHARACTERS:
+        text = f"{text[: QUOTED_CHARACTERS // 3]}…{text[-2 * QUOTED_CHARACTERS // 3 :]}"
     # Python reports a signal as a negative status, the container engine adds 128.
     signal = -status if status and status < 0 else max(0, (status or 0) - 128)
     if signal:

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 
-from wkload.steps import MET
+from wkload.steps import OFFER_MET_SHARE
 from wktriage.bundle.readers.jsonl import exact_sum, number
 from wktriage.bundle.readers.status import Sample
 from wktriage.bundle.readers.usage import SIM
@@ -243,7 +243,7 @@ def _against_offer(ctx: Context) -> Found:
     if third := len(counted) // 3:
         tail = counted[-third:]
         share = _share_of(offer, exact_sum(s.sent for s in tail), _seconds(tail))
-        met = share >= MET and not any(s.failed for s in tail)
+        met = share >= OFFER_MET_SHARE and not any(s.failed for s in tail)
         found["tail_meets_offer"] = Seen(met, _cite(ctx, "messages_sent", tail))
     return found
 
@@ -479,7 +479,7 @@ def _cycle(ctx: Context) -> Found:
     if (timed := ctx.number("client_latency_mean")) is not None:
         cycle = timed
     attempted = ctx.number("attempted_rate_ratio")
-    short = attempted is not None and attempted < MET
+    short = attempted is not None and attempted < OFFER_MET_SHARE
     # One weak worker must not hide behind the others.
     slowest = ctx.number("slowest_worker_latency_mean") or cycle
     inside = ratio(ctx.number("send_server_latency_mean"), slowest)

@@ -1,4 +1,14 @@
-"""Tells steady growth from noise, and from a cache that fills up."""
+"""Tells steady growth from noise, and from a cache that fills up.
+
+It follows the lower envelope of a series: the minimum of each part has to be above that of the part
+before. Here a heap gains 5 a second below the sawtooth of garbage collection; a cache levels off:
+
+>>> trend = Trend(parts=4, last_step=0.4)
+>>> trend.growth(list(enumerate([10, 50, 20, 45, 30, 70, 40, 60])))
+5.0
+>>> trend.growth(list(enumerate([10, 50, 30, 45, 38, 70, 40, 60]))) is None
+True
+"""
 
 from __future__ import annotations
 

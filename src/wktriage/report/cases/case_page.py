@@ -42,7 +42,7 @@ from wktriage.report.cases.case_text import (
 )
 from wktriage.verdict.judging import judge
 
-MARGIN = 6.0
+MARGIN_PERCENT = 6.0
 """Free space at each end of a scale in percent, so that no point touches the edge."""
 
 GOOD = ("supported", "verified", "same", "better", "as_expected", "healthy", "maximum_carried")
@@ -146,7 +146,7 @@ class EffectAxis:
     def at(self, value: float) -> float:
         """Return the position of a value in percent."""
         share = (value - self.low) / (self.high - self.low)
-        return round(MARGIN + share * (100 - 2 * MARGIN), 2)
+        return round(MARGIN_PERCENT + share * (100 - 2 * MARGIN_PERCENT), 2)
 
     def ticks(self, most: int = 5) -> list[float]:
         """Return round numbers as ticks, 1, 2 or 5 times a power of ten apart."""

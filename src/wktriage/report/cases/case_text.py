@@ -48,10 +48,10 @@ THEN = {
 }
 """What to do after an answer that has no next step of its own."""
 
-ROWS = 5
+MAX_TABLE_ROWS = 5
 """Rows of a table on the terminal; the page has all."""
 
-LONGEST = 600
+LINE_CAP = 600
 """Characters of a line on the terminal."""
 
 
@@ -138,7 +138,7 @@ def answer_lines(case: Case, answer: Answer | None = None) -> list[Row]:
 
 
 def steps(document: CaseFile) -> list[tuple[str, str, Run]]:
-    """Return each run that varies nothing, after its title and its result."""
+    """Return title, result and run for each single run of a case that is part of no comparison."""
     return [
         (
             trial.title,
@@ -156,7 +156,8 @@ def state(outcome: str) -> str:
 
 
 def _headed(case: Case, outcome: str, text: str) -> str:
-    return f"{'REPLAY: ' if case.document.replayed else ''}{state(outcome)}  {clean(text, LONGEST)}"
+    replay = "REPLAY: " if case.document.replayed else ""
+    return f"{replay}{state(outcome)}  {clean(text, LINE_CAP)}"
 
 
 def next_steps(answer: Answer) -> tuple[str, ...]:
@@ -173,7 +174,7 @@ def _next(answer: Answer | None) -> list[Row]:
 def _cleaned(rows: Iterable[Row]) -> list[Row]:
     """Leave out empty rows, and cut long texts. Headings, tables and commands keep their spaces."""
     whole = (None, TABLE, COMMAND)
-    return [(k, text if k in whole else clean(text, LONGEST)) for k, text in rows if text]
+    return [(k, text if k in whole else clean(text, LINE_CAP)) for k, text in rows if text]
 
 
 def _growth(document: CaseFile) -> list[tuple[str, str]]:
@@ -188,7 +189,7 @@ def _growth(document: CaseFile) -> list[tuple[str, str]]:
             clean(cost.unit, 30),
             f"{cost.exponent:.1f}, not {cost.expected_exponent}",
         ]
-        for cost in growth.fit.findings[:ROWS]
+        for cost in growth.fit.findings[:MAX_TABLE_ROWS]
     ]
     header = [f"{DIMENSIONS[growth.along].items}:", *sizes, "", "exponent"]
     return table(header, rows, right=[*range(1, len(sizes) + 1), len(sizes) + 2])
@@ -204,7 +205,7 @@ def _rates(case: Case) -> list[tuple[str, str]]:
     first = [*zip(found.contradiction or (), (True, False), strict=False)]
     first += [(end.rate, end.passed) for end in ends]
     near = sorted(points, key=lambda key: min((abs(key[0] - end.rate) for end in ends), default=0))
-    shown = [*dict.fromkeys(first + near)][:ROWS]
+    shown = [*dict.fromkeys(first + near)][:MAX_TABLE_ROWS]
     rows = [
         [
             *(show(rate, "1/s") for rate in (p.rate, p.sent_rate)),

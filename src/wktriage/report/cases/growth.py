@@ -16,12 +16,12 @@ from wktriage.case.store import Case
 from wktriage.diagnosis.scaling.document import Fit, GrowthEntry, amount
 from wktriage.report import source
 from wktriage.report.source import SourceCode
-from wktriage.request.dimensions import DIMENSIONS, UNSEEN
+from wktriage.request.dimensions import DIMENSIONS, TEST_SIZE_FACTOR
 
 SOURCE = "source.json"
-DRAWN, IN_OVERVIEW = 10, 3
+FINDINGS_DRAWN, IN_OVERVIEW = 10, 3
 """Findings with a plot of their own, and those in the plot of all."""
-BUSIEST = 6
+BLOCKS_SHOWN = 6
 """Blocks that are listed of a function whose source is not known."""
 
 WIDTH, HEIGHT, LEFT, RIGHT, TOP, BOTTOM = 460, 260, 52, 24, 12, 36
@@ -30,7 +30,7 @@ WIDTH, HEIGHT, LEFT, RIGHT, TOP, BOTTOM = 460, 260, 52, 24, 12, 36
 
 def keep_source(case: Case, bundle: Bundle, fit: Fit, checkout: Path) -> None:
     """Keep the lines around the findings, at the revision that ran in ``bundle``."""
-    sites = [source.WantedLine(c.function, c.file, c.line) for c in fit.findings[:DRAWN]]
+    sites = [source.WantedLine(c.function, c.file, c.line) for c in fit.findings[:FINDINGS_DRAWN]]
     case.keep(SOURCE, msgspec.json.encode(source.look_up(bundle, sites, checkout)))
 
 
@@ -93,7 +93,7 @@ def _measured(cost: GrowthEntry, sizes: Sequence[int]) -> Points:
 def _finding_plot(case: Case, growth: Growth, cost: GrowthEntry) -> dict[str, Any]:
     sizes, test = growth.fit.sizes, case.document.growth_test
     first, start = next(point for point in _measured(cost, sizes) if point[1] > 0)
-    last = max(growth.at, UNSEEN * sizes[-1])
+    last = max(growth.at, TEST_SIZE_FACTOR * sizes[-1])
     expected = [(size, start * (size / first) ** cost.expected_exponent) for size in (first, last)]
     far = [(size, cost.at(size / sizes[-1])) for size in (sizes[-1], last)]
     curves: list[tuple[str, str, Points]] = [
@@ -111,9 +111,9 @@ def _finding_plot(case: Case, growth: Growth, cost: GrowthEntry) -> dict[str, An
 def _lines(
     cost: GrowthEntry, excerpt: source.Excerpt | None
 ) -> list[tuple[int, str, tuple[int, ...]]]:
-    """Return number, text and counts of the lines to show. A line has its innermost block's."""
+    """Return line number, source text and execution counts by size for a function's listing."""
     if excerpt is None:
-        busiest = sorted(cost.lines, key=lambda line: -line.counts[-1])[:BUSIEST]
+        busiest = sorted(cost.lines, key=lambda line: -line.counts[-1])[:BLOCKS_SHOWN]
         return [(line.first, "", line.counts) for line in sorted(busiest, key=lambda b: b.first)]
     shown = []
     for number, text in excerpt.lines.items():
@@ -131,7 +131,7 @@ def variables(case: Case) -> dict[str, Any] | None:
         return None
     fit, found = growth.fit, case.kept(SOURCE, SourceCode) or SourceCode()
     findings = []
-    for position, cost in enumerate(fit.findings[:DRAWN]):
+    for position, cost in enumerate(fit.findings[:FINDINGS_DRAWN]):
         lookup = next(iter(found.lookups[position:]), None)
         excerpt = lookup.excerpt if lookup else None
         excerpt = excerpt if excerpt and excerpt.line == cost.line else None
@@ -148,7 +148,7 @@ def variables(case: Case) -> dict[str, Any] | None:
     ]
     return {
         "findings": findings,
-        "smaller": fit.findings[DRAWN:],
+        "smaller": fit.findings[FINDINGS_DRAWN:],
         "overview": _plot(curves) if curves else None,
         "noun": DIMENSIONS[growth.along].items,
         "source_note": found.note,

@@ -23,7 +23,7 @@ from wktriage.profiles.stacks import Frame, Stack
 from wktriage.report.text.verdict_text import percent
 from wktriage.verdict.queries import cause
 
-BOXES, NARROWEST, STACKS = 1500, 0.001, 20_000
+MAX_BOXES, MIN_BOX_SHARE, MAX_STACKS = 1500, 0.001, 20_000
 """Most boxes of a graph, the least share of one (a pixel), and most stacks that they are made of.
 What is left out still counts for its callers, or for the total."""
 
@@ -179,7 +179,7 @@ def _boxes(runs: Sequence[Measured], factors: Sequence[float], name: Namer) -> d
         for below in callees.values():
             sums = [sum(stack.value for stack in of_run) for of_run in below]
             width = max(value / run.total for value, run in zip(sums, runs, strict=True))
-            if width >= NARROWEST:
+            if width >= MIN_BOX_SHARE:
                 frame = next(itertools.chain(*below)).frames[-1 - depth]
                 heapq.heappush(
                     queue, (-width, next(order), len(boxes), depth + 1, frame, below, sums)
@@ -187,9 +187,9 @@ def _boxes(runs: Sequence[Measured], factors: Sequence[float], name: Namer) -> d
         amounts = (float(f"{v * factor:.4g}") for v, factor in zip(values, factors, strict=True))
         boxes.append([caller, function, *amounts])
 
-    heaviest = [heapq.nlargest(STACKS, run.stacks, key=lambda s: s.value) for run in runs]
+    heaviest = [heapq.nlargest(MAX_STACKS, run.stacks, key=lambda s: s.value) for run in runs]
     add(-1, 0, 0, heaviest, [run.total for run in runs])
-    while queue and len(boxes) < BOXES:
+    while queue and len(boxes) < MAX_BOXES:
         _, _, caller, depth, frame, stacks, values = heapq.heappop(queue)
         function = functions.setdefault((name(frame.name), frame.own), len(functions))
         add(caller, function, depth, stacks, values)

@@ -25,7 +25,7 @@ EVENTS = {
 }
 """Events of the container engine after which a node is down."""
 
-ENDED, LAST_LINES = 3, 6
+DEAD_NODES_SHOWN, LAST_LINES = 3, 6
 """Dead nodes that are shown, and lines of each one's log."""
 
 SLOTS = 300
@@ -68,7 +68,7 @@ def read(bundle: Bundle, start: float, end: float) -> dict[str, list[Stretch]]:
 def ended(bundle: Bundle, nodes: Sequence[str]) -> list[dict[str, Any]]:
     """Return the first nodes that were dead at the end, with exit code and last lines."""
     used, found = usage.read(bundle, bundle.nodes), []
-    for node in nodes[:ENDED]:
+    for node in nodes[:DEAD_NODES_SHOWN]:
         last = used[node].samples[-1] if node in used else None
         if last is not None and last.state in ("exited", "dead"):
             tail = (bundle.tail(f"logs/compose/{node}.log") or b"").splitlines()[-LAST_LINES:]

@@ -45,7 +45,7 @@ class _Parts:
         self._unread: list[str] = []
 
     def variables(self, read: Callable[[], dict[str, Any]]) -> dict[str, Any]:
-        """Return the template variables of a reader, or none: then the parts that use them fail."""
+        """Return the template variables from ``read``; if it raises, note that and return none."""
         try:
             return read()
         except Exception as error:  # noqa: BLE001 (shown on the page)

@@ -94,7 +94,10 @@ def read(bundle: Bundle, axis: Axis, offered: float | None) -> list[dict[str, An
         note: str = "",
         holds: str = "at",
     ) -> dict[str, Any]:
-        """``holds``: values are for a moment ("at") or the time since the last one ("since")."""
+        """Return the data of one plot.
+
+        ``holds`` is "at" for values of a moment, and "since" for those of the time since the last.
+        """
         drawn = [_drawn(name, line, axis, bundle.nodes) for name, line in lines.items()]
         return {
             "key": key,

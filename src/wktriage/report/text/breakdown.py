@@ -18,7 +18,7 @@ SHARES = {
     "not_sent": "not sent",
     "slow": "sent late",
 }
-BAR = 24
+BAR_CHARACTERS = 24
 """Length of the longest bar on the terminal, in characters."""
 
 
@@ -37,7 +37,7 @@ def lines(verdict: Verdict) -> list[str]:
         for row in breakdown["stages"]:
             before = row["baseline_share"]
             beside = "" if before is None else f" (baseline {percent(before)})"
-            bar = "#" * round(BAR * min(1.0, row["share"] or 0))
+            bar = "#" * round(BAR_CHARACTERS * min(1.0, row["share"] or 0))
             text = f"  {row['title']:34} {show(row['seconds'], 's'):>10} {percent(row['share']):>8}"
             found.append(f"{text}{beside} {bar}".rstrip())
         found += [f"  {text}" for text in failures(breakdown)]

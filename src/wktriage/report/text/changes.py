@@ -125,7 +125,10 @@ def consumers(verdict: Verdict) -> list[list[str]]:
 
 
 def shown(verdict: Verdict, *, with_latency: bool = True) -> tuple[str, list[list[str]]]:
-    """Return a verdict's sentence and table. Consumers say little of a run that has a cause."""
+    """Return the heading and the table of what changed since the reference run.
+
+    Without a reference, the table has the top users of CPU, unless the verdict has a cause.
+    """
     if changes := verdict.get("changes"):
         return heading(changes, with_latency=with_latency), cells(changes)
     rows = consumers(verdict)

@@ -159,7 +159,7 @@ def _reason(verdict: Verdict, rule: str, label: str) -> list[Row]:
 
 
 def _uncounted(verdict: Verdict) -> list[str]:
-    """Return where a healthy run may have lost deliveries unseen."""
+    """Return the caveats of a healthy run about deliveries that could not be checked."""
     return [
         f"{row['what']}: {row['why']}"
         for row in (verdict["unknown"] if verdict["category"] == HEALTHY else ())

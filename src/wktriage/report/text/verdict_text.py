@@ -196,7 +196,7 @@ def _change(step: NextExperiment) -> str:
 
 
 def naming(line: str, bundle: str, run: str | None) -> str:
-    """Return a command line with the name or path ``run``, if given, for the id ``bundle``."""
+    """Return a command line in which ``run``, if given, replaces the run's id ``bundle``."""
     parsed = commands.parse(line) if run else []
     for variable in _RUN_VARIABLES:
         parsed = [command.replacing(variable, bundle, run) for command in parsed]

@@ -67,7 +67,7 @@ class Cluster(Declared, frozen=True):
 
     @classmethod
     def from_request(cls, request: Request) -> Cluster:
-        """Return what was stored when the request was checked."""
+        """Return the attached cluster's details, as stored in a checked request."""
         return convert(request.own, cls, "wk_request")
 
 

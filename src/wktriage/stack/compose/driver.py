@@ -71,7 +71,7 @@ class Project(Declared, frozen=True):
 
     @classmethod
     def from_request(cls, request: Request) -> Project:
-        """Return what was stored when the request was checked."""
+        """Return the Compose project's details, as stored in a checked request."""
         return convert(request.own, cls, "wk_request")
 
 
@@ -113,7 +113,7 @@ class ComposeDriver(Driver):
         return replace(request, checkout=str(checkout), own=own.as_dict())
 
     def describe_code(self, request: Request) -> str | None:
-        """Name the checkout only if the image is built from it."""
+        """Say which code the nodes will run: a git ref, the working tree, or an existing image."""
         if request.code:
             return super().describe_code(request)
         own = Project.from_request(request)

@@ -170,7 +170,7 @@ class ProcessesDriver(Driver):
             for line in held_ports(taken):
                 remedy = "stop it, or move the stack's ports with --port-offset 1000"
                 findings.add(host, InfraError(f"{line}: {remedy}"))
-        _check_ways(peers(own.listening(request)), probes, findings)
+        _check_reachability(peers(own.listening(request)), probes, findings)
 
     def identify(self, request: Request, site: Site) -> dict[str, Any]:
         """Return the facts of the stack, given the configuration that the role has recorded."""
@@ -368,7 +368,7 @@ def _write_topology(request: Request, site: Site, own: Layout) -> None:
     write_topology(request, site, nodes, sim, request.data_root, senders)
 
 
-def _check_ways(
+def _check_reachability(
     ways: Mapping[str, Place], probes: Mapping[str, Mapping[str, Any]], findings: Findings
 ) -> None:
     """Check that hosts reach each other; add one error for all addresses that they don't reach."""

@@ -39,7 +39,7 @@ class RecordingFiles(Declared, frozen=True):
 
     @classmethod
     def from_request(cls, request: Request) -> RecordingFiles:
-        """Return what was stored when the request was checked."""
+        """Return the paths of the recording, as stored in a checked request."""
         return convert(request.own, cls, "wk_request")
 
 
@@ -156,7 +156,7 @@ class ReplayDriver(Driver):
         return "removed" in done.stdout
 
     def opens_window_at_once(self, request: Request) -> bool:
-        """Return how the recorded window opened, since the recorded scrapes belong to that."""
+        """Return whether the recorded window began right after the warm-up; a replay must agree."""
         window = (
             read_object(Path(RecordingFiles.from_request(request).bundle_dir, "window.json")) or {}
         )

@@ -36,10 +36,10 @@ def evaluate(
     spent: Sequence[float] = (),
     equal_runs: Sequence[SignalSet] = (),
 ) -> Evaluation:
-    """Evaluate the runs that count.
+    """Decide whether control and treatment runs support the registered expectation, or refute it.
 
-    ``spent`` has the levels of earlier evaluations. ``equal_runs`` are other runs with the
-    control's inputs, which show the noise of this host.
+    ``spent`` has the significance levels that earlier evaluations used up. ``equal_runs`` are other
+    runs with the control's inputs, which show the noise of this host.
     """
     alpha = ranks.next_level(registration.alpha, spent)
     level = ranks.attained(len(control), len(treatment), alpha)
@@ -91,9 +91,10 @@ def compare(
     alpha: float,
     equal_runs: Sequence[float | None] = (),
 ) -> Effect:
-    """Compare the values of runs in turn, one per run, at significance level ``alpha``.
+    """Estimate a signal's shift, with its confidence interval, from runs done one after another.
 
-    The noise floor comes from ``equal_runs``, other runs with the control's inputs.
+    Each run gives one value, and ``alpha`` is the significance level. The noise floor comes from
+    ``equal_runs``, other runs with the control's inputs.
     """
     comparison = Effect(
         signal, tuple(control), tuple(treatment), min_effect.relative, min_effect.size
@@ -117,7 +118,10 @@ def within_pairs(
     min_effect: MinEffect,
     alpha: float,
 ) -> Effect:
-    """Compare runs that were done side by side. ``alpha`` holds over any number of looks."""
+    """Estimate a signal's shift, with its confidence interval, from pairs of simultaneous runs.
+
+    The risk of a wrong interval stays below ``alpha``, even if this is called after every pair.
+    """
     effect = Effect(signal, tuple(control), tuple(treatment), min_effect.relative, min_effect.size)
     logs = sequential.log_ratios(zip(control, treatment, strict=True))
     if not logs:
@@ -130,7 +134,10 @@ def within_pairs(
 
 
 def _measured(comparison: Effect, later: float, *, rises: bool) -> Part:
-    """Return whether a signal moved as expected. ``later`` is the next evaluation's level."""
+    """Return whether a signal moved as expected, why, and how many more pairs would decide it.
+
+    ``later`` is the significance level that the next evaluation may use.
+    """
     outcome = _moved(comparison, rises=rises)
     if outcome is not Outcome.INCONCLUSIVE or comparison.shift is None:
         return outcome, f"{comparison}.", None

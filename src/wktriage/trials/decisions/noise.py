@@ -25,15 +25,15 @@ from wktriage.trials.decisions.sequential import Variance
 Noise = Mapping[str, Variance]
 """The variance of log ratios within pairs, by signal."""
 
-REMEMBERED = 30
+REMEMBERED_DEGREES = 30
 """Degrees of freedom to estimate from, newest first: the noise is then known to 13 %."""
 
-TRUSTED = 8
+TRUSTED_DEGREES = 8
 """Degrees of freedom that this estimate counts for at most, since a machine's noise changes from
 day to day. With more, a machine that got twice as noisy raises too many false alarms
 (``python -m tools.noise.error_rates``)."""
 
-SIMILAR_RATE = 2.0
+SIMILAR_RATE_FACTOR = 2.0
 """Comparisons at up to this many times the rate, or as many times less, have a similar noise."""
 
 
@@ -46,7 +46,10 @@ class NoiseSample(msgspec.Struct, frozen=True):
 
 @dataclass(frozen=True)
 class Memory:
-    """The samples of one machine and way to run; ``name`` is that of the current comparison."""
+    """A directory with the run-to-run noise of past comparisons on one machine and setup.
+
+    ``name`` is the file of the current comparison, and ``rate`` its messages per second.
+    """
 
     directory: Path
     name: str
@@ -54,7 +57,7 @@ class Memory:
 
     @classmethod
     def for_comparison(cls, root: Path, first: Bundle, rate: float, *setup: object) -> Memory:
-        """Return the memory for a comparison with this first run. Raises UsageError.
+        """Return the store of past noise for the machine of the run ``first``. Raises UsageError.
 
         ``setup`` is whatever else the noise depends on, such as the length of the window.
         """
@@ -65,18 +68,21 @@ class Memory:
         return cls(root / key, f"{first.root.name}.json", rate)
 
     def recall(self) -> Noise:
-        """Return what other comparisons have shown. Damaged files are left out."""
+        """Return each signal's variance, pooled from earlier comparisons at a similar rate.
+
+        Damaged files are left out.
+        """
         samples = []
         for path in sorted(self.directory.glob("*.json"), reverse=True):
             with suppress(OSError, msgspec.DecodeError):
                 sample = msgspec.json.decode(path.read_bytes(), type=NoiseSample)
                 rates = sorted((sample.rate, self.rate))
-                if path.name != self.name and rates[1] <= SIMILAR_RATE * rates[0]:
+                if path.name != self.name and rates[1] <= SIMILAR_RATE_FACTOR * rates[0]:
                     samples.append(sample.variances)
         return learned(samples)
 
     def remember(self, variances: Noise) -> None:
-        """Keep the noise of this comparison. If that fails, later ones only take longer."""
+        """Save this comparison's variances for later ones. A failure to write is ignored."""
         with suppress(OSError, TriageError):
             private_files.directory(self.directory)
             data = msgspec.json.encode(NoiseSample(self.rate, dict(variances)))
@@ -84,25 +90,31 @@ class Memory:
 
 
 def learned(samples: Sequence[Noise]) -> Noise:
-    """Return the noise of a machine from that of its comparisons, newest first."""
+    """Pool the variances of the newest comparisons, which come first, into one for each signal."""
     noise = {}
     for name in {name for sample in samples for name in sample}:
         parts = [sample[name] for sample in samples if name in sample]
-        enough = sum(total < REMEMBERED for total in accumulate(part.degrees for part in parts))
+        enough = sum(
+            total < REMEMBERED_DEGREES for total in accumulate(part.degrees for part in parts)
+        )
         value, degrees = Variance.pooled(parts[: enough + 1])
-        noise[name] = Variance(value, min(degrees, TRUSTED))
+        noise[name] = Variance(value, min(degrees, TRUSTED_DEGREES))
     return noise
 
 
 def is_known(noise: Noise, names: Iterable[str]) -> bool:
-    """Return whether more pairs would not make later comparisons on these signals any shorter."""
-    return all(name in noise and noise[name].degrees >= TRUSTED for name in names)
+    """Return whether the learned noise of all these signals rests on enough pairs of runs.
+
+    More would not be trusted any further, and so would not shorten later comparisons.
+    """
+    return all(name in noise and noise[name].degrees >= TRUSTED_DEGREES for name in names)
 
 
 def widened(noise: Noise, now: Noise) -> Noise:
-    """Return the learned noise, scaled up if the machine is noisier ``now`` than it was.
+    """Return the learned variances, scaled up if the current comparison (``now``) is noisier.
 
-    Two pairs can agree by chance in one signal, but hardly in all of them.
+    All get one factor, the mean ratio over the signals: a few pairs can look quiet by chance in one
+    signal, but hardly in all.
     """
     ratios = [
         variance.value / noise[name].value

@@ -2,6 +2,11 @@
 
 The confidence interval inverts the Mann-Whitney test: its ends are order statistics of all pairwise
 differences (Hollander, Wolfe & Chicken, *Nonparametric Statistical Methods*).
+
+For example, with four runs a side, the treatment is 10 higher, and at least 7 with 95 % confidence:
+
+>>> interval([100, 101, 102, 103], [110, 111, 112, 113], alpha=0.05)
+(10.0, 7, 13)
 """
 
 from __future__ import annotations
@@ -14,9 +19,9 @@ from itertools import accumulate
 from random import Random
 from statistics import median, quantiles, variance
 
-PLANNED_SHARE = 2 / 3
+PLANNED_ALPHA_SHARE = 2 / 3
 POWER = 0.8
-DRAWS = 400
+POWER_DRAWS = 400
 MORE_PAIRS: tuple[int, ...] = (*range(1, 13), 14, 16, 20, 24, 28, 32, 36)
 NOISE_DRAWS = 2000
 
@@ -68,8 +73,8 @@ def fisher(control: tuple[int, int], treatment: tuple[int, int]) -> float:
     """Return the two-sided p-value of Fisher's exact test; a side is (positive runs, all runs)."""
     (shown, runs), (others, other_runs) = control, treatment
     both = shown + others
-    ways = [math.comb(runs, n) * math.comb(other_runs, both - n) for n in range(both + 1)]
-    return sum(count for count in ways if count <= ways[shown]) / sum(ways)
+    tables = [math.comb(runs, n) * math.comb(other_runs, both - n) for n in range(both + 1)]
+    return sum(count for count in tables if count <= tables[shown]) / sum(tables)
 
 
 def next_level(alpha: float, spent: Sequence[float]) -> float:
@@ -78,7 +83,7 @@ def next_level(alpha: float, spent: Sequence[float]) -> float:
     The planned evaluation gets two thirds, each extension half of the rest. So the sum, and with it
     the overall risk (Bonferroni), stays below alpha (alpha spending: Lan & DeMets 1983).
     """
-    return max(0.0, alpha - sum(spent)) / 2 if any(spent) else alpha * PLANNED_SHARE
+    return max(0.0, alpha - sum(spent)) / 2 if any(spent) else alpha * PLANNED_ALPHA_SHARE
 
 
 def more_pairs(
@@ -110,9 +115,9 @@ def more_pairs(
                 [*control, *like(control, random, pairs)],
                 [*treatment, *like(treatment, random, pairs)],
             )
-            for _ in range(DRAWS)
+            for _ in range(POWER_DRAWS)
         )
-        if decided >= POWER * DRAWS:
+        if decided >= POWER * POWER_DRAWS:
             return pairs
     return None
 

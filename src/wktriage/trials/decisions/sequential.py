@@ -1,9 +1,29 @@
-"""A confidence interval for pairs of runs that holds however often it is looked at.
+"""Estimates by how much two builds differ, so that a comparison can stop as soon as that is clear.
+
+Each pair of runs gives one ratio: the treatment's cost over the control's. An ordinary confidence
+interval is only valid for a number of pairs that was fixed beforehand; whoever checks it after each
+pair gets far more false alarms. The interval here is wider, and valid after every pair at once.
 
 It is the confidence sequence of the mixture sequential t-test (Lai 1976, *On confidence
 sequences*), in the closed form of Lindon, Ham, Tingley & Bojinov 2022, *Anytime-valid linear models
-and regression adjusted causal inference*. It needs no table of noise. Earlier pairs with other
-means add degrees of freedom to the estimate of the variance, as in any linear model.
+and regression adjusted causal inference*. It works on the logarithms of the ratios.
+
+For example, a treatment costs about 10 % more. Three pairs give no interval yet. Five give one that
+excludes 0, so the difference is real:
+
+>>> logs = log_ratios([(100, 110), (100, 112), (100, 108), (100, 111), (100, 109)])
+>>> def percent(result):
+...     return [share and round(100 * share, 1) for share in result]
+>>> percent(interval(logs[:3], alpha=0.05))
+[10.0, None, None]
+>>> percent(interval(logs, alpha=0.05))
+[10.0, 6.3, 13.8]
+
+Earlier comparisons on the same machine show its noise, whatever their own means were. With their
+variance pooled in, here a standard deviation of 1.5 %, two pairs are enough:
+
+>>> percent(interval(logs[:2], alpha=0.05, earlier=Variance(0.015**2, degrees=8)))
+[11.0, 6.6, 15.6]
 """
 
 from __future__ import annotations
@@ -15,9 +35,9 @@ from typing import NamedTuple
 LARGEST_RATIO = 100.0
 """Ratios within a pair are cut off here, so that a value of 0 has a logarithm."""
 
-PRECISION = 0.25
-"""The test is most sensitive to effects of ``1 / sqrt(PRECISION)`` standard deviations: two, which
-is about the limit of each signal on a quiet machine. The error rate holds for any value."""
+PRIOR_PRECISION = 0.25
+"""The test is most sensitive to effects of ``1 / sqrt(PRIOR_PRECISION)`` standard deviations: two,
+which is about the limit of each signal on a quiet machine. The error rate holds for any value."""
 
 
 class Variance(NamedTuple):
@@ -28,7 +48,7 @@ class Variance(NamedTuple):
 
     @classmethod
     def from_sample(cls, logs: Sequence[float]) -> Variance:
-        """Return the variance around the mean; without degrees of freedom below two values."""
+        """Return the sample variance, with n - 1 degrees of freedom; empty below two values."""
         if len(logs) < 2:
             return cls()
         mean = math.fsum(logs) / len(logs)
@@ -54,15 +74,21 @@ def log_ratios(pairs: Iterable[tuple[float | None, float | None]]) -> list[float
 def interval(
     logs: Sequence[float], alpha: float, earlier: Variance = UNKNOWN
 ) -> tuple[float, float | None, float | None]:
-    """Return the mean change as a share of the control, and the ends of its interval.
+    """Return the mean relative change (0.1 is 10 % more), and its lower and upper bound.
 
-    With probability ``1 - alpha``, the true change is inside after every number of pairs. The ends
-    are None while there are too few. One pair never has any: it can't tell the sides from their
-    places.
+    ``logs`` has the log ratio of each pair, and ``earlier`` the variance from other comparisons.
+    With probability ``1 - alpha``, the true change is within the bounds after every number of
+    pairs. They are None while there are too few. One pair is never enough: the difference might
+    come from which of the two clusters a build ran on.
     """
-    count, mean, own = len(logs), math.fsum(logs) / len(logs), Variance.from_sample(logs)
+    count = len(logs)
+    mean = math.fsum(logs) / count
+    own = Variance.from_sample(logs)
     variance = Variance.pooled([own, earlier])
-    shrinkage = PRECISION / (PRECISION + count)
+    # A true mean is rejected when the Bayes factor against it reaches 1 / alpha. With the t
+    # statistic t and d degrees of freedom, that is when (d + t²) / (d + shrinkage * t²) reaches
+    # the bound. The left side stays below 1 / shrinkage, so too few pairs can't reject anything.
+    shrinkage = PRIOR_PRECISION / (PRIOR_PRECISION + count)
     bound = (alpha**2 * shrinkage) ** (-1 / (variance.degrees + 1))
     if count < 2 or bound * shrinkage >= 1:
         return math.expm1(mean), None, None

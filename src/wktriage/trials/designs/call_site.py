@@ -25,7 +25,7 @@ from wktriage.diagnosis.advice import hard_stops
 from wktriage.diagnosis.document import CodeLocation, Kind, Verdict
 from wktriage.diagnosis.findings.finding import WAITS
 from wktriage.diagnosis.findings.summary import paths_beside_reference
-from wktriage.diagnosis.signals.hosts import BUSY
+from wktriage.diagnosis.signals.hosts import BUSY_CPU_SHARE
 from wktriage.diagnosis.text import join, show
 from wktriage.profiles.stacks import Frame
 from wktriage.request import workload
@@ -37,8 +37,8 @@ from wktriage.trials.engine import Plan
 from wktriage.trials.proposals import proposals
 from wktriage.verdict import queries
 
-RUNS, SECONDS = 2, 30
-REMAINS = 1 / 3
+RUNS, WINDOW_SECONDS = 2, 30
+MIN_REMAINING_SHARE = 1 / 3
 """The part of its share that a call site must keep. Idle work and the usual steps of a send weigh
 up to three times as much at a light load."""
 LEAST_SHARE = 0.05
@@ -93,7 +93,7 @@ def register(
     share = min(0.5, duet.FIRST_RATE / workload.offered(inputs["workload"]))
     rate = (parse_rate(inputs["workload"]["rate"]) or 0.0) * share
     variable = variables.variable_of("rate", f"{rate:.3g}/s", inputs)
-    request = bench.request(control, variables.applied(inputs, variable), SECONDS)
+    request = bench.request(control, variables.applied(inputs, variable), WINDOW_SECONDS)
     treatment, checkout = bench.predict(request, inputs), bench.stack.get("wukongim_checkout")
     if why := other_inputs(fingerprint_of(control), variable, treatment, checkout):
         raise UsageError(f"refused (inputs): {why}")
@@ -103,7 +103,7 @@ def register(
             control=BundleRef.from_bundle(control),
             location=site,
             variable=variable,
-            least_share=REMAINS * site["share"],
+            least_share=MIN_REMAINING_SHARE * site["share"],
             settings=_governing(control, str(verdict["component"])),
             registered_at=utc_now(),
         )
@@ -146,7 +146,7 @@ def step(case: Case, test: CallSiteTest, bench: Bench) -> Plan | CallSiteTest:
     return Plan(
         CALL_SITE_SERIES,
         f"{test.expectation} Run {len(runs) + 1} of {RUNS}",
-        {Side.TREATMENT: bench.request(control, inputs, min(SECONDS, window_of(control)))},
+        {Side.TREATMENT: bench.request(control, inputs, min(WINDOW_SECONDS, window_of(control)))},
         Rules(test.control, test.variable, disturbed_if=DISTURBED),
         left=(RUNS - len(runs), RUNS - len(runs)),
         purpose=baseline.COMPARISON,
@@ -154,7 +154,10 @@ def step(case: Case, test: CallSiteTest, bench: Bench) -> Plan | CallSiteTest:
 
 
 def supporting(case: Case) -> list[Run]:
-    """Return the runs that must have no flaw. They may fail as the run that is investigated did."""
+    """Return the runs of a call site's test that must be flawless for it to count.
+
+    Those that only repeat the failure under investigation are left out.
+    """
     flaw = flaws.worst_flaw(case.verdict)
     again = flaw.kind if flaw and flaw.kind != "missing_evidence" else None
     runs = case.document.series(CALL_SITE_SERIES).runs
@@ -164,7 +167,7 @@ def supporting(case: Case) -> list[Run]:
 def _share(site: CodeLocation, run: Run, bench: Bench) -> float | None:
     # Without free CPU, goroutines queue up whatever the load is. Only a sleep is none of that.
     queues = site["kind"] in set(WAITS) - {"sleep", "stuck"}
-    busy = run.values.get("host_cpu_busy", 1.0) >= BUSY
+    busy = run.values.get("host_cpu_busy", 1.0) >= BUSY_CPU_SHARE
     if run.category == categories.ABSTAIN or (queues and busy):
         return None
     return share_of(site, run.bundle.unchanged(bench.runs_dir))

@@ -118,7 +118,7 @@ def _begin(
 
 
 def _probed(case: Case, current: Comparison) -> Comparison:
-    """Take the first pair as a probe: if its load doesn't fit the machine, go on with another."""
+    """Adjust a comparison's load if its first pair used too much or too little of the CPU."""
     counted = case.document.series(current.series).counted
     if not current.together or len(counted) != 1 or len(current.probes) >= MOST_PROBES:
         return current
@@ -147,7 +147,10 @@ def _probed(case: Case, current: Comparison) -> Comparison:
 def _decided(
     case: Case, current: Comparison, question: Question, most: int, options: Options, bench: Bench
 ) -> Comparison:
-    """Look at the pairs so far. There is a comment after each, in case of an interruption."""
+    """Evaluate the pairs of runs so far, and return the comparison, with its answer if clear.
+
+    The comment for the pull request is written each time, in case of an interruption.
+    """
     pairs = case.document.series(current.series).pairs
     learned: noise.Noise = {}
     if pairs and question.expect is None:

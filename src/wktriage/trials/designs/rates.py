@@ -1,9 +1,25 @@
-"""Finds the highest rate that meets a limit on the clients' latency, in two runs.
+"""Finds a cluster's capacity: the highest message rate that keeps the clients' p99 within a limit.
 
-The first steps through rates on one cluster (``wkload``), and is then profiled
-just below the limit. The second confirms both ends on a clean cluster, and is profiled at the upper
-one. Only steps decide that a rate fails, since profiles cost the nodes some capacity.
-But steps excuse only the latency and the rate of a window, never its errors or a crash.
+This is a bracketing search, like the throughput test of RFC 2544: raise the rate until it fails,
+then bisect. The answer is a bracket, with a *lower end* that passed and an *upper end* that failed.
+A run has short *steps* at changing rates, which ``wkload/steps.py`` chooses, and then one longer
+*window* at a fixed rate, with profiles and a verdict. Two runs are usually enough:
+
+1. The first finds the region of the limit. Its window is just below that.
+2. The second confirms both ends on a *clean* cluster, since overloads may have harmed the first.
+   Its window is at the upper end, so that the profiles show the bottleneck.
+
+For example, with a limit of 200 ms:
+
+    run 1   messages/s   100    200    400    283    100   window at 214
+            p99 in ms     40    100    900    400     40   passes
+    run 2   messages/s   214    265                        window at 265
+            p99 in ms    130    310                        fails: the bracket is 214 to 265
+
+If the upper end passes in its window, further runs try higher rates, up to ``MOST_RUNS`` in all.
+Profiling costs capacity, so a window that is merely too slow does not count against a rate that a
+step has passed. A window with errors or a crash always fails, and voids all passed steps from its
+rate upwards. ``case/capacity.py`` computes the bracket from the points that count.
 """
 
 from __future__ import annotations
@@ -19,7 +35,7 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
-from wkload.steps import WIDTH
+from wkload.steps import BRACKET_RATIO
 from wktriage.bundle import fingerprint
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import prom
@@ -53,7 +69,7 @@ from wktriage.trials.flaws import NEVER_RAN, value
 SERIES = "capacity"
 SCENARIO = "client-latency"
 PASSING_SECONDS, FAILING_SECONDS = 12, 22
-"""Windows that surely hold one and two publications of the counters."""
+"""Windows long enough for one and for two updates of the load's counters, which come every 10 s."""
 PROFILE_SECONDS = 10
 MOST_RUNS = 5
 """Runs after which a search ends with what it has."""
@@ -62,8 +78,9 @@ CLIENT = "client_bottleneck"
 
 @dataclass(frozen=True)
 class Measurements:
-    """What a search has measured: the runs with the profiles of its two sides, if they exist.
+    """All that a capacity search has measured so far.
 
+    ``passing`` and ``failing`` are the runs that were profiled below and above the limit, if any.
     ``foreign`` is the share of a host's CPU that other programs used in the first run.
     """
 
@@ -77,7 +94,11 @@ class Measurements:
 
 @dataclass(frozen=True)
 class RateSearch:
-    """A search with the extra vars ``run``, a duration as the ``p99``, and ``max_rate`` in 1/s."""
+    """A search for the highest message rate at which the clients' p99 stays within a limit.
+
+    ``run`` has the Ansible extra vars of its runs, ``p99`` is the limit as text such as "200ms",
+    and ``max_rate`` the most messages per second to try.
+    """
 
     bench: Bench
     run: Mapping[str, Any]
@@ -94,13 +115,13 @@ class RateSearch:
 
     @property
     def asked(self) -> dict[str, Any]:
-        """The limits of the search, which are part of its case's subject."""
+        """The latency limit and the highest rate, by which a saved search is recognised again."""
         return {"p99": self.limit, "max_rate": self.max_rate}
 
     @property
     def inputs(self) -> str:
-        """The hash of all else that its runs depend on. Raises UsageError."""
-        return self.bench.digest(self._finding(), built=self.run.get(codes.CODE) is None)
+        """A hash of the runs' inputs, such as workload and build. Raises UsageError."""
+        return self.bench.digest(self._first_run(), built=self.run.get(codes.CODE) is None)
 
     def check(self) -> None:
         """Raise UsageError if this stack can't do the search."""
@@ -109,7 +130,7 @@ class RateSearch:
                 "capacity overloads a cluster that it starts itself, never one that runs already: "
                 "leave out --attach"
             )
-        request = self.bench.check(self._finding(), built=self.run.get(codes.CODE) is None)
+        request = self.bench.check(self._first_run(), built=self.run.get(codes.CODE) is None)
         usual = workload.offered(scenarios.effective_workload(baseline.BASELINE_SCENARIO, {}))
         if self.max_rate < usual and baseline.needed(request, baseline.COMPARISON):
             raise UsageError(
@@ -118,41 +139,46 @@ class RateSearch:
             )
 
     def step(self, case: Case) -> Plan | Answer | Measurements:
-        """Return the next trial, the result, or an answer if a run can't tell anything."""
+        """Return the plan of the next run, or the measurements once the search is finished.
+
+        If a run was unusable, the search ends early with an ``Answer`` that says why.
+        """
         found = self._next(case)
         while isinstance(found, Plan) and engine.adopt_recording(case, found, self.bench):
             found = self._next(case)
         return found
 
     def _next(self, case: Case) -> Plan | Answer | Measurements:
-        runs = case.document.series(SERIES).runs
-        found = self._measured(case) if runs else None
-        if isinstance(found, Answer):
-            return found
-        if found is None:
-            title, values = "Short steps on one cluster", self._finding()
-        else:
-            last, points = list(found.bundles.values())[-1], found.capacity.points
-            rate = round(workload.offered(last.workload), 3)
-            windows = [point.rate for point in points if not point.step]
-            settled = len(runs) > 1 and (found.failing or max(rate, *windows) >= self.max_rate)
-            unproven = _unproven(found.capacity, runs) if settled else None
-            if (settled and unproven is None) or len(runs) >= MOST_RUNS:
-                return found
-            if unproven is not None:
-                title, values = f"A whole window at {unproven:g} messages/s", self._at(unproven)
-            elif len(runs) == 1 and any(point.passed for point in points):
-                title, values = "Both ends on a clean cluster", self._at(rate, confirm=True)
-            else:
-                # Nothing has passed yet, or the upper end did when it was profiled.
-                rate = min(self.max_rate, float(f"{rate * WIDTH ** (len(runs) - 1):.3g}"))
-                title, values = f"{rate:g} messages/s on a clean cluster", self._at(rate)
         rules = Rules(varied=fingerprint.RATE)
-        if found is not None:
-            disturbed_if = exclusion_rule(found.foreign, self.foreign_load)
-            rules = replace(rules, reference=found.first, disturbed_if=disturbed_if)
-        sides = {Side.CONTROL: values}
-        return Plan(SERIES, title, sides, rules, purpose=baseline.COMPARISON, reported=False)
+        if not (runs := case.document.series(SERIES).runs):
+            return _plan("Short steps on one cluster", self._first_run(), rules)
+        found = self._measured(case)
+        if isinstance(found, Answer) or len(runs) >= MOST_RUNS:
+            return found
+        if (further := self._further_run(found, runs)) is None:
+            return found
+        disturbed_if = exclusion_rule(found.foreign, self.foreign_load)
+        return _plan(*further, replace(rules, reference=found.first, disturbed_if=disturbed_if))
+
+    def _further_run(
+        self, found: Measurements, runs: Sequence[Run]
+    ) -> tuple[str, dict[str, Any]] | None:
+        """Return title and extra vars of the next run; None if both ends are confirmed."""
+        points = found.capacity.points
+        last_bundle = list(found.bundles.values())[-1]
+        last_rate = round(workload.offered(last_bundle.workload), 3)
+        highest_window = max([last_rate, *(point.rate for point in points if not point.step)])
+        reached_top = found.failing is not None or highest_window >= self.max_rate
+        if len(runs) > 1 and reached_top:
+            if (unproven := _unproven(found.capacity, runs)) is None:
+                return None
+            return f"A whole window at {unproven:g} messages/s", self._run_at(unproven)
+        if len(runs) == 1 and any(point.passed for point in points):
+            return "Both ends on a clean cluster", self._run_at(last_rate, confirm=True)
+        # Nothing has passed yet, or the upper end did when it was profiled.
+        raised = last_rate * BRACKET_RATIO ** (len(runs) - 1)
+        rate = min(self.max_rate, float(f"{raised:.3g}"))
+        return f"{rate:g} messages/s on a clean cluster", self._run_at(rate)
 
     @cached_property
     def _request(self) -> Request:
@@ -165,8 +191,12 @@ class RateSearch:
             {"duration": FAILING_SECONDS, **self.run, "scenario": name}, built=False
         )
 
-    def _at(self, rate: float, *, confirm: bool | None = None) -> dict[str, Any]:
-        """Return the extra vars of a run at so many messages per second, or with steps from it."""
+    def _run_at(self, rate: float, *, confirm: bool | None = None) -> dict[str, Any]:
+        """Return the Ansible extra vars of a run at ``rate`` messages per second.
+
+        Unless ``confirm`` is None, the run begins with short steps from that rate: wide ones that
+        look for the limit (False), or narrow ones that confirm it (True).
+        """
         load = self._request.workload
         channels = load["person_channels"] + load["group_channels"]
         # The warm-up sends to every channel once, whatever the rate is.
@@ -184,52 +214,56 @@ class RateSearch:
             **({} if confirm is None else steps),
         }
 
-    def _finding(self) -> dict[str, Any]:
+    def _first_run(self) -> dict[str, Any]:
         first = min(workload.offered(self._request.workload), self.max_rate)
-        return {**self._at(first, confirm=False), "duration": PASSING_SECONDS}
+        return {**self._run_at(first, confirm=False), "duration": PASSING_SECONDS}
 
     def _measured(self, case: Case) -> Measurements | Answer:
-        """Return what the runs so far show. One that can't tell anything is set aside."""
+        """Collect the rates that passed and failed in the runs so far.
+
+        If a run is unusable, it is marked as excluded in the case, and an ``Answer`` says why.
+        """
         first, *later = case.document.series(SERIES).counted
         run = first.runs[0]
         passing = run.bundle.unchanged(self.bench.runs_dir)
-        points, recovered = _of_steps(passing, clean=False)
+        points, recovered = _step_points(passing, clean=False)
         if not points or _lost_a_worker(passing):
             return _set_aside(case, first, passing)
         if recovered is False and run.measured and run.failure is None:
             recovered = True  # in time for its window
         bundles, failing, failed_at = {passing.bundle_id: passing}, None, math.inf
-        broken = []
+        flawed_rates = []
         # After an overload, errors may be what is left of that.
         if run.flaw and not run.lacks_evidence and all(point.passed for point in points):
-            window = _of_window(cached_verdict(passing.root), passed=False)
+            window = _window_point(cached_verdict(passing.root), passed=False)
             points.append(replace(window, clean=False))
-            broken.append(window.rate)
+            flawed_rates.append(window.rate)
         for trial in later:
             each = trial.runs[0]
             bundle = each.bundle.unchanged(self.bench.runs_dir)
             verdict = cached_verdict(bundle.root)
             passed = _met(verdict) if verdict["category"] != NEVER_RAN else None
-            steps, window = (
-                _of_steps(bundle, clean=True)[0],
-                _of_window(verdict, passed=bool(passed)),
+            steps, _ = _step_points(bundle, clean=True)
+            window = _window_point(verdict, passed=bool(passed))
+            passed_as_step = any(
+                p.passed and p.step and p.rate == window.rate for p in steps or points
             )
-            carried = any(p.passed and p.step and p.rate == window.rate for p in steps or points)
             # A slight miss may have no cause that shows. Missing evidence is another matter.
-            blind = verdict["category"] == ABSTAIN and verdict["symptom"]["kind"] != CAPACITY
-            blind |= each.lacks_evidence and bool(passed or carried)
-            if passed is None or blind or _lost_a_worker(bundle):
+            undecided = verdict["category"] == ABSTAIN and verdict["symptom"]["kind"] != CAPACITY
+            undecided |= each.lacks_evidence and bool(passed or passed_as_step)
+            if passed is None or undecided or _lost_a_worker(bundle):
                 return _set_aside(case, trial, bundle)
             if each.flaw and not each.lacks_evidence:
-                passed = carried = False
-                broken.append(window.rate)
-            points += [*steps, replace(window, passed=passed, counts=passed or not carried)]
-            if not (passed or carried):
+                passed = passed_as_step = False
+                flawed_rates.append(window.rate)
+            points += [*steps, replace(window, passed=passed, counts=passed or not passed_as_step)]
+            if not (passed or passed_as_step):
                 failing, failed_at = bundle, window.rate
             elif window.rate >= failed_at:
                 failing, failed_at = None, math.inf
             bundles[bundle.bundle_id] = bundle
-        lowest = min(broken, default=math.inf)
+        # Errors or a crash in a window void the steps that passed at its rate or above.
+        lowest = min(flawed_rates, default=math.inf)
         points = [
             replace(p, counts=False) if p.passed and p.step and p.rate >= lowest else p
             for p in points
@@ -241,13 +275,25 @@ class RateSearch:
         )
 
 
+def _plan(title: str, values: dict[str, Any], rules: Rules) -> Plan:
+    sides = {Side.CONTROL: values}
+    return Plan(SERIES, title, sides, rules, purpose=baseline.COMPARISON, reported=False)
+
+
 def supporting(runs: Sequence[Run]) -> Sequence[Run]:
-    """Return the runs that vouch for the lower end. Short steps alone don't: a window must, too."""
+    """Return the runs that a reported capacity rests on: those without errors or crashes.
+
+    If there are none, all are returned, so that their flaws keep the answer from passing.
+    """
     return [run for run in runs if run.flaw is None] or runs
 
 
 def _unproven(found: Capacity, runs: Sequence[Run]) -> float | None:
-    """Return the highest rate that only steps have passed, if no window vouches for a lower end."""
+    """Return a rate that still needs a full-length run to become the lower end of the bracket.
+
+    That is the highest one that has only passed in a short step. None if a run without flaws
+    supports the lower end already, or no such rate is left.
+    """
     if found.lower and not flaws.first(supporting(runs)):
         return None
     counted = [point for point in found.points if point.counts]
@@ -277,7 +323,7 @@ class _Latency(msgspec.Struct):
 
 
 class _RecordedStep(msgspec.Struct):
-    """A step in load.json."""
+    """One short period of load at a fixed rate, as the load generator wrote it into load.json."""
 
     offered_rate: float = 0.0
     seconds: float = 0.0
@@ -293,10 +339,12 @@ class _RecordedStep(msgspec.Struct):
 def _met(verdict: Verdict) -> bool | None:
     """Return whether a run met its criteria; None if one is unknown, and none was missed."""
     results = [criterion["met"] for criterion in verdict["scenario"]["success_criteria"]]
-    return False if False in results else None if None in results else True
+    if False in results:
+        return False
+    return None if None in results else True
 
 
-def _of_window(verdict: Verdict, *, passed: bool) -> RatePoint:
+def _window_point(verdict: Verdict, *, passed: bool) -> RatePoint:
     errors = [value(verdict, name) for name in ("send_errors", "recv_errors")]
     stages = verdict["breakdown"]["stages"]
     return RatePoint(
@@ -312,8 +360,11 @@ def _of_window(verdict: Verdict, *, passed: bool) -> RatePoint:
     )
 
 
-def _of_steps(bundle: Bundle, *, clean: bool) -> tuple[list[RatePoint], bool | None]:
-    """Return the steps of a run up to one that lost a worker, and whether its cluster recovered."""
+def _step_points(bundle: Bundle, *, clean: bool) -> tuple[list[RatePoint], bool | None]:
+    """Return a point for each rate step of a run, and whether it recovered from the overload.
+
+    Steps are dropped from the first one in which a worker of the load generator was lost.
+    """
     load = bundle.read_json(client.FILE) or {}
     recorded, recovered = load.get("steps"), load.get("recovered")
     steps = (

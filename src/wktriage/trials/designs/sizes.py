@@ -22,21 +22,21 @@ from wktriage.core.times import utc_now
 from wktriage.diagnosis import scaling
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.scaling.document import Fit, GrowthEntry, amount
-from wktriage.diagnosis.scaling.fit import EXCESS, Runs
-from wktriage.diagnosis.signals.hosts import FULL
+from wktriage.diagnosis.scaling.fit import EXCESS_EXPONENT, Runs
+from wktriage.diagnosis.signals.hosts import FULL_CPU_SHARE
 from wktriage.diagnosis.text import join, show
 from wktriage.request import code as codes
 from wktriage.request import workload
-from wktriage.request.dimensions import DIMENSIONS, UNSEEN, Dimension, run_of
+from wktriage.request.dimensions import DIMENSIONS, TEST_SIZE_FACTOR, Dimension, run_of
 from wktriage.run import baseline
 from wktriage.run.bench import Bench
 from wktriage.run.verdicts import cached_verdict
 from wktriage.trials import flaws
 from wktriage.trials.engine import Plan
 
-FEWEST = 3
+MIN_SIZES = 3
 """Sizes of a fit. Two always lie on a line."""
-STEP = 2
+MIN_SIZE_RATIO = 2
 """Each size is at least so many times the one before, or chance would decide the exponent."""
 
 UNCLEAR = "unclear"
@@ -47,10 +47,11 @@ Values = Callable[[dict[str, Any]], dict[str, Any]]
 
 @dataclass(frozen=True)
 class Ladder:
-    """The runs of one build at the ``planned`` sizes. ``name`` begins the ids of their series.
+    """Plans the runs of one build at growing cluster sizes, for a fit of its costs.
 
-    If a size doesn't carry its load, smaller ones are tried instead, unless ``exactly`` has the
-    sizes of an earlier fit. With ``together``, the two smallest run side by side, to save time.
+    If the cluster can't handle the load at a ``planned`` size, smaller ones are tried, unless
+    ``exactly`` has the sizes of an earlier fit. With ``together``, the two smallest run at the same
+    time. ``name`` is the prefix under which the case records these runs.
     """
 
     case: Case
@@ -78,14 +79,16 @@ class Ladder:
         return next(iter(series(self._series(size, short=short)).runs), None)
 
     def fitted(self, sizes: Sequence[int]) -> list[Run]:
-        """Return the runs of a fit with these sizes."""
+        """Return the finished runs at these sizes, and any short run at the largest."""
         return list(filter(None, (*map(self.run, sizes), self.run(sizes[-1], short=True))))
 
     def _open(self, run: Run) -> Bundle:
         return run.bundle.unchanged(self.bench.runs_dir)
 
     def step(self) -> Plan | Answer | tuple[Runs, list[str]]:
-        """Return the next trial, or why there is no fit, or the runs and the sizes that failed.
+        """Return the plan of the next run, or an ``Answer`` if too few sizes handled their load.
+
+        Once all runs are done, return them, with a sentence about each size that failed.
 
         Raises TamperedError for a bundle that was replaced or edited.
         """
@@ -102,7 +105,7 @@ class Ladder:
             else:
                 carried[size] = run
         sizes = sorted(carried)
-        if len(sizes) < (len(self.exactly) or FEWEST):
+        if len(sizes) < (len(self.exactly) or MIN_SIZES):
             why = f"Too few sizes carried their load. {failed[min(failed)]}"
             return self._unclear(self._series(min(failed)), why)
         short = None
@@ -114,12 +117,14 @@ class Ladder:
                 series = self._series(sizes[-1], short=True)
                 return self._unclear(series, f"In the short run, {why}")
         bundles = [self._open(carried[size]) for size in sizes]
-        return Runs(dimension, sizes, bundles, short, jumps=_had_room(bundles[-1])), list(
-            failed.values()
-        )
+        runs = Runs(dimension, sizes, bundles, short, jumps=_had_room(bundles[-1]))
+        return runs, list(failed.values())
 
     def _side_by_side(self) -> Plan | None:
-        """Return the plan of the two smallest sizes, once. If they fail, each gets its own run."""
+        """Plan to run the two smallest sizes at the same time; None if that was tried already.
+
+        If that trial failed, it is marked as excluded, so that each size gets a run of its own.
+        """
         dimension, pair = DIMENSIONS[self.along], self.case.document.series(self._pair)
         if pair.trials or self.run(self.planned[0]):
             if why := next(filter(None, (not_carried(self._open(r)) for r in pair.runs)), None):
@@ -142,25 +147,28 @@ class Ladder:
         return self.values(run_of(self.along, size, self.planned[-1], short=short))
 
     def _unclear(self, series: str, why: str) -> Answer:
-        """End without a fit. The run that failed is repeated when the case is continued."""
+        """Return the answer "unclear", and exclude the failed run so that resuming repeats it."""
         self.case.amend(self.case.document.series(series).counted[0], excluded=why)
         return Answer(UNCLEAR, why)
 
     def _next(self, carried: Sequence[int], failed: Sequence[int]) -> int | None:
-        """Return the size that is due: the planned ones upwards, or a smaller after a failure."""
+        """Return the next size to run, given those that handled their load and those that failed.
+
+        That is the next planned one, or a smaller substitute after a failure; None if none is left.
+        """
         if not failed:
             return next(iter((self.exactly or self.planned)[len(carried) :]), None)
-        if self.exactly or not carried or len(carried) >= FEWEST or failed[0] < carried[-1]:
+        if self.exactly or not carried or len(carried) >= MIN_SIZES or failed[0] < carried[-1]:
             return None
-        between, below = failed[0] // STEP, carried[0] // STEP
-        if between >= STEP * carried[-1]:
+        between, below = failed[0] // MIN_SIZE_RATIO, carried[0] // MIN_SIZE_RATIO
+        if between >= MIN_SIZE_RATIO * carried[-1]:
             return between
         return below if below >= DIMENSIONS[self.along].least else None
 
     def _plan(self, size: int, earlier: Sequence[Run], *, short: bool = False) -> Plan:
         dimension = DIMENSIONS[self.along]
         left = 1 if short else max(1, len(self.planned) - len(earlier)) + dimension.has_short_run
-        without = counts.read(self._open(earlier[0])) if len(earlier) == FEWEST - 1 else None
+        without = counts.read(self._open(earlier[0])) if len(earlier) == MIN_SIZES - 1 else None
         return Plan(
             self._series(size, short=short),
             f"run {'the fix ' * bool(self.exactly)}with {size} {dimension.items}"
@@ -172,7 +180,7 @@ class Ladder:
             introduction=[f"no counts, so only profiles are fitted ({without})"]
             if isinstance(without, str)
             else (),
-            reported=len(earlier) >= FEWEST - 1 and not short,
+            reported=len(earlier) >= MIN_SIZES - 1 and not short,
         )
 
 
@@ -191,7 +199,10 @@ def not_carried(bundle: Bundle) -> str | None:
 
 
 def _undelivered(bundle: Bundle, verdict: Verdict) -> str | None:
-    """Say if most members got nothing. To a verdict, a backlog is only late."""
+    """Return a phrase if messages reached under 80 % of their receivers, or else None.
+
+    The verdict can't be asked, since it counts deliveries that are still queued as merely late.
+    """
     load, delivered = (
         workload.valid(bundle.workload),
         flaws.value(verdict, "deliveries_per_message"),
@@ -200,7 +211,7 @@ def _undelivered(bundle: Bundle, verdict: Verdict) -> str | None:
         return None
     persons, groups = load["person_channels"], load["group_channels"]
     due = (persons + groups * (load["group_members"] - 1)) / max(1, persons + groups)
-    if delivered >= scaling.CARRIED * due:
+    if delivered >= scaling.MIN_CARRIED_SHARE * due:
         return None
     return f"a message reached {delivered:.3g} of its {due:.3g} receivers"
 
@@ -209,11 +220,14 @@ def _had_room(bundle: Bundle) -> bool:
     """Return whether the host is known to have had CPU left."""
     verdict = cached_verdict(bundle.root)
     busy = flaws.value(verdict, "host_cpu_busy")
-    return busy is not None and busy < FULL and verdict["category"] != "local_capacity"
+    return busy is not None and busy < FULL_CPU_SHARE and verdict["category"] != "local_capacity"
 
 
 def like_control(growth: Growth, bench: Bench, changed: Mapping[str, Any] | None = None) -> Values:
-    """Return how to complete a run so that it has the fit's inputs, but for ``changed`` ones."""
+    """Return a function that adds the inputs of an earlier fit to the extra vars of one size.
+
+    So a new run is comparable with the fit's runs. ``changed`` overrides some of these inputs.
+    """
     control = growth.control.unchanged(bench.runs_dir)
     inputs = {**fingerprint_of(control)["inputs"], **(changed or {})}
     return lambda size: {**bench.request(control, inputs, size["duration"]), **size}
@@ -239,14 +253,15 @@ def digest(bench: Bench, run: Mapping[str, Any], along: str, planned: Sequence[i
 
 
 def test(case: Case, growth: Growth, function: str | None, bench: Bench) -> Plan | GrowthTest:
-    """Return the run at a size that the fit has not seen, or the test with its outcome.
+    """Test a fitted growth by predicting its cost at four times the largest size.
 
-    The prediction is written into the case before that run. Raises UsageError without a finding.
+    Returns the plan of that run, or the outcome once it is done. The prediction is written into the
+    case before the run. Raises UsageError without a finding.
     """
     registered, dimension = case.document.growth_test, DIMENSIONS[growth.along]
     if registered is None or (function and finding(growth, function) != registered.finding):
-        cost, size = finding(growth, function), UNSEEN * growth.fit.sizes[-1]
-        registered = GrowthTest(cost, size, dimension.items, cost.at(UNSEEN), utc_now())
+        cost, size = finding(growth, function), TEST_SIZE_FACTOR * growth.fit.sizes[-1]
+        registered = GrowthTest(cost, size, dimension.items, cost.at(TEST_SIZE_FACTOR), utc_now())
         case.save(growth_test=registered, eligibility=(), verification=None)
     # The fit alone decides a prediction, so one run can test all its findings.
     if not (trials := case.document.series(UNSEEN_SERIES).counted):
@@ -274,8 +289,8 @@ def _evaluated(test: GrowthTest, run: Run, dimension: Dimension, bench: Bench) -
         why = why or f"the run has no evidence of {cost.name}."
         why = f"With {test.size} {test.items}, {why}"
         return replace(test, measured=None, outcome=Outcome.INCONCLUSIVE, why=why)
-    exponent = math.log(measured / cost.values[-1], UNSEEN) if measured > 0 else 0.0
-    grows = exponent >= cost.expected_exponent + EXCESS
+    exponent = math.log(measured / cost.values[-1], TEST_SIZE_FACTOR) if measured > 0 else 0.0
+    grows = exponent >= cost.expected_exponent + EXCESS_EXPONENT
     why = (
         f"{cost.name} {'keeps growing' if grows else 'has stopped growing like that'}: with "
         f"{test.size} {test.items}, {amount(test.predicted, cost.unit)} were predicted and "
@@ -308,7 +323,9 @@ def still_grows(before: Growth, cost: GrowthEntry, after: Fit, value: float) -> 
     # Samples are noisy, so their fit can miss what it found before. Without the growth of the last
     # step, the cost would have fallen.
     smaller, larger = before.fit.sizes[-2:]
-    if cost.kind != "statements" and value > cost.values[-1] * (smaller / larger) ** (EXCESS / 2):
+    if cost.kind != "statements" and value > cost.values[-1] * (smaller / larger) ** (
+        EXCESS_EXPONENT / 2
+    ):
         now, then = (amount(each, cost.unit) for each in (value, cost.values[-1]))
         return f"At the largest size, {cost.name} has {now}, and had {then}."
     return None

@@ -45,13 +45,13 @@ from wktriage.verdict.wording.evidence_summary import evidence_lines
 from wktriage.verdict.wording.sentences import Sentence, SentenceContext, explanations, stated_value
 from wktriage.verdict.wording.templates import lacking, say, variable_names
 
-CITATIONS = 4
+MAX_CITATIONS = 4
 """Citations of one reason: enough to check it, few enough to read."""
 
-SKEWED = 1.15
+SKEWED_APPENDS_RATIO = 1.15
 """From this ratio of appends to its peers on, a node leads too many channels."""
 
-OTHERS = 3
+OTHERS_LISTED = 3
 """Most alternatives that are listed."""
 
 GROWTH = (
@@ -92,7 +92,7 @@ def answer(decision: Decision, proposed: NextExperiment, criteria: Sequence[Crit
         _headline(decision),
         [
             *_reasons(decision, missed),
-            *_of_account(decision),
+            *_delivery_reasons(decision),
             *_worth_a_look(decision),
             *_growing(decision.observed.signals),
         ],
@@ -102,7 +102,7 @@ def answer(decision: Decision, proposed: NextExperiment, criteria: Sequence[Crit
 
 
 def step_context(decision: Decision) -> SentenceContext:
-    """Return what fills a next step: with the cause, or in a healthy run the first finding."""
+    """Return the template variables for the sentences about the next step, such as the nodes."""
     context = _context(decision.observed.signals, decision.diagnosis.cause)
     code = decision.lead
     call_site, error = (named(code.frame), code.error or "") if code else ("", "")
@@ -192,7 +192,7 @@ def _headline(decision: Decision) -> str:
     """Return what happened in one sentence; for a failed baseline, add its own headline."""
     diagnosis, signal_set = decision.diagnosis, decision.observed.signals
     if diagnosis.cause is None and decision.bundle.only_clients:
-        return _of_clients(decision.observed.symptom, signal_set)
+        return _clients_headline(decision.observed.symptom, signal_set)
     if decision.unchecked:
         return say("unchecked", gaps=[say("Gap", gap=gap) for gap in decision.unchecked])
     others = [_message(state, signal_set)[0].text for state in diagnosis.other_failures]
@@ -219,7 +219,7 @@ def _headline(decision: Decision) -> str:
     return _without_cause(decision) if diagnosis.path else say("undecided")
 
 
-def _of_clients(symptom: Symptom, signal_set: SignalSet) -> str:
+def _clients_headline(symptom: Symptom, signal_set: SignalSet) -> str:
     """Return the headline of a report of the clients alone."""
     templates = explanations("only_clients")
     figures = _said(templates["figures"], SentenceContext(signal_set))
@@ -250,7 +250,7 @@ def _reasons(decision: Decision, missed: Sequence[Criterion]) -> list[Reason]:
     stated, extra = list[Reason](), list[Reason]()
     if state is not None and state.cause.kind == "run":
         quotes = _refused_starts(signal_set) if state.element != "node_keeps_exiting" else []
-        extra = quotes + _of_baseline(decision.bundle)
+        extra = quotes + _baseline_reasons(decision.bundle)
     else:
         noticed = _said(explanations("symptoms").get(decision.observed.symptom.kind, ()), context)
         noticed = noticed or _missed(missed, signal_set)
@@ -268,13 +268,13 @@ def _reasons(decision: Decision, missed: Sequence[Criterion]) -> list[Reason]:
     return [r for r in stated if r["citations"]] or stated[:1]
 
 
-def _of_account(decision: Decision) -> list[Reason]:
+def _delivery_reasons(decision: Decision) -> list[Reason]:
     """Return where deliveries were lost or repeated, whatever the main symptom is."""
     account = deliveries.document(decision.bundle)
     cited = {step["step"]: step["citations"] for step in account["steps"]}
     stated = [
         Reason(rule="deliveries", text=each["text"], citations=cited[each["step"]] or cited["owed"])
-        for each in account["miscounts"][:OTHERS]
+        for each in account["miscounts"][:OTHERS_LISTED]
     ]
     if (routes := account["missing_routes"]) and decision.observed.signals.value(
         "routes_explain_loss"
@@ -294,7 +294,7 @@ def _worth_a_look(decision: Decision) -> list[Reason]:
     largest = [f for f in listed[:1] if stands_out(f) and f not in largest] + largest
     return [
         _reason("profiles", [Sentence(say("worth_a_look", text=findings.text(f)), f.citations)])
-        for f in (largest if diagnosis.path else listed[:OTHERS])
+        for f in (largest if diagnosis.path else listed[:OTHERS_LISTED])
         if f not in decision.worth_fixing
     ]
 
@@ -310,7 +310,7 @@ def _code_of_baseline(decision: Decision) -> list[CodeLocation]:
     baseline = decision.failed_baseline
     try:
         listed = baseline.get("code_locations") if baseline.get("category") else []
-        lines = msgspec.convert(listed, list[CodeLocation])[:OTHERS]
+        lines = msgspec.convert(listed, list[CodeLocation])[:OTHERS_LISTED]
     except msgspec.ValidationError:
         return []
     for position, line in enumerate(lines):
@@ -345,7 +345,7 @@ def _reason(rule: str, sentences: Sequence[Sentence], more: Iterable[Citation] =
     """Combine sentences into one reason; the first citations of each sentence come first."""
     first = [c for s in sentences for c in s.citations[:2]]
     kept = list(dict.fromkeys([*first, *(c for s in sentences for c in s.citations), *more]))[
-        :CITATIONS
+        :MAX_CITATIONS
     ]
     return {
         "rule": rule,
@@ -391,7 +391,7 @@ def _refused_starts(signal_set: SignalSet) -> list[Reason]:
     return [_reason("start_failed", [Sentence(text, cited)])]
 
 
-def _of_baseline(bundle: Bundle) -> list[Reason]:
+def _baseline_reasons(bundle: Bundle) -> list[Reason]:
     reference = bundle.read_json(BASELINE) or {}
     if reference.get("category") in (None, HEALTHY):
         return []
@@ -430,7 +430,7 @@ def walk(decision: Decision) -> list[WalkStep]:
             name=hop.name,
             text=text(hop),
             seconds=hop.seconds,
-            citations=[citation.as_dict() for citation in hop.citations[:CITATIONS]],
+            citations=[citation.as_dict() for citation in hop.citations[:MAX_CITATIONS]],
         )
         for hop in diagnosis.path
     ]
@@ -444,7 +444,7 @@ def _stage(hop: Hop, breakdown: Breakdown, signal_set: SignalSet) -> str:
         "stage", seconds=hop.seconds, stage=TITLES[hop.name], by_node=by_node, slowest=slowest
     )
     context = SentenceContext(signal_set, (slowest,) if slowest else ())
-    skewed = (signal_set.number("appends_vs_peers", slowest) or 0) >= SKEWED
+    skewed = (signal_set.number("appends_vs_peers", slowest) or 0) >= SKEWED_APPENDS_RATIO
     templates = [
         t
         for t in explanations("servers").get(hop.name, ())
@@ -472,7 +472,7 @@ def alternatives(decision: Decision) -> list[Alternative]:
         sentence = SentenceContext(signal_set).sentence(entry["say"]) if applies else None
         if sentence is not None and entry["category"] not in (category, *stated):
             stated[entry["category"]] = sentence.text
-    kept = list(stated.items())[:OTHERS] or [(HEALTHY, say("not_healthy"))]
+    kept = list(stated.items())[:OTHERS_LISTED] or [(HEALTHY, say("not_healthy"))]
     each = round((1 - decision.confidence) / len(kept), 2)
     return [{"category": name, "confidence": each, "why_not": why} for name, why in kept]
 
@@ -506,10 +506,10 @@ def unknowns(decision: Decision) -> list[Unknown]:
             if first is not row:
                 first["what"] += f", {row['what']}"
         rows = [_unknown(**explanations("clients_unseen")), *by_reason.values()]
-    return [*map(_of_gap, decision.observed.gaps), *rows[:12]]
+    return [*map(_gap_entry, decision.observed.gaps), *rows[:12]]
 
 
-def _of_gap(gap: Gap) -> Unknown:
+def _gap_entry(gap: Gap) -> Unknown:
     why = f"{clean(lacking(gap.why)).rstrip('.')}."
     return Unknown(signal=None, check=gap.check, due=gap.due, what=say("Gap", gap=gap), why=why)
 

@@ -10,7 +10,7 @@ from wktriage.diagnosis.document import CodeLocation, MeasuredLine, WorthFixing
 from wktriage.diagnosis.findings.finding import Finding, Gain, named
 from wktriage.verdict.wording.templates import say
 
-CALLERS = 5
+CALLERS_LISTED = 5
 """Most callers of a finding that a verdict lists."""
 
 
@@ -28,7 +28,7 @@ def code_location(finding: Finding, *, is_cause: bool) -> CodeLocation:
     outwards = list(dropwhile(lambda frame: frame.declaration != finding.frame.declaration, own))
     return {
         **_measured(finding),
-        "callers": [named(frame) for frame in outwards[1 : CALLERS + 1]],
+        "callers": [named(frame) for frame in outwards[1 : CALLERS_LISTED + 1]],
         "error": finding.error,
         "is_cause": is_cause,
     }

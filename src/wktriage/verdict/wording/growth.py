@@ -20,7 +20,7 @@ def fit(runs: Runs) -> Fit:
 
 
 def _entry(group: Sequence[Finding]) -> GrowthEntry:
-    """Return the first finding with the evidence of all."""
+    """Merge findings about the same code into one stored entry, with the figures of the first."""
     frame, laws = group[0].frame, [each.law for each in group if each.law]
     law, names = laws[0], [frame.declaration for each in group for frame in each.frames]
     citations = (citation.as_dict() for each in group for citation in each.citations)

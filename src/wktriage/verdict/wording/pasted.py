@@ -12,7 +12,7 @@ from wktriage.core.model import Citation
 from wktriage.diagnosis.detectors import crashes
 from wktriage.diagnosis.detectors.costs import SAMPLE_TYPES
 from wktriage.diagnosis.detectors.errors import Occurs
-from wktriage.diagnosis.detectors.leaks import CROWD
+from wktriage.diagnosis.detectors.leaks import CROWD_GOROUTINES
 from wktriage.diagnosis.detectors.waits import MayHoldItself
 from wktriage.diagnosis.document import NextExperiment, Reason
 from wktriage.diagnosis.findings.finding import WAITS, Finding, named
@@ -134,7 +134,7 @@ def _headline(bundle: Bundle, listed: Sequence[Finding]) -> str:
         minor = (
             first.kind in WAITS
             and not stands_out(first)
-            and (len(seen) > EXCERPT or goroutines > CROWD)
+            and (len(seen) > EXCERPT or goroutines > CROWD_GOROUTINES)
         )
         text, before = findings.text(first), _error_before(first, listed[1:])
         return say("pasted_finding", minor=minor, goroutines=goroutines, text=text, before=before)
