@@ -20,13 +20,13 @@ from wktriage.bundle.profiles import NodeProfiles
 from wktriage.case.document import LATENCY, Answer, Run, Subject
 from wktriage.case.registration import Side
 from wktriage.case.store import Case
-from wktriage.core.tables import TABLE
 from wktriage.diagnosis.findings import comparison, summary
 from wktriage.diagnosis.signals.metrics import Metrics
 from wktriage.diagnosis.text import show
 from wktriage.profiles import pprof
 from wktriage.profiles.stacks import MODULE
 from wktriage.report.cases import comment
+from wktriage.report.text import changes as changes_text
 from wktriage.report.text import screen
 from wktriage.run.verdicts import cached_summary
 from wktriage.trials import changes, engine
@@ -130,10 +130,11 @@ def test_the_summary_of_a_run_is_kept_but_a_foreign_one_is_not_trusted(
     assert cached_summary(run) == first
 
 
-def test_a_run_without_a_reference_shows_its_largest_consumers() -> None:
+def test_a_run_without_a_reference_has_its_largest_consumers_and_a_short_screen() -> None:
     verdict = incidents.verdict("healthy")
     largest = [site for site in verdict["code_locations"] if site["kind"] == "cpu"]
-    rows = [text for label, text in screen.verdict_rows(verdict) if label == TABLE]
+    assert len(screen.lines(screen.verdict_rows(verdict, report="page"))) <= screen.LINES
+    _, rows = changes_text.shown(verdict)
     assert len(rows[1:]) == len(largest) == 3
     assert all(f".go:{site['line']}" in str(rows) for site in largest)
 

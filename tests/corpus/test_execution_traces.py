@@ -10,13 +10,13 @@ import lzma
 import re
 import shutil
 from collections.abc import Callable
-from dataclasses import replace
 from functools import cache
 from itertools import pairwise
 from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
+from msgspec.structs import replace
 from tests.support import schemas, screens
 from tests.support.citations import citations, verify_citation
 from tests.support.wrappings import FIXTURES, real
@@ -25,10 +25,12 @@ from tools.accuracy import path_score
 from wktriage.bundle import comparability, pasted
 from wktriage.bundle.archive import unpack_bundle
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.message_paths import traced
 from wktriage.cli import main
 from wktriage.core.budget import Budget
-from wktriage.diagnosis.findings.traced import TracedPair, traced
+from wktriage.diagnosis.findings.traced import TracedPair
 from wktriage.plugin_support.exit_codes import exit_code
+from wktriage.profiles import critical_path, execution_trace
 from wktriage.report.html import page
 from wktriage.report.text import screen
 from wktriage.verdict.judging import judge
@@ -75,8 +77,12 @@ def test_a_mended_defect_is_a_gain(opened: Opened) -> None:
 def test_paths_cross_the_nodes_and_add_up(opened: Opened) -> None:
     verdict = judge(bundle := opened("unchanged"))
     sends, deliveries = verdict["critical_path"]["journeys"]
+    files = bundle.root.glob("traces/*")
+    followed, _ = critical_path.follow(
+        {f.stem: execution_trace.read(f.read_bytes()) for f in files}
+    )
     for journey in (sends, deliveries):
-        paths = traced(bundle).costs[journey["journey"]].paths
+        paths = followed[journey["journey"]]
         assert len(paths) == pytest.approx(100, abs=5)
         assert all(a.end == b.start for path in paths for a, b in pairwise(path.pieces))
         assert max(len({piece.node for piece in path.pieces}) for path in paths) == 3

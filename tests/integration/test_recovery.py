@@ -24,7 +24,7 @@ from wktriage.bundle import assembly
 from wktriage.bundle.bundle import Bundle
 from wktriage.core import zipapps
 from wktriage.core.errors import InfraError, UsageError
-from wktriage.diagnosis.findings.summary import REFERENCE
+from wktriage.diagnosis.findings.summary import OLDEST_REFERENCE, REFERENCE
 from wktriage.run import record, recovery
 from wktriage.run.baseline import Found
 from wktriage.run.record import BY_USER, CONTROLLER_GONE, RunPaths, begin, end, note
@@ -271,13 +271,16 @@ def test_only_a_run_that_stood_on_old_data_has_a_twin(
 def test_a_bundle_takes_the_summary_of_its_reference_along(
     paths: RunPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(recovery, "find_reference", lambda runs_dir, *_: runs_dir / "earlier")
+    monkeypatch.setattr(
+        recovery, "find_references", lambda runs, *_: [runs / "earlier", runs / "first"]
+    )
     monkeypatch.setattr(
         recovery, "cached_summary", lambda run: json.dumps({"run": run.name}).encode()
     )
     interrupted(paths)
     recovery.make_bundle(paths)
     assert Bundle.open(paths.bundle).read_json(REFERENCE) == {"run": "earlier"}
+    assert Bundle.open(paths.bundle).read_json(OLDEST_REFERENCE) == {"run": "first"}
 
 
 # -- the guard -------------------------------------------------------------------------------------

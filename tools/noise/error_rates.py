@@ -20,7 +20,7 @@ from itertools import product
 from random import Random
 from statistics import fmean, median_high
 
-from wktriage.case.document import LATENCY, LIMITS, MOVED, Run
+from wktriage.case.document import DELIVERY, LATENCY, LIMITS, MOVED, TAIL, Run
 from wktriage.case.registration import BundleRef
 from wktriage.searches.regress import Regress
 from wktriage.trials.decisions import costs, noise
@@ -33,6 +33,8 @@ OURS = {
     "cost_calls": 0.015,
     "cost_sent": 0.015,
     LATENCY: 0.08,
+    TAIL: 0.25,
+    DELIVERY: 0.14,
 }
 """The standard deviation of the ratio between equal builds on our machine with two cores."""
 

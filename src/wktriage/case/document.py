@@ -28,7 +28,8 @@ from wktriage.request.dimensions import DIMENSIONS, TEST_SIZE_FACTOR, Along
 VERSION = 2
 CALL_SITE_SERIES, UNSEEN_SERIES = "call_site", "unseen"
 
-LATENCY, DELIVERY = "send_server_latency_mean", "delivery_delay"
+LATENCY, TAIL = "send_server_latency_mean", "send_server_latency_p99"
+DELIVERY = "traced_delivery_time"
 LIMITS = {
     "cost_cpu": 0.05,
     "cost_allocations": 0.03,
@@ -36,12 +37,15 @@ LIMITS = {
     "cost_calls": 0.05,
     "cost_sent": 0.05,
     LATENCY: 0.2,
+    TAIL: 0.8,
+    DELIVERY: 0.4,
 }
 """The signals that decide a comparison, each with the change that "same" rules out: what a few
 pairs of runs can resolve (docs/measurements.md). A change counts from half of that on."""
-WEAK = (DELIVERY, "cost_written", "cost_commits", "cost_collections", "sent_rate")
-"""Shown, but they don't decide: deliveries differ by half between equal builds, batches grow on a
-busy machine, and the rate is the offered one. A side whose deliveries are late counts as failed."""
+WEAK = ("delivery_delay", "cost_written", "cost_commits", "cost_collections", "sent_rate")
+"""Shown, but they don't decide: the delay that sampled queues suggest differs by half between equal
+builds, batches grow on a busy machine, and the rate is the offered one. A side whose deliveries are
+late counts as failed."""
 
 
 class Flaw(msgspec.Struct, frozen=True):

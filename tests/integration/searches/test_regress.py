@@ -16,7 +16,7 @@ from tests.support.processfakes import here
 from tests.support.repositories import commit, git
 from tests.support.screens import assert_answer_as_read
 
-from wktriage.case.document import LATENCY, LIMITS
+from wktriage.case.document import DELIVERY, LATENCY, LIMITS, TAIL
 from wktriage.case.registration import TamperedError
 from wktriage.case.store import Case
 from wktriage.core import git as checkouts
@@ -78,6 +78,8 @@ def regress(
         ({"cost_cpu": 1.05}, "worse"),
         ({"cost_allocations": 1.03}, "worse"),
         ({LATENCY: 1.2}, "worse"),
+        ({TAIL: 2.6}, "worse"),
+        ({DELIVERY: 1.5, "cost_cpu": 0.8}, "worse"),
         ({"cost_allocations": 0.6}, "better"),
         ({"cost_allocations": 0.6, "cost_cpu": 1.3}, "worse"),
         ({"cost_allocations": 0.6, LATENCY: None}, "unclear"),

@@ -228,6 +228,7 @@ def test_profiles_during_the_window_replace_those_after_it(stack: Stack) -> None
     assert "profile" not in [phase["name"] for phase in window["phases"]]
     for node in stack.nodes:
         assert sum("/debug/pprof/profile" in path for path in node.seen) == 1
+        assert sum("/debug/pprof/trace" in path for path in node.seen) == 1
     # A leak is told from a cache by three heaps.
     for name in ("cpu", "heap-before", "heap-after", "heap"):
         assert (stack.evidence / f"pprof/node1-{name}.pb.gz").exists(), name
@@ -380,8 +381,9 @@ def test_goroutines_are_sampled_before_the_load_and_through_the_window(
     assert (stack.evidence / "pprof/node2-heap-before.pb.gz").exists()
 
 
-def test_a_quiet_window_is_sampled_after_it_and_hardly_in_it(stack: Stack) -> None:
+def test_a_quiet_window_is_traced_after_it_and_hardly_sampled(stack: Stack) -> None:
     stack.spec.update(quiet_window=True, window={"seconds": 3}, slow_interval=0.5)
+    stack.nodes[0].answers["/debug/pprof/trace"] = b"a trace"
     stack.run()
     seen, series = stack.nodes[0].seen, stack.evidence / "pprof/series/node1"
     # What a node does between its two scrapes counts as the cost of its messages.
@@ -390,7 +392,8 @@ def test_a_quiet_window_is_sampled_after_it_and_hardly_in_it(stack: Stack) -> No
     assert costly == [profiles.STACKS] * (profiles.QUIET_PARTS - 1)
     assert profiles.HEAP in seen[:opening]
     assert len(list(series.glob("1*.pb.gz"))) == 4, "the fewest that show a leak"
-    assert len(list(series.glob("after-*.pb.gz"))) > 1
+    assert "/debug/pprof/trace?seconds=1" in seen[closing:]
+    assert (stack.evidence / "traces/node1.trace").read_bytes() == b"a trace"
     assert all(layout.is_evidence(str(f.relative_to(stack.evidence))) for f in series.iterdir())
 
 

@@ -58,6 +58,29 @@ def test_the_function_that_changed_is_named(edit: dict[str, int], expected: list
     assert changed(profile(USUAL | edit)) == expected
 
 
+@pytest.mark.parametrize(
+    ("edit", "expected"),
+    [
+        pytest.param({"loop deliver check": 0, "loop deliver verify": 101}, [], id="small part"),
+        pytest.param({"tick": 0, "tock": 200}, [], id="a goroutine's first function"),
+        pytest.param(
+            {"loop deliver check": 0, "loop deliver a": 50, "loop deliver b": 50}, [], id="split"
+        ),
+        pytest.param(
+            {"loop deliver check": 0, "loop deliver verify": 400}, ["verify"], id="and costlier"
+        ),
+    ],
+)
+def test_a_renamed_or_split_function_is_not_new(edit: dict[str, int], expected: list[str]) -> None:
+    usual = USUAL | {"loop deliver check": 100}
+    before, now = (
+        Summary("run", CodeVersion(), {"cost_allocated": 1.0}, {"allocated_bytes": profile(counts)})
+        for counts in (usual, usual | edit)
+    )
+    found = comparison.compare([before], [now]).changes
+    assert [change.function for _, change in found][:1] == expected
+
+
 @pytest.mark.parametrize(("also_before", "expected"), [("tick", "outer"), ("outer", "new")])
 def test_new_code_is_named_by_its_first_function(also_before: str, expected: str) -> None:
     def run(allocated: Mapping[str, float]) -> Summary:

@@ -8,7 +8,7 @@ from collections.abc import Callable
 import pytest
 
 from wktriage.profiles.critical_path import MessagePath, Piece, PieceKind
-from wktriage.profiles.path_costs import PathCosts, grown, is_slower
+from wktriage.profiles.path_costs import PathCosts, added_up, grown, is_slower
 from wktriage.profiles.stacks import frame
 
 Waits = list[tuple[PieceKind, str, float]]
@@ -26,7 +26,7 @@ def costs(waits_of: Callable[[int], Waits]) -> PathCosts:
             start, time = time, time + round(milliseconds * 1e6 * chance.uniform(0.8, 1.2))
             pieces.append(Piece(start, time, kind, "node", (frame(function, "a.go", 1),)))
         paths.append(MessagePath(pieces, [p for p in pieces if p.kind in ("timer", "disk")]))
-    return PathCosts(paths)
+    return added_up(paths)
 
 
 CASES: dict[str, tuple[Callable[[int], Waits], set[str]]] = {
@@ -40,6 +40,14 @@ CASES: dict[str, tuple[Callable[[int], Waits], set[str]]] = {
     "a rare backoff": (lambda n: USUAL + [("timer", "retry", 99)] * (n % 40 == 0), {"retry tail"}),
     "one stall": (lambda n: USUAL + [("lock", "metrics", 99)] * (50 < n < 58), set()),
     "a slower machine": (lambda _: [(kind, at, 2 * ms) for kind, at, ms in USUAL], set()),
+    "a timeout on a starved host": (
+        lambda n: [*USUAL, ("runnable", "encode", 20)] + [("timer", "hedge", 25)] * (n % 5 == 0),
+        set(),
+    ),
+    "a sleep on a starved host": (
+        lambda _: [*USUAL, ("runnable", "encode", 20), ("timer", "nap", 5)],
+        {"nap time"},
+    ),
     "a renamed function": (lambda _: [("timer", "gather", 1.3), *USUAL[1:]], set()),
     "a cache that expires": (lambda n: USUAL + [("timer", "write", 1)] * 3 * (n % 3 == 0), set()),
 }

@@ -198,7 +198,7 @@ def test_a_baseline_that_was_only_a_little_slow_runs_once_more(
         {"seconds": 60},
     ],
 )
-def test_the_reference_is_the_newest_healthy_run_that_differs_only_in_its_code(
+def test_references_are_the_newest_and_oldest_healthy_run_of_other_code(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, newer: dict[str, Any]
 ) -> None:
     facts = {name: value for name, value in newer.items() if name not in ("category", "seconds")}
@@ -209,7 +209,7 @@ def test_the_reference_is_the_newest_healthy_run_that_differs_only_in_its_code(
         (run / "window.json").write_text(f'{{"asked_seconds": {seconds}.0}}')
     monkeypatch.setattr(baseline, "cached_verdict", lambda run: {**HEALTHY, **odd.get(run, {})})
     inputs = {**INPUTS, "scenario": "smoke-default", "mode": "clean", "git_revision": "next"}
-    assert baseline.find_reference(tmp_path, inputs, "sha256:now", 30) == runs[1]
+    assert baseline.find_references(tmp_path, inputs, "sha256:now", 30) == [runs[1], runs[0]]
 
 
 @pytest.mark.parametrize(

@@ -13,7 +13,6 @@ from typing import Annotated, Any
 from msgspec.structs import replace
 
 from wktriage.case.document import (
-    LATENCY,
     LIMITS,
     Answer,
     Comparison,
@@ -24,6 +23,7 @@ from wktriage.case.document import (
 from wktriage.case.registration import DISTURBED, Side, Variable, exclusion_rule
 from wktriage.case.store import Case
 from wktriage.core.paths import cache_dir
+from wktriage.diagnosis.findings.summary import LATENCIES
 from wktriage.report.cases import case_text
 from wktriage.request import code as codes
 from wktriage.request import scenarios, workload
@@ -135,7 +135,7 @@ def _probed(case: Case, current: Comparison) -> Comparison:
     if share < current.share and not failures:
         # Costs compare as well on a full host. Latency there is queueing, which hides a wait.
         runs = (
-            replace(run, values={k: v for k, v in run.values.items() if k != LATENCY})
+            replace(run, values={k: v for k, v in run.values.items() if k not in LATENCIES})
             for run in probe.runs
         )
         case.amend(probe, runs=tuple(runs))
