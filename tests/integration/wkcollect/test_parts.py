@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import socket
 import threading
 import time
 
@@ -31,6 +32,20 @@ def test_sink_gets_the_answer_and_never_a_refusal() -> None:
         assert pieces == [b"line\n"]
         with pytest.raises(Unanswered, match="larger than 3 bytes"):
             get(server.url + "/log", "", 30, limit=3)
+
+
+def test_a_stream_that_has_enough_is_asked_to_end_and_arrives_whole() -> None:
+    def trace_until_canceled() -> None:
+        with server.accept()[0] as client:
+            client.sendall(b"HTTP/1.0 200 OK\r\n\r\nevents")
+            while client.recv(1000):
+                pass
+            client.sendall(b" and tables")
+
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        threading.Thread(target=trace_until_canceled, daemon=True).start()
+        url = f"http://127.0.0.1:{server.getsockname()[1]}"
+        assert get(url, "/trace", 30, enough=5) == (200, b"events and tables")
 
 
 def test_cadence_skips_late_slots_and_counts_them() -> None:
