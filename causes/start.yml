@@ -11,7 +11,7 @@ causes:
       - >-
         Nothing is delivered to a user without a presence route: {{ users_without_route | counted('user') }} had none at
         the start.
-    incidents: [coldsc1, coldsc2]
+    incidents: [coldsc1]
     hypothesis: steady_leaders
 
   - element: cold_start

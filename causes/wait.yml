@@ -72,7 +72,7 @@ causes:
         say: >-
           The disk itself takes only {{ storage_device_share }} of that: something limits the writes before they reach
           it.
-    incidents: [slowvol2, slowvol3, slowvol4, slowvol-all, s20261224-20]
+    incidents: [slowvol2, slowvol3, slowvol4, slowvol-all]
     hypothesis: data_device
 
   - element: other_processes

@@ -15,6 +15,12 @@
         msg: "{{ baseline_found.msg }}"
       when: [preflight_checked.needs_baseline, baseline_found.refused]
 
+    - name: Say where the bundle is
+      ansible.builtin.debug:
+        msg: The bundle is {{ wk_request.runs_dir }}/{{ wk_request.bundle_id }}
+      when: not ansible_check_mode
+      run_once: true # noqa: run-once[task]
+
     - name: Answer
       ansible.builtin.import_tasks: tasks/succeeded.yml
 
