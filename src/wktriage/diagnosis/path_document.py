@@ -28,7 +28,10 @@ class PathLine(TypedDict):
 
 
 class ChangedWait(TypedDict):
-    """A function whose time, time in the slowest messages (tail), or count of waits changed."""
+    """A function whose time, time in the slowest messages (tail), or count of waits changed.
+
+    With "order", it counts how often the function starts a step only after another has ended.
+    """
 
     function: str
     kind: PieceKind

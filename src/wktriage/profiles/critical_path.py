@@ -46,7 +46,8 @@ of all walks. A real send has about 100 pieces, nested up to 7 deep."""
 class Piece(NamedTuple):
     """A stretch of a path in nanoseconds of its node's clock, with the server's own frames.
 
-    An unknown piece is ``at_link`` if the path ends there at a connection to another process.
+    An unknown piece is ``at_link`` if the path ends there at a connection to another process. A
+    step that completes a request has its ``task``: the goroutine, and when that got the work.
     """
 
     start: int
@@ -55,6 +56,7 @@ class Piece(NamedTuple):
     node: str
     frames: Frames
     at_link: bool = False
+    task: tuple[int, int] | None = None
 
 
 class MessagePath(NamedTuple):
@@ -70,6 +72,25 @@ class MessagePath(NamedTuple):
     def duration(self) -> int:
         """The latency in nanoseconds."""
         return self.pieces[-1].end - self.pieces[0].start
+
+    def in_a_row(self) -> Iterator[Piece]:
+        """Yield each request that a goroutine only made when its previous one was answered.
+
+        Its frames end at the function that put the two in a row, their lowest common ancestor: for
+        ``Send > check > Call`` and then ``Send > store > Sync``, that is ``Send``.
+        """
+        previous: dict[tuple[int, int] | None, Frames] = {}
+        for step in sorted((step for step in self.steps if step.task), key=lambda step: step.start):
+            shared = 0
+            for earlier, frame in zip(
+                previous.get(step.task, ())[::-1], step.frames[::-1], strict=False
+            ):
+                shared += earlier.function == frame.function
+                if earlier != frame:
+                    break
+            if shared:
+                yield step._replace(kind="queue", frames=step.frames[-shared:])
+            previous[step.task] = step.frames
 
 
 @dataclass
@@ -186,7 +207,8 @@ class _Walker:
         for each in series:
             start, end = (t.time for t in waiter.transitions[each : each + 2])
             if end > walk.time:
-                walk.steps.append(Piece(start, end, "queue", node.name, walk.fallback))
+                task = _task(waiter, start) if each == index else None
+                walk.steps.append(Piece(start, end, "queue", node.name, walk.fallback, task=task))
         return walk
 
     def _series(self, goroutine: Goroutine, index: int) -> list[int]:
@@ -208,6 +230,10 @@ class _Walker:
         return series
 
 
+def _task(goroutine: Goroutine, time: int) -> tuple[int, int]:
+    return id(goroutine), goroutine.busy_since(time)
+
+
 def _active(walk: _Walk, index: int) -> Ending | None:
     """Go back over a time in which the goroutine was not blocked."""
     node, state = walk.goroutine.node, walk.goroutine.transitions[index]
@@ -220,7 +246,7 @@ def _active(walk: _Walk, index: int) -> Ending | None:
         other: PieceKind = "network" if state.stack in node.sockets else "cpu"
         piece = walk.back_to(state.time, "disk" if state.stack in node.files else other)
         if state.stack in node.syncs:
-            walk.steps.append(piece)
+            walk.steps.append(piece._replace(task=_task(walk.goroutine, state.time)))
     else:
         walk.back_to(state.time, "runnable")
         if state.reason == CREATED:

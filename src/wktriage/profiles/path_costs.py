@@ -16,7 +16,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
 from itertools import groupby, islice, pairwise
-from statistics import fmean, median, stdev
+from statistics import fmean, median, quantiles, stdev
 from typing import Annotated, Literal, NamedTuple
 
 import msgspec
@@ -145,10 +145,12 @@ class PathGroup(msgspec.Struct, frozen=True, dict=True):
     """The paths of some messages, added up. ``example`` is that of the one with the median latency.
 
     It ``is_counted`` if enough of them could be followed to compare their numbers of waits.
+    ``in_a_row`` has the functions that make one request after another, and how often they do.
     """
 
     latency: PerMessage
     costs: Annotated[list[PlaceCost], Meta(max_length=PLACES_CAP)]
+    in_a_row: Annotated[list[PlaceCost], Meta(max_length=PLACES_CAP)]
     is_counted: bool
     example: Annotated[list[Stretch], Meta(min_length=1, max_length=PIECES_CAP)]
 
@@ -211,6 +213,7 @@ def added_up(paths: Sequence[MessagePath]) -> PathCosts:
             pieces[key] = piece
     places = {key: place_of(piece) for key, piece in pieces.items()}
     stacks = {places[key]: pieces[key].frames for key in sorted(times, key=times.__getitem__)}
+    stacks = {place_of(step): step.frames for path in paths for step in path.in_a_row()} | stacks
     by_latency = sorted(range(len(paths)), key=lambda n: -paths[n].duration)
     slow = max(LEAST_SLOWEST, round(SLOWEST_SHARE * len(paths)))
     whole = sum(path.duration for path in paths)
@@ -260,9 +263,23 @@ def _group(
     return PathGroup(
         latency=PerMessage.from_values([path.duration / 1e9 for path in paths]),
         costs=list(map(cost, largest[:PLACES_CAP])),
+        in_a_row=_in_a_row([paths[n] for n in followed]),
         is_counted=len(followed) >= COUNTED_SHARE * len(paths),
         example=list(islice(_stretches(examples[len(examples) // 2]), PIECES_CAP)),
     )
+
+
+def _in_a_row(paths: Sequence[MessagePath]) -> list[PlaceCost]:
+    counts: dict[PathPlace, list[int]] = defaultdict(lambda: [0] * len(paths))
+    spanned: dict[PathPlace, float] = defaultdict(float)
+    for number, path in enumerate(paths):
+        for step in path.in_a_row():
+            counts[place := place_of(step)][number] += 1
+            spanned[place] += (step.end - step.start) / 1e9 / len(paths)
+    return [
+        PlaceCost(place, passes=PerMessage.from_values(counts[place]), spanned=spanned[place])
+        for place in islice(counts, PLACES_CAP)
+    ]
 
 
 def _occasions(paths: Sequence[MessagePath], times: Sequence[float]) -> int:
@@ -291,12 +308,14 @@ def _is_followed(path: MessagePath) -> bool:
     return lost <= (1 - FOLLOWED_SHARE) * path.duration
 
 
-Measure = Literal["time", "count", "tail"]
+Measure = Literal["time", "count", "order", "tail"]
+COUNTS: tuple[Measure, ...] = ("count", "order")
 
 
 class PathChange(NamedTuple):
-    """A place that grew in its time, in its time in the slowest messages, or in its count of waits.
+    """A place that grew in its time, in its time in the slowest messages, or in a count.
 
+    That is how often a message waits there, or for "order" how many requests it puts in a row.
     ``seconds`` is the most that undoing it saves such a message.
     """
 
@@ -309,24 +328,48 @@ class PathChange(NamedTuple):
     @property
     def is_queueing(self) -> bool:
         """Whether it is more time in a queue, which any slower step in front of it causes."""
-        return self.measure != "count" and self.place.kind == "queue"
+        return self.measure not in COUNTS and self.place.kind == "queue"
 
     @property
     def rank(self) -> int:
-        """Causes sort first: a timer or lock changes the counts, and both make queues."""
-        return 1 if self.measure == "count" else 2 if self.is_queueing else 0
+        """Causes sort first: a timer or lock, a new wait, a new order, other counts, queues."""
+        if self.measure == "count":
+            return 3 if self.before and self.now else 1
+        return 2 if self.measure == "order" else 4 if self.is_queueing else 0
+
+
+def changed(before: PathCosts, now: PathCosts) -> tuple[list[PathChange], list[PathChange]]:
+    """Return the functions in which messages wait more, and those in which they wait less.
+
+    One long wait, such as a poll, hides the steps that run meanwhile. They leave the path when it
+    comes, and return when it goes, without any change of their own.
+    """
+    more, less = grown(before, now), grown(now, before)
+    if is_slower(before, now) and _hides(more, less):
+        less = [change for change in less if change.measure == "tail"]
+    elif is_slower(now, before) and _hides(less, more):
+        more = [change for change in more if change.measure == "tail"]
+    return more, [change._replace(before=change.now, now=change.before) for change in less]
+
+
+def _hides(added: Sequence[PathChange], gone: Sequence[PathChange]) -> bool:
+    longest = max((change.seconds for change in added if change.measure != "tail"), default=0.0)
+    return longest > sum(change.seconds for change in gone if change.measure == "time")
 
 
 def grown(before: PathCosts, now: PathCosts) -> list[PathChange]:
-    """Return each function in which messages wait longer or more often, the likely cause first.
-
-    With the sides swapped, these are the gains.
-    """
-    times = [*_longer(before.typical, now.typical), *_longer_tail(before, now)]
+    """Return each function in which messages wait longer or more often, the likely cause first."""
+    serial = _more_in_a_row(before.typical, now.typical)
+    # After another order of steps, a message reaches the old timers at other moments.
+    side_effect = max((change.seconds / 2 for change in serial), default=0.0)
+    longer = _longer(before.typical, now.typical)
+    times = [change for change in longer if change.seconds > side_effect or not change.before]
+    times += _longer_tail(before, now)
     # Seconds of the slowest messages count for as many messages as there are of them.
     times.sort(key=lambda c: -c.seconds * (SLOWEST_SHARE if c.measure == "tail" else 1))
+    found = [*times, *serial, *_more_often(before.typical, now.typical)]
     first: dict[str, PathChange] = {}
-    for change in sorted([*times, *_more_often(before.typical, now.typical)], key=lambda c: c.rank):
+    for change in sorted(found, key=lambda change: change.rank):
         if change.place.function and not _is_renamed(change.place, before.typical, now.typical):
             first.setdefault(change.place.function, change)
     return list(first.values())
@@ -417,6 +460,29 @@ def _more_often(before: PathGroup, now: PathGroup) -> list[PathChange]:
             change = PathChange(place, "count", was.mean, passes.mean, seconds)
             found.append((was.mean > 0, -sigmas, change))
     return [change for *_, change in sorted(found) if change.seconds >= LEAST_SECONDS]
+
+
+def _more_in_a_row(before: PathGroup, now: PathGroup) -> list[PathChange]:
+    """Return the functions that put more requests in a row, the one that costs most first."""
+    old = {cost.place: cost.passes for cost in before.in_a_row}
+    new = {cost.place: cost.passes for cost in now.in_a_row}
+    # What one function gains and another loses has only moved, as after a renaming.
+    losses = [passes.mean - new.get(place, PerMessage()).mean for place, passes in old.items()]
+    found = []
+    for cost in now.in_a_row if before.is_counted and now.is_counted else ():
+        was, passes = old.get(cost.place, PerMessage()), cost.passes
+        more = passes.mean - was.mean
+        moved = any(
+            more / LEAST_PASSES_FACTOR < loss < more * LEAST_PASSES_FACTOR for loss in losses
+        )
+        if more < LEAST_PASSES or moved or passes.exceeds(was) < SIGMAS:
+            continue
+        # A cache that expires adds requests, too, but only for a part of the time.
+        if quantiles(passes.batches, n=5)[0] > quantiles(was.batches, n=5)[-1]:
+            seconds = cost.spanned * more / passes.mean
+            found.append(PathChange(cost.place, "order", was.mean, passes.mean, seconds))
+    costly = (change for change in found if change.seconds >= LEAST_SECONDS)
+    return sorted(costly, key=lambda change: -change.seconds)
 
 
 def _is_renamed(place: PathPlace, before: PathGroup, now: PathGroup) -> bool:

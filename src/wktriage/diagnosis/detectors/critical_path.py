@@ -11,7 +11,14 @@ from wktriage.diagnosis.findings.finding import EXPLAINS, Fact, Finding, Gain, P
 from wktriage.diagnosis.findings.traced import TracedPair
 from wktriage.diagnosis.signals.plain import SLOW_S
 from wktriage.profiles.critical_path import Journey, PieceKind
-from wktriage.profiles.path_costs import CHOSEN_WAITS, Measure, PathChange, PathGroup, tail_only
+from wktriage.profiles.path_costs import (
+    CHOSEN_WAITS,
+    COUNTS,
+    Measure,
+    PathChange,
+    PathGroup,
+    tail_only,
+)
 
 LEAST_SHARE = 0.05
 """Without a reference, a wait is named from this share of a message's time on. A trace measures
@@ -87,7 +94,7 @@ def _finding(
     latency = (costs.slowest if wait.measure == "tail" else costs.typical).latency.mean
     frames = costs.frames(wait.place)
     frame = frames[0]._replace(function=wait.place.function)
-    seconds = wait.seconds if wait.measure == "count" else wait.now
+    seconds = wait.seconds if wait.measure in COUNTS else wait.now
     return Finding(
         _KINDS.get(wait.place.kind, "wait"),
         frame,

@@ -25,7 +25,7 @@ from wktriage.diagnosis.findings.summary import (
 )
 from wktriage.diagnosis.findings.traced import TracedPair, covers
 from wktriage.profiles.changes import SMALL, FunctionChange, ProfileDiff, Tolerance, pooled
-from wktriage.profiles.path_costs import PathChange, PathCosts
+from wktriage.profiles.path_costs import COUNTS, PathChange, PathCosts
 
 TOLERANCES: Mapping[ProfileKind, Tolerance] = {
     # CPU time per message moves by up to half between runs, and system calls more than the rest.
@@ -129,12 +129,13 @@ def _as_function_change(wait: PathChange, before: PathCosts, now: PathCosts) -> 
     """Express a changed wait in seconds per message, even if its count showed it."""
     groups = (side.slowest if wait.measure == "tail" else side.typical for side in (before, now))
     old, new = (group.at(wait.place) for group in groups)
-    counted, grew = wait.measure == "count", wait.now > wait.before
+    grew = wait.now > wait.before
+    seconds_each = wait.seconds / abs(wait.now - wait.before) if wait.measure in COUNTS else 1.0
     return FunctionChange(
         function=wait.place.function,
         callee="",
-        before=old.spanned if counted else wait.before,
-        now=new.spanned if counted else wait.now,
+        before=wait.before * seconds_each,
+        now=wait.now * seconds_each,
         amount=wait.seconds if grew else -wait.seconds,
         error=math.hypot(old.seconds.error, new.seconds.error),
         evidence=0.0,

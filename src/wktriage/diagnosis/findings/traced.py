@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Literal
@@ -77,13 +77,20 @@ class TracedPair:
     @cached_property
     def grown(self) -> list[tuple[Journey, PathChange]]:
         """The functions in which messages wait more, each once, the likely cause first."""
-        return _changes(self.compared)
+        return _each_once(
+            (journey, c) for journey, (more, _) in self._changes.items() for c in more
+        )
 
     @cached_property
     def shrunk(self) -> list[tuple[Journey, PathChange]]:
         """The functions in which messages wait less, each once."""
-        found = _changes({journey: (now, was) for journey, (was, now) in self.compared.items()})
-        return [(journey, c._replace(before=c.now, now=c.before)) for journey, c in found]
+        return _each_once(
+            (journey, c) for journey, (_, less) in self._changes.items() for c in less
+        )
+
+    @cached_property
+    def _changes(self) -> dict[Journey, tuple[list[PathChange], list[PathChange]]]:
+        return {journey: path_costs.changed(*pair) for journey, pair in self.compared.items()}
 
     @cached_property
     def _in_both(self) -> dict[Journey, tuple[PathCosts, PathCosts]]:
@@ -96,10 +103,7 @@ class TracedPair:
         }
 
 
-def _changes(
-    pairs: Mapping[Journey, tuple[PathCosts, PathCosts]],
-) -> list[tuple[Journey, PathChange]]:
-    found = [(journey, c) for journey, pair in pairs.items() for c in path_costs.grown(*pair)]
+def _each_once(found: Iterable[tuple[Journey, PathChange]]) -> list[tuple[Journey, PathChange]]:
     first: dict[str, tuple[Journey, PathChange]] = {}
     for journey, change in sorted(found, key=lambda each: each[1].rank):
         first.setdefault(change.place.function, (journey, change))

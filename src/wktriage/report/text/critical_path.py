@@ -15,7 +15,7 @@ from wktriage.diagnosis.path_document import (
     PathTimes,
 )
 from wktriage.diagnosis.text import show
-from wktriage.profiles.path_costs import CHOSEN_WAITS
+from wktriage.profiles.path_costs import CHOSEN_WAITS, COUNTS
 from wktriage.verdict.changes import short
 from wktriage.verdict.queries import journeys
 from wktriage.verdict.wording.templates import say
@@ -62,8 +62,9 @@ def _compared_cells(path: JourneyPath) -> Iterator[list[str]]:
     def changed(*measures: str) -> Iterator[list[str]]:
         for change in (c for c in path["changes"][:SCREEN_LINES] if c["measure"] in measures):
             name, values = f"  {short(change['function'])}", (change["before"], change["now"])
-            if change["measure"] == "count":
-                yield [name, *(show(round(value, 1)) for value in values), "waits"]
+            if change["measure"] in COUNTS:
+                unit = "waits" if change["measure"] == "count" else "steps in a row"
+                yield [name, *(show(round(value, 1)) for value in values), unit]
             else:
                 yield [name, *map(milliseconds, values), change["kind"]]
 
@@ -71,7 +72,7 @@ def _compared_cells(path: JourneyPath) -> Iterator[list[str]]:
         return [name, *map(milliseconds, seconds), ""]
 
     yield row(f"a typical {path['journey']}", before["typical"], now["typical"])
-    yield from changed("time", "count")
+    yield from changed("time", *COUNTS)
     if path["slower"]:
         lines = _of_machine(path["lines"])
         was = sum(line["before"]["typical"] for line in lines if line["before"])

@@ -4,14 +4,15 @@
 # detectors/critical_path.py
 OnPath: >-
   {{ 'The slowest %s wait' | format(journeys[journey]) if measure == 'tail' else 'A %s waits' | format(journey) }}
-  {% if measure != 'count' %}{{ now | show('s') }}
+  {% if measure in ('time', 'tail') %}{{ now | show('s') }}
   {{ {'timer': 'for a timer', 'lock': 'for a lock', 'queue': 'for its turn'}[kind] }}
   {% elif 0.85 < now < 1.15 %}about once{% else %}{{ now | round(1) | show }} times{% endif %}
+  {{ 'for one step after another' if measure == 'order' }}
   in {{ finding.frame | named }}
   {%- if before is none %}: {{ finding.share | round(2) | show('share') }} of the time
   {{- ', which is the most that removing it can gain' if finding.proof }}.
   {% elif not before %}. That is new.
-  {% else %}. In the reference, it was {{ before | round(1) | show if measure == 'count' else before | show('s') }}.
+  {% else %}. In the reference, it was {{ before | round(1) | show if measure in ('count', 'order') else before | show('s') }}.
   {% endif %}
 
 # The headline, if no line is named.
@@ -19,12 +20,13 @@ path_slower: >-
   A {{ journey }} takes {{ now | show('s') }} instead of {{ before | show('s') }}, but no timer, lock or new step
   explains that. A busier machine looks like this, and so does code that computes more.
 path_gain: >-
-  A {{ journey }} waits {{ 'less often' if measure == 'count' else 'less' }} in {{ function }} than in the reference,
+  A {{ journey }} waits {{ 'less often' if measure in ('count', 'order') else 'less' }} in {{ function }} than in the reference,
   and no function was found in which it waits more.
 path_same: No function was found in which a {{ compared | join(' or a ') }} waits more than in the reference.
 path_no_wait: No timer, lock or queue has much of the time that could be followed.
 path_how: >-
   {% if measure == 'count' %}{{ now | round(1) | show }} waits instead of {{ before | round(1) | show }}
+  {% elif measure == 'order' %}{{ 'more' if now > before else 'fewer' }} steps in a row
   {% else %}{{ kind }}{{ ', in the slowest 2 %' if measure == 'tail' }}{% endif %}
 path_machine: CPU, scheduler, disk and network
 path_read: >-
