@@ -106,6 +106,7 @@ def verdict_rows(
     ranked: list[tuple[int, Sequence[Row]]] = [
         (0, [("TAMPERED", "; ".join(verdict_text.tampered(verdict)))]),
         (0, _answer(verdict)),
+        (2, [("changed", verdict["findings"][0]["text"])] if changed else []),
         (2, _source(source)),
         (0 if verdict["component"] == "presence" else 4, _reason(verdict, "deliveries", "step")),
         (2 if verdict["component"] == "node_process" else 4, _reason(verdict, "routes", "also")),
