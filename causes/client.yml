@@ -13,6 +13,21 @@ causes:
     incidents: [lost-worker]
     hypothesis: keep_workers
 
+  - element: gate_worker_late
+    title: a worker of the gate that does not keep pace
+    component: client
+    # A worker is also late if the host is full, or if servers that fail or stand still hold it up. A send that creates
+    # its channel takes 0.6 s.
+    when: >-
+      seen(gate_lost_pace == true) and host_cpu_busy < 0.9 and send_errors == 0 and send_server_latency_mean <= 1
+      and all_nodes(gate_node_standstill < 1)
+    category: {any: client_bottleneck}
+    message:
+      - "The load generator fell behind its own schedule, while the servers answered and the host had CPU left."
+      - "A send took {{ send_server_latency_mean }} in the servers, with {{ host_cpu_busy }} of the CPU in use."
+    incidents: []
+    hypothesis: gate_workers
+
   - element: client_channels
     title: too few channels for the rate
     component: client

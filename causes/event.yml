@@ -207,6 +207,19 @@ causes:
     incidents: [p01, q03]
     hypothesis: peer_stalls
 
+  - element: gate_standstill
+    title: a node that stood still in a run of the gate
+    component: node_process
+    node: true
+    inferred: true
+    # Undisturbed nodes differ by up to 0.3 s, since their scrapes are not exactly at the same time.
+    when: seen(gate_node_standstill >= 1 and gate_passed == false)
+    category: {failed_sends: send_path, any: distributed_lag}
+    message:
+      - "{{ nodes }} stood still for about {{ gate_node_standstill }}: only the other nodes' timers fired."
+    incidents: []
+    hypothesis: peer_stalls
+
   - element: silent
     title: a node that stopped answering
     component: node_process

@@ -45,6 +45,19 @@ causes:
     incidents: [quota3, quotaall]
     hypothesis: more_quota
 
+  - element: gate_starved
+    title: a host that is too full for the gate's load generator
+    component: host
+    consequence: true
+    when: seen(gate_lost_pace == true) and host_cpu_busy >= 0.9
+    category: {any: local_capacity}
+    message:
+      - "The host has no CPU left ({{ host_cpu_busy }} is in use), so the load generator fell behind its schedule."
+      - "The nodes and the load generator use {{ containers_cpu_of_host }}."
+    incidents: []
+    by_load: true
+    hypothesis: more_cpu
+
   - element: channel_limit
     title: a limit on the number of channels
     component: channel_append

@@ -18,6 +18,27 @@ causes:
     incidents: [H29, H30]
     hypothesis: longer_warmup
 
+  - element: gate_hot_creations
+    title: sends that create a channel, and that the gate counts as hot
+    component: client
+    serves: [create]
+    seconds: channel_create_mean
+    # The servers collect creations for 500 ms on purpose (metaCreateBatchCollectWait), and then need under 100 ms. With
+    # more than that, or if anything else is late, they are slow besides.
+    # The share is a lower bound: 0.86 and more in runs of unchanged code.
+    when: >-
+      seen(gate_hot_over_p99 > 0.01) and gate_hot_creating_share >= 0.75 and gate_creation_mean <= 0.75
+      and gate_hot_over_p999 <= 0.01 and gate_cold_over_p99 <= 0.01 and gate_sync_over_p99 <= 0.01
+      and send_errors == 0 and recv_errors == 0 and achieved_rate_ratio >= 0.9 and gate_drained == true
+    category: {capacity: cold_start}
+    message:
+      - >-
+        The slow hot sends had to create their channel, which takes {{ gate_creation_mean }}: the gate counts the first
+        send to a group as hot.
+      - "That accounts for at least {{ gate_hot_creating_share }} of them."
+    incidents: []
+    hypothesis: gate_hot_creations
+
   - element: append_effects
     title: too few workers before the append
     component: channel_append
@@ -138,6 +159,26 @@ causes:
       - "The slowest worker is {{ slowest_worker }}, with {{ slowest_worker_latency_mean }}."
     incidents: [s20261225-01]
     hypothesis: client_network
+
+  - element: gate_slow_clients
+    title: time lost in the gate's load generator
+    component: client
+    consequence: true
+    serves: [client, create]
+    seconds: gate_time_outside_servers
+    # Undisturbed: up to 0.013 s. Creating channels is always this load's slowest stage; it takes up to 0.75 s.
+    # A worker that stalls at times hardly moves the mean, but then only the clients have late sends.
+    when: >-
+      seen(gate_time_outside_servers >= 0.05
+      or gate_time_outside_servers >= 0.02 and gate_late_only_at_clients >= 0.9 and dispatch_wait_mean < 0.02)
+      and send_server_latency_mean <= 0.75 and sendack_errors == 0
+    category: {capacity: client_bottleneck}
+    message:
+      - if: gate_late_only_at_clients >= 0.9
+        say: "Of the sends over 1 s at the clients, the servers handled {{ gate_late_only_at_clients }} in time."
+      - "A send spends {{ gate_time_outside_servers }} outside the servers, although the clients are on their host."
+    incidents: []
+    hypothesis: gate_workers
 
   - element: network
     title: a slow network between the nodes

@@ -234,6 +234,32 @@ hypotheses:
       check: workers_lost == 'none'
     expected_result: At least 95 % of the load is sent.
     stop_condition: Stop at the first error.
+  gate_workers:
+    statement: A process of the gate's load generator is held up. The servers are not the limit.
+    falsification_test: Workers and coordinator run without a limit, and the gate fails in the same way.
+    experiment:
+      kind: state
+      variable: processes of the load generator
+      from: held up
+      to: running freely
+      person: Look for a CPU limit on the wkbench processes, or a change in internal/bench. Then run the gate again.
+      check: gate_passed == true
+    expected_result: The gate is green.
+    stop_condition: Stop when it fails in the same way on another machine.
+  gate_hot_creations:
+    statement: The gate misses its limit for hot sends because it counts sends that create a group as hot.
+    falsification_test: Every group gets a message before the measurement, and hot sends are just as slow.
+    experiment:
+      kind: state
+      variable: groups that are new after the warm-up
+      from: many
+      to: none
+      person: >-
+        Let the gate count the first send to a group as cold. Until then, raise --warmup-seconds or --send-rate, so that
+        the warm-up reaches all groups.
+      check: gate_hot_over_p99 <= 0.01
+    expected_result: At most 1 % of the hot sends are over their limit.
+    stop_condition: Stop when the slow hot sends no longer create channels.
   more_client_sockets:
     statement: The simulator has no file descriptor or port left. The servers are not the limit.
     falsification_test: Descriptors and ports are free, and it sends as little as before.

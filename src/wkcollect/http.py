@@ -6,6 +6,7 @@ It uses HTTP/1.0 to avoid chunked responses: decoding them costs more CPU than r
 from __future__ import annotations
 
 import json
+import os
 import re
 import socket
 import time
@@ -18,6 +19,8 @@ from urllib.parse import unquote, urlsplit
 from wkcollect.limits import SMALL_BODY
 
 NOT_RECORDED = "not recorded"
+TOKEN_VARIABLE = "WK_BENCH_API_TOKEN"
+"""A node that was started with this variable serves /debug/ only to those who send its value."""
 _PIECE = 1 << 16
 
 
@@ -43,11 +46,15 @@ def get(
     ``server`` is http[s]://[user:password@]host:port[/prefix of the path], or unix:/path/of/socket.
     ``timeout`` is for the whole request, in seconds; ``limit`` is the largest body, in bytes. With
     a ``sink``, that gets the body in pieces if the status is 200, and the returned body is empty.
-    ``authorization`` is the value of that header, unless ``server`` has a user.
+    ``authorization`` is the value of that header, unless ``server`` has a user. For /debug/, its
+    default is the token in TOKEN_VARIABLE.
 
     After ``enough`` bytes of the body, our half of the connection is closed. Go then cancels the
     request, so that an execution trace ends early, and still sends the rest of it.
     """
+    token = os.environ.get(TOKEN_VARIABLE, "").strip()
+    if token and token.isprintable() and path.startswith("/debug/"):
+        authorization = authorization or f"Bearer {token}"
     deadline = time.monotonic() + timeout
     try:
         # The path of a Unix socket is not part of the request.

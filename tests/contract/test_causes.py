@@ -36,6 +36,8 @@ NEVER_RECORDED: dict[str, dict[str, float]] = {
 
 def test_every_cause_is_shown_by_a_recorded_run() -> None:
     alone = {name for name, cause in causes.load().items() if not cause.entry.incidents}
+    # The folders of WuKongIM's gate are no incidents; tests/corpus/test_gate.py shows its causes.
+    alone = {name for name in alone if not name.startswith("gate_")}
     # A run that is refused after its baseline leaves nothing to replay.
     assert alone == {"baseline_failed", "failing_store", "exited_after", *NEVER_RECORDED}
     assert element(diagnose(run({"wk-node2": {"disk_full_logged": 500}}))) == "failing_store"

@@ -10,11 +10,10 @@ from pathlib import Path
 import pytest
 from tests.support.recorded import T0, exposition
 
-from wktriage.bundle import foreign
+from wktriage.bundle import foreign, load_tools
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis.document import Verdict
-from wktriage.run import load_tools
 from wktriage.verdict.judging import verdict_of
 
 FIXTURES = Path(__file__).resolve().parents[1] / "fixtures"

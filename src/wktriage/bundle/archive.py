@@ -10,7 +10,7 @@ import sys
 import tarfile
 import tempfile
 import zipfile
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, nullcontext, suppress
 from dataclasses import replace
 from pathlib import Path, PurePosixPath
@@ -64,18 +64,16 @@ def opened(bundle: Path) -> Iterator[Path]:
 
 
 @contextmanager
-def gathered(paths: Sequence[Path]) -> Iterator[Path]:
-    """Like :func:`opened`, but also for several files, folders of them, pipes and ``STDIN``."""
-    if (
-        len(paths) == 1
-        and paths[0] != STDIN
-        and paths[0].is_dir()
-        and not has_loose_files(paths[0])
-    ):
-        yield paths[0]
-        return
+def gathered(
+    paths: Sequence[Path], runs_dir: Path | None = None, say: Callable[[str], object] = str
+) -> Iterator[Path]:
+    """Yield the bundle for whatever a user gives: a run, a tool's folder, an archive, or files.
+
+    The folder of one of WuKongIM's tools becomes a bundle in ``runs_dir``, or else a temporary one.
+    ``say`` is told which of its runs was chosen. Raises UsageError if it can't be read.
+    """
     with tempfile.TemporaryDirectory(prefix="wktriage-") as temporary:
-        yield _to_bundle(paths, Path(temporary))
+        yield _to_bundle(paths, Path(temporary), runs_dir, say)
 
 
 def unpack_cached(archive: Path, cache: Path) -> Path:
@@ -102,8 +100,13 @@ def unpack_cached(archive: Path, cache: Path) -> Path:
     return target
 
 
-def _to_bundle(paths: Sequence[Path], work: Path) -> Path:
-    """Return a bundle below the empty directory ``work``."""
+def _to_bundle(
+    paths: Sequence[Path],
+    work: Path,
+    runs_dir: Path | None = None,
+    say: Callable[[str], object] = str,
+) -> Path:
+    """Return the bundle of :func:`gathered`; what is temporary goes into the empty ``work``."""
     loose, room = [], archives.BUNDLE_LIMITS.total_bytes
     for position, given in enumerate(paths):
         path, folder = given, work / str(position)
@@ -112,12 +115,29 @@ def _to_bundle(paths: Sequence[Path], work: Path) -> Path:
         if path.is_file() and (_is_zip(path) or _is_tar(path)):
             path = _unpacked(path, private_files.directory(folder / "unpacked"), room)
             room -= sum(size for _, size in layout.walk(path))
+        if path.is_dir() and not (path / layout.MANIFEST).exists():
+            path = _converted(path, runs_dir if runs_dir and not paths[1:] else folder, say)
         if path.is_dir() and not has_loose_files(path):
             if len(paths) > 1:
                 raise UsageError(f"{given} is a whole run, not loose files: give it alone")
             return path
         loose.append(path)
     return pasted.to_bundle(loose, work / "bundle")
+
+
+def _converted(folder: Path, runs_dir: Path, say: Callable[[str], object]) -> Path:
+    """Return a new bundle if one of WuKongIM's tools wrote the folder, else the folder to read."""
+    # Imported late: our own runs need no conversion.
+    from wktriage.bundle import gate, load_tools
+
+    if (run := gate.find(folder)) is None:
+        return load_tools.bundle_of(folder, runs_dir, say) or folder
+    if bundle := gate.to_bundle(run, runs_dir):
+        return bundle
+    if (run / "logs").is_symlink() or not (run / "logs").is_dir():
+        raise UsageError("the gate never started its load, and left no logs/: read its driver.log")
+    say("The gate never started its load, so only its logs are read.")
+    return run / "logs"
 
 
 def _saved(pipe: Path, target: Path) -> Path:
@@ -173,10 +193,12 @@ def _unzip(archive: Path, target: Path, limits: archives.Limits) -> list[str]:
     most = min(limits.total_bytes, max(archives.SMALL_BYTES, _ZIP_RATIO * archive.stat().st_size))
     try:
         with _SmallReads(archive) as raw, zipfile.ZipFile(raw) as packed:
+            bulk = _bulk_of_gate(packed.namelist())
             members = {
                 PurePosixPath(member.filename.replace("\\", "/")): member
                 for member in packed.infolist()
                 if not member.filename.endswith(("/", "\\"))
+                and not member.filename.startswith(bulk)
             }
             # No member yields more than the size that it states.
             size = sum(member.file_size for member in members.values())
@@ -191,6 +213,13 @@ def _unzip(archive: Path, target: Path, limits: archives.Limits) -> list[str]:
     except (*archives.DAMAGE, zipfile.BadZipFile, RuntimeError) as error:
         return [f"it cannot be unpacked: {str(error)[:200]}"]
     return []
+
+
+def _bulk_of_gate(names: Sequence[str]) -> tuple[str, ...]:
+    """Return how the paths begin that need no unpacking, if the zip has a run of the gate."""
+    from wktriage.bundle import gate
+
+    return tuple(root + part for root in gate.roots(names)[:1] for part in gate.NO_EVIDENCE)
 
 
 def _unsafe(name: PurePosixPath, member: zipfile.ZipInfo) -> str:

@@ -35,15 +35,17 @@ def _short(text: str) -> str:
 
 def is_bundle(directory: Path) -> bool:
     """Return whether a directory has any of the files that mark a bundle, in either layout."""
-    return any((directory / mark).exists() for mark in _MARKS)
+    return any((directory / mark).exists() for mark in (*_MARKS, "topology.json"))
 
 
 def has_loose_files(directory: Path) -> bool:
     """Return whether a directory is neither a bundle nor a case, and holds no bundles either."""
     # Any server may have a folder "logs"; that of a bundle has one for each kind.
     kinds = (f"logs/{kind}" for kind in ("compose", "app", "error", "warn", "pasted"))
-    marks = {*_MARKS, *kinds, "case.json"} - {"logs"}
+    marks = {*_MARKS, *kinds, "case.json", "topology.json"} - {"logs", "metrics"}
     ours = any((directory / mark).exists() for mark in marks)
+    # WuKongIM's guide has its users save scrapes as metrics/before.prom and metrics/after.prom.
+    ours = ours or any(directory.glob("metrics/node[0-9].prom*"))
     return not ours and not any(directory.glob(f"*/{layout.MANIFEST}"))
 
 
@@ -100,6 +102,11 @@ class Bundle(EvidenceFiles):
     def execution_traces(self) -> list[str]:
         """The files with Go's execution trace of a node."""
         return [f for f in self.files if f.startswith(f"{layout.TRACES}/") and f.endswith(".trace")]
+
+    @cached_property
+    def scrapes(self) -> list[str]:
+        """The pasted scrapes of /metrics, of any nodes. A run has its own in ``metrics/``."""
+        return [file for file in self.files if file.startswith(f"{layout.SCRAPES}/")]
 
     # -- identity and citations ---------------------------------------------------------------
 
@@ -332,7 +339,7 @@ class Bundle(EvidenceFiles):
 
 
 class PastedFiles(Bundle):
-    """Loose logs, dumps and profiles of one process. They have no window, load or metrics."""
+    """Loose logs, dumps and profiles of one process. They have no window or load."""
 
     @cached_property
     def texts(self) -> list[str]:

@@ -10,6 +10,7 @@ import msgspec
 
 from wktriage.bundle import fingerprint
 from wktriage.bundle.bundle import Bundle, PastedFiles
+from wktriage.bundle.readers import gate
 from wktriage.core.durations import parse_rate
 from wktriage.core.errors import UsageError
 
@@ -120,6 +121,8 @@ def refusals(one: Bundle, other: Bundle) -> list[str]:
     if any(isinstance(each, PastedFiles) and each.execution_traces for each in (one, other)):
         both = one.execution_traces and other.execution_traces
         return [] if both else ["Only one has execution traces: give a folder of them for each."]
+    if (gate.read(one) is None) != (gate.read(other) is None):
+        return ["Only one is a run of WuKongIM's gate: give the folder of such a run for each."]
     found = list(other_class(fingerprint_of(one), fingerprint_of(other)).values())
     if (one.replay_of is None) != (other.replay_of is None):
         found.append("One is a replay, the other a live run: compare the recording itself.")

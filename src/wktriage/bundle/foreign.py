@@ -202,13 +202,17 @@ def make(
     settings: Mapping[str, str] | None = None,
     references: Mapping[str, Path] | None = None,
     clients: Clients | None = None,
+    scenario: scenarios.Scenario | None = None,
+    code: tuple[str | None, str | None] = (None, None),
+    secrets: Sequence[str] = (),
 ) -> None:
     """Make a bundle from the files in ``evidence``, which has the layout of a bundle.
 
     ``window`` is in epoch seconds, ``project`` names the cluster, ``settings`` are the nodes' WK_
-    variables. Raises the same errors as :func:`assemble`.
+    variables. ``scenario`` has the criteria if there are no ``clients``, ``code`` is the commit
+    and the hash of the server's binary. Raises the same errors as :func:`assemble`.
     """
-    scenario = clients.scenario if clients else scenarios.load(SCENARIO)
+    scenario = clients.scenario if clients else scenario or scenarios.load(SCENARIO)
     if clients:
         write_object(evidence / "load.json", clients.load)
     run = {
@@ -219,6 +223,8 @@ def make(
         "workload": dict(clients.workload) if clients else {},
         "node_env": dict(settings or {}),
         "hosts": [tool],
+        "git_revision": code[0],
+        "image_digest": code[1],
         "profile": "none",
         "profile_seconds": 0,
     }
@@ -248,4 +254,11 @@ def make(
             for name in (REPORT, STATE):
                 packed.add(work / name, name)
         tars = {tool: work / "evidence.tar"}
-        assemble(bundle_dir, tars, work / "run", work / "topology", references=references)
+        assemble(
+            bundle_dir,
+            tars,
+            work / "run",
+            work / "topology",
+            references=references,
+            secrets=secrets,
+        )

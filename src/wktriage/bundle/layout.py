@@ -33,6 +33,12 @@ PASTED = "logs/pasted"
 TRACES = "traces"
 """The folder of Go's execution traces: ``NODE.trace`` for each node."""
 
+SCRAPES = "scrapes"
+"""The folder of the scrapes of /metrics in a bundle that was made of loose files."""
+
+GATE = "gate"
+"""The folder with the reports of WuKongIM's own gate, in a bundle that was made of its folder."""
+
 CONTROLLER = "controller"
 """The ``host`` of files that the controller adds to a bundle."""
 
@@ -53,6 +59,7 @@ _EVIDENCE = re.compile(
     r"|(?:onset-)?goroutine\.txt|goroutine-summary\.json)"
     r"|pprof/series/node\d+/(?:(?:before-|after-)?\d+|idle)\.pb\.gz"
     r"|traces/node\d+\.trace"
+    r"|gate/(?:(?:report|logs|evidence|metrics)/)?[a-z][a-z0-9.-]*"
     r"|counts/node\d+\.jsonl"
     r"|logs/(?:compose|app|error|warn|debug)/[A-Za-z0-9][A-Za-z0-9._-]*\.log"
     r")(?:\.err)?"

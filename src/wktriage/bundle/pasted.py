@@ -12,6 +12,7 @@ from itertools import count, islice
 from pathlib import Path
 
 from wktriage.bundle import layout
+from wktriage.bundle.readers import prom
 from wktriage.core import private_files
 from wktriage.core.errors import UsageError
 from wktriage.core.json_files import write_object
@@ -26,7 +27,7 @@ DECODED_CAP = 4 * pprof.CAP
 
 KINDS = (
     "a bundle, logs, goroutine dumps, CPU or heap profiles, execution traces, "
-    "or the text of pprof -top"
+    "scrapes of /metrics, or the text of pprof -top"
 )
 """What can be judged, for error messages."""
 
@@ -64,6 +65,7 @@ def to_bundle(given: Sequence[Path], target: Path) -> Path:
             elif _is_text(start) and not pprof.TEXT_HEAP.match(start):
                 name = _name(file.name, position if len(files) > 1 else None)
                 room -= _copy(_as_utf8(_blocks(file), start), target / layout.PASTED / name, room)
+                _set_apart_if_scrape(target, name)
             elif decoded < DECODED_CAP:
                 data = _profile(file)
                 decoded, found = decoded + len(data), pprof.decode(data, _PROFILES)
@@ -88,6 +90,14 @@ def to_bundle(given: Sequence[Path], target: Path) -> Path:
     topology = {"pasted": True, "unread": unread, "nodes": [{"name": NODE, "id": 1}]}
     write_object(target / "topology.json", topology)
     return target
+
+
+def _set_apart_if_scrape(bundle: Path, name: str) -> None:
+    """Move a text with metrics to their folder: the word "error" in a label is no error."""
+    text = bundle / layout.PASTED / name
+    if prom.is_scrape(private_files.read(text, 4096) or b""):
+        stem = Path(name).stem.removesuffix(".prom")
+        text.rename(private_files.directory(bundle / layout.SCRAPES) / f"{stem}.prom")
 
 
 def _profile(file: Path) -> bytes:

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Sequence
+from contextlib import AbstractContextManager
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -10,6 +12,8 @@ from typing import Any
 import click
 from click.shell_completion import CompletionItem
 
+from wktriage.bundle.archive import STDIN, gathered
+from wktriage.cli.output import say
 from wktriage.core.durations import parse_duration
 from wktriage.core.paths import runs_dirs, work_dir
 from wktriage.core.times import parse_time
@@ -41,8 +45,19 @@ def moment(value: str) -> float:
     return found
 
 
+def evidence_path(name: str) -> Path:
+    """Return the path for a run's name, a file, or - for a pipe. Raises UsageError."""
+    return STDIN if name == "-" else run_path(name)
+
+
+def bundle_of(paths: Sequence[Path], runs_dir: Path | None = None) -> AbstractContextManager[Path]:
+    """Open the EVIDENCE of a command as a bundle (see ``gathered``); by default the latest run."""
+    return gathered(paths or [run_path(LATEST)], runs_dir, partial(say, err=True))
+
+
 RUN = partial(click.argument, "bundle", type=run_path, shell_complete=_offered)
 BUNDLE = RUN(metavar="[BUNDLE]", default=LATEST)
+EVIDENCE = RUN(metavar="[BUNDLE | FILE...]", nargs=-1, type=evidence_path)
 PATH = click.Path(path_type=Path)
 DIRECTORY = click.Path(exists=True, file_okay=False, path_type=Path)
 CASES = partial(

@@ -59,6 +59,7 @@ StopName = Literal[
 ]
 Check = Literal[
     "run",
+    "gate_files",
     "sends",
     "deliveries",
     "delivery_steps",
@@ -442,6 +443,24 @@ class Times(TypedDict):
     failures: list[Failures]
 
 
+Party = Literal["servers", "load_generator", "machine", "nobody", "unknown"]
+
+
+class GateAnswer(TypedDict):
+    """About a run of WuKongIM's own gate, whose own verdict is the outcome.
+
+    The texts say which of its thresholds were missed, who is at fault, where we disagree with it,
+    and what changed since the reference. All but the first may be empty.
+    """
+
+    outcome: str | None
+    at_fault: Party
+    criteria: Text
+    fault: str
+    disagreement: str
+    changed: str
+
+
 class Verdict(TypedDict):
     """What the evidence says. People read a confidence of 0.85 as likely, 0.5 as possible."""
 
@@ -459,6 +478,7 @@ class Verdict(TypedDict):
     since: Time | None
     since_not_before: Time | None
     findings: list[WorthFixing]
+    gate: NotRequired[GateAnswer]
     changes: NotRequired[Changes]
     changes_since_oldest: NotRequired[Changes]
     critical_path: NotRequired[CriticalPath]

@@ -88,7 +88,7 @@ def understood(bundle: Bundle, findings: Sequence[Finding]) -> list[Finding]:
     """
     lines = lines_read(bundle)
     nothing = lines.total() == lines[UNKNOWN] and not (findings or profile_count(bundle))
-    if nothing and not (bundle.budget.left_out or bundle.execution_traces):
+    if nothing and not (bundle.budget.left_out or bundle.execution_traces or bundle.scrapes):
         raise UsageError(f"{counted(lines.total(), 'line')} read, none understood: give {KINDS}")
     findings = [_of_one_process(f) if f.kind == "panic" else f for f in findings]
     # Whoever sends a heap profile asks what holds the memory, not what made garbage.

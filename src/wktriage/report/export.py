@@ -31,8 +31,9 @@ _KINDS = {
     "reports and verdict, which quote the evidence": r"report\.html|summary\.md|verdict\.json",
     "source lines and commit subjects, also in the reports": re.escape(layout.SOURCE),
     "revision and branch, and the names of changed files": r"git\.txt",
+    "the gate's own reports": r"gate/.*",
     "logs": r"logs/.*",
-    "metrics and samples of nodes and hosts": r"metrics/.*|[\w-]+\.jsonl(\.err)?",
+    "metrics and samples of nodes and hosts": r"(metrics|scrapes)/.*|[\w-]+\.jsonl(\.err)?",
     "profiles and stacks, with the names of functions and source files": r"(pprof|traces)/.*|"
     + "|".join(map(re.escape, (REFERENCE, OLDEST_REFERENCE))),
     "configuration, without secrets": r"config/.*|compose-config\.\w+|env\.txt",

@@ -21,7 +21,7 @@ from wktriage.diagnosis.document import HardStop, Measurement, Verdict, WorthFix
 from wktriage.diagnosis.reading import Reading, read
 from wktriage.diagnosis.text import clean
 from wktriage.verdict import changes, critical_path
-from wktriage.verdict.wording import advice, deliveries, explanation, findings, pasted
+from wktriage.verdict.wording import advice, deliveries, explanation, findings, gate, pasted
 from wktriage.verdict.wording.sentences import criteria, stated_value
 
 SCHEMA_VERSION: Final = 2
@@ -101,14 +101,15 @@ def judge(bundle: Bundle, reference: Bundle | None = None) -> Verdict:
     }
     if not isinstance(bundle, PastedFiles):
         verdict["deliveries"] = deliveries.document(bundle)
+    verdict = gate.with_answer(verdict, diagnosis, bundle, reference)
     plain: Verdict = _plain(verdict)
     # It has only typed values, and must not be cut off like other long texts.
-    plain["next_experiment"]["command"] = answer.next_step["command"]
-    plain["next_experiment"]["experiment"] = answer.next_step["experiment"]
+    plain["next_experiment"]["command"] = verdict["next_experiment"]["command"]
+    plain["next_experiment"]["experiment"] = verdict["next_experiment"]["experiment"]
     plain["findings"] = _worth_fixing(reading, verdict["hard_stops"])
     if compared := reading.compared:
         plain["changes"] = _plain(changes.document(compared))
-        if compared.other_code and compared.changes:
+        if compared.other_code and compared.changes and "gate" not in verdict:
             plain["changes"]["command"] = next_experiment.regression(run)
     if reading.since_oldest:
         plain["changes_since_oldest"] = _plain(changes.document(reading.since_oldest))

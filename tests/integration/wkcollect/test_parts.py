@@ -75,3 +75,16 @@ def test_cadence_skips_late_slots_and_counts_them() -> None:
 )
 def test_samples_begin_at_the_agreed_moment(agreed: float | None, begins: float) -> None:
     assert first_slot(agreed, 1.0, 100.0) == pytest.approx(begins)
+
+
+@pytest.mark.parametrize(("path", "sent"), [("/debug/pprof/trace", True), ("/metrics", False)])
+def test_the_nodes_token_is_only_sent_to_debug_pages(
+    path: str, sent: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    ours, node = socket.socketpair()
+    monkeypatch.setenv("WK_BENCH_API_TOKEN", "abc")
+    monkeypatch.setattr(socket, "create_connection", lambda *_: ours)
+    with node:
+        node.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
+        get("http://node:5001", path, 30)
+        assert (b"\r\nAuthorization: Bearer abc\r\n" in node.recv(4096)) is sent

@@ -133,6 +133,14 @@ def parse(
     return scrape
 
 
+def is_scrape(start: bytes) -> bool:
+    """Return whether most lines of a text are those of a scrape, or of an excerpt of one."""
+    lines = [line.strip() for line in start.decode(errors="replace").splitlines() if line.strip()]
+    samples = sum("_" in point.name for point in map(parse_sample, lines) if point)
+    comments = sum(line.startswith(("# HELP ", "# TYPE ")) for line in lines)
+    return samples > 0 and samples + comments > len(lines) / 2
+
+
 def _classic(part: bytes) -> bytes:
     """Convert a family from OpenMetrics, the format that has exemplars, to the classic one.
 
@@ -176,7 +184,7 @@ def _parse_block(
         before = known.get(series) or (_series(series) if len(series) <= _USUAL_LENGTH else None)
         if before and _VALUE.fullmatch(number):
             value = float(number)
-        elif point := _point(text):
+        elif point := parse_sample(text):
             before, value = known.get(point.series, point), point.value
         else:
             return None
@@ -188,7 +196,8 @@ def _parse_block(
     return list(points.values())
 
 
-def _point(line: str) -> Point | None:
+def parse_sample(line: str) -> Point | None:
+    """Return the series and value in a line of a scrape; None if it has none."""
     sample = SAMPLE.fullmatch(line)
     if sample is None:
         return None
@@ -200,7 +209,7 @@ def _point(line: str) -> Point | None:
 @lru_cache(maxsize=16_384)
 def _series(text: str) -> Point | None:
     """Parse a line without its value. All scrapes of a cluster have nearly the same ones."""
-    point = _point(f"{text} 0")
+    point = parse_sample(f"{text} 0")
     return point if point and point.series == text else None
 
 

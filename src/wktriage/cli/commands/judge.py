@@ -13,10 +13,9 @@ import click
 import msgspec
 
 from wktriage.bundle import comparability
-from wktriage.bundle.archive import STDIN, gathered
+from wktriage.bundle.archive import STDIN
 from wktriage.bundle.bundle import Bundle, is_bundle
-from wktriage.bundle.layout import MANIFEST
-from wktriage.cli.arguments import BUNDLE, DIRECTORY, JSON, RUN, directory, moment
+from wktriage.cli.arguments import DIRECTORY, EVIDENCE, JSON, bundle_of, directory, moment
 from wktriage.cli.output import say
 from wktriage.core import budget, commands, git, paths, settings
 from wktriage.core.errors import UsageError
@@ -36,12 +35,8 @@ COMPARISONS = 30
 """Maximum comparisons to print per cause, as a hostile bundle may have thousands of nodes."""
 
 
-def _evidence(name: str) -> Path:
-    return STDIN if name == "-" else run_path(name)
-
-
 @click.command()
-@RUN(metavar="[BUNDLE | FILE...]", nargs=-1, type=_evidence)
+@EVIDENCE
 @click.option("--prometheus", metavar="URL", help="Judge a past window from this Prometheus.")
 @click.option("--selector", default="", help='Labels of one cluster in it, such as job="prod".')
 @click.option("--from", "start", type=moment, help="When it began: a time (UTC), or 20m ago.")
@@ -106,6 +101,11 @@ def classify(
     WuKongIM or of another Go program. Give several, a folder or a zip of them, or - for a pipe:
     docker logs NAME 2>&1 | wktriage classify -
 
+    Scrapes of /metrics, from before and after a load, show the stages of a send and the queues.
+
+    The folder or zip that WuKongIM's chat-lifecycle gate uploads is judged by the gate's own
+    thresholds. Its --reference is that of a green run.
+
     A folder with an execution trace of each node (/debug/pprof/trace) shows where messages wait.
     Its --reference is another such folder.
 
@@ -126,14 +126,11 @@ def classify(
     elif selector or (start, end, good) != (None, None, None):
         raise UsageError("--selector, --from, --to and --good need --prometheus URL")
     run, *more = bundle or [run_path(LATEST, None if runs_dir == paths.runs_dir() else runs_dir)]
-    if not more and run != STDIN and run.is_dir() and not (run / MANIFEST).exists():
-        from wktriage.run import load_tools
-
-        run = load_tools.bundle_of(run, runs_dir, lambda text: say(text, err=True)) or run
     with (
-        gathered([run, *more]) as folder,
-        gathered([reference]) if reference else nullcontext() as other,
+        bundle_of([run, *more], runs_dir) as folder,
+        bundle_of([reference]) if reference else nullcontext() as other,
     ):
+        run = folder if folder.parent == runs_dir else run
         evidence = Bundle.open(folder, budget.Budget(budget_seconds, budget_mb))
         usual = Bundle.open(other, budget.Budget(budget_seconds, budget_mb)) if other else None
         if usual and (refused := comparability.refusals(usual, evidence)):
@@ -236,7 +233,7 @@ def _write(
 
 
 @click.command()
-@BUNDLE
+@EVIDENCE
 @click.option(
     "--all", "everything", is_flag=True, help="Show all causes, not only those that hold."
 )
@@ -244,14 +241,14 @@ def _write(
     "--cause", "element", metavar="NAME", help="Show only this cause, even if it doesn't hold."
 )
 @JSON
-def explain(bundle: Path, everything: bool, element: str | None, as_json: bool) -> int:
+def explain(bundle: Sequence[Path], everything: bool, element: str | None, as_json: bool) -> int:
     """Show how the verdict on BUNDLE was found.
 
     It lists reasons, hard stops, criteria, the latency breakdown, and each step to the cause. Then
     come the causes that hold, with values, limits and evidence: + holds, - does not, ? unknown.
-    BUNDLE is a directory, a tar archive, a run's id, an incident's name or "latest" (the default).
+    BUNDLE and FILE are whatever classify takes.
     """
-    with gathered([bundle]) as folder:
+    with bundle_of(bundle) as folder:
         verdict = verdict_of(folder)
     causes = chosen(verdict["causes"], everything=everything, element=element)
     if as_json:

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import hashlib
+from collections.abc import Sequence
 from pathlib import Path
 
 import click
 
 from wktriage.bundle import openmetrics
-from wktriage.bundle.archive import gathered, opened
 from wktriage.bundle.bundle import Bundle
-from wktriage.cli.arguments import BUNDLE, CASES, DIRECTORY, RUN
+from wktriage.cli.arguments import CASES, DIRECTORY, EVIDENCE, RUN, bundle_of, evidence_path
 from wktriage.cli.output import say
 from wktriage.core import private_files
 from wktriage.core.errors import UsageError
@@ -21,28 +21,28 @@ from wktriage.request import scenarios
 
 
 @click.command("open")
-@RUN(metavar="[BUNDLE | CASE]", default=LATEST, type=str)
+@RUN(metavar="[BUNDLE | FILE... | CASE]", nargs=-1, type=str)
 @CASES(type=DIRECTORY)
-def open_command(bundle: str, cases_dir: Path) -> None:
+def open_command(bundle: Sequence[str], cases_dir: Path) -> None:
     """Open the report of a run or a case in your browser.
 
     A page that was not written on this machine is never opened: it is made anew from the evidence.
 
-    BUNDLE is a directory, a tar archive, a run's id or its last four characters, an incident's name
-    or "latest" (the default). CASE is the id of a case, or a part that only this id has.
+    BUNDLE and FILE are whatever classify takes; the default is the latest run.
+    CASE is the id of a case, or a part that only this id has.
     """
     # Imported late: the other commands need no reports.
     from wktriage import report
 
     try:
-        run = run_path(bundle)
+        run, *more = map(evidence_path, bundle or [LATEST])
     except UsageError:
-        if (page := _case_page(bundle, cases_dir)) is None:
+        if len(bundle) != 1 or (page := _case_page(bundle[0], cases_dir)) is None:
             raise
     else:
         page = run.absolute() / report.PAGE
-        if not report.written_here(page):
-            page = _write_reports(run) / page.name
+        if more or not report.written_here(page):
+            page = _write_reports(run, more) / page.name
     say(str(page))
     click.launch(str(page))
 
@@ -62,7 +62,7 @@ def _case_page(name: str, cases_dir: Path) -> Path | None:
     return None
 
 
-def _write_reports(run: Path) -> Path:
+def _write_reports(run: Path, more: Sequence[Path]) -> Path:
     """Write the reports into the user's own run, else into the cache; return the directory."""
     # Imported late: the other commands don't judge.
     from wktriage import report
@@ -71,10 +71,14 @@ def _write_reports(run: Path) -> Path:
     from wktriage.verdict.judging import judge
 
     out = run.resolve()
-    if run.is_file() or not any(verdict_files.is_ours(out, place) for place in runs_dirs()):
+    if (
+        more
+        or not run.is_dir()
+        or not any(verdict_files.is_ours(out, place) for place in runs_dirs())
+    ):
         out = cache_dir() / "reports" / hashlib.sha256(bytes(out)).hexdigest()[:12]
     # The evidence of others may have secrets, so only the reports are kept.
-    with gathered([run.resolve()]) as directory:
+    with bundle_of([run, *more]) as directory:
         bundle = Bundle.open(directory)
         verdict = judge(bundle)
         verdict_files.write(out, verdict)
@@ -83,7 +87,7 @@ def _write_reports(run: Path) -> Path:
 
 
 @click.command("export")
-@BUNDLE
+@EVIDENCE
 @click.option(
     "--out",
     type=click.Path(dir_okay=False, path_type=Path),
@@ -93,7 +97,7 @@ def _write_reports(run: Path) -> Path:
 @click.option("--with-source", is_flag=True, help="Keep source lines and commit subjects.")
 @click.option("--metrics", is_flag=True, help="Print the metrics instead, as OpenMetrics.")
 def export_command(
-    bundle: Path, out: Path | None, keep_ids: bool, with_source: bool, metrics: bool
+    bundle: Sequence[Path], out: Path | None, keep_ids: bool, with_source: bool, metrics: bool
 ) -> None:
     """Pack a run into one archive to send.
 
@@ -102,13 +106,14 @@ def export_command(
     lines and commit subjects are left out. The command lists what the archive contains.
 
     --metrics is for Prometheus and Grafana: promtool tsdb create-blocks-from openmetrics reads it.
-    BUNDLE is a directory, a tar archive, a run's id, an incident's name or "latest" (the default).
+    BUNDLE and FILE are whatever classify takes.
     """
     if metrics and (out or keep_ids or with_source):
         raise UsageError("--metrics prints them as they are: leave out the other options")
-    if out and out.resolve().is_relative_to(bundle.resolve()):
+    bundle = bundle or [run_path(LATEST)]
+    if out and any(out.resolve().is_relative_to(path.resolve()) for path in bundle):
         raise UsageError(f"{out} would change the run itself: choose another --out")
-    with opened(bundle) as directory:
+    with bundle_of(bundle) as directory:
         if metrics:
             for text in openmetrics.texts(Bundle.open(directory)):
                 say(text, nl=False)

@@ -16,7 +16,7 @@ from typing import Any, NamedTuple
 from wktriage.bundle import fingerprint, layout, profiles
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.profiles import Source
-from wktriage.bundle.readers import status
+from wktriage.bundle.readers import gate, status
 from wktriage.core.json_files import parse_object
 from wktriage.core.model import SignalSet
 from wktriage.core.times import parse_time
@@ -93,6 +93,7 @@ def gaps(bundle: Bundle, signal_set: SignalSet) -> list[Gap]:
     found = [Gap(check, why, due=True, may_hide=True) for check, why in of_run.items() if why]
     if (bundle.read_json("load.json") or {}).get("failed") is True:
         found.append(Gap("run", Lack("wkbench_failed"), due=True))
+    found[:0] = _of_gate(bundle)
     found += on_nodes("sends", partial(evidence.unread, SENDS), due=True)
     found += on_nodes("deliveries", partial(evidence.unread, DELIVERIES), due=True)
     if (account := read_deliveries(bundle).account) and account.unchecked:
@@ -114,6 +115,22 @@ def gaps(bundle: Bundle, signal_set: SignalSet) -> list[Gap]:
         none = not any(file.startswith("logs/") and file.endswith(".log") for file in bundle.files)
         found.append(Gap("logs", why, due=none, may_hide=True))
     return sorted(found, key=lambda gap: not gap.due)
+
+
+def _of_gate(bundle: Bundle) -> Iterator[Gap]:
+    """Yield the unusable files of WuKongIM's gate. And a run that it failed is never healthy."""
+    if (run := gate.read(bundle)) is None:
+        return
+    lacks = {
+        "missing": Lack("gate_missing"),
+        "damaged": Lack("gate_damaged"),
+        "newer": Lack("gate_newer"),
+    }
+    for flaw in sorted(set(run.flaws.values())):
+        files = [file for file in run.flaws if run.flaws[file] == flaw]
+        yield Gap("gate_files", lacks[flaw]._replace(names=files), due=True, may_hide=True)
+    if run.result and not run.passed:
+        yield Gap("run", Lack("gate_failed", detail=run.result.reason), due=True)
 
 
 def _why_unchecked(account: MessageAccount) -> Lack:
@@ -196,6 +213,9 @@ class _Evidence:
 
     def why_no_profiles(self) -> Lack | None:
         bundle = self.bundle
+        if gate.read(bundle):
+            profiled = any(file.startswith("pprof/") for file in bundle.files)
+            return None if profiled else Lack("gate_not_profiled")
         if fingerprint.profiled(self._profiled) == "none":
             return Lack("not_profiled")
         if bundle.replay_of is not None:
@@ -209,7 +229,7 @@ class _Evidence:
         if why := self.why_no_profiles():
             return why
         # WuKongIM's script has no such input, and our versions without heap profiles had a boolean.
-        if not isinstance(self._profiled, str):
+        if not isinstance(self._profiled, str) or gate.read(self.bundle):
             return Lack("heap_not_sampled")
         if self._seconds < MIN_SAMPLED_SECONDS:
             return Lack("short_window", want=MIN_SAMPLED_SECONDS)

@@ -56,6 +56,9 @@ OUTSIDE_P99_RATIO = 2.5
 """From this ratio of the clients' p99 to the servers', most of it passes outside the servers.
 Theirs is read from buckets whose limits are up to 2.5 times apart."""
 
+USUAL_CREATION_S = 0.75
+"""WuKongIM's gate creates channels on purpose. In its green runs, that takes 0.55 s each."""
+
 DELIVERY = "delivery"
 """The stage after the sendack: from the commit to the receiver."""
 
@@ -196,8 +199,10 @@ class Observations:
 
     @property
     def server_stage(self) -> str:
-        """The slowest stage inside the servers that can explain the symptom, or ""."""
-        return next((stage for stage in self.stages if stage != "client"), "")
+        """The slowest stage inside the servers that is not slow by design, or ""."""
+        creation = self.signals.number("gate_creation_mean")
+        usual = ("client", "create") if creation and creation <= USUAL_CREATION_S else ("client",)
+        return next((stage for stage in self.stages if stage not in usual), "")
 
     @property
     def is_whole(self) -> bool:

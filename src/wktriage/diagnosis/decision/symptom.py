@@ -23,6 +23,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, Final, Literal
 
+from wktriage.bundle.readers.gate import LATENCY_CRITERIA
 from wktriage.bundle.readers.jsonl import exact_sum
 from wktriage.core.model import SignalSet, Tri
 from wktriage.diagnosis import predicates, signals
@@ -78,6 +79,9 @@ _KINDS = {
     "send_server_latency_p99": SLOW,
     "send_server_latency_mean": SLOW,
     "worst_send_server_latency_p99": SLOW,
+    "gate_failed_operations": FAILED_SENDS,
+    "gate_drained": NOT_SENT,
+    **dict.fromkeys((*LATENCY_CRITERIA, "gate_latency_breaches"), SLOW),
 }
 """The kind of symptom for each signal whose criterion is missed."""
 
@@ -261,7 +265,8 @@ def _displaced(
     if failed is None or gap is None or (verified and lost is None):
         return None
     holding = failed + (lost or 0.0 if verified else 0.0)
-    if holding == 0 or gap == 0:
+    # The gate sends at its rate however many messages are in flight.
+    if holding == 0 or gap == 0 or signal_set.value("gate_passed") is not None:
         return 0.0
     offered, limit, beside = (
         signal_set.number(name)

@@ -18,6 +18,7 @@ from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.comparability import CodeVersion, build_of
 from wktriage.bundle.message_paths import Traced, traced
+from wktriage.bundle.readers import gate
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.document import Budget
 from wktriage.diagnosis.findings.evidence import (
@@ -97,6 +98,8 @@ def _summary(bundle: Bundle, signal: Callable[[str], float | None]) -> Summary:
         return () if consumers.observes(frames) else calls_of(frames)
 
     for kind, cost in usage(bundle).items():
+        if kind == "heap" and gate.read(bundle):
+            continue  # It is taken at any moment of the run, so even equal builds differ.
         total = sum(cost.totals.values())
         whole = total if kind == "heap" else cost.per_message(total, rate)
         # Without a node, or with the start in it, a profile would differ from any other.

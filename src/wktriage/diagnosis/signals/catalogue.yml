@@ -1759,3 +1759,116 @@ signals:
     meaning: >-
       Functions with at least a fifth of the memory added between the heap profiles at start and end
     source: pprof/
+
+  # WuKongIM's own gate
+  - name: gate_hot_over_p99
+    title: hot sends over their p99 limit
+    unit: "share"
+    scope: cluster
+    meaning: >-
+      Sends to a channel that the gate takes for loaded, after the gate's warm-up; 0 without any
+    source: gate/
+  - name: gate_hot_over_p999
+    title: hot sends over their p99.9 limit
+    unit: "share"
+    scope: cluster
+    meaning: >-
+      Sends to a channel that the gate takes for loaded, after the gate's warm-up; 0 without any
+    source: gate/
+  - name: gate_cold_over_p99
+    title: cold sends over their p99 limit
+    unit: "share"
+    scope: cluster
+    meaning: >-
+      Sends that create or load their channel, after the gate's warm-up; 0 without any
+    source: gate/
+  - name: gate_cold_over_p999
+    title: cold sends over their p99.9 limit
+    unit: "share"
+    scope: cluster
+    meaning: >-
+      Sends that create or load their channel, after the gate's warm-up; 0 without any
+    source: gate/
+  - name: gate_sync_over_p99
+    title: conversation syncs over their p99 limit
+    unit: "share"
+    scope: cluster
+    meaning: >-
+      Syncs at a login, after the gate's warm-up; 0 without any
+    source: gate/
+  - name: gate_sync_over_p999
+    title: conversation syncs over their p99.9 limit
+    unit: "share"
+    scope: cluster
+    meaning: >-
+      Syncs at a login, after the gate's warm-up; 0 without any
+    source: gate/
+  - name: gate_failed_operations
+    title: failed syncs, creations and reloads of channels
+    unit: "count"
+    scope: cluster
+    meaning: >-
+      Failures besides those of messages that make the gate red
+    source: gate/
+  - name: gate_latency_breaches
+    title: breaches of a latency limit during the run
+    unit: "count"
+    scope: cluster
+    meaning: >-
+      Every 5 s the gate checks its limits on what it has measured so far, and one breach makes it red
+    source: gate/
+  - name: gate_drained
+    title: sends and queues drained after the load
+    unit: "bool"
+    scope: cluster
+    meaning: >-
+      Every send got its answer, and the servers' queues were no longer than at the start
+    source: gate/
+  - name: gate_passed
+    title: the gate was green
+    unit: "bool"
+    scope: cluster
+    meaning: >-
+      Its own outcome is clean
+    source: gate/
+  - name: gate_lost_pace
+    title: the gate's load generator lost its pace
+    unit: "bool"
+    scope: cluster
+    meaning: >-
+      Its coordinator gave up because it could not grant each worker its sends within a second
+    source: gate/
+  - name: gate_time_outside_servers
+    title: mean time of a send outside the servers
+    unit: "s"
+    scope: cluster
+    meaning: >-
+      The mean of an attempt at the gate's clients, less that in the servers
+    source: gate/
+  - name: gate_late_only_at_clients
+    title: late sends that the servers handled in time
+    unit: "share"
+    scope: cluster
+    meaning: Of the attempts that took over 1 s at the gate's clients, those that did not in the servers
+    source: gate/
+  - name: gate_creation_mean
+    title: mean time to create a channel
+    unit: "s"
+    scope: cluster
+    meaning: >-
+      Of the sends that created one; it includes up to 500 ms in which a batch of creations is collected
+    source: metrics/
+  - name: gate_hot_creating_share
+    title: slow hot sends that created their channel
+    unit: "share"
+    scope: cluster
+    meaning: >-
+      The slow creations that no cold send accounts for, over the hot sends above their p99 limit
+    source: gate/
+  - name: gate_node_standstill
+    title: time in which the node did not run
+    unit: "s"
+    scope: node
+    meaning: >-
+      From the timer ticks that it counted fewer than its peers
+    source: metrics/

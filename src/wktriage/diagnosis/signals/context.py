@@ -19,7 +19,7 @@ from typing import Any, NamedTuple, TypeVar
 from wktriage.bundle import logs
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.logs import Template
-from wktriage.bundle.readers import health, host_cpu, jsonl, status, usage
+from wktriage.bundle.readers import gate, health, host_cpu, jsonl, status, usage
 from wktriage.bundle.readers.jsonl import exact_sum
 from wktriage.bundle.readers.usage import UsageSample
 from wktriage.core.model import Citation, Signal, SignalSet, Value
@@ -63,6 +63,7 @@ class _Reader(NamedTuple):
 
 _OF_RUN: dict[str, _Reader] = {}
 _OF_NODES: dict[str, _Reader] = {}
+_OF_GATE: dict[str, _Reader] = {}
 
 
 def of_run(*names: str, why: str = MISSING) -> Callable[[F], F]:
@@ -89,6 +90,20 @@ def of_nodes(*names: str, cluster: str = "", why: str = MISSING) -> Callable[[F]
         _OF_NODES.update(dict.fromkeys(names, _Reader(names, read, why)))
         for name in names if cluster else ():
             of_run(name, why=why)(partial(of_known, name=name, how=cluster))
+        return read
+
+    return register
+
+
+def of_gate(*names: str, why: str = MISSING) -> Callable[[F], F]:
+    """Register a function for these signals in a run of WuKongIM's gate, in place of any other.
+
+    It gets the context, the gate's account of its run, and a node's name or "".
+    """
+
+    def register(read: F) -> F:
+        reader = _Reader(names, lambda ctx, node: read(ctx, gate.read(ctx.bundle), node), why)
+        _OF_GATE.update(dict.fromkeys(names, reader))
         return read
 
     return register
@@ -250,7 +265,8 @@ class Context:
 
     def _read(self, name: str, node: str | None) -> None:
         """Call the function for a signal, and store all signals that it returns."""
-        readers = _OF_RUN if node is None else _OF_NODES
+        replaced = _OF_GATE if gate.read(self.bundle) else {}
+        readers = replaced if name in replaced else _OF_RUN if node is None else _OF_NODES
         names, read, why = readers.get(name, _Reader((name,), lambda ctx, node: MISSING, MISSING))
         try:
             found = read(self, node or "")
@@ -258,7 +274,7 @@ class Context:
             if self._strict:
                 raise
             found = f"the evidence could not be read ({type(error).__name__})"
-        for each in names:
+        for each in (each for each in names if readers is replaced or each not in replaced):
             one = found.get(each, why) if isinstance(found, Mapping) else found
             self._state(each, node, one, why)
 

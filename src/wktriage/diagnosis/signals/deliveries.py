@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from wktriage.bundle import layout
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.readers import gate
 from wktriage.bundle.readers.jsonl import exact_sum, number
 from wktriage.core.durations import parse_rate
 from wktriage.core.model import Citation
@@ -79,7 +80,10 @@ def _read(ctx: Context) -> Deliveries:
     # The last scrape of a node that is gone still has its users, but the others took its slots.
     complete = cuts if all(ctx.metrics.after(node) for node in ctx.nodes) else cuts[:-1]
     outage = presence.find_outage(complete)
-    account = account_for(cuts, _traffic(ctx), delays)
+    # The gate repeats a send that times out. It is then acknowledged twice, but delivered once.
+    gate_run = gate.read(ctx.bundle)
+    retried = gate_run and any(cut.messages.retry_attempts for cut in gate_run.cuts)
+    account = None if retried else account_for(cuts, _traffic(ctx), delays)
     if outage and outage.only_at_start and not ctx.number("recv_errors"):
         # Users may have connected just before the first scrape, as those of wkbench do. Then only
         # a loss that ends with the outage tells missing routes from a gauge that is behind.

@@ -57,6 +57,7 @@ SERIES_FAMILIES = (
 """Families that are read from every scrape. They are few, as an hour has 360 scrapes per node."""
 
 ACTIVE = P + "gateway_connections_active"
+ADMISSIONS = P + "runtime_pool_admission_total"
 ANTS_CAPACITY = P + "ants_pool_capacity"
 APPEND_STAGE = P + "channelv2_append_stage_duration_seconds"
 APPEND_WAIT = P + "channelv2_append_wait_stage_duration_seconds"
@@ -86,6 +87,7 @@ FAMILIES = (
 copies of the channelv2_ families: one of them is exported, but always empty."""
 
 NEEDLES = {
+    ADMISSIONS: b'pool="reactor_0",priority="low"',  # Only the timer's ticks have this priority.
     EFFECT_ITEMS: b"_sum{",
     WRITER_ITEMS: b'kind="post_commit_backlog"',
     P + "runtime_pool_wait_duration_seconds": b'result="ok"',
@@ -154,10 +156,10 @@ class Metrics:
         return scrape if scrape.last_family else None
 
     def _before(self, node: str) -> Scrape | None:
-        return self._load(self.file(node, before=True), FAMILIES)
+        return self._load(self.file(node, before=True), (*FAMILIES, ADMISSIONS))
 
     def _after(self, node: str) -> Scrape | None:
-        return self._own(node, self._load(self.file(node), FAMILIES))
+        return self._own(node, self._load(self.file(node), (*FAMILIES, ADMISSIONS)))
 
     def _own(self, node: str, scrape: Scrape | None) -> Scrape | None:
         """Return the scrape, or None if another node answered at this node's address."""

@@ -91,6 +91,9 @@ def verdict_rows(
     healthy = verdict["category"] == HEALTHY
     # The headline and the table of loose traces have their findings.
     loose_traces = "critical_path" in verdict and queries.is_pasted(verdict)
+    # Under a load that is not ours, creating channels may be intended: then the line is the answer.
+    creates = any(step["name"] == "channel_creation" for step in verdict["walk"])
+    shows_path = loose_traces or (creates and verdict["scenario"]["mode"] == "attached")
     findings = [
         finding["text"]
         for position, finding in queries.by_position(verdict).items()
@@ -107,13 +110,16 @@ def verdict_rows(
         (0, [("TAMPERED", "; ".join(verdict_text.tampered(verdict)))]),
         (0, _answer(verdict)),
         (2, [("changed", verdict["findings"][0]["text"])] if changed else []),
-        (2, _source(source)),
+        (0 if "gate" in verdict else 2, _source(source)),
+        (0, verdict_text.gate_rows(verdict)),
+        (0, _reason(verdict, "stages", "stages")),
+        (7 if "gate" in verdict else 0, _reason(verdict, "queues", "queues")),
         (0 if verdict["component"] == "presence" else 4, _reason(verdict, "deliveries", "step")),
         (2 if verdict["component"] == "node_process" else 4, _reason(verdict, "routes", "also")),
         (0, _first("unknown", _uncounted(verdict))),
         (
-            0 if loose_traces else 2,
-            critical_path.rows(verdict) if loose_traces or _asks_where(verdict) else [],
+            0 if shows_path else 2,
+            critical_path.rows(verdict) if shows_path or _asks_where(verdict) else [],
         ),
         (0, compared if "changes" in verdict else []),
         (0, [(label, text) for label, text in source if label == DIFF][:1]),
@@ -189,6 +195,10 @@ def _answer(verdict: Verdict) -> list[Row]:
         return [(None, f"{_IN_CODE['panic']}  {headline}")]
     if queries.has_grown(verdict):
         state = "SLOWER"
+    if "gate" in verdict:
+        failed = any(kind.startswith("failed") for kind in verdict["symptom"]["missed"])
+        state = "FAILING" if failed and state == "SLOW" else state
+        return [(None, f"{state}  {verdict['gate']['criteria']}"), _gate_cause(verdict, headline)]
     if category == ABSTAIN:
         return [(None, f"{state}  {headline}")]
     if category == HEALTHY:
@@ -211,6 +221,13 @@ def _answer(verdict: Verdict) -> list[Row]:
         label = seen if unexplained else "cause"
         return [(None, f"{state}  {'; '.join(noticed)}"), (label, headline), where]
     return [(None, f"{state}  {headline}"), where]
+
+
+def _gate_cause(verdict: Verdict, headline: str) -> Row:
+    """Return the row below a gate's criteria. Without a problem or a lead, it is empty."""
+    if verdict["category"] in (HEALTHY, ABSTAIN) or verdict["decided_by"] == "unexplained":
+        return "seen", headline if verdict["walk"] else ""
+    return "cause", f"{headline} ({verdict_text.how_sure(verdict)})"
 
 
 def _achieved(verdict: Verdict) -> str:
@@ -260,6 +277,8 @@ def _stops(verdict: Verdict) -> list[Row]:
 def _next(verdict: Verdict, step: verdict_text.NextStep) -> list[Row]:
     proposed, place = verdict["next_experiment"], queries.cause(verdict)
     text, command = step.change, step.command
+    if "gate" in verdict:
+        return [("next", text), (COMMAND, command or "")]
     if verdict["hypothesis"]["id"] == "changed":
         text = _LEAD
     elif verdict["category"] == HEALTHY and proposed["command"] == proposed["experiment"]:
@@ -286,7 +305,7 @@ def _capacity(verdict: Verdict, stack: Mapping[str, str]) -> list[Row]:
     """Offer to find the limit of a full host, unless other programs filled it."""
     isolates = verdict["next_experiment"]["kind"] == "isolate"
     by_the_load = isolates or verdict["hypothesis"]["id"] == "more_cpu"
-    if verdict["category"] != "local_capacity" or not by_the_load:
+    if verdict["category"] != "local_capacity" or not by_the_load or "gate" in verdict:
         return []
     stopped = any(stop["id"] == "baseline_failed" for stop in verdict["hard_stops"])
     command = verdict_text.completed(LIGHT_CAPACITY if stopped else "wktriage capacity", stack)

@@ -279,7 +279,9 @@ def details(verdict: Verdict) -> list[tuple[str | None, str]]:
     lines: list[tuple[str | None, str | None]] = [
         (None, f"REPLAY of {replay}" if replay else None),
         *(("TAMPERED", text) for text in tampered(verdict)),
+        (None, verdict["gate"]["criteria"] if "gate" in verdict else None),
         (None, verdict["headline"]),
+        *gate_rows(verdict),
         ("impact", impact(verdict)),
         ("where", where(verdict)),
         ("since", since(verdict)),
@@ -303,9 +305,24 @@ def details(verdict: Verdict) -> list[tuple[str | None, str]]:
     return [(label, text) for label, text in lines if text and label not in left_out]
 
 
+def gate_rows(verdict: Verdict) -> list[tuple[str, str]]:
+    """Return label and text of what is said about a run of WuKongIM's gate, after its criteria."""
+    if (gate := verdict.get("gate")) is None:
+        return []
+    rows = {"at fault": gate["fault"], "the gate": gate["disagreement"], "changed": gate["changed"]}
+    return [(label, text) for label, text in rows.items() if text]
+
+
 def unchecked(verdict: Verdict) -> list[str]:
     """Return the checks that were due and could not be made, if the run is inconclusive."""
     due = [f"{row['what']}: {row['why']}" for row in verdict["unknown"] if row["due"]]
+    if "gate" in verdict and verdict["category"] != "insufficient_evidence":
+        # A file that the gate's folder lacks is named whatever the verdict is.
+        return [
+            row["why"][:1].upper() + row["why"][1:]
+            for row in verdict["unknown"]
+            if row["check"] == "gate_files"
+        ]
     return due if verdict["category"] == "insufficient_evidence" else []
 
 

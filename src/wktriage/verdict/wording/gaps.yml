@@ -9,6 +9,11 @@ Gap: >-
 # Why, by the code of a Lack. A template has its fields.
 only_clients: the report has no evidence of the servers
 wkbench_failed: wkbench reports that its run failed
+gate_missing: the gate's folder lacks {{ names | some }}
+gate_damaged: "cut off, changed or not understood: {{ names | some }}"
+gate_newer: "in a format that this version does not know: {{ names | some }}"
+gate_failed: the gate did not pass its run ({{ detail }})
+gate_not_profiled: the gate only takes profiles when its rate drops or a send fails
 reference_missing: a file in references/ is missing
 damaged: "missing or damaged: {{ names | some }}"
 not_fetched: "{{ names[0] }} could not be fetched: {{ detail }}"
@@ -47,6 +52,7 @@ not_measured: "Could not check {{ meters[detail].of }}: a run lacks the evidence
 words:
   checks:
     run: how the run was set up and how it ended
+    gate_files: all that the gate recorded
     sends: errors and latency of sends
     deliveries: deliveries
     delivery_steps: whether all deliveries were

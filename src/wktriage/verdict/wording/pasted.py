@@ -29,10 +29,11 @@ from wktriage.diagnosis.pasted import (
     program_of,
 )
 from wktriage.diagnosis.reading import Reading
+from wktriage.diagnosis.scrapes import of_pasted
 from wktriage.diagnosis.text import clean, counted, show
 from wktriage.profiles import stacks, waiting
 from wktriage.profiles.stacks import Stack
-from wktriage.verdict.wording import critical_path, explanation, findings
+from wktriage.verdict.wording import critical_path, explanation, findings, scrapes
 from wktriage.verdict.wording.evidence_summary import evidence_lines
 from wktriage.verdict.wording.templates import say
 
@@ -86,9 +87,13 @@ def answer(reading: Reading, proposed: NextExperiment) -> explanation.Wording:
     decision = reading.decision
     bundle, listed, read = decision.bundle, decision.listed, _how_read(decision.bundle)
     of_runs = evidence_lines(bundle, decision.observed.signals, listed)
+    scraped = of_pasted(bundle)
     first = next(iter(decision.worth_fixing or listed), None)
     if reading.paths and (first is None or is_on_path(first)):
         headline, action = critical_path.answer(reading.paths, first)
+        step = _by_hand(proposed, action)
+    elif bundle.scrapes and first is None:
+        headline, action = scrapes.answer(scraped)
         step = _by_hand(proposed, action)
     elif (results := lines_read(bundle)[BENCHMARK]) and (not first or first.kind == "error"):
         headline = say("pasted_benchmarks", results=results, error=first and findings.text(first))
@@ -97,10 +102,13 @@ def answer(reading: Reading, proposed: NextExperiment) -> explanation.Wording:
         headline, step = _headline(bundle, listed), _next_step(bundle, listed, proposed)
     return explanation.Wording(
         headline,
-        _reasons(bundle, listed, headline),
+        [*_reasons(bundle, listed, headline), *scrapes.stages(scraped), *scrapes.queues(scraped)],
         step,
         dict.fromkeys(of_runs, "none")
-        | {"read": read, "app_logs" if bundle.texts else "pprof": read},
+        | {
+            "read": read,
+            "app_logs" if bundle.texts else "metrics" if bundle.scrapes else "pprof": read,
+        },
     )
 
 
@@ -112,6 +120,8 @@ def _how_read(bundle: Bundle) -> str:
         found = traced(bundle)
         messages = {journey: costs.messages for journey, costs in found.costs.items()}
         parts.append(say("path_read", read=found.files, unread=found.unread, messages=messages))
+    if bundle.scrapes:
+        parts.append(say("scraped_read", files=len(bundle.scrapes), times=of_pasted(bundle)))
     if lines:
         files = f" in {len(bundle.texts)} files" if bundle.texts[1:] else ""
         kinds = ", ".join(f"{show(number)} {kind}" for kind, number in lines.items())
@@ -179,7 +189,7 @@ def _reasons(bundle: Bundle, listed: Sequence[Finding], headline: str) -> list[R
     texts = list(cited)
     if not texts:
         files = [file for file in bundle.files if layout.is_evidence(file) or file in bundle.texts]
-        files, texts = [*bundle.execution_traces, *files], [headline]
+        files, texts = [*bundle.execution_traces, *bundle.scrapes, *files], [headline]
         cited[texts[0]] = tuple(bundle.cite(file) for file in files[:LISTED] if bundle.sha256(file))
     return [
         Reason(

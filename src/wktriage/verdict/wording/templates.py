@@ -24,6 +24,8 @@ FILES = (
     "critical_path.yml",
     "growth.yml",
     "gaps.yml",
+    "gate.yml",
+    "scrapes.yml",
     "deliveries.yml",
     "advice.yml",
     "evidence.yml",

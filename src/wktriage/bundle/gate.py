@@ -1,0 +1,229 @@
+"""Makes a bundle of the folder that WuKongIM's pull request gate uploads.
+
+The nodes' scrapes, logs and profiles get their usual names, and the gate's own reports go below
+``gate/``. Its binaries, the nodes' data and the files that it copies from the checkout stay out.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import tempfile
+from collections.abc import Iterable, Iterator
+from itertools import islice
+from pathlib import Path
+
+import msgspec
+
+from wktriage.bundle import foreign, layout
+from wktriage.bundle.files import FILES_CAP, SIZE_CAP, EvidenceFiles
+from wktriage.bundle.readers import gate, prom
+from wktriage.bundle.readers.gate import ALLOWED_SHARES, LATENCY_CRITERIA, Flaw
+from wktriage.core.errors import UsageError
+from wktriage.core.json_files import write_object
+from wktriage.core.times import parse_time
+from wktriage.core.topology import api_node
+from wktriage.request import scenarios
+from wktriage.request.request import new_bundle_id
+
+SCENARIO = "chat-lifecycle"
+NODE_IDS = (1, 2, 3)
+CHECKSUMS = "evidence/checksums.sha256"
+NO_EVIDENCE = ("bin/", "data/", "config/", "chat-lifecycle.yaml")
+"""What is never read of the folder. Binaries and data are about 2 GB, and all the rest 20 MB."""
+TOKEN_VARIABLES = ("WK_BENCH_API_TOKEN", "WK_BENCH_WORKER_TOKEN")
+DEFAULT_THROUGHPUT_PERCENT = 90
+"""MINIMUM_THROUGHPUT_PERCENT of the script, for a folder without local-step.json."""
+
+_REPORTS = (gate.RESULT, gate.FINAL, gate.WARMED_UP)
+_ALWAYS_WRITTEN = (gate.COORDINATOR_LOG, gate.TIMELINE, gate.IDENTITY, gate.CONTINUITY)
+_MARKS = (gate.RESULT, gate.FINAL, gate.IDENTITY, gate.CONTINUITY)
+_KNOWN_FORMATS = {
+    "wukongim/chat-lifecycle-diagnostic-status/v1",
+    "wukongim/chat-lifecycle-graceful-stop-status/v1",
+    "wukongim/chat-lifecycle-local-evidence/v1",
+    "wukongim/chat-lifecycle-local-step/v1",
+    "wukongim/chat-lifecycle-measured-host-overlap/v1",
+    "wukongim/chat-lifecycle-report/v4",
+    "wukongim/chat-lifecycle-threshold-pprof-status/v1",
+    "wukongim/chat-lifecycle-thresholds/v1",
+    "wukongim/chat-lifecycle-unified-timeline/v1",
+    "wukongim/chat-lifecycle-worker-cut-query/v1",
+    "wukongim.chat_lifecycle.run_start/v1",
+    "wukongim.local_threshold_pprof/v1",
+}
+"""The formats that the gate's files state, as of WuKongIM b249d3a61."""
+_STATED_FORMAT = re.compile(
+    r'(?:schema|schema_version|threshold_version)(?:": ?"|\t)([^"\n]+)["\n]'
+)
+_OF_NODES = {
+    r"logs/node([123])/(app|warn|error)\.log": r"logs/\2/wk-node\1.log",
+    r"logs/service-([123])\.log": r"logs/compose/wk-node\1.log",
+    r"logs/(worker-[123]\.log)": r"logs/compose/\1",
+    r"evidence/threshold-pprof/profiles/node-([123]-(?:(?:cpu|heap)\.pb\.gz|goroutine\.txt))": (
+        r"pprof/node\1"
+    ),
+    r"metrics/host-(?:node-1|load)-(?:before|after|sample-\d+)\.prom": rf"{layout.GATE}/\g<0>",
+}
+"""Other files that a bundle takes over, with their names there. All processes share one host."""
+
+
+def roots(paths: Iterable[str]) -> list[str]:
+    """Return the folders among these paths that hold a run of the gate: "", or with a final /."""
+    marked = ((path, mark) for path in paths for mark in _MARKS if f"/{path}".endswith(f"/{mark}"))
+    return sorted({path.removesuffix(mark) for path, mark in marked})
+
+
+def find(folder: Path) -> Path | None:
+    """Return the gate's folder at or below ``folder``. Raises UsageError if there are several."""
+    # A bundle that was made of such a folder has the same marks.
+    found = [
+        root
+        for root in roots(EvidenceFiles(folder).files)
+        if not (folder / root / gate.FLAWS).exists()
+    ]
+    if found[1:]:
+        raise UsageError(f"there are several runs of the gate: give one of {', '.join(found[:9])}")
+    return folder / found[0] if found else None
+
+
+def to_bundle(folder: Path, runs_dir: Path) -> Path | None:
+    """Make a bundle in ``runs_dir``; None if the gate ended before it started its load.
+
+    Raises UsageError if the evidence is too large, or nothing says when it was measured.
+    """
+    files = EvidenceFiles(folder)
+    files.keep_only([file for file in files.files if not file.startswith(NO_EVIDENCE)])
+    if not any(map(files.exists, (*_REPORTS, gate.TIMELINE, gate.COORDINATOR_LOG))):
+        return None
+    if sum(map(files.size, files.files)) > SIZE_CAP:
+        raise UsageError(
+            "the gate's evidence is larger than 2 GiB: remove logs that are not needed"
+        )
+    times = _scrape_times(files)
+    first = "before" if "before" in times else "warmup-before"
+    start, end = times.get(first, 0.0), max(times.values(), default=0.0)
+    if not 0 < start < end:
+        raise UsageError(
+            f"{gate.TIMELINE} and metrics/ show no finished run of the gate: if it still runs, "
+            "wait for its end; if it was cancelled, classify its folder logs/"
+        )
+    names = {ours: theirs for theirs, ours in _names(files, times, first)}
+    identity = dict(
+        re.findall(r"(?m)^(\w+)\t(\w+)$", files.read_text(gate.IDENTITY, 1 << 16) or "")
+    )
+    # The lines of an edited checkout are not those of its commit.
+    commit = identity.get("source_revision") if identity.get("source_dirty") == "false" else None
+    bundle = runs_dir / new_bundle_id(SCENARIO)
+    with tempfile.TemporaryDirectory(prefix="wktriage-") as temporary:
+        work = Path(temporary)
+        flaws = _flaws(files, names.values())
+        for ours, theirs in names.items():
+            # A scrape that was emptied later does not show that its node gave no answer.
+            if files.size(theirs) or theirs not in flaws.get("damaged", ()):
+                _copy(files, theirs, work / ours)
+        write_object(work / gate.in_bundle(gate.FLAWS), flaws)
+        foreign.make(
+            bundle,
+            layout.LOAD_TOOL,
+            work,
+            (start, end),
+            [api_node(number, layout.LOAD_TOOL, f"node-{number}") for number in NODE_IDS],
+            scenario=_scenario(gate.typed(files.read_json(gate.RESULT), gate.GateResult)),
+            code=(commit, identity.get("wukongim_binary_sha256")),
+            secrets=[os.environ[name] for name in TOKEN_VARIABLES if os.environ.get(name)],
+        )
+    return bundle
+
+
+def _scrape_times(files: EvidenceFiles) -> dict[str, float]:
+    """Return when the nodes were scraped (epoch seconds) by phase, such as "sample-2"."""
+    times = {}
+    for _, line in islice(files.lines(gate.TIMELINE), FILES_CAP):
+        row = re.match(r"(\S+)\t([a-z0-9-]{1,40})\tnode-\d\t", line.decode(errors="replace"))
+        if row and (time := parse_time(row[1])):
+            times[row[2]] = time
+    # Without the timeline, a scrape's last garbage collection tells its time to a few seconds.
+    for phase in {"warmup-before", "before", "after"} - times.keys():
+        for number in NODE_IDS:
+            data = files.read_bytes(f"metrics/node-{number}-{phase}.prom", prom.SCRAPE_CAP)
+            for point in prom.parse(data or b"", [prom.LAST_GC]).points(prom.LAST_GC):
+                times[phase] = max(times.get(phase, 0.0), point.value)
+    return times
+
+
+def _names(files: EvidenceFiles, times: dict[str, float], first: str) -> Iterator[tuple[str, str]]:
+    """Yield each file for the bundle with its name there. ``first`` is the first scrape's phase."""
+    for file in (*_ALWAYS_WRITTEN, *filter(files.exists, _REPORTS)):
+        yield file, gate.in_bundle(file)
+    for file in files.files:
+        for theirs, ours in _OF_NODES.items():
+            if match := re.fullmatch(theirs, file):
+                yield file, match.expand(ours)
+    samples = [phase for phase in times if phase.startswith("sample-")]
+    drained = [phase for phase in times if phase.startswith("product-drain")]
+    for number in NODE_IDS:
+        scrape = f"metrics/node-{number}-{{}}.prom".format
+        yield scrape(first), f"metrics/node{number}-before.prom"
+        # The script also empties its last scrape if two counters in it disagree.
+        closing = [scrape(phase) for phase in ("after", *drained[-1:])]
+        yield next(filter(files.size, closing), closing[0]), f"metrics/node{number}.prom"
+        # The last sample is taken together with the last scrape, after the clients have left.
+        for phase in samples[:-1]:
+            yield scrape(phase), f"metrics/series/node{number}/{round(1000 * times[phase])}.prom"
+
+
+def _copy(files: EvidenceFiles, name: str, target: Path) -> None:
+    """Copy a file if it exists. The script leaves an empty scrape if a node does not answer."""
+    target.parent.mkdir(parents=True, exist_ok=True)
+    if files.exists(name) and not files.size(name) and name.startswith("metrics/node"):
+        Path(f"{target}.err").write_text("the gate got no answer\n")
+    elif files.exists(name):
+        shutil.copyfile(files.root / name, target)
+
+
+def _flaws(files: EvidenceFiles, needed: Iterable[str]) -> dict[str, list[str]]:
+    """Return the files that can't be trusted, by their flaw. The gate lists all with a checksum."""
+    listed = re.findall(
+        r"(?m)^([0-9a-f]{64})  (.{1,200})\n", files.read_text(CHECKSUMS, 1 << 22) or ""
+    )
+    checksums = {file: digest for digest, file in listed if not file.startswith(NO_EVIDENCE)}
+    flaws: dict[str, Flaw] = {}
+    for file in dict.fromkeys((*needed, CHECKSUMS, *checksums)):
+        if not files.exists(file):
+            flaws[file] = "missing"
+        elif file in checksums and checksums[file] != files.sha256(file):
+            flaws[file] = "damaged"
+        elif file not in checksums and file != CHECKSUMS:
+            flaws[CHECKSUMS] = "damaged"
+    flaws |= {file: "newer" for file in files.files if _is_newer(files, file)}
+    return {flaw: [file for file in flaws if flaws[file] == flaw] for flaw in flaws.values()}
+
+
+def _is_newer(files: EvidenceFiles, file: str) -> bool:
+    """Return whether a file states an unknown format, or is a whole report that states none."""
+    if not file.endswith((".json", ".tsv")):
+        return False
+    stated = set(_STATED_FORMAT.findall(files.read_text(file, 1 << 16) or ""))
+    report = files.read_json(file) if file in _REPORTS else None
+    unstated = report is not None and report.keys().isdisjoint(("schema", "schema_version"))
+    return unstated or bool(stated - _KNOWN_FORMATS)
+
+
+def _scenario(result: gate.GateResult | None) -> scenarios.Scenario:
+    """Return the gate's criteria, as ``wkbench report local-chat-lifecycle-step`` applies them."""
+    throughput = result.minimum_throughput_percent if result else DEFAULT_THROUGHPUT_PERCENT
+    criteria = [
+        *((name, "==", 0) for name in ("send_errors", "recv_errors", "gate_failed_operations")),
+        *((name, "<=", ALLOWED_SHARES[limit]) for name, (_, limit) in LATENCY_CRITERIA.items()),
+        ("achieved_rate_ratio", ">=", throughput / 100),
+        ("gate_latency_breaches", "==", 0),
+        ("gate_drained", "==", True),
+    ]
+    return msgspec.structs.replace(
+        scenarios.load(foreign.SCENARIO),
+        name=SCENARIO,
+        purpose="A run of WuKongIM's own gate, judged by its own thresholds.",
+        success={"all": [{"signal": s, "op": op, "value": value} for s, op, value in criteria]},
+    )

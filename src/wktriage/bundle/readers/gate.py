@@ -1,0 +1,319 @@
+"""Reads what WuKongIM's pull request gate (its chat-lifecycle shakeout script) says about its run.
+
+Files have their paths in the gate's folder; a bundle has them below ``gate/``. The gate's counters
+and histograms count from the start of its warm-up, so what it measured is the difference between
+``final.json`` and ``qualification.json``, which it writes when the warm-up ends.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import deque
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from typing import Annotated, Literal, NamedTuple, TypeVar
+
+import msgspec
+from msgspec import Meta, Struct
+
+from wktriage.bundle import layout
+from wktriage.bundle.files import EvidenceFiles
+from wktriage.bundle.readers.prom import EMPTY, Histogram
+from wktriage.core.json_files import parse_object
+from wktriage.core.times import parse_time
+
+RESULT, FINAL, WARMED_UP = "local-step.json", "report/final.json", "report/qualification.json"
+COORDINATOR_LOG, TIMELINE = "logs/coordinator.log", "evidence/timeline.tsv"
+IDENTITY, CONTINUITY = "evidence/identity.tsv", "evidence/process-continuity.tsv"
+FLAWS = "flaws.json"
+"""Our own file: which files of the folder could not be trusted when the bundle was made."""
+
+Flaw = Literal["missing", "damaged", "newer"]
+Operation = Literal["hot", "cold", "sync"]
+"""Sends to a loaded channel, sends that create or load theirs, and a login's conversation sync."""
+OPERATIONS: tuple[Operation, ...] = ("hot", "cold", "sync")
+ALLOWED_SHARES = {"p99": 0.01, "p999": 0.001}
+"""The share of the operations that may take longer than the limit of each percentile."""
+LATENCY_CRITERIA: Mapping[str, tuple[Operation, str]] = {
+    "gate_hot_over_p99": ("hot", "p99"),
+    "gate_hot_over_p999": ("hot", "p999"),
+    "gate_cold_over_p99": ("cold", "p99"),
+    "gate_cold_over_p999": ("cold", "p999"),
+    "gate_sync_over_p99": ("sync", "p99"),
+    "gate_sync_over_p999": ("sync", "p999"),
+}
+"""Operation and percentile of each signal that is the share above one of the gate's limits."""
+
+NANOSECONDS = 1e9
+_Count = Annotated[int, Meta(ge=0, le=2**63 - 1)]
+_Word = Annotated[str, Meta(pattern=r"^[a-z0-9_]{0,80}\Z")]
+_Counts = Annotated[list[_Count], Meta(min_length=1, max_length=100)]
+_Document = TypeVar("_Document")
+
+
+class GateResult(Struct):
+    """local-step.json: the verdict that makes the job red or green."""
+
+    outcome: _Word
+    reason: _Word
+    offered_rate_per_second: _Count
+    minimum_throughput_percent: _Count
+    measured_duration_seconds: Annotated[float, Meta(ge=0, le=1e9)]
+    qualification_reached: bool
+    product_queue_evidence_complete: bool
+    product_queues_converged: bool
+
+
+class Latencies(Struct):
+    """A histogram of the gate's clients. Each bucket counts only its own observations."""
+
+    count: _Count
+    sum_nanos: _Count
+    bucket_upper_nanos: _Counts
+    buckets: _Counts
+
+    def since(self, earlier: Latencies | None) -> Histogram | None:
+        """Return what was added after ``earlier``, in seconds; None if the counts contradict."""
+        bounds = self.bucket_upper_nanos
+        earlier = earlier or Latencies(0, 0, bounds, [0] * len(bounds))
+        added = [now - then for now, then in zip(self.buckets, earlier.buckets, strict=False)]
+        same_buckets = earlier.bucket_upper_nanos == sorted(bounds) and len(added) == len(bounds)
+        if not same_buckets or min(added) < 0 or sum(added) != self.count - earlier.count:
+            return None
+        buckets = tuple(zip((bound / NANOSECONDS for bound in bounds), added, strict=True))
+        return Histogram(sum(added), (self.sum_nanos - earlier.sum_nanos) / NANOSECONDS, buckets)
+
+
+class Messages(Struct):
+    """The clients' counters. A send is ``terminal`` when it has failed for good."""
+
+    sent: _Count
+    send_acknowledged: _Count
+    retry_attempts: _Count
+    terminal: _Count
+    losses: _Count
+    duplicates: _Count
+    corruptions: _Count
+    sequence_regressions: _Count
+
+
+class _PercentileLimits(Struct):
+    p99: _Count
+    p999: _Count
+
+
+class _LatencyLimits(Struct):
+    hot: _PercentileLimits = msgspec.field(name="hot_sendack")
+    cold: _PercentileLimits
+    sync: _PercentileLimits
+
+
+class _Thresholds(Struct):
+    latency: _LatencyLimits
+
+
+class _ClientLatencies(Struct):
+    hot_sendack: Latencies
+    cold_first_create_sendack: Latencies
+    full_sync: Latencies
+    send_pending_to_write: Latencies
+    send_write_to_ack: Latencies
+    warnings: dict[Operation, _Count]
+
+
+class _Lifecycle(Struct):
+    product_failures: _Count
+    reheat_latency: Latencies
+
+
+class _CountedOverLimits(Struct, rename={"p99": "AboveP99", "p999": "AboveP999"}):
+    p99: _Count
+    p999: _Count
+
+
+class _Sync(Struct):
+    failures: _Count
+    thresholds: _CountedOverLimits
+
+
+class _Creations(Struct):
+    errors: _Count
+
+
+class _Capacity(Struct):
+    samples: _Count
+    cpu_high_samples: _Counts
+    host_cpu_percent_basis_points: _Counts
+
+
+class _Resources(Struct):
+    capacity: _Capacity
+
+
+class GateReport(Struct):
+    """What we use of final.json and qualification.json."""
+
+    thresholds: _Thresholds
+    messages: Messages
+    latency: _ClientLatencies
+    lifecycle: _Lifecycle
+    sync: _Sync
+    meta_create: _Creations
+    resources: _Resources
+
+    def histograms(self, name: str) -> list[Latencies]:
+        """Return those of an operation, or of an attempt's time ``unwritten`` or ``unanswered``."""
+        return {
+            "hot": [self.latency.hot_sendack],
+            "cold": [self.latency.cold_first_create_sendack, self.lifecycle.reheat_latency],
+            "sync": [self.latency.full_sync],
+            "unwritten": [self.latency.send_pending_to_write],
+            "unanswered": [self.latency.send_write_to_ack],
+        }[name]
+
+
+class _LoggedCut(Struct):
+    at: str
+    cut: str
+    messages: Messages
+
+
+class Cut(NamedTuple):
+    """The counters that the coordinator logs every 5 s; ``time`` is in epoch seconds."""
+
+    line: int
+    time: float
+    kind: str
+    messages: Messages
+
+
+class Ending(NamedTuple):
+    """The coordinator's last line, such as ``outcome=harness_invalid coordinator_code=grant``."""
+
+    line: int
+    codes: Mapping[str, str]
+
+    @property
+    def is_early(self) -> bool:
+        """Whether the coordinator gave up by itself, and was not stopped by the script."""
+        return self.codes.get("outcome") not in ("operator_stop", "pass")
+
+
+@dataclass(frozen=True)
+class GateRun:
+    """The gate's own account. A file that is None is in ``flaws``, or was never due.
+
+    ``cuts`` are the one after the warm-up (or the first) and the last. ``dead`` has the line in
+    CONTINUITY of each process that was gone at the end, by names such as "worker-2".
+    """
+
+    result: GateResult | None
+    warmed_up: GateReport | None
+    final: GateReport | None
+    cuts: list[Cut]
+    ending: Ending | None
+    dead: Mapping[str, int]
+    flaws: Mapping[str, Flaw]
+
+    @property
+    def passed(self) -> bool:
+        """Whether the gate itself is known to be green."""
+        return self.result is not None and self.result.outcome == "clean"
+
+    def limit(self, operation: Operation, percentile: str) -> float | None:
+        """Return a limit of the gate in seconds; None without any report."""
+        if (report := self.final or self.warmed_up) is None:
+            return None
+        return int(getattr(getattr(report.thresholds.latency, operation), percentile)) / NANOSECONDS
+
+    def share_over_limit(self, operation: Operation, percentile: str) -> float | None:
+        """Return the share (0 to 1) of :meth:`latencies` above a limit; None if it is unknown."""
+        observed, limit = self.latencies(operation), self.limit(operation, percentile)
+        if not (self.final and observed and limit):
+            return None
+        if operation != "sync":
+            return (observed.share_above(limit) or 0.0) if limit in dict(observed.buckets) else None
+        # No bucket ends at the syncs' limit of 3 s, so the gate counts them by itself.
+        over: int = getattr(self.final.sync.thresholds, percentile)
+        over -= getattr(self.warmed_up.sync.thresholds, percentile) if self.warmed_up else 0
+        return over / max(1, observed.count) if 0 <= over <= observed.count else None
+
+    def latencies(self, name: str) -> Histogram | None:
+        """Return a histogram of the time after the warm-up, or of a run that ended within it."""
+        if self.final is None or (self.warmed_up is None and WARMED_UP in self.flaws):
+            return None
+        total = EMPTY
+        for position, latest in enumerate(self.final.histograms(name)):
+            earlier = self.warmed_up.histograms(name)[position] if self.warmed_up else None
+            if (added := latest.since(earlier)) is None:
+                return None
+            total += added
+        return total
+
+
+def in_bundle(file: str) -> str:
+    """Return where a bundle has a file of the gate. Redaction takes a .tsv for configuration."""
+    return f"{layout.GATE}/{file}{'.txt' if file.endswith('.tsv') else ''}"
+
+
+def read(bundle: EvidenceFiles) -> GateRun | None:
+    """Return the gate's account of its run; None if the bundle was not made of such a run."""
+    return bundle.once("gate", lambda: _read(bundle))
+
+
+def _read(bundle: EvidenceFiles) -> GateRun | None:
+    if not any(file.startswith(f"{layout.GATE}/") for file in bundle.files):
+        return None
+    noted = typed(bundle.read_json(in_bundle(FLAWS)), dict[Flaw, list[str]])
+    flaws: dict[str, Flaw] = {FLAWS: "damaged"} if noted is None else {}
+    flaws |= {file: flaw for flaw, files in (noted or {}).items() for file in files}
+
+    def document(file: str, kind: type[_Document], *, due: bool = True) -> _Document | None:
+        content = typed(bundle.read_json(in_bundle(file)), kind)
+        if content is None and (due or bundle.exists(in_bundle(file))):
+            flaws.setdefault(file, "damaged" if bundle.exists(in_bundle(file)) else "missing")
+        # In a newer format, the same names may mean something else.
+        return None if flaws.get(file) == "newer" else content
+
+    result = document(RESULT, GateResult)
+    warmed_up = document(WARMED_UP, GateReport, due=result is None or result.qualification_reached)
+    final, ending = document(FINAL, GateReport), _ending(bundle)
+    if ending is None:
+        flaws.setdefault(COORDINATOR_LOG, "damaged")
+    dead = {
+        gone[1].decode(): number
+        for number, line in bundle.lines(in_bundle(CONTINUITY))
+        if (gone := re.fullmatch(rb"((?:service|worker)-\d)\tfalse", line))
+    }
+    return GateRun(result, warmed_up, final, _first_and_last_cut(bundle), ending, dead, flaws)
+
+
+def typed(document: object, kind: type[_Document]) -> _Document | None:
+    """Return parsed JSON as this type; None if a field is missing or invalid."""
+    try:
+        return msgspec.convert(document, kind)
+    except msgspec.ValidationError:
+        return None
+
+
+def _first_and_last_cut(bundle: EvidenceFiles) -> list[Cut]:
+    ends: list[Cut] = []
+    for cut in _cuts(bundle):
+        ends = [cut] if cut.kind == "qualification" else [*ends[:1], cut]
+    return ends
+
+
+def _cuts(bundle: EvidenceFiles) -> Iterator[Cut]:
+    for number, line in bundle.grep(in_bundle(COORDINATOR_LOG), b"worker_status_cut"):
+        logged = typed(parse_object(line), _LoggedCut)
+        if logged and (time := parse_time(logged.at)):
+            yield Cut(number, time, logged.cut, logged.messages)
+
+
+def _ending(bundle: EvidenceFiles) -> Ending | None:
+    lines = bundle.grep(in_bundle(COORDINATOR_LOG), b"chat-lifecycle outcome=")
+    for number, line in deque(lines, maxlen=1):
+        text = line[:1000].decode(errors="replace")
+        codes = re.findall(r"\b(outcome|cause|[a-z_]{1,40}_code)=([a-z_]{1,60}) ", text)
+        return Ending(number, dict(codes)) if codes else None
+    return None

@@ -1,0 +1,71 @@
+"""Answers the first question about a red run of WuKongIM's gate: who is at fault?"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from wktriage.core.categories import ABSTAIN, HEALTHY
+from wktriage.core.model import SignalSet
+from wktriage.diagnosis.decision.drilldown import Diagnosis
+from wktriage.diagnosis.document import Party
+
+_CAUSES_IN_MACHINE = frozenset(
+    {"data_device", "stuck_device", "disk_full", "read_only_disk", "gate_standstill"}
+)
+"""Causes that show in a part of the servers, although the machine brings them about."""
+
+CHANGED_FACTOR = 1.5
+"""CPU time per message moves by up to half between runs of one build (docs/measurements.md)."""
+LEAST_CHANGE_S = 0.05
+"""A stage that changed by less can't decide a limit of 400 ms or more."""
+_COMPARED_TIMES = (
+    "gate_time_outside_servers",
+    "dispatch_wait_mean",
+    "gate_creation_mean",
+    "append_mean",
+    "storage_commit_mean",
+    "push_rpc_latency_mean",
+)
+
+
+class ChangedTime(NamedTuple):
+    """A signal with its seconds in the reference and in this run."""
+
+    signal: str
+    before: float
+    now: float
+
+
+def at_fault(diagnosis: Diagnosis, signals: SignalSet, reference: SignalSet | None) -> Party:
+    """Return whose fault a diagnosis is.
+
+    A full host is the machine's, unless the servers need clearly more CPU time for the same load
+    than in the ``reference``.
+    """
+    if diagnosis.category in (HEALTHY, ABSTAIN):
+        return "nobody" if diagnosis.category == HEALTHY else "unknown"
+    if not (diagnosis.kind or diagnosis.stage) and diagnosis.category == "server_hot_path":
+        return "unknown"  # Sends are late, but no stage of the servers is slower than usual.
+    if diagnosis.component == "client":
+        return "load_generator"
+    if diagnosis.component == "host":
+        return "servers" if reference and _needs_more_cpu(signals, reference) else "machine"
+    in_machine = diagnosis.cause and diagnosis.cause.element in _CAUSES_IN_MACHINE
+    return "machine" if in_machine else "servers"
+
+
+def _needs_more_cpu(signals: SignalSet, reference: SignalSet) -> bool:
+    now, before = (each.number("node_cpu_cores") for each in (signals, reference))
+    same_load = signals.value("offered_rate") == reference.value("offered_rate")
+    return bool(same_load and now and before and now > CHANGED_FACTOR * before)
+
+
+def changed_times(signals: SignalSet, reference: SignalSet) -> list[ChangedTime]:
+    """Return the stages of a send whose mean differs clearly, by the largest factor first."""
+    factors = {}
+    for name in _COMPARED_TIMES:
+        before, now = reference.number(name), signals.number(name)
+        if before is not None and now is not None and abs(now - before) >= LEAST_CHANGE_S:
+            factors[ChangedTime(name, before, now)] = max(before, now) / max(min(before, now), 1e-3)
+    changed = (change for change in factors if factors[change] >= CHANGED_FACTOR)
+    return sorted(changed, key=lambda change: -factors[change])

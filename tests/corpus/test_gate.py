@@ -1,0 +1,235 @@
+"""The folder of WuKongIM's own gate is judged by its thresholds, and says who is at fault.
+
+The recordings are two real runs at 30 sends/s: a green one, and one with a lock in
+submitSendBatchLane whose holder sleeps. They are trimmed to the files and metrics that are read.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+import shutil
+import tarfile
+import zipfile
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+from tests.support import schemas, screens
+from tests.support.citations import citations, verify_citation
+from tests.support.incidents import in_full, wktriage
+from tests.support.wrappings import FIXTURES
+
+from wktriage.bundle import gate, manifest
+from wktriage.bundle.archive import gathered
+from wktriage.bundle.bundle import Bundle
+from wktriage.core.errors import UsageError
+from wktriage.diagnosis import scrapes
+from wktriage.diagnosis.document import Verdict
+from wktriage.report.text import screen
+from wktriage.verdict.judging import judge, verdict_of
+
+Edit = tuple[str, str, str]
+"""Files (a glob), a regular expression in them, and what replaces it."""
+
+RED: Edit = ("gate/local-step.json", '"clean"', '"product_failure"')
+BREACH: Edit = ("gate/report/final.json", '"hot": 0', '"hot": 1')
+LOST_PACE: Edit = (
+    "gate/logs/coordinator.log",
+    "outcome=operator_stop",
+    "outcome=harness_invalid coordinator_code=grant grant_failure_code=delivery",
+)
+
+
+@pytest.fixture(scope="module")
+def recorded(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    folder = tmp_path_factory.mktemp("gate")
+    with tarfile.open(FIXTURES / "load-tools/gate.tar.xz") as packed:
+        packed.extractall(folder)
+    return folder
+
+
+@pytest.fixture(scope="module")
+def green(recorded: Path) -> Bundle:
+    with gathered([recorded / "green"], recorded.parent / "gate-runs") as folder:
+        return Bundle.open(folder)
+
+
+@pytest.fixture
+def folder(recorded: Path, tmp_path: Path) -> Path:
+    """A copy of the green run's folder."""
+    return Path(shutil.copytree(recorded / "green/artifacts", tmp_path / "artifacts"))
+
+
+def judged(*paths: Path) -> Verdict:
+    with gathered(paths) as bundle:
+        return verdict_of(bundle)
+
+
+def edit(root: Path, *edits: Edit) -> None:
+    for files, pattern, replacement in edits:
+        for file in list(root.glob(files)) or [root / files]:
+            text, count = re.subn(pattern, replacement, file.read_text())
+            assert count, (file, pattern)
+            file.write_text(text)
+
+
+def test_a_green_run_is_healthy_although_it_misses_our_own_limit(green: Bundle) -> None:
+    verdict = judge(green)
+    assert float(verdict["signals"]["send_server_latency_mean"]["value"] or 0) > 0.25
+    assert (verdict["category"], verdict["gate"]["at_fault"]) == ("healthy", "nobody")
+    screens.assert_as_read("gate-green", screen.verdict_rows(verdict))
+
+
+def test_a_lock_gets_its_line_and_what_changed(recorded: Path, green: Bundle) -> None:
+    with gathered([recorded / "lock"]) as root:
+        verdict = judge(bundle := Bundle.open(root), green)
+        assert not any(verify_citation(bundle, each) for each in citations(verdict))
+    schemas.validate("verdict", verdict)
+    assert verdict["gate"]["at_fault"] == "servers"
+    assert verdict["code_locations"][0]["function"].endswith("submitSendBatchLane")
+    assert not verdict["deliveries"]["miscounts"], "its retries are no lost deliveries"
+    rows = (row for row in screen.verdict_rows(verdict) if row[0] != "compared")
+    screens.assert_as_read("gate-lock", rows)
+
+
+CAUSES: dict[str, tuple[str, list[Edit]]] = {
+    "gate_hot_creations": (
+        "load_generator",
+        [("gate/report/*", r'("hot_sendack": \{\s*"p99": )\d+', r"\g<1>400000000")],
+    ),
+    "gate_worker_late": ("load_generator", [LOST_PACE]),
+    "gate_slow_clients": (
+        "load_generator",
+        [
+            BREACH,
+            ("gate/report/final.json", r'(?s)(pending_to_write.*?"sum_nanos": )', r"\g<1>20"),
+            ("gate/metrics/*", r"(cpu_busy_percent) .*", r"\1 50"),
+        ],
+    ),
+    "gate_starved": ("machine", [LOST_PACE, ("gate/metrics/*", r"(busy_percent) .*", r"\1 100")]),
+    "gate_standstill": (
+        "machine",
+        [
+            BREACH,
+            (
+                "metrics/node2-before.prom",
+                r'(admission.*reactor_0",priority="low".*) \d+',
+                r"\1 1723",
+            ),
+        ],
+    ),
+    "exited": ("servers", [("gate/evidence/process*", "service-2\ttrue", "service-2\tfalse")]),
+}
+"""Who is at fault for a cause, and the marks that it leaves in the green run's bundle."""
+
+
+@pytest.mark.parametrize("cause", CAUSES)
+def test_a_cause_says_who_is_at_fault(cause: str, green: Bundle, tmp_path: Path) -> None:
+    root, (party, edits) = Path(shutil.copytree(green.root, tmp_path / "run")), CAUSES[cause]
+    edit(root, RED, *edits)
+    manifest.reseal(root)
+    verdict = verdict_of(root)
+    assert [each["element"] for each in verdict["causes"] if each["result"] == "cause"] == [cause]
+    assert verdict["nodes"] == ["wk-node2"] * (cause in ("gate_standstill", "exited"))
+    assert verdict["gate"]["at_fault"] == party
+    assert bool(verdict["gate"]["disagreement"]) is (party != "servers")
+
+
+@pytest.mark.parametrize("edits", [[RED], [RED, BREACH]], ids=["no reason", "one breach"])
+def test_a_red_gate_without_a_sign_is_neither_healthy_nor_blamed_on_creating_channels(
+    edits: list[Edit], green: Bundle, tmp_path: Path
+) -> None:
+    root = Path(shutil.copytree(green.root, tmp_path / "run"))
+    edit(root, *edits, ("gate/metrics/*", r"(cpu_busy_percent) .*", r"\1 50"))
+    manifest.reseal(root)
+    verdict = verdict_of(root)
+    assert verdict["category"] != "healthy"
+    assert verdict["gate"]["at_fault"] == "unknown"
+    assert "create" not in [step["name"] for step in verdict["walk"]]
+
+
+def newer(file: Path) -> None:
+    edit(file.parent, (file.name, r"/v\d", "/v9"))
+
+
+def cut_off(file: Path) -> None:
+    file.write_bytes(file.read_bytes()[:200])
+
+
+@pytest.mark.parametrize(
+    ("name", "damage"),
+    [
+        ("report/final.json", newer),
+        ("evidence/timeline.tsv", Path.unlink),
+        ("metrics/host-load-after.prom", cut_off),
+        in_full("local-step.json", newer),
+        in_full("report/more.json", lambda file: file.write_text('{"schema": "wukongim/more/v1"}')),
+        in_full("metrics/node-1-after.prom", lambda file: file.write_text("")),
+        in_full("report/qualification.json", Path.unlink),
+        in_full("metrics/node-2-after.prom", Path.unlink),
+        in_full(gate.CHECKSUMS, cut_off),
+    ],
+)
+def test_an_unusable_file_is_named_and_never_a_pass(
+    name: str, damage: Callable[[Path], None], folder: Path
+) -> None:
+    damage(folder / name)
+    verdict = judged(folder)
+    assert verdict["category"] == "insufficient_evidence"
+    assert any(name in text for _, text in screen.verdict_rows(verdict))
+
+
+def test_the_zip_is_exported_without_tokens_and_data(
+    folder: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    known, unknown = "5e" * 32, "c7" * 32
+    monkeypatch.setenv("WK_BENCH_WORKER_TOKEN", known)
+    monkeypatch.setattr("wktriage.cli.commands.show.runs_dir", lambda: tmp_path / "runs")
+    (folder / "logs/worker-1.log").write_text(f"refused {known}\nAuthorization: Bearer {unknown}\n")
+    with zipfile.ZipFile(tmp_path / "artifact.zip", "w", strict_timestamps=False) as packed:
+        for file in folder.rglob("*"):
+            packed.write(file, file.relative_to(tmp_path))
+        # This method is refused for any file that is unpacked.
+        packed.writestr("artifacts/data/node1/000001.log", "x", zipfile.ZIP_BZIP2)
+    wktriage("export", tmp_path / "artifact.zip", "--out", tmp_path / "sent.tar.gz")
+    with gathered([tmp_path / "sent.tar.gz"]) as sent:
+        texts = {file.name: file.read_text() for file in sent.rglob("*.*")}
+    assert "refused" in texts["worker-1.log"]
+    assert json.loads(texts["verdict.json"])["gate"]["outcome"] == "clean"
+    assert [name for name, text in texts.items() if known in text or unknown in text] == []
+
+
+def test_explain_reads_the_folder_like_classify(folder: Path, green: Bundle) -> None:
+    assert judge(green)["gate"]["criteria"] in " ".join(wktriage("explain", folder)[1].split())
+
+
+def test_two_runs_in_one_folder_are_refused(recorded: Path) -> None:
+    with pytest.raises(UsageError, match="green/artifacts/, lock/artifacts/"):
+        judged(recorded)
+
+
+def test_of_a_gate_whose_nodes_never_started_the_logs_are_read(tmp_path: Path) -> None:
+    files = {"evidence/identity.tsv": "", "logs/service-1.log": "bind: address already in use\n"}
+    for name, text in files.items():
+        (tmp_path / name).parent.mkdir()
+        (tmp_path / name).write_text(text)
+    assert "already in use" in judged(tmp_path)["headline"]
+
+
+def test_loose_scrapes_in_any_order_give_the_stages_of_the_run(folder: Path, green: Bundle) -> None:
+    with gathered(sorted(folder.glob("metrics/node-*"))) as root:
+        times = scrapes.of_pasted(bundle := Bundle.open(root))
+        screens.assert_as_read("scrapes", screen.verdict_rows(judge(bundle)))
+    assert (len(times.nodes), times.since_start) == (3, [])
+    in_run = judge(green)["signals"]["append_mean"]["value"]
+    assert times.stages["append"].mean == pytest.approx(in_run, rel=1e-4)
+
+
+def test_scrapes_of_two_processes_are_not_subtracted(recorded: Path, tmp_path: Path) -> None:
+    (tmp_path / "metrics").mkdir()
+    for run, when in (("green", "before"), ("lock", "after")):
+        scrape = recorded / f"{run}/artifacts/metrics/node-1-{when}.prom"
+        shutil.copy(scrape, tmp_path / f"metrics/{when}.prom")
+    with gathered([tmp_path]) as root:
+        assert scrapes.of_pasted(Bundle.open(root)).since_start == ["wk-node1"]
