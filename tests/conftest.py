@@ -119,7 +119,6 @@ def pytest_configure(config: pytest.Config) -> None:
         playbooks.touch()
         config.pluginmanager.register(costs.Summary(config, playbooks))
         os.environ["PLAYBOOK_LOG"] = str(playbooks)
-        os.environ["PACKED_MODULES"] = f"{shared.name}/modules"
         os.environ["JUDGED_RECORDINGS"] = shared.name
         os.environ["ANSIBLE_CALLBACK_PLUGINS"] = str(Path(__file__).parent / "support/callbacks")
 

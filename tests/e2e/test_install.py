@@ -113,7 +113,7 @@ class User:
             "HOME": str(self.home),
             "LC_ALL": "C.UTF-8",
             # Only the suite's caches of compiled and packed modules.
-            **suite_variables("PACKED_MODULES"),
+            **suite_variables(),
             "PIP_CONFIG_FILE": os.devnull,
             "PIP_NO_INDEX": "1",
             "PIP_FIND_LINKS": str(self.wheels),

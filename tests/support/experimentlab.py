@@ -251,7 +251,6 @@ class Lab:
             catalogue_of, "compute", lambda bundle: signals(**self._signals(bundle.bundle_id))
         )
         self.monkeypatch.setattr(search_steps, "judged_bundle", Bundle.open)
-        self.monkeypatch.setattr(search_steps, "judge_together", lambda *_: None)
         self.monkeypatch.setattr(search_steps.time, "time", lambda: self.now)
         self.monkeypatch.setattr(commits, "cache_dir", lambda: self.root / "cache")
         # Runs of one second would have the same id now and then.

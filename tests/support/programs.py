@@ -11,9 +11,9 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 
 
-def suite_variables(*names: str) -> dict[str, str]:
-    """Return these variables, and those by which playbooks are counted, for a clean environment."""
-    return {name: os.environ[name] for name in ("ANSIBLE_CALLBACK_PLUGINS", "PLAYBOOK_LOG", *names)}
+def suite_variables() -> dict[str, str]:
+    """Return the variables by which playbooks are counted, for a clean environment."""
+    return {name: os.environ[name] for name in ("ANSIBLE_CALLBACK_PLUGINS", "PLAYBOOK_LOG")}
 
 
 def run(

@@ -18,7 +18,6 @@ from ansible import constants, context
 from ansible.errors import AnsibleActionFail
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.module_utils.parsing.convert_bool import boolean
-from ansible.plugins import loader
 from ansible.plugins.action import ActionBase
 
 from wktriage.bundle.redaction import redact_text
@@ -70,17 +69,6 @@ WIDTH = shutil.get_terminal_size().columns
 
 REQUEST: dict[str, Any] = {"type": "dict", "required": True}
 """Argument of plugins that work on a run: the request that role preflight checked."""
-
-
-def _import_for_tasks() -> None:
-    """Import once what each task would import again: Ansible forks a process for each."""
-    # Asking for one imports all that are built in.
-    loader.filter_loader.get("bool")
-    loader.test_loader.get("truthy")
-
-
-if context.CLIARGS:
-    _import_for_tasks()
 
 
 def enter_task() -> None:

@@ -7,14 +7,13 @@ that this code got exactly this verdict from exactly these files.
 from __future__ import annotations
 
 import os
-import signal
 from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
 
 from wktriage.bundle import layout
 from wktriage.bundle.bundle import Bundle
-from wktriage.core import cleanup, private_files, receipts
+from wktriage.core import private_files, receipts
 from wktriage.core.errors import TriageError
 from wktriage.core.json_files import parse_object
 from wktriage.core.paths import PROJECT
@@ -43,25 +42,6 @@ def cached_verdict(bundle: Path) -> Verdict:
     fresh = (_judged if file.exists() else _judged_once)(bundle, state)
     receipts.keep(file, state + fresh)
     return verdict_files.decode(parse_object(fresh), verdict_files.NAME)
-
-
-def judge_together(first: Path, second: Path) -> None:
-    """Judge two runs of the user's on two cores, and write their verdict.json.
-
-    Only for a process without threads, such as that of a task. Raises UsageError if ``first`` is
-    not a bundle; what is wrong with ``second`` shows when its verdict is asked for.
-    """
-    parent = os.getpid()
-    if (child := os.fork()) == 0:
-        try:
-            cleanup.signal_after_parent(parent, signal.SIGKILL)
-            verdict_files.write(second, cached_verdict(second))
-        finally:
-            os._exit(0)
-    try:
-        verdict_files.write(first, cached_verdict(first))
-    finally:
-        os.waitpid(child, 0)
 
 
 def cached_summary(bundle: Path) -> bytes:
