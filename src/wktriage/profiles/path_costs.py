@@ -132,7 +132,7 @@ class PlaceCost(msgspec.Struct, frozen=True, array_like=True):
     occasions: int = 0
 
 
-class Stretch(NamedTuple):
+class PathStretch(NamedTuple):
     """The time for which one real message stayed at a place of a node, without a break."""
 
     place: PathPlace
@@ -152,7 +152,7 @@ class PathGroup(msgspec.Struct, frozen=True, dict=True):
     costs: Annotated[list[PlaceCost], Meta(max_length=PLACES_CAP)]
     in_a_row: Annotated[list[PlaceCost], Meta(max_length=PLACES_CAP)]
     is_counted: bool
-    example: Annotated[list[Stretch], Meta(min_length=1, max_length=PIECES_CAP)]
+    example: Annotated[list[PathStretch], Meta(min_length=1, max_length=PIECES_CAP)]
 
     def __post_init__(self) -> None:
         if self.latency.mean < 1e-10:
@@ -295,12 +295,12 @@ def _occasions(paths: Sequence[MessagePath], times: Sequence[float]) -> int:
     return occasions
 
 
-def _stretches(path: MessagePath) -> Iterator[Stretch]:
+def _stretches(path: MessagePath) -> Iterator[PathStretch]:
     for (node, place), neighbours in groupby(path.pieces, lambda p: (p.node, place_of(p))):
         pieces = list(neighbours)
         line = pieces[0].frames[0].line if pieces[0].frames else 0
         if (nanoseconds := pieces[-1].end - pieces[0].start) > 0:
-            yield Stretch(place, line, nanoseconds / 1e9, node)
+            yield PathStretch(place, line, nanoseconds / 1e9, node)
 
 
 def _is_followed(path: MessagePath) -> bool:

@@ -11,7 +11,7 @@ from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.findings.summary import paths_beside_reference
 from wktriage.diagnosis.path_document import JourneyPath
 from wktriage.profiles.critical_path import Journey, PieceKind
-from wktriage.profiles.path_costs import PathPlace, Stretch
+from wktriage.profiles.path_costs import PathPlace, PathStretch
 from wktriage.verdict import queries
 from wktriage.verdict.changes import short
 
@@ -70,7 +70,7 @@ def _waterfalls(path: JourneyPath, now: Traced, before: Traced | None) -> Iterat
 
 
 def _bars(
-    message: Sequence[Stretch], axis: float, rows: Mapping[PathPlace, int]
+    message: Sequence[PathStretch], axis: float, rows: Mapping[PathPlace, int]
 ) -> Iterator[tuple[str, PathBar]]:
     start = 0.0
     for place, line, seconds, node in message:
