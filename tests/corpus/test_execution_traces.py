@@ -1,4 +1,4 @@
-"""Loose execution traces of a real cluster get their line, their screen and their picture.
+"""Real execution traces, loose or in a run, get their line, their screen and their picture.
 
 The fixture has the first generation, one second, of each of three nodes at 100 messages/s.
 """
@@ -17,22 +17,26 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 from msgspec.structs import replace
-from tests.support import schemas, screens
+from tests.support import incidents, schemas, screens
 from tests.support.citations import citations, verify_citation
 from tests.support.wrappings import FIXTURES, real
 from tools.accuracy import path_score
 
-from wktriage.bundle import comparability, pasted
+from wktriage.bundle import comparability, layout, manifest, pasted, redaction
 from wktriage.bundle.archive import unpack_bundle
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.message_paths import traced
 from wktriage.cli import main
 from wktriage.core.budget import Budget
-from wktriage.diagnosis.findings.traced import TracedPair
+from wktriage.diagnosis.findings import comparison, summary
+from wktriage.diagnosis.findings.finding import WAITS
+from wktriage.diagnosis.findings.traced import TracedPair, covers
 from wktriage.plugin_support.exit_codes import exit_code
 from wktriage.profiles import critical_path, execution_trace
-from wktriage.report.html import page
+from wktriage.report.html import page, waterfall
 from wktriage.report.text import screen
+from wktriage.report.text.changes import heading
+from wktriage.verdict import changes
 from wktriage.verdict.judging import judge
 
 Opened = Callable[..., Bundle]
@@ -151,3 +155,74 @@ def test_a_crash_beside_traces_comes_first_and_is_no_reference(
     both = opened("equal/node1.trace", tmp_path)
     assert judge(both)["headline"] == judge(opened(tmp_path))["headline"]
     assert comparability.refusals(opened(tmp_path), both)
+
+
+@pytest.fixture(scope="module")
+def run_with(folder: Path, tmp_path_factory: pytest.TempPathFactory) -> Callable[..., Bundle]:
+    """The healthy recording, which has the same load, as a build with these traces."""
+
+    @cache
+    def run(traces: str, *references: str) -> Bundle:
+        root = incidents.copied("healthy", tmp_path_factory.mktemp("run") / "run")
+        shutil.copytree(folder / traces, root / layout.TRACES)
+        prints = json.loads((root / "fingerprint.json").read_text())
+        prints["derived"]["image_digest"] = f"sha256:{traces}"
+        (root / "fingerprint.json").write_text(json.dumps(prints))
+        files = summary.REFERENCE, summary.OLDEST_REFERENCE
+        for file, name in zip(files, references, strict=False):
+            (root / file).write_bytes(summary.encoded(summary.summarize(run(name))))
+        assert not redaction.redact_tree(root / "references")["redactions"]
+        manifest.reseal(root)
+        return Bundle.open(root, Budget(seconds=float("inf")))
+
+    return run
+
+
+def test_a_run_compares_its_path_with_the_one_that_it_carries(run_with: Opened) -> None:
+    verdict = judge(run := run_with("commitlinger", "unchanged"))
+    first = verdict["changes"]["functions"][0]
+    assert first["function"] == verdict["findings"][0]["function"]
+    assert (first["file"], first["wait"]["kind"]) == (
+        "pkg/db/internal/commit/coordinator.go",
+        "timer",
+    )
+    assert (exit_code(verdict), exit_code(verdict, "findings")) == (0, 3)
+    waits = [site for site in verdict["code_locations"] if site["kind"] in WAITS]
+    assert all(site["citations"][0]["file"].endswith(".trace") for site in waits), "no guesses"
+    assert len(waterfall.read(run, verdict, None)["send"]) == 4
+    schemas.validate("verdict", verdict)
+    screens.assert_as_read("traces-in-a-run", screen.verdict_rows(verdict, run="e5b5"))
+
+
+def test_what_the_newest_reference_had_too_is_only_drift(run_with: Opened) -> None:
+    verdict = judge(run_with("commitlinger", "commitlinger", "unchanged"))
+    assert verdict["findings"]
+    assert not verdict["changes"]["functions"]
+    rows = dict(screen.verdict_rows(verdict))
+    assert "Coordinator).collect" in rows["drift"]
+    assert not {"finding", "next"} & rows.keys()
+
+
+def test_latency_that_rose_comes_before_a_gain(run_with: Opened) -> None:
+    before, now = (summary.summarize(run_with(name)) for name in ("commitlinger", "unchanged"))
+    now = now._replace(totals={**now.totals, summary.SEND: 0.03})
+    found = changes.document(comparison.compare([before], [now]))
+    assert [cost["name"] for cost in found["costs"] if cost["rose"]] == [summary.SEND]
+    screens.assert_as_read("traces-unexplained", [("compared", heading(found))])
+
+
+@pytest.mark.parametrize(
+    ("send", "delivery", "covered"),
+    [(0.013, 0.005, True), (2.0, 0.005, False), (0.013, 2.0, False)],
+)
+def test_fast_paths_do_not_stand_for_a_slow_window(
+    opened: Opened, send: float, delivery: float, covered: bool
+) -> None:
+    assert covers(traced(opened("unchanged")), send, delivery) is covered
+
+
+@pytest.mark.parametrize("latency", [[0, 0, []], [-1, 0, []], [1, 0, [-1] * 20], [1e300, 0, []]])
+def test_a_reference_with_impossible_paths_is_not_read(run_with: Opened, latency: object) -> None:
+    stored = json.loads(summary.encoded(summary.summarize(run_with("unchanged"))))
+    stored["paths"]["costs"]["send"]["typical"]["latency"] = latency
+    assert summary.decoded(json.dumps(stored).encode()) is None

@@ -41,7 +41,7 @@ PLAIN = [*KINDS.values(), "freeze1"]
 BEYOND_PLAIN = ("s20261124-11", "quotaall")
 #: make test judges an incident of each category, and of each kind of defect in the code.
 OF_A_CATEGORY = {case.label: case.name for case in OWN}
-USUAL = {*OF_A_CATEGORY.values(), "mutex", "regexp", "heapleak", "deadlock"}
+USUAL = {*OF_A_CATEGORY.values(), "mutex", "regexp", "heapleak", "deadlock", "append-timer"}
 USUAL |= {"p01", "commitwin", "hot-channel", "refused", "busy3"}  # other tests need their verdicts
 DOCUMENTS = {
     "manifest.json": manifest.Manifest,

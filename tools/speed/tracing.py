@@ -29,7 +29,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.message_paths import traced
 from wktriage.core import topology
 from wktriage.core.tables import aligned
-from wktriage.diagnosis.signals.metrics import SEND
+from wktriage.diagnosis.signals.metrics import DISPATCH_WAIT, SEND
 from wktriage.diagnosis.text import show
 from wktriage.incidents.run_names import LATEST, run_path
 
@@ -63,6 +63,8 @@ def spell(urls: Sequence[str], *, tracing: bool) -> Spell:
         return after - before
 
     seconds, sends = (increase(rf'{SEND}_{part}\S*"SEND"') for part in ("sum", "count"))
+    # The servers measure the wait for a worker apart from its handling.
+    seconds += increase(f"{DISPATCH_WAIT}_sum")
     return Spell(seconds / sends, increase("process_cpu_seconds_total") / sends, traces)
 
 

@@ -12,7 +12,7 @@ consecutive groups of messages (the method of batch means), and one stall counts
 from __future__ import annotations
 
 import math
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
 from itertools import groupby, islice, pairwise
@@ -54,6 +54,10 @@ STARVED_FACTOR = 2.0
 
 TAIL_SHARE, TAIL_FACTOR = 0.3, 5.0
 """A change of the tail has this share of the slowest messages' time, and grew so many times."""
+
+STALL_FACTOR, LEAST_STALLS = 3.0, 5
+"""A wait stalls a message if it has most of its time, and is so many times the median latency. So
+many stalls at one place are no chance: at equal rates, all fall on one side once in 32 times."""
 
 FOLLOWED_SHARE = 0.9
 """Waits are only counted in messages of whose time this share is known, or ends at a link."""
@@ -187,6 +191,7 @@ class PathCosts(msgspec.Struct, frozen=True):
 
     ``mean`` is the latency of all of them in seconds. Of that, ``unknown_share`` could not be
     followed, which includes the ``link_share`` that ends at a connection to another process.
+    ``stalls`` has the places that held up single messages, with the seconds of those messages.
     """
 
     messages: int
@@ -195,6 +200,7 @@ class PathCosts(msgspec.Struct, frozen=True):
     slowest: PathGroup
     unknown_share: _Amount
     link_share: _Amount
+    stalls: Annotated[list[PlaceCost], Meta(max_length=PLACES_CAP)]
     stacks: list[tuple[PathPlace, Frames]] = []
 
     def frames(self, place: PathPlace) -> Frames:
@@ -225,6 +231,7 @@ def added_up(paths: Sequence[MessagePath]) -> PathCosts:
         slowest=_group([paths[n] for n in sorted(by_latency[:slow])], places),
         unknown_share=sum(p.end - p.start for p in unknown) / whole,
         link_share=sum(p.end - p.start for p in unknown if p.at_link) / whole,
+        stalls=_stalls(paths),
         stacks=list(stacks.items()),
     )
 
@@ -267,6 +274,24 @@ def _group(
         is_counted=len(followed) >= COUNTED_SHARE * len(paths),
         example=list(islice(_stretches(examples[len(examples) // 2]), PIECES_CAP)),
     )
+
+
+def _stalls(paths: Sequence[MessagePath]) -> list[PlaceCost]:
+    least = STALL_FACTOR * median(path.duration for path in paths)
+    stalled: dict[PathPlace, list[tuple[MessagePath, float]]] = defaultdict(list)
+    for path in (path for path in paths if path.duration >= least):
+        times: Counter[PathPlace] = Counter()
+        for piece in path.pieces:
+            times[place_of(piece)] += piece.end - piece.start
+        ((place, longest),) = times.most_common(1)
+        if place.kind in CHOSEN_WAITS and longest >= max(least, path.duration / 2):
+            stalled[place].append((path, longest / 1e9))
+    found = []
+    for place, hits in stalled.items():
+        messages, seconds = zip(*hits, strict=True)
+        occasions = _occasions(messages, seconds)
+        found.append(PlaceCost(place, PerMessage.from_values(seconds), occasions=occasions))
+    return found
 
 
 def _in_a_row(paths: Sequence[MessagePath]) -> list[PlaceCost]:
@@ -443,6 +468,13 @@ def _longer_tail(before: PathCosts, now: PathCosts) -> Iterator[PathChange]:
         was = before.slowest.at(wait.place).seconds.mean
         if wait.now > TAIL_FACTOR * was:
             yield wait._replace(before=was, seconds=wait.now - was)
+    # Still slower messages, such as the first of a channel, can crowd a backoff out of the slowest.
+    earlier = {cost.place: cost.occasions for cost in before.stalls}
+    for stall in now.stalls:
+        was, seconds = before.slowest.at(stall.place).seconds.mean, stall.seconds.mean
+        frequent = stall.occasions >= LEAST_STALLS * (1 + earlier.get(stall.place, 0))
+        if frequent and seconds > TAIL_FACTOR * was:
+            yield PathChange(stall.place, "tail", was, seconds, seconds - was)
 
 
 def _more_often(before: PathGroup, now: PathGroup) -> list[PathChange]:

@@ -8,7 +8,7 @@ from collections.abc import Callable
 import pytest
 
 from wktriage.profiles.critical_path import MessagePath, Piece, PieceKind
-from wktriage.profiles.path_costs import PathCosts, added_up, grown, is_slower
+from wktriage.profiles.path_costs import PathCosts, added_up, changed, grown, is_slower
 from wktriage.profiles.stacks import frame
 
 Waits = list[tuple[PieceKind, str, float]]
@@ -38,6 +38,12 @@ CASES: dict[str, tuple[Callable[[int], Waits], set[str]]] = {
     ),
     "two commits in a row": (lambda _: USUAL + COMMIT, {"collect count", "sync count"}),
     "a rare backoff": (lambda n: USUAL + [("timer", "retry", 99)] * (n % 40 == 0), {"retry tail"}),
+    "a rare backoff behind slower messages": (
+        lambda n: (
+            USUAL + [("timer", "retry", 50)] * (n % 30 == 9) + [("disk", "open", 500)] * (n < 5)
+        ),
+        {"retry tail"},
+    ),
     "one stall": (lambda n: USUAL + [("lock", "metrics", 99)] * (50 < n < 58), set()),
     "a slower machine": (lambda _: [(kind, at, 2 * ms) for kind, at, ms in USUAL], set()),
     "a timeout on a starved host": (
@@ -70,3 +76,39 @@ def test_latency_that_rose_is_noticed_without_an_explanation() -> None:
     assert is_slower(usual, slow)
     assert not is_slower(slow, usual)
     assert not is_slower(usual, usual)
+
+
+def test_steps_that_a_poll_hides_have_not_changed() -> None:
+    usual, polled = costs(lambda _: USUAL), costs(lambda _: [("timer", "poll", 11), *REST])
+    more, less = changed(usual, polled)
+    assert ([change.place.function for change in more], less) == (["poll"], [])
+    more, less = changed(polled, usual)
+    assert (more, [change.place.function for change in less]) == ([], ["poll"])
+
+
+def requests(caller: str, count_of: Callable[[int], int]) -> PathCosts:
+    """Return 200 messages for which ``caller`` makes so many calls in a row, each on its line."""
+    paths = []
+    for number in range(200):
+        steps = []
+        for line in range(count_of(number)):
+            frames = frame("Call", "a.go", 1), frame(caller, "b.go", line), frame("loop", "c.go", 1)
+            start = (10 * number + line) * 10**6
+            steps.append(Piece(start, start + 10**6, "queue", "node", frames, task=(1, number)))
+        paths.append(MessagePath([step._replace(kind="network") for step in steps], steps))
+    return added_up(paths)
+
+
+@pytest.mark.parametrize(
+    ("caller", "count_of", "expected"),
+    [
+        pytest.param("check", lambda _: 3, ["check"], id="one more call"),
+        pytest.param("verify", lambda _: 2, [], id="renamed"),
+        pytest.param("check", lambda n: 5 if n < 80 else 2, [], id="a cache that expires"),
+    ],
+)
+def test_the_function_that_puts_calls_in_a_row_is_named(
+    caller: str, count_of: Callable[[int], int], expected: list[str]
+) -> None:
+    found = grown(requests("check", lambda _: 2), requests(caller, count_of))
+    assert [change.place.function for change in found][:1] == expected

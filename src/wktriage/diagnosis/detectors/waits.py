@@ -140,22 +140,23 @@ def find(evidence: Evidence) -> Iterator[Finding]:
 
 
 def _adds_to_paths(finding: Finding, site: CallSite, waits: _Waits) -> bool:
-    """Return whether samples prove something that the critical paths of the same run don't show.
+    """Return whether samples show something that the critical paths of the same run don't.
 
     That is a goroutine which never finishes, or what blocks at a line that the paths pass: the
     holder of its lock, a full channel, a system call. Who waits for whom is not guessed then.
     """
     paths = waits.evidence.paths
-    if not finding.proof or paths is None:
-        return False
-    if finding.gain == _ALL:
+    if paths is None or finding.gain == _ALL:
         return True
     behind = waits.behind(site)
     on_paths = {
         place.function for costs in paths.now.costs.values() for place in costs.typical.means
     }
     passed = any(each.frame.declaration in on_paths for each in (site, *behind))
-    return passed and bool(behind or site.activity not in (*PASSIVE, "sleep"))
+    if behind or site.activity in ("lock", "full_channel"):
+        # The paths have the time of these waits, but can't prove that the code is at fault.
+        return passed and bool(finding.proof)
+    return passed and site.activity not in (*PASSIVE, "sleep")
 
 
 @dataclass(frozen=True)

@@ -178,9 +178,10 @@ def share_of(site: CodeLocation, bundle: Bundle) -> float | None:
 
     Waits count alike: where nobody queues for a lock any more, its holder still takes its time.
     """
-    found = detectors.find(
-        bundle, signals.compute(bundle), paths=paths_beside_reference(bundle, None)
-    )
+    found = detectors.find(bundle, signals.compute(bundle))
+    # The call site may have been found in samples or on the critical path, so both are searched.
+    if paths := paths_beside_reference(bundle, None):
+        found += detectors.find(bundle, signals.compute(bundle), paths=paths)
     kinds = WAITS if site["kind"] in WAITS else (site["kind"],)
     function = Frame(site["function"], site["file"], site["line"], own=True).declaration
     same = [

@@ -27,7 +27,7 @@ path_no_wait: No timer, lock or queue has much of the time that could be followe
 path_how: >-
   {% if measure == 'count' %}{{ now | round(1) | show }} waits instead of {{ before | round(1) | show }}
   {% elif measure == 'order' %}{{ 'more' if now > before else 'fewer' }} steps in a row
-  {% else %}{{ kind }}{{ ', in the slowest 2 %' if measure == 'tail' }}{% endif %}
+  {% else %}{{ kind }}{{ ', in the slowest' if measure == 'tail' }}{% endif %}
 path_machine: CPU, scheduler, disk and network
 path_read: >-
   {% if unread %}{{ read | length }} of{% endif %} {{ (read | length + unread | length) | counted('execution trace') }}
