@@ -385,14 +385,16 @@ def _hides(added: Sequence[PathChange], gone: Sequence[PathChange]) -> bool:
 def grown(before: PathCosts, now: PathCosts) -> list[PathChange]:
     """Return each function in which messages wait longer or more often, the likely cause first."""
     serial = _more_in_a_row(before.typical, now.typical)
-    # After another order of steps, a message reaches the old timers at other moments.
-    side_effect = max((change.seconds / 2 for change in serial), default=0.0)
+    # One more step in a row passes the old waits again, and reaches their timers at other moments.
+    added_step = max((change.seconds for change in serial), default=0.0)
     longer = _longer(before.typical, now.typical)
-    times = [change for change in longer if change.seconds > side_effect or not change.before]
+    times = [change for change in longer if change.seconds > added_step / 2 or not change.before]
     times += _longer_tail(before, now)
     # Seconds of the slowest messages count for as many messages as there are of them.
     times.sort(key=lambda c: -c.seconds * (SLOWEST_SHARE if c.measure == "tail" else 1))
-    found = [*times, *serial, *_more_often(before.typical, now.typical)]
+    more_often = _more_often(before.typical, now.typical)
+    counts = [change for change in more_often if change.seconds > added_step or not change.before]
+    found = [*times, *serial, *counts]
     first: dict[str, PathChange] = {}
     for change in sorted(found, key=lambda change: change.rank):
         if change.place.function and not _is_renamed(change.place, before.typical, now.typical):

@@ -12,7 +12,8 @@ OnPath: >-
   {%- if before is none %}: {{ finding.share | round(2) | show('share') }} of the time
   {{- ', which is the most that removing it can gain' if finding.proof }}.
   {% elif not before %}. That is new.
-  {% else %}. In the reference, it was {{ before | round(1) | show if measure in ('count', 'order') else before | show('s') }}.
+  {% else %}. In the reference, it was
+  {{ before | round(1) | show if measure in ('count', 'order') else before | show('s') }}.
   {% endif %}
 
 # The headline, if no line is named.
@@ -20,8 +21,8 @@ path_slower: >-
   A {{ journey }} takes {{ now | show('s') }} instead of {{ before | show('s') }}, but no timer, lock or new step
   explains that. A busier machine looks like this, and so does code that computes more.
 path_gain: >-
-  A {{ journey }} waits {{ 'less often' if measure in ('count', 'order') else 'less' }} in {{ function }} than in the reference,
-  and no function was found in which it waits more.
+  A {{ journey }} waits {{ 'less often' if measure in ('count', 'order') else 'less' }} in {{ function }}
+  than in the reference, and no function was found in which it waits more.
 path_same: No function was found in which a {{ compared | join(' or a ') }} waits more than in the reference.
 path_no_wait: No timer, lock or queue has much of the time that could be followed.
 path_how: >-

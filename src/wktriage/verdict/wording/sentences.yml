@@ -75,7 +75,8 @@ changes: >-
 slower: the {{ title }} rose from {{ before | show('s') }} to {{ now | show('s') }}
 drift: >-
   Since {{ commit[:7] if commit else 'run ' ~ reference }}, the oldest that fits,
-  {% if functions %}{{ functions[0] }} {{ 'and %d more cost' | format(functions | length - 1) if functions[1:] else 'costs' }} more
+  {% if functions %}{{ functions[0] }}
+  {{ 'and %d more cost' | format(functions | length - 1) if functions[1:] else 'costs' }} more
   {%- else %}{{ slower }}{% endif %}.
 no_reference: No healthy run of other code has these inputs. A later one will be compared with this run.
 edited: >-
