@@ -1,9 +1,28 @@
-"""Finds the functions that cost more or less in one profile than in another.
+"""Finds the functions that cost more or less per message in one profile than in another.
 
-Samples are counts, so their error is known. Each function is counted with its callees, and so is
-each call from one function to another. The one with the strongest evidence is taken, or its callee
-if it only inherits the change; but code that is new or gone is named by its first function. Its
-stacks are set aside, and the search goes on in the others: no sample explains two changes.
+This is differential profiling with a significance test. Samples are counts, so if a function is
+unchanged, its samples split between the two runs like tosses of a coin (the conditional binomial
+test for two Poisson rates). The *evidence* for a change is -ln of Chernoff's bound on the chance of
+the observed split. It must pass a threshold that grows with the number of tests (Bonferroni).
+
+1. Test each function, including its callees, and each call from one function to another.
+2. Take the one with the strongest evidence. Skip it if its cost only moved, as after a renaming.
+3. Blame the deepest callee that still has most of the change. In code that is new or gone, blame
+   the outermost function of that code instead.
+4. Set the samples of that function aside, and repeat: no sample explains two changes.
+
+For example, both runs sent 1000 messages. ``encode`` went from 100 samples to 300, and ``store``
+from 400 to 420, which is noise. ``Send`` grew, too, but only through ``encode``:
+
+>>> def profile(**samples):
+...     costs = [PathCost(("Send", name, ""), n, variance=n) for name, n in samples.items()]
+...     return Sampled(costs, scale=1 / 1000)
+>>> before, now = profile(encode=100, store=400), profile(encode=300, store=420)
+>>> for change in ProfileDiff(before, now, Tolerance(margin=1.1)).changes:
+...     print(change.function, change.before, change.now, round(change.evidence))
+encode 0.1 0.3 43
+
+With these five tests, an evidence of ln(2 * 5 / 0.01) = 6.9 would have been enough.
 """
 
 from __future__ import annotations
@@ -21,10 +40,10 @@ from wktriage.profiles.stacks import Frame, Frames
 ALPHA = 0.01
 """The chance that equal builds differ in any function of one kind of profile; five make 5 %."""
 
-THREE_SIGMA = 4.5
+THREE_SIGMA_EVIDENCE = 4.5
 """The evidence of a difference of three standard deviations."""
 
-SMALL = 0.02
+SMALL_CHANGE_SHARE = 0.02
 """Below this share of a profile, a change must go on after the window. How much of the warm-up's
 work reaches into the window is chance: between equal builds, up to 0.6 % of the bytes."""
 
@@ -59,10 +78,10 @@ class Sampled(NamedTuple):
 
 
 class Tolerance(NamedTuple):
-    """How equal builds differ beyond the error of their samples.
+    """How much two profiles of the same build may differ, beyond their sampling error.
 
-    All functions may ``drift`` together by this factor, and each may differ from the others by the
-    factor ``margin``, or by the share ``least`` of the whole.
+    All functions together may become ``drift`` times as expensive, and a single one ``margin``
+    times on top of that. A change below the share ``least`` of the whole profile is ignored.
     """
 
     margin: float
@@ -92,15 +111,15 @@ class FunctionChange(NamedTuple):
 
     @property
     def frame(self) -> Frame | None:
-        """The function's line in the later run; None for a gain."""
+        """The function's line in the later run; None if the function became cheaper."""
         return next((frame for frame in self.frames if frame.declaration == self.function), None)
 
 
 def calls_of(frames: Frames) -> tuple[str, ...]:
-    """Return the ``calls`` of a :class:`PathCost`; none if no frame is the program's own.
+    """Reduce a stack to a call path: the program's own functions, then the library call or "".
 
-    A wrapper that passes a call on to a library's function of the same name counts as that library:
-    its caller decides how often it runs.
+    The outermost comes first; the path is empty without any own frame. A wrapper that only calls a
+    library's function of the same name counts as that library.
     """
     own = [frame.declaration for frame in frames if frame.own][: MAX_CALLS_PER_PATH - 1]
     if not own:
@@ -120,7 +139,7 @@ def library_call(frames: Frames) -> str:
 
 
 def folded(samples: Iterable[PathCost]) -> list[PathCost]:
-    """Add up samples with equal calls, the largest sum first. Lines differ between builds."""
+    """Merge the costs with the same call path, whatever their line numbers; the largest first."""
     costs: dict[tuple[str, ...], PathCost] = {}
     for cost in sorted(samples, key=lambda cost: -cost.value):
         if old := costs.get(cost.calls):
@@ -141,9 +160,10 @@ Key = tuple[str, ...]
 
 
 class ProfileDiff:
-    """Two profiles of one kind. ``changes`` has the strongest evidence first.
+    """Compares two profiles of one kind, and finds the functions whose cost really changed.
 
-    ``unmatched`` are the functions that only one of the runs has, in any kind of profile.
+    ``changes`` has them, the most significant first. ``unmatched`` are the functions that only one
+    of the runs has, in any kind of profile.
     """
 
     def __init__(
@@ -151,6 +171,7 @@ class ProfileDiff:
     ) -> None:
         self._before, self._now, self._tolerance = before, now, tolerance
         self._unmatched = unmatched
+        # Everywhere below, ``stacks`` are positions in this list.
         self._costs = [*before.costs, *now.costs]
         self._stacks: dict[Key, set[int]] = defaultdict(set)
         # The first function of a goroutine counts as called by "".
@@ -162,19 +183,19 @@ class ProfileDiff:
                 self._stacks[caller,].add(number)
                 self._stacks[caller, callee].add(number)
         # Bonferroni, for both directions.
-        self._needed = math.log(2 * max(1, len(self._stacks)) / ALPHA)
-        self._left = set(range(len(self._costs)))
+        self._needed_evidence = math.log(2 * max(1, len(self._stacks)) / ALPHA)
+        self._unexplained = set(range(len(self._costs)))
         self._ratio, self._total = self._usual_ratio(), sum(cost.value for cost in now.costs)
         found = list(islice(self._search(), MAX_CHANGES))
         self.changes = sorted((self._change(*each) for each in found), key=lambda c: -c.evidence)
 
     @property
     def resolution(self) -> float | None:
-        """What a new function must cost a message to be seen; None without any sample."""
+        """The smallest cost per message at which a new function is detected; None if unknown."""
         weights = sorted(cost.variance / cost.value for cost in self._costs if cost.value)
         if not weights:
             return None
-        samples = self._needed / math.log1p(1 / (self._ratio * self._tolerance.margin))
+        samples = self._needed_evidence / math.log1p(1 / (self._ratio * self._tolerance.margin))
         least = self._tolerance.least * self._total
         return max(least, samples * weights[len(weights) // 2]) * self._now.scale
 
@@ -188,50 +209,48 @@ class ProfileDiff:
                 continue
             key = self._entry(self._deepest(first))
             stacks = self._unexplained_stacks(key)
-            if self._goes_on(stacks):
+            if self._persists(stacks):
                 yield key, stacks
-            self._left -= stacks
+            self._unexplained -= stacks
             ratio, self._ratio = self._ratio, self._usual_ratio()
-            drifted = abs(self._ratio / ratio - 1) > SMALL
+            drifted = abs(self._ratio / ratio - 1) > SMALL_CHANGE_SHARE
             queue = self._candidates(self._stacks if drifted else [first, *queue])
 
     def _candidates(self, keys: Iterable[Key]) -> list[Key]:
-        """Return the keys whose change is no chance, the strongest evidence first."""
+        """Return the functions and calls whose change is significant, the strongest first."""
         scored = sorted(
             (-self._evidence(self._unexplained_stacks(key)), len(key), key) for key in keys
         )
-        return [key for evidence, _, key in scored if -evidence > self._needed]
+        return [key for evidence, _, key in scored if -evidence > self._needed_evidence]
 
     def _deepest(self, key: Key) -> Key:
-        """Follow a change down to the last function that has most of it, and of its evidence."""
+        """Return the deepest callee that accounts for most of a function's change, or ``key``."""
         stacks = self._unexplained_stacks(key)
-        whole, least = (
-            self._excess(stacks),
-            max(self._needed, DOMINANT_SHARE * self._evidence(stacks)),
-        )
+        whole_change = self._excess(stacks)
+        least_evidence = max(self._needed_evidence, DOMINANT_SHARE * self._evidence(stacks))
         calls = self._heaviest(stacks).calls
         for call in reversed(list(pairwise(calls[calls.index(key[0]) :]))):
             # The whole function, unless one of its calls shows the change more clearly.
             evidence, deeper = max(
                 (self._evidence(self._unexplained_stacks(k)), k) for k in (call, call[:1])
             )
-            if (
-                evidence >= least
-                and self._excess(self._unexplained_stacks(deeper) & stacks) / whole
-                >= DOMINANT_SHARE
-            ):
+            share = self._excess(self._unexplained_stacks(deeper) & stacks) / whole_change
+            if evidence >= least_evidence and share >= DOMINANT_SHARE:
                 return deeper
         return key
 
     def _entry(self, key: Key) -> Key:
-        """Follow new or removed code up to where it is called: a diff adds it there."""
+        """Return the outermost caller that only one of the builds has; without any, ``key``.
+
+        That is where the new or removed code begins.
+        """
         calls = self._heaviest(self._unexplained_stacks(key)).calls
         callers = calls[: calls.index(key[0])]
         entry = next((name for name in callers if name in self._unmatched), None)
         return key if entry is None else (entry,)
 
     def _only_moved(self, key: Key) -> bool:
-        """Return whether other calls of its callers make up for a change, as after a renaming.
+        """Return whether a function's cost only moved to or from another, as after a renaming.
 
         If ``Send`` calls ``check`` for 11.7 kB where it called ``validate`` for 11.5 kB, neither
         has changed. Each call is weighed alone: 11.5 kB may be within the noise of all of ``Send``.
@@ -242,22 +261,28 @@ class ProfileDiff:
         opposite: set[int] = set()
         for caller in ("", *callers) if calls[0] in self._unmatched else callers:
             for callee, through in self._callees[caller].items():
-                others = (through & self._left) - stacks
-                changed = callee in self._unmatched or self._evidence(others) > THREE_SIGMA
+                others = (through & self._unexplained) - stacks
+                changed = callee in self._unmatched or self._evidence(others) > THREE_SIGMA_EVIDENCE
                 if changed and self._excess(others) / excess < 0:
                     opposite |= others
         return self._excess(opposite) / excess < -0.5
 
-    def _goes_on(self, stacks: set[int]) -> bool:
-        """Return False for small work that has ended when the window ends."""
+    def _persists(self, stacks: set[int]) -> bool:
+        """Return whether a change is to be reported, and is no leftover of the warm-up.
+
+        A leftover is small, and no longer shows in the samples from after the measured window.
+        """
         excess = self._excess(stacks)
-        first, run = len(self._before.costs), self._now if excess > 0 else self._before
-        costs = [self._costs[n] for n in stacks if (n >= first) == (excess > 0)]
+        grew = excess > 0
+        # Only the run that has more of this work is looked at.
+        run = self._now if grew else self._before
+        first_of_now = len(self._before.costs)
+        costs = [self._costs[n] for n in stacks if (n >= first_of_now) == grew]
         value, later = sum(c.value for c in costs), sum(c.later for c in costs)
         share = sum(c.later for c in run.costs) / sum(c.value for c in run.costs)
         expected_samples = share * value**2 / sum(c.variance for c in costs)
         stopped = expected_samples >= 2 and later < share * value / 10
-        return not stopped or abs(excess) >= SMALL * self._total
+        return not stopped or abs(excess) >= SMALL_CHANGE_SHARE * self._total
 
     def _change(self, key: Key, stacks: set[int]) -> FunctionChange:
         before, now, variance = self._sums(stacks)
@@ -277,10 +302,10 @@ class ProfileDiff:
         )
 
     def _unexplained_stacks(self, key: Key) -> set[int]:
-        return self._stacks[key] & self._left
+        return self._stacks[key] & self._unexplained
 
     def _sums(self, stacks: Iterable[int]) -> tuple[float, float, float]:
-        """Return the sum of each run, and the variance of both."""
+        """Return these stacks' total in the earlier run, in the later one, and their variance."""
         sums, variance, first = [0.0, 0.0], 0.0, len(self._before.costs)
         for number in stacks:
             cost = self._costs[number]
@@ -289,6 +314,7 @@ class ProfileDiff:
         return sums[0], sums[1], variance
 
     def _excess(self, stacks: Iterable[int]) -> float:
+        """Return how much more these stacks cost in the later run than unchanged code would."""
         before, now, _ = self._sums(stacks)
         return now - self._ratio * before
 
@@ -303,13 +329,14 @@ class ProfileDiff:
     def _usual_ratio(self) -> float:
         """Return by what the values of an unchanged function are multiplied in the later run."""
         same, drift = self._before.scale / self._now.scale, self._tolerance.drift
-        before, now, _ = self._sums(self._left)
+        before, now, _ = self._sums(self._unexplained)
         return min(max(now / before, same / drift), same * drift) if before else same
 
     def _evidence(self, stacks: Iterable[int]) -> float:
-        """Return -ln of Chernoff's bound on the chance of such a split between the two runs.
+        """Return how significant the change of these stacks is, as -ln of a p-value.
 
-        It holds for small counts, too. Samples of unequal weight count as fewer equal ones.
+        It is 0 within the tolerance. The p-value is Chernoff's bound, which holds for small counts,
+        too. Samples of unequal weight count as fewer equal ones.
         """
         before, now, variance = self._sums(stacks)
         excess = now - self._ratio * before
@@ -318,5 +345,8 @@ class ProfileDiff:
         if not variance or more <= odds * less or abs(excess) < self._tolerance.least * self._total:
             return 0.0
         both = more + less
+        # Each run's sum, with the share of both that it may have without any change.
         parts = (more, odds / (1 + odds)), (less, 1 / (1 + odds))
-        return both / variance * sum(x * math.log(x / (both * p)) for x, p in parts if x)
+        log_likelihood_ratio = sum(x * math.log(x / (both * p)) for x, p in parts if x)
+        samples_per_unit = both / variance
+        return samples_per_unit * log_likelihood_ratio

@@ -1,13 +1,22 @@
 """Finds what each message waited for: critical path analysis (Yang and Miller, 1988).
 
-The walk starts where a message is done, and goes back in time. While a goroutine ran, was runnable
-or in a system call, the time is its own. If another one woke it, the walk goes on with that one; if
-the network did, with the peer's write; if nobody did, it waited for a timer.
+Go's execution trace records when each goroutine ran or blocked, and who woke it. The critical path
+is the chain of those times that decided a message's latency. It is found by a *walk* that starts
+where the message is done, and goes back in time:
+
+- While the goroutine ran, was runnable, in a system call, at a lock or at a full channel, that time
+  becomes a *piece* of the path.
+- If another goroutine woke it, the walk goes on with that one.
+- If the network woke it, the walk goes on with the goroutine that wrote, on the other node.
+- If nobody woke it, it waited for a timer.
+
+For example:
 
     handler   asks at 0 ms ...................................... woken at 5, answers at 6
     committer      woken at 0, sleeps until 3, syncs until 5, wakes the handler
 
-Here the path is 3 ms of timer, 2 ms of disk and 1 ms of CPU. It adds up to the latency.
+Going back from 6 ms, the path is 1 ms of the handler's CPU, then the committer's 2 ms of disk and
+3 ms of timer. That adds up to the latency. The handler's own wait of 5 ms is not counted again.
 
 Handing work to a goroutine that is awake leaves no event, so the walk can stray into the past of
 other work. To notice that, each wait for a result is explained on its own, and the explanation must
@@ -30,6 +39,8 @@ from wktriage.profiles.timelines import Goroutine, TracedNode, connected, is_tim
 Journey = Literal["send", "delivery"]
 PieceKind = Literal["timer", "lock", "queue", "disk", "network", "cpu", "runnable", "unknown"]
 Ending = Literal["arrived", "tick", "link", "lost"]
+"""Why a walk stopped: at its goal, at a timer that started the work, at a connection whose other
+end is unknown, or because the trace shows no more."""
 
 HANDLERS: Mapping[Journey, str] = {
     "send": "gateway.(*Handler).OnSendBatch",
@@ -44,10 +55,11 @@ of all walks. A real send has about 100 pieces, nested up to 7 deep."""
 
 
 class Piece(NamedTuple):
-    """A stretch of a path in nanoseconds of its node's clock, with the server's own frames.
+    """A span of time on a message's critical path, with what it was spent on, and where.
 
-    An unknown piece is ``at_link`` if the path ends there at a connection to another process. A
-    step that completes a request has its ``task``: the goroutine, and when that got the work.
+    Times are nanoseconds of the node's clock, and ``frames`` are the server's own. An unknown piece
+    is ``at_link`` if the path can't be followed across a connection to another process. A wait that
+    completes a request has its ``task``: the goroutine, and when that got the work.
     """
 
     start: int
@@ -95,9 +107,10 @@ class MessagePath(NamedTuple):
 
 @dataclass
 class _Walk:
-    """A walk that has come back to ``time`` on a goroutine. Its pieces are the latest first.
+    """The state of following a critical path backwards: now at ``time``, on ``goroutine``.
 
-    It is ``sure`` back to the first wait during which more work may have joined unseen.
+    ``pieces`` is the path so far, the latest first. Before the time ``sure``, it may belong to
+    other messages, which can join a batch unseen while it waits for a timer.
     """
 
     goroutine: Goroutine
@@ -141,9 +154,10 @@ class _Walker:
     def walk(
         self, walk: _Walk, floor: int, goal: Goroutine | None = None, stops: Container[int] = ()
     ) -> Ending:
-        """Go back until the walk arrives at the ``goal``, or at a wait in one of the ``stops``.
+        """Extend a critical path backwards in time, and return why that ended.
 
-        It is lost if it gets to the time ``floor`` first.
+        It has "arrived" at the goroutine ``goal``, or at a wait whose stack is in ``stops``. It is
+        "lost" if it reaches the time ``floor`` first.
         """
         node = walk.goroutine.node
         for _ in range(PIECES_CAP):
@@ -193,7 +207,10 @@ class _Walker:
         return None
 
     def _explain(self, waiter: Goroutine, index: int) -> _Walk:
-        """Return the path of a wait for a result, back to when that was asked for."""
+        """Return the critical path of the work that a blocked goroutine was waiting for.
+
+        It goes from the wake-up back to the request; ``index`` is the wait's transition.
+        """
         node, series = waiter.node, self._series(waiter, index)
         wait, woken = waiter.transitions[index : index + 2]
         began = waiter.transitions[series[-1]].time
@@ -212,9 +229,10 @@ class _Walker:
         return walk
 
     def _series(self, goroutine: Goroutine, index: int) -> list[int]:
-        """Return a wait and those just before it at its line, as of a loop that collects answers.
+        """Return the indexes of a wait and of those right before it at the same line.
 
-        A loop that asks anew in each round, or whose timer fired, has begun another wait.
+        They count as one wait, as in a loop that collects several answers. The series ends where
+        the goroutine made a new request, or its timer fired.
         """
         transitions, series = goroutine.transitions, [index]
         for earlier in range(index - 1, max(-1, index - PIECES_CAP), -1):
@@ -235,7 +253,10 @@ def _task(goroutine: Goroutine, time: int) -> tuple[int, int]:
 
 
 def _active(walk: _Walk, index: int) -> Ending | None:
-    """Go back over a time in which the goroutine was not blocked."""
+    """Add a span in which the goroutine was running, runnable or in a system call to the path.
+
+    Returns why the backward walk ends there, or None if it goes on.
+    """
     node, state = walk.goroutine.node, walk.goroutine.transitions[index]
     if state.state == "running":
         walk.back_to(state.time, "cpu")
@@ -257,7 +278,10 @@ def _active(walk: _Walk, index: int) -> Ending | None:
 
 
 def _to_waker(walk: _Walk, index: int) -> Ending | None:
-    """Go on with whoever ended a wait."""
+    """Move the backward walk to the goroutine that ended this wait, even across the network.
+
+    Returns None, or why there is none: a timer ("tick"), or an unknown writer ("link").
+    """
     goroutine = walk.goroutine
     wait, woken = goroutine.transitions[index : index + 2]
     if wait.reason == "network" or (
@@ -282,7 +306,11 @@ def _to_waker(walk: _Walk, index: int) -> Ending | None:
 
 
 def _salvage(walk: _Walk, ending: Ending, waiter: Goroutine, stack: int, began: int) -> None:
-    """Keep what is certain of a walk that did not lead back to a wait which ``began`` then."""
+    """Repair a backward walk that strayed, and did not lead back to the waiting goroutine.
+
+    Its trustworthy pieces are kept. The rest of the wait, back to the time ``began``, is filled in
+    as timer, queue or unknown.
+    """
     helpers = waiter.node.helpers.get(waiter.node.site[stack], ())
     visited = [(time, goroutine) for time, goroutine in walk.visited if time > began]
     rest: PieceKind = "unknown"
@@ -314,7 +342,7 @@ class _Turn(NamedTuple):
 
 
 def _turns(node: TracedNode, journey: Journey) -> Iterator[_Turn]:
-    """Yield each time that a goroutine was in the journey's handler, from when it got the work."""
+    """Yield the span of each send or delivery that a goroutine of this node handled."""
     inside, answers = node.stacks_in(HANDLERS[journey]), node.stacks_in(ANSWERS)
     for goroutine in node.goroutines.values() if inside else ():
         entered, previous = None, node.trace.start
@@ -332,7 +360,7 @@ def _turns(node: TracedNode, journey: Journey) -> Iterator[_Turn]:
 
 
 def _covered(nodes: Sequence[TracedNode], journey: Journey) -> tuple[list[_Turn], float]:
-    """Return the turns in the time that all traces of a host cover, and how many in a second."""
+    """Return the handled messages within the time that all traces cover, and their rate in 1/s."""
     turns, rate = list[_Turn](), 0.0
     for node in nodes:
         traces = [node.trace, *(other.trace for other in nodes if other.trace.overlaps(node.trace))]
@@ -352,10 +380,10 @@ def _handled(walker: _Walker, turn: _Turn) -> _Walk:
 
 
 def _since_stored(walker: _Walker, nodes: Sequence[TracedNode], walks: Sequence[_Walk]) -> None:
-    """Extend the walks of deliveries back to when their message was stored, where that is seen.
+    """Extend the paths of deliveries back to when their message was stored, if traces show it.
 
-    A tick that sets off most deliveries is no stray: they do wait for it, at least since the last
-    message was stored on their node.
+    A path that leads to a periodic timer is only kept if most deliveries start from that timer.
+    They are then taken to have waited for it since the node last stored a message.
     """
     stores = {node: node.stacks_in(STORES) - node.locks for node in nodes}
     stored = {

@@ -34,7 +34,7 @@ SLOWEST_SHARE, LEAST_SLOWEST = 0.02, 3
 BATCHES, LEAST_MESSAGES = 20, 40
 """Groups for a standard error, and the fewest messages that are compared: two for each."""
 
-SIGMAS = 4.0
+MIN_SIGMAS = 4.0
 """Standard errors that a change must have. By chance, one of 2500 tests has so many (Student's t
 with 19 degrees of freedom), and a comparison makes about 50."""
 
@@ -45,7 +45,7 @@ LEAST_PASSES, LEAST_PASSES_FACTOR = 0.4, 1.25
 """The least change of how often a message waits in a function. Which of two parallel branches
 ends last moves that a little in equal builds."""
 
-DRIFT, TIMER_SLACK_SECONDS = 1.5, 0.0005
+DRIFT_FACTOR, TIMER_SLACK_SECONDS = 1.5, 0.0005
 """A wait may be so many times longer without any change, and a timer so much later: an idle Go
 process rounds its timers up to a millisecond, a busy one does not."""
 
@@ -75,14 +75,20 @@ _Name = Annotated[str, Meta(max_length=NAME_CAP)]
 
 
 class PathPlace(NamedTuple):
-    """A kind of time in a function. Lines shift between builds, so they are not part of it."""
+    """The key by which critical paths are added up: a function, and a kind of time such as lock.
+
+    Lines shift between builds, so they are not part of it.
+    """
 
     kind: PieceKind
     function: _Name
 
 
 def place_of(piece: Piece) -> PathPlace:
-    """Return where a piece is added up. Closures count for the function that they are in."""
+    """Return the kind of time and the function that a piece of a critical path counts for.
+
+    Closures count for the function that they are in.
+    """
     return PathPlace(piece.kind, piece.frames[0].declaration if piece.frames else "")
 
 
@@ -123,10 +129,10 @@ class PerMessage(msgspec.Struct, frozen=True, array_like=True):
 
 
 class PlaceCost(msgspec.Struct, frozen=True, array_like=True):
-    """What one message spends at a place: its ``seconds`` there, and how often it ``passes`` it.
+    """The ``seconds`` that a message spends in one function on one kind of time, such as locks.
 
-    ``spanned`` are the seconds of those waits with all that they waited for. ``occasions`` counts
-    the messages that waited long there, where those that overlap in time count once.
+    ``passes`` is how often it waits there. ``spanned`` is the full length of those waits, including
+    the work waited for. ``occasions`` counts the separate times that messages waited long there.
     """
 
     place: PathPlace
@@ -308,9 +314,10 @@ def _in_a_row(paths: Sequence[MessagePath]) -> list[PlaceCost]:
 
 
 def _occasions(paths: Sequence[MessagePath], times: Sequence[float]) -> int:
-    """Count the messages with at least half of the mean of ``times``, overlapping ones once.
+    """Count the separate incidents in which messages waited long at one place.
 
-    One stall of the machine holds up all messages that are under way, wherever they are.
+    ``times`` has each message's wait there; long is half of their mean or more. Messages that
+    overlap count once, since one stall of the machine holds up all that are in flight.
     """
     occasions, until, least = 0, -math.inf, fmean(times) / 2
     for path, seconds in zip(paths, times, strict=True):
@@ -357,7 +364,11 @@ class PathChange(NamedTuple):
 
     @property
     def rank(self) -> int:
-        """Causes sort first: a timer or lock, a new wait, a new order, other counts, queues."""
+        """The sort key that puts likely causes before their effects.
+
+        The order is: a longer timer or lock, a new wait, requests that became sequential, a more
+        frequent wait, and last more time in a queue.
+        """
         if self.measure == "count":
             return 3 if self.before and self.now else 1
         return 2 if self.measure == "order" else 4 if self.is_queueing else 0
@@ -404,7 +415,7 @@ def grown(before: PathCosts, now: PathCosts) -> list[PathChange]:
 
 def is_slower(before: PathCosts, now: PathCosts) -> bool:
     """Return whether the typical latency rose beyond its scatter, for whatever reason."""
-    return now.typical.latency.exceeds(before.typical.latency) >= SIGMAS
+    return now.typical.latency.exceeds(before.typical.latency) >= MIN_SIGMAS
 
 
 def _longer(before: PathGroup, now: PathGroup) -> Iterator[PathChange]:
@@ -416,26 +427,25 @@ def _longer(before: PathGroup, now: PathGroup) -> Iterator[PathChange]:
     for place, seconds in now.means.items():
         if place.kind not in CHOSEN_WAITS or seconds < least:
             continue
-        was, passes, passed = (
-            before.at(place).seconds,
-            now.at(place).passes,
-            before.at(place).passes,
-        )
+        was = before.at(place).seconds
+        passed, passes = before.at(place).passes, now.at(place).passes
         if place.kind == "timer" and passed.mean:
             factor = max(1.0, passes.mean / passed.mean)
             others = [late for other, late in lateness.items() if other != place]
-            slack = passes.mean * (TIMER_SLACK_SECONDS + DRIFT * max(0.0, median(others or [0.0])))
+            slack = passes.mean * (
+                TIMER_SLACK_SECONDS + DRIFT_FACTOR * max(0.0, median(others or [0.0]))
+            )
             slack = max(slack, now.starved - before.starved)
-            limit = max(DRIFT * factor * was.mean, factor * was.mean + slack)
+            limit = max(DRIFT_FACTOR * factor * was.mean, factor * was.mean + slack)
         else:
             # The wait in a queue grows with the square of the time of its service.
             factor = slowdown**2 if place.kind == "queue" else slowdown
-            limit = DRIFT * factor * was.mean + least
+            limit = DRIFT_FACTOR * factor * was.mean + least
             # A starved host makes queues where there were none, and lets timeouts expire. Only a
             # timer that most messages pass is the code's own choice.
             if place.kind != "timer" or passes.mean <= 0.5:
                 limit += starvation
-        if seconds > limit and now.at(place).seconds.exceeds(was, factor) >= SIGMAS:
+        if seconds > limit and now.at(place).seconds.exceeds(was, factor) >= MIN_SIGMAS:
             yield PathChange(place, "time", was.mean, seconds, seconds - was.mean)
 
 
@@ -452,7 +462,7 @@ def _lateness(before: PathGroup, now: PathGroup) -> dict[PathPlace, float]:
 
 
 def tail_only(costs: PathCosts) -> Iterator[PathChange]:
-    """Yield the waits that again and again make a message one of the slowest, and spare others."""
+    """Yield the waits that repeatedly dominate the slowest messages, and hardly affect others."""
     slowest = costs.slowest
     for place, seconds in slowest.means.items():
         if place.kind not in CHOSEN_WAITS or seconds < TAIL_SHARE * slowest.latency.mean:
@@ -485,7 +495,7 @@ def _more_often(before: PathGroup, now: PathGroup) -> list[PathChange]:
     for place in now.steps if before.is_counted and now.is_counted else ():
         was, passes = before.at(place).passes, now.at(place).passes
         least = max(was.mean + LEAST_PASSES, was.mean * LEAST_PASSES_FACTOR)
-        if passes.mean < least or (sigmas := passes.exceeds(was)) < SIGMAS:
+        if passes.mean < least or (sigmas := passes.exceeds(was)) < MIN_SIGMAS:
             continue
         # Another order of steps shifts the count of all messages alike. When a cache expires, some
         # of them make several more calls for a few seconds, which widens the spread instead.
@@ -497,7 +507,7 @@ def _more_often(before: PathGroup, now: PathGroup) -> list[PathChange]:
 
 
 def _more_in_a_row(before: PathGroup, now: PathGroup) -> list[PathChange]:
-    """Return the functions that put more requests in a row, the one that costs most first."""
+    """Return the functions that make more sequential requests than before, the costliest first."""
     old = {cost.place: cost.passes for cost in before.in_a_row}
     new = {cost.place: cost.passes for cost in now.in_a_row}
     # What one function gains and another loses has only moved, as after a renaming.
@@ -509,7 +519,7 @@ def _more_in_a_row(before: PathGroup, now: PathGroup) -> list[PathChange]:
         moved = any(
             more / LEAST_PASSES_FACTOR < loss < more * LEAST_PASSES_FACTOR for loss in losses
         )
-        if more < LEAST_PASSES or moved or passes.exceeds(was) < SIGMAS:
+        if more < LEAST_PASSES or moved or passes.exceeds(was) < MIN_SIGMAS:
             continue
         # A cache that expires adds requests, too, but only for a part of the time.
         if quantiles(passes.batches, n=5)[0] > quantiles(was.batches, n=5)[-1]:
@@ -525,9 +535,9 @@ def _is_renamed(place: PathPlace, before: PathGroup, now: PathGroup) -> bool:
         return False
     return any(
         abs(before.at(gone).passes.mean - now.at(place).passes.mean) < LEAST_PASSES
-        and 1 / DRIFT * before.at(gone).spanned
+        and 1 / DRIFT_FACTOR * before.at(gone).spanned
         <= now.at(place).spanned
-        <= DRIFT * before.at(gone).spanned
+        <= DRIFT_FACTOR * before.at(gone).spanned
         for gone in set(before.steps).difference(now.steps)
         if gone.kind == place.kind
     )

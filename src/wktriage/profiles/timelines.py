@@ -70,9 +70,10 @@ class TracedNode:
 
 @dataclass(eq=False)
 class Goroutine:
-    """A goroutine of a node. ``asked`` are the transitions just before which it woke another one.
+    """One goroutine in a node's execution trace, with its changes of state.
 
-    If it reads a connection between nodes, ``peer`` is the goroutine that writes to it.
+    ``asked`` has the indexes of the transitions just before which it woke another goroutine. If it
+    reads a connection between nodes, ``peer`` is the goroutine that writes to it.
     """
 
     node: TracedNode
@@ -89,11 +90,11 @@ class Goroutine:
         return (pair for pair in pairwise(self.transitions) if pair[0].state == "waiting")
 
     def is_idle(self, wait: Transition) -> bool:
-        """Return whether it had no work in hand during a wait."""
+        """Return whether this wait was for new work, and not a part of handling some."""
         return self.node.site[wait.stack] in (0, self._idle_site)
 
     def busy_since(self, time: int) -> int:
-        """Return when it last got work before ``time``, or was first seen."""
+        """Return when the goroutine last woke from idling before ``time``, or was first seen."""
         return self._got_work[max(0, bisect_left(self._got_work, time) - 1)]
 
     @cached_property
@@ -103,7 +104,7 @@ class Goroutine:
 
     @cached_property
     def written(self) -> list[int]:
-        """When it began to write to a connection."""
+        """The times at which the goroutine began a write to a network connection."""
         writes = self.node.writes
         return [t.time for t in self.transitions if t.stack in writes and t.state == "syscall"]
 
@@ -114,11 +115,11 @@ class Goroutine:
 
     @cached_property
     def _idle_site(self) -> int:
-        """Of the call sites with much waiting, the one nearest to the goroutine's loop.
+        """The call site at which this goroutine waits for new work; 0 if it has none.
 
-        It is 0, the site without a frame of the server, for a worker of a library's pool, and for
-        a goroutine that ends with its task. The window of a batch may be as near to the loop as
-        the wait for its first item, but it ends by a timer.
+        Of the sites with much waiting, it is the one with the shallowest stack, and then with the
+        fewest timeouts, which mark the wait for a batch to fill. Workers of a library's pool have
+        none, nor have goroutines that end with their task.
         """
         node = self.node
         stacks = {t.stack for t in self.transitions if t.state == "waiting" and t.stack}

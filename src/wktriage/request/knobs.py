@@ -47,7 +47,7 @@ class Knob(Declared, frozen=True):
 
 
 class KnobFile(Declared, frozen=True):
-    """knobs/workload.yml, knobs/node.yml or knobs/code.yml."""
+    """The contents of knobs/workload.yml, node.yml or code.yml: what experiments may change."""
 
     schema_version: Literal[1]
     kind: Literal["workload", "config", "code"]
@@ -171,7 +171,7 @@ class HypothesisEntry(Declared, frozen=True):
 
 
 class Hypotheses(Declared, frozen=True):
-    """knobs/hypotheses.yml."""
+    """The contents of knobs/hypotheses.yml: each hypothesis by its name."""
 
     schema_version: Literal[1]
     hypotheses: dict[str, HypothesisEntry]

@@ -81,7 +81,9 @@ OptionsT = TypeVar("OptionsT", bound=Options)
 
 
 class Search(ABC, Generic[OptionsT]):
-    """One question. The docstring of a subclass is the help of its command.
+    """The base of commands that answer a question with a series of runs, such as ``regress``.
+
+    The docstring of a subclass is the help of its command.
 
     A new object is made for every step, so all that it knows of earlier steps is in the case, but
     for ``last``, the trial that has just finished, and the ``elapsed`` seconds of this command.

@@ -38,7 +38,7 @@ def by_position(verdict: Verdict) -> dict[int, WorthFixing]:
 
 
 def journeys(verdict: Verdict) -> list[JourneyPath]:
-    """Return the paths of a verdict; none if it has no traces."""
+    """Return a verdict's critical paths of sends and of deliveries; none without traces."""
     return verdict["critical_path"]["journeys"] if "critical_path" in verdict else []
 
 

@@ -287,7 +287,7 @@ def test_a_disturbed_pair_is_set_aside_and_repeated(lab: Lab) -> None:
 
 def test_a_head_that_does_not_start_is_worse_and_not_disturbed(lab: Lab) -> None:
     never = {"category": "baseline_health", "status_longest_gap": 60}
-    assert (regress(lab, lambda run: never), len(lab.ran)) == ("worse", 2 * costs.FAILURES)
+    assert (regress(lab, lambda run: never), len(lab.ran)) == ("worse", 2 * costs.MIN_FAILED_PAIRS)
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,14 @@ from collections.abc import Sequence
 
 from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.diagnosis.decision.drilldown import Diagnosis
-from wktriage.diagnosis.findings.finding import EXPLAINS, GARBAGE, LEAKS, WAITS, Finding, Proof
+from wktriage.diagnosis.findings.finding import (
+    GARBAGE,
+    LEAKS,
+    MIN_CAUSE_SHARE,
+    WAITS,
+    Finding,
+    Proof,
+)
 from wktriage.diagnosis.findings.ranking import merged, stands_out
 
 MOST_FINDINGS = 5
@@ -45,5 +52,5 @@ def _despite_crowd(finding: Finding) -> bool:
         return True
     if finding.kind in WAITS:
         of_messages = finding.gain is not None and finding.gain.budget != "worker_time"
-        return of_messages and finding.share >= EXPLAINS
+        return of_messages and finding.share >= MIN_CAUSE_SHARE
     return finding.kind in ("cpu", *GARBAGE) and stands_out(finding)

@@ -19,7 +19,10 @@ class Grew(Fact, frozen=True):
 
 
 def find(evidence: Evidence) -> Iterator[Finding]:
-    """Yield each function that grew, once. One pair of runs proves no cause."""
+    """Yield one finding for each function that costs more than in the reference run.
+
+    None of them counts as a proven cause, since it rests on one pair of runs.
+    """
     compared = evidence.compared
     if compared is None or not compared.other_code:
         return
@@ -30,7 +33,9 @@ def find(evidence: Evidence) -> Iterator[Finding]:
             if change.wait:
                 continue  # The detector of the critical path names it.
             if total.kind == "wait":
-                sources = [s for of in profiles.read(bundle).values() for s in of.samples[-1:]]
+                sources = [
+                    s for recorded in profiles.read(bundle).values() for s in recorded.samples[-1:]
+                ]
             else:
                 sources = list(usage(bundle)[total.kind].sources.values())
             per_message = None if total.kind == "heap" else change.amount

@@ -15,8 +15,8 @@ from wktriage.diagnosis.findings.evidence import (
     cite_function,
     usage,
 )
-from wktriage.diagnosis.findings.finding import EXPLAINS, Fact, Finding, Gain, Proof
-from wktriage.diagnosis.findings.ranking import LEAST_GAIN, LISTED, ranked, stands_out
+from wktriage.diagnosis.findings.finding import MIN_CAUSE_SHARE, Fact, Finding, Gain, Proof
+from wktriage.diagnosis.findings.ranking import LEAST_GAIN, LISTED_PER_KIND, ranked, stands_out
 from wktriage.profiles import consumers, pprof
 from wktriage.profiles.consumers import DOMINANT_SHARE, Consumer
 from wktriage.profiles.stacks import Frame
@@ -76,7 +76,7 @@ def _table_findings(bundle: Bundle, file: str) -> Iterator[Finding]:
     kind = SAMPLE_TYPES.get(table.kind)
     if kind is None or not bundle.sha256(file):
         return
-    largest = sorted(table.rows, key=lambda row: -row.flat)[:LISTED]
+    largest = sorted(table.rows, key=lambda row: -row.flat)[:LISTED_PER_KIND]
     own = table.responsible
     # What Go does in the background, such as collecting garbage, has no caller in the program.
     first = [own] if own and own.cum >= DOMINANT_SHARE * largest[0].flat else []
@@ -185,9 +185,11 @@ def _finding(
     )
     proof = Proof.NONE
     gain = _gain(usage(evidence.bundle), cost, consumer, value, share, per_message)
-    if cost.kind == "cpu" and gain and gain.sure >= EXPLAINS and not siblings:
+    if cost.kind == "cpu" and gain and gain.sure >= MIN_CAUSE_SHARE and not siblings:
         on_one_core = 0 < BUSY_CORE_SHARE * cost.seconds * 1e9 <= max(consumer.nodes.values())
-        delays = bool(per_message and evidence.send and per_message >= EXPLAINS * evidence.send)
+        delays = bool(
+            per_message and evidence.send and per_message >= MIN_CAUSE_SHARE * evidence.send
+        )
         proof = Proof.FIRM if evidence.host_busy or on_one_core or delays else Proof.NONE
     most = sorted(consumer.nodes, key=lambda node: -consumer.nodes[node])
     files = [file for node in most for file in cost.sources[node].files]

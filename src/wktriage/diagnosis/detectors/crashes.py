@@ -10,7 +10,7 @@ from itertools import takewhile
 from wktriage.bundle import traces
 from wktriage.bundle.readers import log_entries
 from wktriage.bundle.traces import Crash
-from wktriage.diagnosis.findings.evidence import CITED, Evidence
+from wktriage.diagnosis.findings.evidence import MAX_CITATIONS, Evidence
 from wktriage.diagnosis.findings.finding import Fact, Finding, Gain, Proof
 from wktriage.diagnosis.text import clean
 from wktriage.profiles import stacks
@@ -74,7 +74,7 @@ def find(evidence: Evidence) -> Iterator[Finding]:
 
     for line in sorted(by_line, key=rank)[:MOST_CRASH_SITES]:
         by_node = by_line[line]
-        firsts = [crashes[0] for crashes in by_node.values()][:CITED]
+        firsts = [crashes[0] for crashes in by_node.values()][:MAX_CITATIONS]
         message = RACE if firsts[0].origin == "race" else clean(firsts[0].message, 300)
         exited = firsts[0].origin == "exit"
         facts = _what(firsts[0], message, tuple(by_node)), *_how_often(by_node)

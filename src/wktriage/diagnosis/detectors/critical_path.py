@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from wktriage.diagnosis.document import Budget, Kind
 from wktriage.diagnosis.findings.evidence import Evidence, cite_function
-from wktriage.diagnosis.findings.finding import EXPLAINS, Fact, Finding, Gain, Proof
+from wktriage.diagnosis.findings.finding import MIN_CAUSE_SHARE, Fact, Finding, Gain, Proof
 from wktriage.diagnosis.findings.traced import TracedPair
 from wktriage.diagnosis.signals.plain import SLOW_S
 from wktriage.profiles.critical_path import Journey, PieceKind
@@ -29,7 +29,10 @@ _KINDS: Mapping[PieceKind, Kind] = {"timer": "sleep", "lock": "lock", "disk": "s
 
 
 class OnPath(Fact, frozen=True):
-    """The seconds or the count of waits at a line. ``before`` is None without a reference."""
+    """The fact that messages wait at a line on their critical path, ``now`` and ``before``.
+
+    Both are seconds or a number of waits, as ``measure`` says. ``before`` needs a reference run.
+    """
 
     journey: Journey
     kind: PieceKind
@@ -81,9 +84,9 @@ def _proof(journey: Journey, wait: PathChange, typical: PathGroup) -> Proof:
     whole = wait.now if wait.measure == "tail" else typical.latency.mean
     # A large part of a fast delivery, or of a fast tail, can't be why sends are slow.
     matters = (journey, wait.measure) == ("send", "time") or whole >= SLOW_S
-    if not matters or wait.now < EXPLAINS * whole or wait.is_queueing:
+    if not matters or wait.now < MIN_CAUSE_SHARE * whole or wait.is_queueing:
         return Proof.NONE
-    on_time = wait.measure == "time" and wait.now - typical.starved >= EXPLAINS * whole
+    on_time = wait.measure == "time" and wait.now - typical.starved >= MIN_CAUSE_SHARE * whole
     return Proof.FIRM if wait.place.kind == "timer" and on_time else Proof.WEAK
 
 

@@ -11,7 +11,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.logs import Repeats, Template
 from wktriage.bundle.readers import log_entries
 from wktriage.diagnosis.findings.evidence import (
-    CITED,
+    MAX_CITATIONS,
     Evidence,
 )
 from wktriage.diagnosis.findings.finding import Fact, Finding, Gain, Proof
@@ -109,7 +109,7 @@ def _by_failures(evidence: Evidence) -> Iterator[Finding]:
             clean(bundle.shown(error), 200),
         )
         explains = not _CONSEQUENCE.search(error) and (failures or not bundle.window)
-        cited = list(sites[site].values())[:CITED]
+        cited = list(sites[site].values())[:MAX_CITATIONS]
         yield Finding(
             "error",
             Frame("", file, int(line), True),

@@ -1,8 +1,25 @@
-"""Measures how long messages wait at each line, and how much of that the line itself costs.
+"""Finds the lines at which messages wait, from snapshots of all goroutines.
 
-By Little's law, the mean number of goroutines at a line, divided by the messages per second, is how
-long a message waits there. The largest group is often a victim, though: it waits for a future, a
-call or a lock whose server is slow. Only the end of such a chain of waits has a gain.
+This is off-CPU analysis by sampling. By Little's law, the mean number of goroutines at a line (a
+*call site*), divided by the messages per second, is how long a message waits there. The largest
+group is often a victim, though: it waits for a future, a call or a lock whose server is slow. So
+waits are followed as in a wait-for graph, and only the end of a chain has a *gain*: time that a fix
+there could save.
+
+For example, at 100 messages a second, a send takes 250 ms:
+
+    call site                       goroutines   per message
+    Send waits for a future                 24        240 ms   a victim: no gain
+    Append waits for a mutex                19        190 ms   a victim of the mutex's holder
+    flush sleeps, holding the mutex          1         10 ms   the end of the chain
+
+``flush`` is charged with its own wait and that of the goroutines behind its lock: 200 ms, or 80 %
+of a send. From 30 % on, a wait can be the cause. That *proof* is firm for a sleep or a deadlock,
+which no slow machine produces, and weak for waits that a slow disk or host would prolong, too.
+
+Stacks don't say who waits for whom. That is guessed from line numbers, function names and the other
+profiles; ``profiles/waiting.py`` drops idle workers and finds the holders of locks. If execution
+traces cover the run, its critical path is exact, and only what that can't show is reported here.
 """
 
 from __future__ import annotations
@@ -17,13 +34,13 @@ from itertools import islice, pairwise, takewhile
 from wktriage.bundle import profiles
 from wktriage.diagnosis.document import Budget, Kind
 from wktriage.diagnosis.findings.evidence import (
-    CITED,
+    MAX_CITATIONS,
     Evidence,
     call_sites,
     cite_goroutines,
     usage,
 )
-from wktriage.diagnosis.findings.finding import EXPLAINS, Fact, Finding, Gain, Proof
+from wktriage.diagnosis.findings.finding import MIN_CAUSE_SHARE, Fact, Finding, Gain, Proof
 from wktriage.diagnosis.findings.ranking import LEAST_GAIN
 from wktriage.profiles import waiting
 from wktriage.profiles.consumers import HELPER_DEPTH
@@ -40,15 +57,16 @@ STUCK_SAMPLES = 4
 """A goroutine that waits at one line in so many samples in a row is stuck. On a busy host, where
 locks are contended, it takes two more."""
 
-LINGERS = 0.1
+BATCHING_TIME_SHARE = 0.1
 """Workers that spend less of their time in a wait in their loop just give a batch time to fill.
 In a healthy server they spend 1 to 8 % there."""
 
-_ALL = Gain("worker_time", 1.0)
+_TOTAL_GAIN = Gain("worker_time", 1.0)
 """The gain of removing a wait that never ends."""
 
-JAM = 2 * LEAST_GAIN
-"""Least gain of a jam in a pasted dump, which may be an excerpt: it stands out."""
+MIN_CONTENTION_GAIN = 2 * LEAST_GAIN
+"""The gain that a contended lock or channel gets at least in a pasted dump, so that it is reported.
+The dump may be an excerpt, in which shares of goroutines mean little."""
 
 _POLLS = re.compile(r"^(?:unix|syscall)\.(?:EpollWait|Kevent)")
 
@@ -68,7 +86,10 @@ _KINDS: dict[Activity, Kind] = {
 
 
 class Waited(Fact, frozen=True):
-    """The mean number of blocked goroutines. A whole send or delivery takes ``latency`` seconds."""
+    """The fact that so many ``goroutines`` are blocked at a line on average.
+
+    ``latency`` is the seconds of a whole send, or of a delivery if ``of_deliveries``.
+    """
 
     activity: Activity
     goroutines: float
@@ -111,11 +132,14 @@ class MayHoldItself(Fact, frozen=True):
 
 
 class Unserved(Fact, frozen=True):
-    """No goroutine works for those who wait here."""
+    """The fact that goroutines wait here for a result, but none is seen working on it."""
 
 
 class BlocksOthers(Fact, frozen=True):
-    """The wait includes that of others at ``frame``, for a lock that is held here."""
+    """The fact that this line holds a lock for which goroutines wait at ``frame``.
+
+    Their waiting time is included in the finding.
+    """
 
     frame: Frame
 
@@ -146,7 +170,7 @@ def _adds_to_paths(finding: Finding, site: CallSite, waits: _Waits) -> bool:
     holder of its lock, a full channel, a system call. Who waits for whom is not guessed then.
     """
     paths = waits.evidence.paths
-    if paths is None or finding.gain == _ALL:
+    if paths is None or finding.gain == _TOTAL_GAIN:
         return True
     behind = waits.behind(site)
     on_paths = {
@@ -182,13 +206,13 @@ class _Waits:
         return [(site, holder) for site, holder in found if holder]
 
     def _may_have_holder(self, site: CallSite) -> bool:
-        return _seen(site) >= STUCK_SAMPLES
+        return _sightings(site) >= STUCK_SAMPLES
 
     def _holder_of(self, site: CallSite) -> CallSite | None:
         return next((holder for waiters, holder in self.holders if waiters is site), None)
 
     def behind(self, site: CallSite) -> list[CallSite]:
-        """Return those who wait for a lock that is held at a call site."""
+        """Return the call sites that wait for a lock which the goroutines at ``site`` hold."""
         return [waiters for waiters, holder in self.holders if holder is site]
 
     @cached_property
@@ -198,7 +222,7 @@ class _Waits:
 
     @cached_property
     def ends(self) -> list[CallSite]:
-        """The call sites that use the time themselves, and don't wait for another goroutine."""
+        """The ends of the chains of waits: call sites that don't wait for another goroutine."""
         found = [
             site
             for site in self.examined
@@ -209,7 +233,10 @@ class _Waits:
         return [last, *found] if last and larger and not self._hands_over(last) else found
 
     def _hands_over(self, site: CallSite) -> bool:
-        """Return whether a function is named for handing work over, or has just done so."""
+        """Return whether a site seems to wait for work that it gave to another goroutine.
+
+        Signs are a WaitGroup, a name such as "submit" or "future", or a call of such a function.
+        """
         in_group = any(frame.function == _WAIT_GROUP for frame in site.frames)
         return in_group or bool(_HANDS_OVER.search(site.frame.name)) or self._has_submitted(site)
 
@@ -219,10 +246,10 @@ class _Waits:
         return any(_HANDS_OVER.search(callee.name) for callee in earlier)
 
     def _waits_for_nobody(self, site: CallSite) -> bool:
-        """Return whether a select or receive waits for a timer or a turn, and not for a result.
+        """Guess whether a select or receive waits for a timer or semaphore, not for a result.
 
-        Its stack does not say. But no result is due before the work was handed over, and the other
-        profiles show what its function calls.
+        Its stack does not say. Signs are that its function creates a timer, or that it has not yet
+        handed any work to another goroutine.
         """
         if any(frame.function == _WAIT_GROUP for frame in site.frames):
             return False
@@ -238,7 +265,11 @@ class _Waits:
         return timer or step
 
     def _comes_before_work(self, site: CallSite, depth: int) -> bool:
-        """Return whether others wait at a later line of one of its innermost functions."""
+        """Return whether this wait is a gate that goroutines pass before their real work.
+
+        It is if others were seen waiting at a later line of one of its ``depth`` innermost
+        functions.
+        """
         own = [frame for frame in site.frames if frame.own][:depth]
         later = sum(
             len(other.samples[path])
@@ -263,17 +294,23 @@ class _Waits:
         return calls
 
     def _unserved(self) -> CallSite | None:
-        """Return the wait for a result that is too large for all the work that could be serving it.
+        """Return a site with more waiters than any visible work could be serving, or None.
 
-        Fewer goroutines wait at each link of a chain. A group that is larger than all smaller ones
-        together waits for a timer, unless a few workers with a wait of their own serve it in
-        batches. On a busy host, its servers may just not get their turn.
+        Along a chain of waits, the groups get smaller. So a group that is larger than all smaller
+        ones together probably waits for a timer. That is not concluded if a few busy workers may
+        serve it in batches, or on a busy host, where its servers may just lack CPU.
         """
         for position, site in reversed(list(enumerate(self.examined))):
-            if _seen(site) < LEAST_GOROUTINES or not site.takes_work or self.evidence.host_busy:
+            if (
+                _sightings(site) < LEAST_GOROUTINES
+                or not site.takes_work
+                or self.evidence.host_busy
+            ):
                 continue
             if site.activity not in PASSIVE or site.in_library:
-                taken_up = _occupied(site) >= (EXPLAINS if site.in_library else LEAST_GAIN)
+                taken_up = _worker_share(site) >= (
+                    MIN_CAUSE_SHARE if site.in_library else LEAST_GAIN
+                )
                 if taken_up and site.activity != "running":
                     return None
             elif site.goroutines > _goroutines_at(self.examined[position + 1 :]):
@@ -281,49 +318,54 @@ class _Waits:
         return None
 
     def measure(self, site: CallSite) -> Finding:
-        """Measure the goroutines at a call site, together with those at the same lock."""
+        """Return the finding for a call site: its wait per message, and any lock's holder."""
         holder = self._holder_of(site)
         finding = self._measure(site, holder)
         if holder is None:
             return finding
-        cited = finding.citations[: CITED - 1] + cite_goroutines(self.evidence.bundle, holder)[:1]
+        cited = (
+            finding.citations[: MAX_CITATIONS - 1]
+            + cite_goroutines(self.evidence.bundle, holder)[:1]
+        )
         fact = Holder(holder.activity, holder.frame, _same_function(site, holder))
         return replace(finding.noting(fact), citations=cited)
 
     def _measure(self, site: CallSite, holder: CallSite | None) -> Finding:
+        # A holder in the same function is reported with its waiters, as one finding.
         inside = [holder] if holder and _same_function(site, holder) else []
         together = [site, *inside, *self.behind(site)]
-        finding = self._of_messages(together)
+        finding = self._as_message_time(together)
         passive = site.activity in PASSIVE and not inside
         # In a single dump, a holder that waits for a result may be waiting for one that is stuck.
-        kept = ("running",) if any(map(_lone_waiter, self.examined)) else (*PASSIVE, "running")
-        passed_on = holder and not inside and holder.activity not in kept
-        if passed_on or not (inside or any(end is site for end in self.ends)):
+        blameless = ("running",) if any(map(_lone_waiter, self.examined)) else (*PASSIVE, "running")
+        holder_is_to_blame = holder and not inside and holder.activity not in blameless
+        ends_chain = bool(inside) or any(end is site for end in self.ends)
+        if holder_is_to_blame or not ends_chain:
             return replace(finding, gain=None)
         if self.queued and self.evidence.is_slow:
-            finding = _of_workers(finding, together)
+            finding = _as_worker_time(finding, together)
         if site.activity == "lock" and not holder:
-            finding = self._of_deadlock(finding, site)
+            finding = self._as_deadlock(finding, site)
         if finding.proof:
             return finding
         proof = Proof.NONE
-        if (
-            finding.gain
-            and finding.gain.share >= EXPLAINS
-            and sum(map(_seen, together)) >= LEAST_GOROUTINES
-        ):
+        seen_enough = sum(map(_sightings, together)) >= LEAST_GOROUTINES
+        if finding.gain and finding.gain.share >= MIN_CAUSE_SHARE and seen_enough:
             proof = self._proof(site, next(iter(inside), None), finding.gain)
-        elif inside and inside[0].activity == "sleep" and _seen(site) >= LEAST_GOROUTINES:
+        elif inside and inside[0].activity == "sleep" and _sightings(site) >= LEAST_GOROUTINES:
             # No load makes a holder sleep, even if a full host hides how much that costs.
             proof = Proof.WEAK
         elif self.queued and site.activity == "full_channel" and _stuck(site, self.evidence):
-            finding, proof = replace(finding, facts=(StuckOnChannel(),), gain=_ALL), Proof.WEAK
+            finding, proof = (
+                replace(finding, facts=(StuckOnChannel(),), gain=_TOTAL_GAIN),
+                Proof.WEAK,
+            )
         if passive and proof:
             finding = finding.noting(Unserved())
         return replace(finding, proof=proof)
 
     def _proof(self, site: CallSite, holder: CallSite | None, gain: Gain) -> Proof:
-        """Return what a wait proves that is large enough to be the cause."""
+        """Return how firmly a large wait points at the code, and not at a slow disk or host."""
         if holder:
             deadlock = holder.activity == "lock" and _stuck(holder, self.evidence) is Proof.FIRM
             return Proof.FIRM if deadlock or holder.activity in ("sleep", "result") else Proof.WEAK
@@ -337,8 +379,11 @@ class _Waits:
         alone = others < LEAST_GAIN * site.goroutines or self._comes_before_work(site, 1)
         return Proof.WEAK if alone else Proof.NONE
 
-    def _of_messages(self, together: list[CallSite]) -> Finding:
-        """Measure a wait as a part of a message's time."""
+    def _as_message_time(self, together: list[CallSite]) -> Finding:
+        """Return a finding with the seconds that a message waits at these sites (Little's law).
+
+        It is about the first site; the others hold or wait for the same lock.
+        """
         site, evidence = together[0], self.evidence
         goroutines = _goroutines_at(together)
         seconds = goroutines / evidence.rate if evidence.rate else None
@@ -363,7 +408,7 @@ class _Waits:
         # Replicas and connections work at the same time, but all gains add up to one message.
         own = min(share, goroutines / max(goroutines, _goroutines_at(self.ends)))
         if len(together) == 1 and site.depth < waiting.LOOP_DEPTH:
-            own *= min(1.0, _occupied(site) / LINGERS)
+            own *= min(1.0, _worker_share(site) / BATCHING_TIME_SHARE)
         budget: Budget = "delivery_time" if delivers else "send_time"
         return Finding(
             _KINDS.get(site.activity, "wait"),
@@ -374,34 +419,43 @@ class _Waits:
             per_message=seconds,
             nodes=evidence.affected(site.nodes),
             frames=site.frames,
-            gain=Gain(budget, own, own * whole if whole else None, sum(map(_seen, together))),
+            gain=Gain(budget, own, own * whole if whole else None, sum(map(_sightings, together))),
         )
 
     def _waited(self, waiters: list[CallSite], delivers: bool, whole: float | None) -> Fact:
         return Waited(waiters[0].activity, _goroutines_at(waiters), delivers, whole)
 
-    def _of_deadlock(self, finding: Finding, site: CallSite) -> Finding:
-        """Measure a lock without a holder in sight. If it is never released, it costs all."""
+    def _as_deadlock(self, finding: Finding, site: CallSite) -> Finding:
+        """Mark the finding of a lock without visible holder as stuck, if its waiters never leave.
+
+        With a single dump and one waiter, it is only marked as possibly stuck.
+        """
         if self.queued and (proof := _stuck(site, self.evidence)):
             stuck = Stuck(sum(counts[-1] for counts in site.counts.values()))
-            return replace(finding, kind="stuck", facts=(stuck,), proof=proof, gain=_ALL)
+            return replace(finding, kind="stuck", facts=(stuck,), proof=proof, gain=_TOTAL_GAIN)
         if self.queued and _lone_waiter(site):
             # The best lead, but too little to be worth fixing.
             lead = Gain("worker_time", LEAST_GAIN)
-            return replace(finding.noting(MayBeStuck()), share=min(1.0, _occupied(site)), gain=lead)
+            return replace(
+                finding.noting(MayBeStuck()), share=min(1.0, _worker_share(site)), gain=lead
+            )
         return finding
 
 
 class _Dumps(_Waits):
-    """Dumps without a measured window: they are few, may be excerpts, and are never added up."""
+    """The analysis of waits for pasted goroutine dumps, which are few and may be excerpts."""
 
     @cached_property
     def examined(self) -> list[CallSite]:
-        """The call sites without event loops: no sample before the load shows that they idle."""
+        """The fullest call sites, without event loops that idle in epoll or kevent."""
         return [site for site in super().examined if not _polls(site)]
 
     def measure(self, site: CallSite) -> Finding:
-        """Let a lock or channel stand out at which several goroutines are, or one for minutes."""
+        """Return the finding for a call site, ranked higher if a lock or channel is contended.
+
+        It is if several goroutines are blocked there, or one has been for minutes. Workers that may
+        just be idle get no gain.
+        """
         finding = super().measure(site)
         if Unserved() in finding.facts and self._may_idle(site):
             facts = tuple(fact for fact in finding.facts if fact != Unserved())
@@ -412,15 +466,20 @@ class _Dumps(_Waits):
                 facts = tuple(fact for fact in finding.facts if fact != MayBeStuck())
                 finding = replace(finding, facts=(*facts, MayHoldItself(outer)))
         held_up = site.minutes or any(counts[-1] > 1 for counts in site.counts.values())
-        jam = Gain("worker_time", JAM + LEAST_GAIN * finding.share)
+        jam = Gain("worker_time", MIN_CONTENTION_GAIN + LEAST_GAIN * finding.share)
         larger = finding.gain and finding.gain.sure > jam.sure
         jammed = site.activity in ("lock", "full_channel") and held_up and not larger
         return replace(finding, gain=jam) if jammed else finding
 
     def _may_idle(self, site: CallSite) -> bool:
-        """Return whether they wait at the top of their loop, and are not the largest group."""
+        """Return whether the goroutines at a site may just be idle workers.
+
+        They may if they wait at the top of their loop, and are not the dump's largest group.
+        """
         samples = (
-            of.samples[-1] for of in profiles.read(self.evidence.bundle).values() if of.samples
+            recorded.samples[-1]
+            for recorded in profiles.read(self.evidence.bundle).values()
+            if recorded.samples
         )
         groups = (stack.value for sample in samples for stack in sample.profile.stacks)
         return site.depth < waiting.LOOP_DEPTH and any(size > site.goroutines for size in groups)
@@ -439,18 +498,18 @@ def _polls(site: CallSite) -> bool:
     return any(_POLLS.search(frame.name) for frame in called)
 
 
-def _of_workers(finding: Finding, together: list[CallSite]) -> Finding:
-    """Measure a few blocked goroutines by their share of their pool.
+def _as_worker_time(finding: Finding, together: list[CallSite]) -> Finding:
+    """Restate a finding as the share of a worker pool's time, if only that share is large.
 
     A few workers can hold up all messages, which then wait in a queue and not at this line.
     """
-    site, share = together[0], min(1.0, max(map(_occupied, together)))
-    workers = (
-        any(each.takes_work for each in together) and sum(map(_seen, together)) >= LEAST_GOROUTINES
-    )
-    if not workers or share < EXPLAINS or (finding.gain and finding.gain.share >= EXPLAINS):
+    site, share = together[0], min(1.0, max(map(_worker_share, together)))
+    sightings = sum(map(_sightings, together))
+    are_workers = any(each.takes_work for each in together) and sightings >= LEAST_GOROUTINES
+    large_already = finding.gain is not None and finding.gain.share >= MIN_CAUSE_SHARE
+    if not are_workers or share < MIN_CAUSE_SHARE or large_already:
         return finding
-    gain = Gain("worker_time", share, finding.per_message, sum(map(_seen, together)))
+    gain = Gain("worker_time", share, finding.per_message, sightings)
     return replace(finding, facts=(WorkersWait(site.activity),), share=share, gain=gain)
 
 
@@ -458,7 +517,8 @@ def _goroutines_at(found: Iterable[CallSite]) -> float:
     return sum(site.goroutines for site in found)
 
 
-def _seen(site: CallSite) -> float:
+def _sightings(site: CallSite) -> float:
+    """Return the goroutines at a site, summed over all samples and nodes."""
     return sum(map(sum, site.counts.values()))
 
 
@@ -472,7 +532,7 @@ def _lone_waiter(site: CallSite) -> bool:
 
 
 def _never_leave(site: CallSite, samples: int) -> bool:
-    """Return whether a node has goroutines here in so many of its last samples, never fewer."""
+    """Return whether a node had goroutines here in all its last ``samples``, without a decrease."""
     endings = (list(takewhile(bool, reversed(counts))) for counts in site.counts.values())
     return any(len(last) >= samples and last == sorted(last, reverse=True) for last in endings)
 
@@ -488,6 +548,6 @@ def _stuck(site: CallSite, evidence: Evidence) -> Proof:
     )
 
 
-def _occupied(site: CallSite) -> float:
-    """Return the share of their time that a node's workers spend at a line, at most."""
+def _worker_share(site: CallSite) -> float:
+    """Return the share of a pool's workers that are at this line, on the worst node."""
     return max(mean / site.workers[node] for node, mean in site.nodes.items())

@@ -24,7 +24,13 @@ from wktriage.diagnosis.findings.summary import (
     summarize,
 )
 from wktriage.diagnosis.findings.traced import TracedPair, covers
-from wktriage.profiles.changes import SMALL, FunctionChange, ProfileDiff, Tolerance, pooled
+from wktriage.profiles.changes import (
+    SMALL_CHANGE_SHARE,
+    FunctionChange,
+    ProfileDiff,
+    Tolerance,
+    pooled,
+)
 from wktriage.profiles.path_costs import COUNTS, PathChange, PathCosts
 
 TOLERANCES: Mapping[ProfileKind, Tolerance] = {
@@ -33,7 +39,7 @@ TOLERANCES: Mapping[ProfileKind, Tolerance] = {
     # Other programs make every wait up to twice as long.
     "wait": Tolerance(2.0),
     # What is in flight at that moment is live, too.
-    "heap": Tolerance(1.25, least=SMALL),
+    "heap": Tolerance(1.25, least=SMALL_CHANGE_SHARE),
     # Totals of equal builds differ by up to 3 %, as batches grow on a busy host.
     "allocated_bytes": Tolerance(1.1),
     "allocations": Tolerance(1.1),
@@ -153,10 +159,10 @@ def _functions(runs: Sequence[Summary], kinds: Sequence[ProfileKind]) -> set[str
 def _delays(
     latency: Total, latencies: Sequence[Total], waits: Iterable[FunctionChange]
 ) -> list[FunctionChange]:
-    """Return the waits that fit the change of this latency best, as far as they can explain it.
+    """Return the changed waits that are attributed to this one of the ``latencies``.
 
-    Goroutines also wait beside each other, and where no message waits for them. Who waits longer
-    for a result is a victim, so such a wait only counts if it has come or gone.
+    Each wait goes to the latency whose change is closest to its own, and together they are capped
+    at that change. A wait for a result is a victim, and only counts if it is new or gone.
     """
     own = (
         wait
@@ -175,7 +181,7 @@ def _delays(
 
 
 def within(changes: Iterable[FunctionChange], whole: float) -> Iterator[FunctionChange]:
-    """Yield the changes in the direction of the ``whole``, cut so that they add up to no more."""
+    """Yield the changes with the sign of the total change ``whole``, capped in sum at it."""
     for change in changes:
         if change.amount * whole > 0:
             amount = min(change.amount, whole, key=abs)

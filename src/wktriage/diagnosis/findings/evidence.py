@@ -25,7 +25,7 @@ CostKind = Literal["cpu", "allocated_bytes", "allocations", "heap"]
 ProfileKind = Literal["cpu", "wait", "heap", "allocated_bytes", "allocations"]
 """In the order in which the changes of one function are listed: time before memory."""
 
-CITED = 4
+MAX_CITATIONS = 4
 """Most citations of a finding."""
 
 
@@ -46,7 +46,7 @@ class Total(NamedTuple):
 
 
 class Compared(NamedTuple):
-    """A run beside its ``reference``, with the builds of both."""
+    """A run's costs per message, compared with those of the earlier run named ``reference``."""
 
     reference: str
     base: CodeVersion
@@ -85,7 +85,10 @@ class Compared(NamedTuple):
 
 @dataclass(frozen=True)
 class Evidence:
-    """A bundle with its signals, ``compared`` with its reference. A figure of None is unknown."""
+    """The input of every detector: a bundle, its signals, and comparisons with an earlier run.
+
+    Properties are None if their value is unknown.
+    """
 
     bundle: Bundle
     signals: SignalSet
@@ -146,7 +149,7 @@ class ClusterProfile:
 
     @cached_property
     def with_helpers(self) -> dict[str, Consumer]:
-        """The CPU time or memory of each function together with its helpers."""
+        """The CPU time or memory of each function, including callees up to three calls deep."""
         return consumers.with_helpers({n: s.profile.stacks for n, s in self.sources.items()})
 
     @cached_property
@@ -167,7 +170,9 @@ class ClusterProfile:
 
     def stacks(self, factor: float = 1.0) -> list[Stack]:
         """Return the stacks of all nodes, with their values multiplied."""
-        return scaled((s for of in self.sources.values() for s in of.profile.stacks), factor)
+        return scaled(
+            (s for recorded in self.sources.values() for s in recorded.profile.stacks), factor
+        )
 
 
 def usage(bundle: Bundle) -> dict[CostKind, ClusterProfile]:
@@ -176,9 +181,9 @@ def usage(bundle: Bundle) -> dict[CostKind, ClusterProfile]:
     def by_kind() -> dict[CostKind, ClusterProfile]:
         kinds: tuple[CostKind, ...] = get_args(CostKind)
         found: dict[CostKind, dict[str, Source]] = {kind: {} for kind in kinds}
-        for node, of in profiles.read(bundle).items():
-            allocated = map(of.allocated, (pprof.ALLOCATED, pprof.ALLOCATIONS))
-            sources = of.cpu, *allocated, of.heaps[-1] if of.heaps else None
+        for node, recorded in profiles.read(bundle).items():
+            allocated = map(recorded.allocated, (pprof.ALLOCATED, pprof.ALLOCATIONS))
+            sources = recorded.cpu, *allocated, recorded.heaps[-1] if recorded.heaps else None
             for kind, source in zip(kinds, sources, strict=True):
                 if source is not None and source.profile.total > 0:
                     found[kind][node] = source
@@ -188,12 +193,14 @@ def usage(bundle: Bundle) -> dict[CostKind, ClusterProfile]:
 
 
 def call_sites(bundle: Bundle) -> list[CallSite]:
-    """Return where goroutines with work were on all nodes, the site with most of them first."""
+    """Return the lines at which goroutines were seen, without idle workers; the fullest first."""
 
     def find() -> list[CallSite]:
         nodes = profiles.read(bundle)
-        samples = {node: [s.profile for s in of.samples] for node, of in nodes.items()}
-        return waiting.call_sites(samples, [of.idle.profile for of in nodes.values() if of.idle])
+        samples = {node: [s.profile for s in recorded.samples] for node, recorded in nodes.items()}
+        return waiting.call_sites(
+            samples, [recorded.idle.profile for recorded in nodes.values() if recorded.idle]
+        )
 
     return bundle.once("call sites", find)
 
@@ -201,18 +208,18 @@ def call_sites(bundle: Bundle) -> list[CallSite]:
 def cite_function(bundle: Bundle, files: Iterable[str], frame: Frame) -> tuple[Citation, ...]:
     """Cite a function in binary profiles, which have no lines."""
     readable = [file for file in dict.fromkeys(files) if bundle.sha256(file)]
-    return tuple(bundle.cite(file, excerpt=frame.function) for file in readable[:CITED])
+    return tuple(bundle.cite(file, excerpt=frame.function) for file in readable[:MAX_CITATIONS])
 
 
 def cite_goroutines(bundle: Bundle, site: CallSite) -> tuple[Citation, ...]:
     """Cite a goroutine at this line in a text dump, and the samples with most of them."""
     nodes, lines, files = profiles.read(bundle), list[Citation](), list[str]()
-    for node in sorted(site.counts, key=lambda node: -site.nodes[node])[: CITED - 1]:
-        counts, of = site.counts[node], nodes[node]
-        sample = of.samples[counts.index(max(counts))]
+    for node in sorted(site.counts, key=lambda node: -site.nodes[node])[: MAX_CITATIONS - 1]:
+        counts, recorded = site.counts[node], nodes[node]
+        sample = recorded.samples[counts.index(max(counts))]
         is_text = sample.profile.stacks[0].line is not None
         files += () if is_text else sample.files
-        if (dump := sample if is_text else of.dump) and bundle.sha256(dump.files[0]):
+        if (dump := sample if is_text else recorded.dump) and bundle.sha256(dump.files[0]):
             here = (s.line for s in dump.profile.stacks if owner(s.frames) == site.frame)
             lines += [bundle.cite(dump.files[0], line=line) for line in here][:1]
-    return (*lines[:1], *cite_function(bundle, files, site.frame), *lines[1:])[:CITED]
+    return (*lines[:1], *cite_function(bundle, files, site.frame), *lines[1:])[:MAX_CITATIONS]

@@ -20,7 +20,7 @@ GARBAGE: tuple[Kind, ...] = ("allocated_bytes", "allocations")
 
 MeterKind = Literal["statements", "allocated_bytes", "cpu", "waiting", "calls", "commits", "heap"]
 
-EXPLAINS = 0.3
+MIN_CAUSE_SHARE = 0.3
 """From this share of a message's time or of a node's CPU on, one line can be the cause. In a
 healthy server, the largest function has up to half of that."""
 
@@ -68,7 +68,7 @@ class Gain(NamedTuple):
 
     @property
     def sure(self) -> float:
-        """The share less one standard deviation: that of a count is its square root."""
+        """A cautious estimate of the share: less one standard deviation of its sampling error."""
         if self.samples is None:
             return self.share
         return self.share * (1 - 1 / math.sqrt(max(1.0, self.samples)))

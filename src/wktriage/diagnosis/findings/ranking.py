@@ -27,8 +27,12 @@ LEAST_GAIN = 0.15
 """In runs of unchanged code, no function has more than 10 % of the CPU time, and the waits for
 the disk and for a batch to fill have about as much of a send."""
 
-CHANGED, MINOR = 1, 3
-"""The tier at whose end the changes are, and that of all findings that are not worth fixing."""
+CHANGES_TIER = 1
+"""Functions that cost more than in the reference run rank last in this tier: after crashes and
+leaks, and before all other findings."""
+
+MINOR_TIER = 3
+"""The last tier, for findings that are too small to be worth fixing."""
 
 TABLE: Mapping[Kind, Rank] = {
     "panic": Rank(0, 0.0),
@@ -39,26 +43,26 @@ TABLE: Mapping[Kind, Rank] = {
     # bytes, which ranks below the smallest finding that is measured in time.
     **dict.fromkeys(GARBAGE, Rank(2, LEAST_GAIN, 2 / 3)),
     # One cache may well be the whole heap.
-    "heap": Rank(MINOR, 1.0),
+    "heap": Rank(MINOR_TIER, 1.0),
 }
 
-LISTED, WORTH_A_LOOK = 3, 0.01
+LISTED_PER_KIND, MIN_LISTED_SHARE = 3, 0.01
 """Most findings of each kind that a verdict lists, and the smallest share of one."""
 
 
 def ranked(findings: Iterable[Finding], lead: Finding | None = None) -> list[Finding]:
-    """Return the findings by tier, then the largest gain first. ``lead`` is first in its tier.
+    """Sort findings: crashes, leaks, changes since the reference run, then by possible gain.
 
-    What changed since the reference comes before all that the reference may have had, too.
+    ``lead`` is put first among the findings of its tier.
     """
 
     def order(finding: Finding) -> tuple[int, bool, float, bool]:
         if finding.changed:
-            return CHANGED, True, finding.changed, False
+            return CHANGES_TIER, True, finding.changed, False
         rank = TABLE[finding.kind]
         # A wait or an error without a gain is only a consequence.
         share = finding.gain.sure if finding.gain else finding.share * (finding.kind in GARBAGE)
-        tier = rank.tier if is_worth_fixing(finding) else MINOR
+        tier = rank.tier if is_worth_fixing(finding) else MINOR_TIER
         # Without a gain, what happened to messages says more than who holds memory.
         return tier, finding is not lead, -share * rank.worth, finding.kind not in ("error", *WAITS)
 
@@ -92,8 +96,8 @@ def listed(findings: Sequence[Finding], cause: Finding | None) -> list[Finding]:
     """Return the cause, then the first few ranked findings of each kind."""
     kept, kinds = [cause] if cause else [], Counter([cause.kind] if cause else [])
     for finding in findings:
-        matters = finding.proof or finding.share >= WORTH_A_LOOK
-        if finding is not cause and matters and kinds[finding.kind] < LISTED:
+        matters = finding.proof or finding.share >= MIN_LISTED_SHARE
+        if finding is not cause and matters and kinds[finding.kind] < LISTED_PER_KIND:
             kinds[finding.kind] += 1
             kept.append(finding)
     return kept

@@ -67,9 +67,10 @@ TOTALS = (RATE, *LATENCIES, *COSTS.values(), "cost_calls")
 
 
 class Summary(NamedTuple):
-    """The ``totals`` of a run that are known, and the profiles that all its nodes have.
+    """All that is needed to compare a run with another: its costs per message.
 
-    ``paths`` are the critical paths of its messages; None without execution traces.
+    ``totals`` has them for the whole cluster, and ``profiles`` by call path. ``paths`` are the
+    critical paths of its messages; None without execution traces.
     """
 
     run: str
@@ -90,7 +91,9 @@ def _summary(bundle: Bundle, signal: Callable[[str], float | None]) -> Summary:
     known = {name: signal(name) for name in TOTALS if name != HEAP}
     # A cluster with its own load has no simulator that counts.
     known[RATE] = known[RATE] or signal("sendack_rate")
-    totals = {name: value for name, value in known.items() if value and _LEAST < value < _MOST}
+    totals = {
+        name: value for name, value in known.items() if value and _MIN_AMOUNT < value < _MAX_AMOUNT
+    }
     rate, found = totals.get(RATE), dict[ProfileKind, Sampled]()
 
     @cache
@@ -117,7 +120,10 @@ Calls = Callable[[Frames], tuple[str, ...]]
 
 
 def _cpu(cost: ClusterProfile, calls: Calls) -> Iterator[PathCost]:
-    """The garbage collector's time counts for the function that forces collections, if one does."""
+    """Yield the CPU time of each sampled stack, with its sampling variance.
+
+    The garbage collector's time counts for the function that forces collections, if one does.
+    """
     for source in cost.sources.values():
         stacks = [stack for stack in source.profile.stacks if stack.value > 0]
         forced = max(consumers.forced(stacks), key=lambda stack: stack.value, default=None)
@@ -127,7 +133,10 @@ def _cpu(cost: ClusterProfile, calls: Calls) -> Iterator[PathCost]:
 
 
 def _memory(bundle: Bundle, cost: ClusterProfile, calls: Calls) -> Iterator[PathCost]:
-    """Go samples by bytes, so what a sample stands for depends on the size of its object."""
+    """Yield the bytes or objects of each stack in the memory profiles, with their variance.
+
+    Go samples by bytes, so what a sample stands for depends on the size of its object.
+    """
     counts = cost.kind == "allocations"
     for node, source in cost.sources.items():
         of_node, period = profiles.read(bundle)[node], source.profile.period or pprof.DEFAULT_PERIOD
@@ -150,8 +159,8 @@ def _waiting(bundle: Bundle, rate: float) -> Sampled | None:
     before the window show the set-up. How a library waits is not its caller's doing.
     """
     taken = {
-        node: [n for n, sample in enumerate(of.samples) if "/before-" not in sample.files[0]]
-        for node, of in profiles.read(bundle).items()
+        node: [n for n, sample in enumerate(recorded.samples) if "/before-" not in sample.files[0]]
+        for node, recorded in profiles.read(bundle).items()
     }
     most = max(map(len, taken.values()), default=0)
     if most < 2 or not all(taken.values()):
@@ -175,17 +184,18 @@ def _waiting(bundle: Bundle, rate: float) -> Sampled | None:
 
 # -- as a file ------------------------------------------------------------------------------------
 
-_LEAST, _MOST = 1e-30, 1e40
-_Amount = Annotated[float, Meta(ge=_LEAST, le=_MOST)]
+_MIN_AMOUNT, _MAX_AMOUNT = 1e-30, 1e40
+_Amount = Annotated[float, Meta(ge=_MIN_AMOUNT, le=_MAX_AMOUNT)]
 _Name = Annotated[str, Meta(max_length=NAME_CAP)]
 _Calls = Annotated[list[Annotated[int, Meta(ge=0)]], Meta(max_length=changes.MAX_CALLS_PER_PATH)]
-_Row = tuple[_Calls, _Amount, _Amount, Annotated[float, Meta(ge=0, le=_MOST)]]
+_Row = tuple[_Calls, _Amount, _Amount, Annotated[float, Meta(ge=0, le=_MAX_AMOUNT)]]
 
 
 class _Stored(msgspec.Struct):
-    """A profile is its scale and its costs, whose calls are positions in ``functions``.
+    """The JSON form of a run's summary. Call paths are stored as indexes into ``functions``.
 
-    Each name is in a list of its own: after a word like "key", redaction would take it for a value.
+    Each name is wrapped in its own list. In a flat one, redaction would hide the name that follows
+    a function with "key" in its name, taking it for a secret.
     """
 
     schema_version: Literal[1]
@@ -217,7 +227,7 @@ def encoded(summary: Summary) -> bytes:
 
 
 def decoded(data: bytes) -> Summary | None:
-    """Return the summary in hostile JSON; None if it is none."""
+    """Parse a run's summary from untrusted JSON; None if it is invalid."""
     try:
         stored = msgspec.json.decode(data[:CAP], type=_Stored)
         found = {

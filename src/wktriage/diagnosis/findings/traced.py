@@ -41,14 +41,14 @@ def covers(traced: Traced, send: float | None, delivery: float | None) -> bool:
 
 @dataclass(frozen=True)
 class TracedPair:
-    """The paths of a bundle, and those of its reference if it has one."""
+    """The critical paths of a run's messages, and those of its reference run if it has one."""
 
     now: Traced
     reference: Traced | None = None
 
     @cached_property
     def mismatch(self) -> Mismatch | None:
-        """Why they can't be compared. What only one side can show would look like a change."""
+        """Why the traces of the two runs can't be compared; None if nothing speaks against it."""
         now, before = self.now, self.reference
         if before is None:
             return None

@@ -188,7 +188,10 @@ class Balance:
 
     @cached_property
     def _handed(self) -> float | None:
-        """The messages that were handed to delivery; None if the counter counts something else."""
+        """The number of messages that were passed on to delivery; None if it is unknown.
+
+        It is unknown with large groups, for which the server counts pages of members instead.
+        """
         handed, members = self.grown.get("handed"), self.grown.get("recipients")
         if handed is None or members is None or self.traffic is None:
             return handed
@@ -219,10 +222,11 @@ class Balance:
 
     @cached_property
     def _bound(self) -> float | None:
-        """The deliveries that were bound to a session; None if the counter leaves some out.
+        """The number of deliveries that were assigned to a client's session; None if unreliable.
 
-        Revisions of July 2026 do, which looks like a loss and a repetition that cancel out. So if
-        more was written than bound, the pushes that the nodes took have to confirm the counter.
+        Revisions of July 2026 leave some out, which looks like a loss and a repetition that cancel
+        out. So if more was written than bound, the pushes that the nodes took have to confirm the
+        counter.
         """
         bound, written = self.grown.get("bound"), self.grown.get("written", 0.0)
         if bound is None or written - bound <= self._slack:

@@ -35,7 +35,7 @@ SAME_ALPHA = 0.2
 correction (Berger 1982)."""
 WEAK_LIMIT = 0.1
 
-FAILURES = 3
+MIN_FAILED_PAIRS = 3
 """Pairs in which one side must fail alone. Equal builds that fail half of the time do that in
 2 of 64 comparisons, and at any other rate less often."""
 FISHER_ALPHA = 0.002
@@ -44,15 +44,16 @@ _TRIAGE = ("Triage a failed run, and start again with a new --case <id>.",)
 
 
 def variances(pairs: Pairs) -> Noise:
-    """Return the noise of the deciding signals, in the pairs that carried their load."""
+    """Return the variance of each signal's log ratio, over the pairs in which both runs passed."""
     logs = {name: sequential.log_ratios(_values(name, _carried(pairs))) for name in LIMITS}
     return {name: Variance.from_sample(each) for name, each in logs.items() if each}
 
 
 def rows(pairs: Pairs, learned: Noise) -> tuple[SignalChange, ...]:
-    """Compare the signals that at least one side has. ``learned`` is the machine's noise.
+    """Return for each signal whether head is worse than base, better, the same, or unclear.
 
-    What a failed run costs says little, so such pairs are only shown if there are no others.
+    ``learned`` is the machine's noise from earlier comparisons. Pairs with a failed run are only
+    used if there are no others.
     """
     earlier = noise.widened(learned, variances(pairs))
     shown = _carried(pairs) or pairs
@@ -75,7 +76,7 @@ def answer(pairs: Pairs, compared: Sequence[SignalChange], deciding: Collection[
     carried = _carried(pairs)
     if deciding and carried:
         by_signals = _by_signals([row for row in compared if row.signal in deciding])
-    elif len(carried) >= FAILURES:
+    elif len(carried) >= MIN_FAILED_PAIRS:
         by_signals = Answer("same", "Both sides meet the expectation.")
     else:
         by_signals = Answer(UNCLEAR, "Too few runs have finished.")
@@ -94,7 +95,10 @@ def _carried(pairs: Pairs) -> Pairs:
 
 
 def _delivers_less(pairs: Pairs) -> bool:
-    """Return whether head always delivers less, which a starved run's account can miss."""
+    """Return whether head made over 5 % fewer deliveries per message than base in every pair.
+
+    On an overloaded host, a single run's own check for losses can miss that.
+    """
     delivered = _values("deliveries_per_message", pairs)
     return all(base and head and head < (1 - COARSE_SHARE) * base for base, head in delivered)
 
@@ -127,7 +131,7 @@ def _idle(name: str, runs: Sequence[Run]) -> float | None:
 
 
 def _by_signals(deciding: Sequence[SignalChange]) -> Answer:
-    """A signal that got worse outweighs those that got better."""
+    """Combine the signals' results into one answer. One that got worse outweighs any gain."""
     changes = {row.change for row in deciding}
     if changes == {"same"}:
         limits = [f"{row.title} {show(row.effect.min_effect, 'share')}" for row in deciding]
@@ -143,7 +147,10 @@ def _by_signals(deciding: Sequence[SignalChange]) -> Answer:
 
 
 def _by_failures(pairs: Pairs) -> Answer | None:
-    """Return the answer if runs failed; None if only a few whole pairs did: that is the host."""
+    """Return the answer that follows from which runs failed, such as "worse" or "flaky".
+
+    None if the sides only failed together, in a few pairs: that is blamed on the host.
+    """
     base, head = ([run.failure for run in side if run.failure] for side in zip(*pairs, strict=True))
     both = sum(bool(one.failure and other.failure) for one, other in pairs)
     if both > max(1, len(pairs) / 2):
@@ -152,12 +159,12 @@ def _by_failures(pairs: Pairs) -> Answer | None:
         return None
     lead = abs(len(head) - len(base))
     chance = ranks.fisher((len(base), len(pairs)), (len(head), len(pairs)))
-    if lead == len(pairs) >= FAILURES or chance <= FISHER_ALPHA:
+    if lead == len(pairs) >= MIN_FAILED_PAIRS or chance <= FISHER_ALPHA:
         if len(head) > len(base):
             return Answer("worse", f"Head fails where base does not: {head[-1].rstrip('.')}.")
         return Answer("better", f"Head passes where base fails: {base[-1].rstrip('.')}.")
     counts = f"{len(base)} of base and {len(head)} of head"
     why = f"Some runs failed, {counts}: {(head or base)[-1]}"
-    if len(pairs) < FAILURES or lead > len(pairs) / 2:
+    if len(pairs) < MIN_FAILED_PAIRS or lead > len(pairs) / 2:
         return Answer(UNCLEAR, why)
     return Answer("flaky", why, _TRIAGE)

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import get_args
 
 from wktriage.diagnosis.findings.finding import Finding
-from wktriage.diagnosis.findings.ranking import LISTED
+from wktriage.diagnosis.findings.ranking import LISTED_PER_KIND
 from wktriage.diagnosis.findings.traced import TracedPair
 from wktriage.profiles.critical_path import Journey
 from wktriage.profiles.path_costs import LEAST_MESSAGES
@@ -33,7 +33,7 @@ def unknowns(paths: TracedPair) -> Iterator[str]:
     """Yield a sentence for each thing that the traces don't show, the gravest first."""
     now = paths.now
     for side in filter(None, (now, paths.reference)):
-        for node, why in list(side.unread.items())[:LISTED]:
+        for node, why in list(side.unread.items())[:LISTED_PER_KIND]:
             yield say("path_unread", node=node, why=why, of_reference=side is not now)
     if not now.files:
         return

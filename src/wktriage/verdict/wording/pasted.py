@@ -16,7 +16,7 @@ from wktriage.diagnosis.detectors.leaks import CROWD_GOROUTINES
 from wktriage.diagnosis.detectors.waits import MayHoldItself
 from wktriage.diagnosis.document import NextExperiment, Reason
 from wktriage.diagnosis.findings.finding import WAITS, Finding, named
-from wktriage.diagnosis.findings.ranking import LISTED, stands_out
+from wktriage.diagnosis.findings.ranking import LISTED_PER_KIND, stands_out
 from wktriage.diagnosis.pasted import (
     BENCHMARK,
     LOG,
@@ -129,8 +129,10 @@ def _how_read(bundle: Bundle) -> str:
     if only_searched(bundle):
         parts.append(f"after line {traces.IN_FULL}, only stacks and errors were searched for")
     unread = bundle.topology.unread
-    more = [f"{counted(len(unread) - LISTED, 'more file')} left out"] * (len(unread) > LISTED)
-    notes = [clean(note, 200) for note in unread[:LISTED]]
+    more = [f"{counted(len(unread) - LISTED_PER_KIND, 'more file')} left out"] * (
+        len(unread) > LISTED_PER_KIND
+    )
+    notes = [clean(note, 200) for note in unread[:LISTED_PER_KIND]]
     return "; ".join([*parts, *notes, *more, *bundle.budget.statements()]) or "nothing"
 
 
@@ -190,14 +192,16 @@ def _reasons(bundle: Bundle, listed: Sequence[Finding], headline: str) -> list[R
     if not texts:
         files = [file for file in bundle.files if layout.is_evidence(file) or file in bundle.texts]
         files, texts = [*bundle.execution_traces, *bundle.scrapes, *files], [headline]
-        cited[texts[0]] = tuple(bundle.cite(file) for file in files[:LISTED] if bundle.sha256(file))
+        cited[texts[0]] = tuple(
+            bundle.cite(file) for file in files[:LISTED_PER_KIND] if bundle.sha256(file)
+        )
     return [
         Reason(
             rule="profiles" if position else "code",
             text=say("worth_a_look", text=text) if position else text,
             citations=[citation.as_dict() for citation in cited[text]],
         )
-        for position, text in enumerate(texts[: LISTED + 1])
+        for position, text in enumerate(texts[: LISTED_PER_KIND + 1])
     ]
 
 
