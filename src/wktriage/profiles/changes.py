@@ -18,9 +18,9 @@ from 400 to 420, which is noise. ``Send`` grew, too, but only through ``encode``
 ...     costs = [PathCost(("Send", name, ""), n, variance=n) for name, n in samples.items()]
 ...     return Sampled(costs, scale=1 / 1000)
 >>> before, now = profile(encode=100, store=400), profile(encode=300, store=420)
->>> for change in ProfileDiff(before, now, Tolerance(margin=1.1)).changes:
-...     print(change.function, change.before, change.now, round(change.evidence))
-encode 0.1 0.3 43
+>>> (change,) = ProfileDiff(before, now, Tolerance(margin=1.1)).changes
+>>> change.function, change.before, change.now, round(change.evidence)
+('encode', 0.1, 0.3, 43)
 
 With these five tests, an evidence of ln(2 * 5 / 0.01) = 6.9 would have been enough.
 """
