@@ -158,7 +158,7 @@ def test_a_fatal_entry_is_found_after_the_lines_that_are_read_in_full(
 
 
 def test_the_search_of_a_long_log_finds_every_level_in_every_format(tmp_path: Path) -> None:
-    forms = ("{} x", "[{}] x", "{}: x", "{} | x", "{}0304 09:10:01.1 1 a.go:1] x", "level={} msg=x")
+    forms = ["{} x", "[{}] x", "{}: x", "{} | x", "{}0304 09:10:01.1 1 a.go:1] x", "level={} msg=x"]
     forms += ('{{"level":"{}"}}', '[GIN] 2026/03/04 - 09:10:01 | 502 | 1ms | ::1 | GET "/"')
     words = [word.decode() for word in log_entries._LEVELS]
     lines = [
@@ -499,6 +499,8 @@ def test_nothing_is_said_about_a_run(tmp_path: Path) -> None:
         "We could not repeat the failure on a second machine.",
         "1. Start three nodes and wait for the ERROR",
         "sent=900 errors=0 failed: 0",
+        "12 passed, 0 failed",
+        "finished with 0 delivery errors",
     ],
 )
 def test_prose_and_json_that_is_no_log_are_no_errors(line: str) -> None:
@@ -524,3 +526,33 @@ def test_an_error_long_before_a_restart_is_not_called_harmless() -> None:
     restart = entries(1, "info", msg="ready", time="2026-03-04T11:00:00Z")
     verdict = of_text(entries(1, msg="bad epoch") + restart)
     assert verdict["next_experiment"]["action"] != say("survived")
+
+
+@pytest.mark.parametrize(
+    "message",
+    ["waiting for cluster to become ready", "not yet ready", "ready=false", "election started"],
+)
+def test_only_a_finished_start_makes_an_error_harmless(message: str) -> None:
+    verdict = of_text(entries(1, msg="bad epoch") + entries(1, "info", msg=message))
+    assert verdict["next_experiment"]["action"] != say("survived")
+
+
+def test_a_harmless_error_is_listed_last() -> None:
+    start = entries(1, msg="bad epoch") + entries(1, "info", msg="server started")
+    places = of_text(start + entries(1, "warn", msg="odd header"))["code_locations"]
+    assert [place["error"] for place in places] == ["odd header", "bad epoch"]
+
+
+@pytest.mark.parametrize(
+    ("line", "level"),
+    [
+        ("2026/03/04 10:00:01 slot 0 apply failed, giving up", log_entries.GUESSED),
+        ("dial 10.0.0.0 failed", log_entries.GUESSED),
+        ("[ERROR] 数据库写入失败。", "ERROR"),
+        ('2026-03-04 10:00:10 FATAL quorum lost, "slot": 3, "leader": 0', "FATAL"),
+        ('ERROR rejected for "g1", "reason": "not leader"', "ERROR"),
+        ('E0304 09:10:01.1 1 a.go:1] lost slot 3, "leader": 0', "ERROR"),
+    ],
+)
+def test_an_entry_is_not_taken_for_a_count_for_prose_or_for_json(line: str, level: str) -> None:
+    assert log_entries.parse(line.encode()).level == level

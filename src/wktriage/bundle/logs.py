@@ -220,7 +220,7 @@ def errors_in_texts(bundle: Bundle) -> list[Template]:
                 continue
             entry = _pasted_entry(text)
             if entry.level not in (*SEVERE, GUESSED):
-                if starting and log_entries.READY.search(entry.message):
+                if starting and log_entries.says_ready(entry.message):
                     starting = False
                     _mark_survived(errors.values(), file, entry.stamp)
                 continue

@@ -136,11 +136,18 @@ SUPERVISOR = re.compile(
 )
 """systemd, Compose and go run say that a program has ended, but not why."""
 
-READY = re.compile(
-    rb"(?i)(?<!not )\b(?:ready|listening (?:on|at)|serving|started|start-?up (?:is )?complete)\b|"
+_READY = re.compile(
+    rb"(?i)\b(?:ready|listening (?:on|at)|serving|start-?up (?:is )?complete)\b"
+    rb"|(?:^\W*|\b(?:server|service|node|app|application|wukongim) (?:\S+ )?)started\b|"
     + "启动成功|启动完成".encode()
 )
-"""How a server says that its start has succeeded."""
+"""How a server says that its start has succeeded. That some task has "started" does not say so."""
+_NOT_YET = re.compile(
+    rb"(?i)\b(?:not?|never|a?wait\w*|until|before|when|once|if|whether|check\w*|becom(?:e|ing)"
+    rb"|be|get(?:ting)?|stop\w*)\b|n't\b|\b0/\d|(?:ready|serving|started)\W{1,3}(?:false|0\b(?!\.))|"
+    + "等待|未|没有".encode()
+)
+"""Words that turn it into a wait, a condition or a denial."""
 
 _JSON_PART = re.compile(rb'[\s,{\[]*+"[^"]{1,80}": ?|[^{\t]{0,400}?["\d], ?"[\w.-]{1,40}": ?')
 """A line of a JSON document, or the rest of a JSON entry whose start was lost in the paste."""
@@ -154,10 +161,15 @@ _SENTENCE = re.compile(
 )
 """An item of a list, or a whole sentence. Go's errors are in lower case and joined by colons."""
 _DENIED_TROUBLE = re.compile(
-    rb"(?i)\b(?:no|zero|without|0) (?:\w+ ){0,2}(?:errors?|fail\w*)\b(?!:)"
+    rb"(?i)\b(?:no|zero|without) (?:\w+ ){0,2}(?:errors?|fail\w*)\b(?!:)"
+    rb"|(?:^ ?|[,;] |\(|\b(?:with|and|had|has) )0 (?:\w+ ){0,2}(?:errors?|fail\w*)\b(?!:)"
+    rb"|(?<!\S)0 (?:errors|failures)\b(?!:)"
     rb"|\b(?:err|fail)\w{0,20}(?: rate)? ?[:=] ?(?:0(?:\.0+)?(?![.\w])|none|null|<nil>|false)"
 )
-"""Words such as "no delivery errors" and "failed=0", which say that all went well."""
+"""Words such as "no delivery errors" and "failed=0", which say that all went well.
+
+A 0 after a noun is that thing's number and no count, as in "slot 0 apply failed".
+"""
 STANDARD_FIELDS = frozenset(
     {"time", "ts", "timestamp", "t", "level", "lvl", "severity", "l", "msg", "message", "m"}
     | {"caller", "linenum", "source", "logger", "error", "err", "stack", "stacktrace"}
@@ -201,7 +213,7 @@ def parse(text: bytes) -> Entry:
         return entry
     if _MARKUP.match(text) or _JSON_ITEM.match(text):
         return Entry(message=text)
-    if _JSON_PART.match(text):
+    if _JSON_PART.match(text) and not _begins_as_an_entry(text):
         return _of_json_part(text)
     return _of_text(text)
 
@@ -223,6 +235,11 @@ def remedy(text: str) -> str:
 def reads_like_an_error(text: str) -> bool:
     """Return whether a message has one of the words that errors usually have."""
     return bool(_TROUBLE.search(text.encode(errors="replace")))
+
+
+def says_ready(message: bytes) -> bool:
+    """Return whether a message states that the program's start has succeeded."""
+    return bool(_READY.search(message)) and not (_NOT_YET.search(message) or _says_trouble(message))
 
 
 def fields(text: bytes) -> list[tuple[str, str, bytes]]:
@@ -267,6 +284,16 @@ def _of_json_part(text: bytes) -> Entry:
     return entry._replace(level=GUESSED, message=message, structured=True)
 
 
+def _begins_as_an_entry(text: bytes) -> bool:
+    """Return whether a line begins with a logger's level or time, whatever follows them."""
+    head = text[:_LEVEL_WITHIN].partition(b'"')[0]
+    time, level = _TIME.search(head), _LEVEL.search(head)
+    # In JSON that was cut off, a time is directly followed by its closing quote.
+    if time and head[time.end() :].strip():
+        return True
+    return bool(_KLOG.match(head) or (level and level.start() <= 1 and head[level.end() :]))
+
+
 def _says_trouble(text: bytes) -> bool:
     return bool(_TROUBLE.search(text) and _TROUBLE.search(_DENIED_TROUBLE.sub(b"", text)))
 
@@ -279,7 +306,7 @@ def _of_text(text: bytes) -> Entry:
         stamp, rest = (_stamp(time[0]), text[time.end() :]) if time else (b"", text)
         if text.startswith(b"[GIN]") and (request := _FAILED_REQUEST.match(rest)):
             return Entry(stamp, "WARN", b"", b"HTTP %s for %s %s" % request.groups(), b"", rest)
-        prose = not stamp and _SENTENCE.match(text)
+        prose = not stamp and _SENTENCE.match(text) and not _begins_as_an_entry(text)
         if not prose and (word := _LEVEL.search(text, 0, _LEVEL_WITHIN)):
             level = _LEVELS[word[word.lastindex or 0].upper()]
             rest = min(rest, text[word.end() :], key=len)

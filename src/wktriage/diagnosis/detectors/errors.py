@@ -127,7 +127,7 @@ def _by_gravity(bundle: Bundle) -> Iterator[Finding]:
     """Yield the errors of pasted logs, the gravest first.
 
     That is what was logged just before the process ended, then errors of the operating system, then
-    the most frequent ones.
+    the most frequent ones. Those that a successful start followed come last.
     """
     crashed = (crash for node in bundle.nodes for crash in traces.crashes(bundle, node))
     crashes = {(crash.file, crash.line): crash.message for crash in crashed}
@@ -139,7 +139,6 @@ def _by_gravity(bundle: Bundle) -> Iterator[Finding]:
         and (template.file, template.line) not in crashes
         and template.repeats.entry.words not in messages
     ]
-    errors = [error for error in errors if not _is_harmless(*error)] or errors
     logged = sum(template.count for template, _ in errors)
     weighed = [
         (_weigh(template, repeats, logged), template, repeats) for template, repeats in errors
@@ -179,6 +178,8 @@ def _weigh(template: Template, repeats: Repeats, logged: int) -> tuple[float, st
         return 1.5 + share / 4, remedy or "gave_up"
     if repeats.last_words:
         return 0.75 + share / 2, remedy
+    if _is_harmless(template, repeats):
+        return 0.0, ""
     if remedy:
         return 0.5 * WEIGHTS.get(template.level, 1.0) + share, remedy
     weight = WEIGHTS.get(template.level, 1.0) * min(1.0, template.count / LEAST_ERRORS)

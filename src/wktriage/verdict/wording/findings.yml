@@ -59,7 +59,8 @@ Logged: >-
   {%- if failures %}, while {{ failures | counted('message') }} failed{% endif %}.
 Occurs: >-
   {% set grouped = count > 1 and has_error and finding.error != words and finding.error in words %}
-  The {{ {'WARN': 'warning', 'FATAL': 'fatal error', 'PANIC': 'fatal error'}.get(level, 'error') }}
+  The {% if survived %}startup {% endif -%}
+  {{ {'WARN': 'warning', 'FATAL': 'fatal error', 'PANIC': 'fatal error'}.get(level, 'error') }}
   "{{ finding.error if grouped else words }}" occurs {{ count | counted('time') if count > 1 else 'once' }}
   {%- if finding.frame.file %} at {{ finding.frame.position }}{% endif %}
   {%- if first != last %}, from {{ first }} to {{ last.removeprefix(first.rpartition(' ')[0] ~ ' ') }}
