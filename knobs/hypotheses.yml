@@ -288,7 +288,9 @@ hypotheses:
       variable: channels created by a waiting message
       from: many
       to: few
-      person: Let clients start to use new channels one after the other, or send a first message to each in advance.
+      person: >-
+        If this load is meant to create channels, judge their first sends by a limit of their own. To judge the other
+        sends, wait for a time when few channels are new.
       check: channel_metadata_created_ratio <= 0.1
     expected_result: A send takes less than 250 ms.
     stop_condition: Stop after one run without new channels.

@@ -287,3 +287,8 @@ def test_empty_bundle_abstains_and_is_written_alike_anywhere(tmp_path: Path) -> 
     assert dump(verdict) == first
     assert verdict["category"] == "insufficient_evidence"
     assert verdict["unknown"]
+
+
+def test_an_attached_load_may_create_channels_on_purpose() -> None:
+    _, step = propose("longer_warmup", RunInputs("attached", {}, "attached", 20), CONTEXT)
+    assert "meant to create channels" in str(step["action"])
