@@ -233,3 +233,68 @@ def test_scrapes_of_two_processes_are_not_subtracted(recorded: Path, tmp_path: P
         shutil.copy(scrape, tmp_path / f"metrics/{when}.prom")
     with gathered([tmp_path]) as root:
         assert scrapes.of_pasted(Bundle.open(root)).since_start == ["wk-node1"]
+
+
+def commits(seconds: int, count: int, node: int | None = None) -> str:
+    family = "wukongim_storage_commit_batch_duration_seconds"
+    labels = 'store="message",stage="commit",result="ok"' + (f',node_id="{node}"' if node else "")
+    return f"{family}_sum{{{labels}}} {seconds}\n{family}_count{{{labels}}} {count}\n"
+
+
+STARTED = "process_start_time_seconds 1700000000\nprocess_cpu_seconds_total 900\n"
+OTHER_TIMER = "wukongim_a_seconds_sum 900\nwukongim_a_seconds_count 1\n"
+BEFORE, AFTER = commits(10, 10, node=1), commits(40, 20, node=1)
+
+
+@pytest.mark.parametrize(
+    ("texts", "means", "unused"),
+    [
+        pytest.param([commits(400, 20), commits(25, 25)], [1, 20], [], id="a sum fell"),
+        pytest.param([STARTED + BEFORE, AFTER], [3], [], id="the later is an excerpt"),
+        pytest.param([BEFORE, STARTED + OTHER_TIMER + AFTER], [3], [], id="the earlier is one"),
+        pytest.param([BEFORE + AFTER], [3], [], id="two moments in a file"),
+        pytest.param([BEFORE + commits(40, 20, node=2)], [1, 2], [], id="two nodes in a file"),
+        pytest.param([STARTED + AFTER, commits(1, 30, node=1)], [2], ["002-1.prom"], id="no pair"),
+    ],
+)
+def test_scrapes_are_paired_by_node_and_shared_series(
+    texts: list[str], means: list[int], unused: list[str], tmp_path: Path
+) -> None:
+    for number, text in enumerate(texts):
+        (tmp_path / f"{number}.prom").write_text(text)
+    with gathered([tmp_path]) as root:
+        times = scrapes.of_pasted(bundle := Bundle.open(root))
+        (timer,) = times.timers
+        assert verify_citation(bundle, timer.citation) is None
+        shown = str(list(screen.verdict_rows(judge(bundle))))
+    assert (sorted(timer.by_node.values()), times.unused) == (means, unused)
+    assert all(name in shown for name in unused)
+
+
+def test_a_workers_panic_is_shown_with_its_log_in_the_artifact(folder: Path) -> None:
+    shutil.copy(FIXTURES / "go/panic.log", folder / "logs/worker-2.log")
+    edit(folder, ("evidence/process*", "worker-2\ttrue", "worker-2\tfalse"))
+    edit(folder, ("local-step.json", '"clean"', '"insufficient_evidence"'))
+    verdict = judged(folder)
+    assert "main.go:4" in verdict["gate"]["fault"]
+    assert "logs/worker-2.log" in str(verdict["next_experiment"]["action"])
+
+
+def test_lost_messages_are_not_sent_to_look_for_waits(green: Bundle, tmp_path: Path) -> None:
+    root = Path(shutil.copytree(green.root, tmp_path / "run"))
+    edit(root, RED, ("gate/report/final.json", '"losses": 0', '"losses": 3'))
+    manifest.reseal(root)
+    step = verdict_of(root)["next_experiment"]
+    assert (step["command"], "logs/node" in str(step["action"])) == (None, True)
+
+
+def test_a_reference_without_its_result_is_not_called_red(green: Bundle, tmp_path: Path) -> None:
+    root = Path(shutil.copytree(green.root, tmp_path / "run"))
+    cut_off(root / "gate/local-step.json")
+    assert "local-step.json" in judge(green, Bundle.open(root))["gate"]["changed"]
+
+
+def test_an_error_about_the_reference_says_so(green: Bundle, tmp_path: Path) -> None:
+    (tmp_path / "local-step.json").write_text("{}")
+    with pytest.raises(UsageError, match=r"be the reference.*timeline"):
+        wktriage("classify", green.root, "--reference", tmp_path)

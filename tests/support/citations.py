@@ -66,6 +66,8 @@ def _check_series(bundle: Bundle, citation: Citation) -> str | None:
     data = bundle.read_bytes(citation.file)
     if data is None:
         return f"{citation.file}: cannot be read"
+    if citation.line is not None:
+        data = b"".join(data.split(b"\n")[citation.line - 1 : citation.line])
     mark = (citation.series or "").encode("utf-8", errors="replace") + b" "
     if redaction.HIDDEN in (citation.series or ""):
         data = _shown_lines(bundle, data, mark.partition(redaction.HIDDEN.encode())[0])

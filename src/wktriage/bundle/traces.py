@@ -53,7 +53,7 @@ def read(bundle: Bundle, file: str) -> dumps.Traces:
 
 
 def crashes(bundle: Bundle, node: str) -> list[Crash]:
-    """Return the crashes of a node, recovered or not, in the order of its logs."""
+    """Return the crashes of a node or a worker, recovered or not, in the order of its logs."""
     return bundle.once(f"crashes of {node}", lambda: list(_crashes(bundle, node)))
 
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Sequence
-from contextlib import AbstractContextManager
+from collections.abc import Iterator, Sequence
+from contextlib import AbstractContextManager, ExitStack, contextmanager
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -15,6 +15,7 @@ from click.shell_completion import CompletionItem
 from wktriage.bundle.archive import STDIN, gathered
 from wktriage.cli.output import say
 from wktriage.core.durations import parse_duration
+from wktriage.core.errors import UsageError
 from wktriage.core.paths import runs_dirs, work_dir
 from wktriage.core.times import parse_time
 from wktriage.incidents.run_names import LATEST, by_name, run_path
@@ -53,6 +54,17 @@ def evidence_path(name: str) -> Path:
 def bundle_of(paths: Sequence[Path], runs_dir: Path | None = None) -> AbstractContextManager[Path]:
     """Open the EVIDENCE of a command as a bundle (see ``gathered``); by default the latest run."""
     return gathered(paths or [run_path(LATEST)], runs_dir, partial(say, err=True))
+
+
+@contextmanager
+def reference_bundle(path: Path) -> Iterator[Path]:
+    """Open --reference like EVIDENCE. Its UsageError says that it is about the reference."""
+    with ExitStack() as stack:
+        try:
+            root = stack.enter_context(bundle_of([path]))
+        except UsageError as error:
+            raise UsageError(f"{path} can't be the reference: {error}") from error
+        yield root
 
 
 RUN = partial(click.argument, "bundle", type=run_path, shell_complete=_offered)

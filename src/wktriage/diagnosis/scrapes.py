@@ -12,6 +12,7 @@ import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 from itertools import islice
 from typing import NamedTuple
 
@@ -27,7 +28,9 @@ SLOW_COMMIT_S = 0.015
 LEAST_WAIT_S = 0.02
 """Least mean wait of a queue that is named. That for commits has 10 ms on a healthy, busy host."""
 SERIES_CAP = 20_000
-"""Most series that are read of a scrape. A node has about 2000 of these kinds."""
+"""Most series that are read of a file. A node has about 2000 of these kinds."""
+MOST_UNNAMED_NODES = 9
+"""Most processes that are told apart without a node_id. Each takes a pass over all scrapes."""
 
 _STAGE_SIGNALS = {
     "send": "send_server_latency_mean",
@@ -47,21 +50,42 @@ _COPIES = "wukongim_channel_"
 """Each family with this prefix repeats one that begins with wukongim_channelv2_."""
 
 
-class _Scrape(NamedTuple):
+@dataclass(frozen=True, eq=False)
+class _Scrape:
+    """One node's series at one moment. ``name`` is its file, with the line if that has several."""
+
     file: str
+    name: str
+    node: str
     points: Mapping[str, Point]
+    lines: Mapping[str, int]
 
     @property
     def started(self) -> float:
         return round(self.points[metrics.STARTED].value) if metrics.STARTED in self.points else 0
 
-    @property
+    @cached_property
     def counters(self) -> dict[str, float]:
         # The names of some gauges end in _count, too.
-        counting = (
-            p for p in self.points.values() if p.name.endswith(("_seconds_count", "_total"))
-        )
-        return {point.series: point.value for point in counting}
+        endings = ("_seconds_count", "_seconds_sum", "_total")
+        return {p.series: p.value for p in self.points.values() if p.name.endswith(endings)}
+
+    @cached_property
+    def _names(self) -> set[str]:
+        return {point.name for point in self.points.values()}
+
+    @cached_property
+    def _whole_until(self) -> str:
+        # A scrape is sorted by name and begins with Go's own metrics, which an excerpt lacks.
+        return max(self._names) if any(name.startswith("go_") for name in self._names) else ""
+
+    def covers(self, point: Point) -> bool:
+        """Return whether a series would be in here, had it counted anything by then."""
+        return point.name in self._names or point.name < self._whole_until
+
+    def cite(self, bundle: Bundle, point: Point) -> Citation:
+        line = self.lines[point.series]
+        return bundle.cite(self.file, line=line, series=point.series, value=point.value)
 
 
 class _Interval(NamedTuple):
@@ -70,6 +94,16 @@ class _Interval(NamedTuple):
     node: str
     first: _Scrape | None
     last: _Scrape
+
+    @property
+    def is_partial(self) -> bool:
+        """Whether one of two scrapes lacks some of WuKongIM's series that the other has."""
+        return self.first is not None and not all(
+            other.covers(point)
+            for one, other in ((self.first, self.last), (self.last, self.first))
+            for point in one.points.values()
+            if point.name.startswith("wukongim_")
+        )
 
     def earlier(self, series: str) -> float:
         return self.first.points[series].value if self.first and series in self.first.points else 0
@@ -101,7 +135,8 @@ class ScrapedTimes:
 
     ``stages`` are those of a send that we know, ``waits`` are in the queues of worker pools, and
     ``timers`` are all histograms of seconds. ``since_start`` are the nodes without an earlier
-    scrape of the same process.
+    scrape of the same process, and ``partial`` those whose two scrapes share only some series.
+    ``unused`` names those of all the ``scrapes`` that are in none of these figures.
     """
 
     nodes: Sequence[str]
@@ -111,6 +146,9 @@ class ScrapedTimes:
     waits: Sequence[Timer]
     queues: Sequence[Queue]
     failed_sends: float
+    scrapes: int
+    partial: Sequence[str]
+    unused: Sequence[str]
 
 
 def of_pasted(bundle: Bundle) -> ScrapedTimes:
@@ -125,7 +163,9 @@ def of_run(bundle: Bundle) -> ScrapedTimes:
 
 
 def _measure(bundle: Bundle, files: Iterable[str]) -> ScrapedTimes:
-    intervals = list(_intervals(_read(bundle, file) for file in files))
+    scrapes = [scrape for file in files for scrape in _read(bundle, file)]
+    intervals = list(_intervals(scrapes))
+    used = {scrape for each in intervals for scrape in (each.first, each.last)}
     known = {name: sources()[signal] for name, signal in _STAGE_SIGNALS.items()}
     known["create"] = _CREATION
     stages, waits, timers = (
@@ -133,18 +173,19 @@ def _measure(bundle: Bundle, files: Iterable[str]) -> ScrapedTimes:
     )
     queues, failed = [], 0.0
     for interval, point in ((each, p) for each in intervals for p in each.last.points.values()):
-        if point.name.endswith("_seconds_sum"):
+        comparable = interval.first is None or interval.first.covers(point)
+        if comparable and point.name.endswith("_seconds_sum"):
             family = point.name.removesuffix("_sum")
             (waits if family == _POOL_WAIT else timers)[_name(point)].append((interval, point))
             for name, source in known.items():
                 if source.family == family and source.takes(point.labels):
                     stages[name].append((interval, point))
         elif _QUEUE_LENGTH.search(point.name) and point.value > 0:
-            before = interval.earlier(point.series) if interval.first else None
-            cited = bundle.cite(interval.last.file, series=point.series, value=point.value)
+            before = interval.earlier(point.series) if interval.first and comparable else None
+            cited = interval.last.cite(bundle, point)
             queues.append(Queue(_name(point), interval.node, before, point.value, cited))
         elif point.name == metrics.SENDACKS and point.labels.get("class", "none") != "none":
-            failed += point.value - interval.earlier(point.series)
+            failed += point.value - interval.earlier(point.series) if comparable else 0
     return ScrapedTimes(
         [each.node for each in intervals],
         [each.node for each in intervals if each.first is None],
@@ -153,37 +194,101 @@ def _measure(bundle: Bundle, files: Iterable[str]) -> ScrapedTimes:
         [timer for timer in _timers(bundle, waits) if timer.mean >= LEAST_WAIT_S],
         sorted(queues, key=lambda queue: -queue.length),
         failed,
+        len(scrapes),
+        [each.node for each in intervals if each.is_partial],
+        [scrape.name for scrape in scrapes if scrape not in used],
     )
 
 
-def _read(bundle: Bundle, file: str) -> _Scrape:
-    lines = (line.decode(errors="replace").strip() for _, line in bundle.grep(file, *_WANTED))
+def _read(bundle: Bundle, file: str) -> Iterator[_Scrape]:
+    """Yield the scrapes in a file. What can't be read is one without series, so it gets named."""
+    name, lines = file.rpartition("/")[2], bundle.grep(file, *_WANTED)
     parsed = (
-        prom.parse_sample(line) for line in islice(lines, SERIES_CAP) if "_bucket" not in line
+        (number, prom.parse_sample(line.decode(errors="replace").strip()))
+        for number, line in islice(lines, SERIES_CAP)
+        if b"_bucket" not in line
     )
-    points = {point.series: point for point in parsed if point and 0 <= point.value < 1e30}
-    originals = {s: p for s, p in points.items() if not s.startswith(_COPIES)} or points
-    fits = bundle.budget.keep(file, prom.SERIES_BYTES * len(originals)) and bundle.sha256(file)
-    return _Scrape(file, originals if fits else {})
+    points = {number: point for number, point in parsed if point and 0 <= point.value < 1e30}
+    points = {n: p for n, p in points.items() if not p.name.startswith(_COPIES)} or points
+    fits = bundle.budget.keep(file, prom.SERIES_BYTES * len(points)) and bundle.sha256(file)
+    if not (points and fits):
+        yield _Scrape(file, name, "", {}, {})
+        return
+    parts = [part for moment in _moments(points) for part in _by_node(moment).items()]
+    for node, own in parts:
+        yield _Scrape(
+            file,
+            f"{name}:{min(own)}" if len(parts) > 1 else name,
+            node,
+            {point.series: point for point in own.values()},
+            {point.series: number for number, point in own.items()},
+        )
+    for number, _ in islice(lines, 1):
+        yield _Scrape(file, f"{name}:{number}", "", {}, {})
+
+
+def _moments(points: Mapping[int, Point]) -> Iterator[dict[int, Point]]:
+    """Split a file's points, by line, wherever a series comes again: a scrape has each once."""
+    moment, seen = dict[int, Point](), set[str]()
+    for number, point in points.items():
+        if point.series in seen:
+            yield moment
+            moment, seen = {}, set()
+        moment[number] = point
+        seen.add(point.series)
+    yield moment
+
+
+def _by_node(points: Mapping[int, Point]) -> dict[str, dict[int, Point]]:
+    """Split points by node_id. One without it goes with those above it, or with the first node."""
+    ids = {number: point.labels.get("node_id", "") for number, point in points.items()}
+    named = {number: f"wk-node{id_[:18]}" for number, id_ in ids.items() if id_.isdecimal()}
+    node, parts = next(iter(named.values()), ""), defaultdict[str, dict[int, Point]](dict)
+    for number, point in points.items():
+        node = named.get(number, node)
+        parts[node][number] = point
+    return parts
 
 
 def _intervals(scrapes: Iterable[_Scrape]) -> Iterator[_Interval]:
-    """Pair the last scrape of each node with the first from which all counters have only grown."""
+    """Yield the interval of each node's latest process.
+
+    Scrapes without a node_id that can't be of one process count as nodes, named after their files.
+    """
     by_node = defaultdict(list)
     for scrape in (each for each in scrapes if each.points):
-        number = next(
-            (p.labels["node_id"] for p in scrape.points.values() if "node_id" in p.labels), ""
-        )
-        by_node[f"wk-node{number[:18]}" if number.isdecimal() else "the node"].append(scrape)
+        by_node[scrape.node].append(scrape)
     for node, own in sorted(by_node.items()):
-        *earlier, last = sorted(own, key=lambda each: (each.started, sum(each.counters.values())))
-        yield _Interval(node, next((each for each in earlier if _precedes(each, last)), None), last)
+        processes = list(islice(_processes(own), 1 if node else MOST_UNNAMED_NODES))
+        for first, last in processes:
+            unnamed = f"the node of {last.name}" if processes[1:] else "the node"
+            yield _Interval(node or unnamed, first, last)
+
+
+def _processes(scrapes: Iterable[_Scrape]) -> Iterator[tuple[_Scrape | None, _Scrape]]:
+    """Yield the first scrape (if it has two) and the last of each process, the latest first."""
+    left = sorted(scrapes, key=lambda each: (each.started, sum(each.counters.values())))
+    while left:
+        first = last = left.pop()
+        others = []
+        # An excerpt has a small sum even if it is the latest, so only shared series tell the order.
+        for scrape in left:
+            if _precedes(scrape, first):
+                first = scrape
+            elif _precedes(last, scrape):
+                last = scrape
+            elif not _precedes(scrape, last) and scrape.points != last.points:
+                others.append(scrape)
+        left = others
+        yield (None if first is last else first), last
 
 
 def _precedes(first: _Scrape, last: _Scrape) -> bool:
+    """Return whether some shared counter or sum grew, none fell, and no restart is known."""
     before, after = first.counters, last.counters
-    grown = all(after.get(series, -1) >= value for series, value in before.items())
-    return grown and before != after and abs(first.started - last.started) <= 1
+    growth = [after[series] - before[series] for series in before.keys() & after.keys()]
+    restarted = first.started and last.started and abs(first.started - last.started) > 1
+    return any(growth) and min(growth) >= 0 and not restarted
 
 
 def _name(point: Point) -> str:
@@ -208,7 +313,7 @@ def _timers(bundle: Bundle, sums: Mapping[str, list[tuple[_Interval, Point]]]) -
                 seconds[interval.node] += max(0.0, total.value - interval.earlier(total.series))
         if observations := sum(counts.values()):
             interval, largest = max(group, key=lambda each: each[1].value)
-            cited = bundle.cite(interval.last.file, series=largest.series, value=largest.value)
+            cited = interval.last.cite(bundle, largest)
             by_node = {node: seconds[node] / counts[node] for node in counts}
             timers.append(
                 Timer(name, observations, sum(seconds.values()) / observations, by_node, cited)

@@ -15,7 +15,15 @@ import msgspec
 from wktriage.bundle import comparability
 from wktriage.bundle.archive import STDIN
 from wktriage.bundle.bundle import Bundle, is_bundle
-from wktriage.cli.arguments import DIRECTORY, EVIDENCE, JSON, bundle_of, directory, moment
+from wktriage.cli.arguments import (
+    DIRECTORY,
+    EVIDENCE,
+    JSON,
+    bundle_of,
+    directory,
+    moment,
+    reference_bundle,
+)
 from wktriage.cli.output import say
 from wktriage.core import budget, commands, git, paths, settings
 from wktriage.core.errors import UsageError
@@ -128,7 +136,7 @@ def classify(
     run, *more = bundle or [run_path(LATEST, None if runs_dir == paths.runs_dir() else runs_dir)]
     with (
         bundle_of([run, *more], runs_dir) as folder,
-        bundle_of([reference]) if reference else nullcontext() as other,
+        reference_bundle(reference) if reference else nullcontext() as other,
     ):
         run = folder if folder.parent == runs_dir else run
         evidence = Bundle.open(folder, budget.Budget(budget_seconds, budget_mb))

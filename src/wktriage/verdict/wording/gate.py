@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
+from wktriage.bundle import traces
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.comparability import build_of
 from wktriage.bundle.readers import gate
@@ -14,6 +15,7 @@ from wktriage.diagnosis import scrapes, signals
 from wktriage.diagnosis.decision.drilldown import Diagnosis
 from wktriage.diagnosis.decision.symptom import delivery_criteria
 from wktriage.diagnosis.document import Criterion, GateAnswer, NextExperiment, Party, Verdict
+from wktriage.diagnosis.findings.finding import named
 from wktriage.diagnosis.gate import at_fault, changed_times
 from wktriage.verdict.wording import scrapes as scrape_wording
 from wktriage.verdict.wording.templates import say
@@ -43,6 +45,7 @@ def with_answer(
         "party": party,
         "missed": missed,
         "cause": diagnosis.cause.element if diagnosis.cause else "",
+        "crashes": _worker_crashes(bundle, run),
         "proven": bool(diagnosis.kind),
     }
     answer = GateAnswer(
@@ -64,8 +67,21 @@ def with_answer(
         ],
         "scenario": {**verdict["scenario"], "success_criteria": criteria},
         "reasons": [*verdict["reasons"], *queues],
-        "next_experiment": _next_step(verdict["next_experiment"], diagnosis, party, run),
+        "next_experiment": _next_step(verdict["next_experiment"], diagnosis, party, run, missed),
     }
+
+
+def _lost_workers(run: GateRun) -> list[str]:
+    return [name for name in run.dead if name.startswith("worker")]
+
+
+def _worker_crashes(bundle: Bundle, run: GateRun) -> list[tuple[str, traces.Crash, str]]:
+    """Return each lost worker that crashed, with its last crash and the call site, if known."""
+    return [
+        (worker, crash, named(crash.frames[0]) if crash.frames else "")
+        for worker in _lost_workers(run)
+        for crash in traces.crashes(bundle, worker)[-1:]
+    ]
 
 
 def _with_limit(row: Criterion, run: GateRun) -> Criterion:
@@ -105,7 +121,7 @@ def _changed(bundle: Bundle, reference: Bundle) -> str:
     digests = {build_of(each).digest for each in (reference, bundle)}
     return say(
         "gate_changed",
-        green=runs[0].passed,
+        reference=runs[0],
         limits=[run.limit("hot", "p99") for run in runs],
         same_binary=len(digests) == 1 and None not in digests,
         times=[(signals.title(c.signal), c.before, c.now) for c in changed_times(now, before)],
@@ -115,20 +131,28 @@ def _changed(bundle: Bundle, reference: Bundle) -> str:
 
 
 def _next_step(
-    proposed: NextExperiment, diagnosis: Diagnosis, party: Party, run: GateRun
+    proposed: NextExperiment,
+    diagnosis: Diagnosis,
+    party: Party,
+    run: GateRun,
+    missed: Collection[str],
 ) -> NextExperiment:
     """Replace the step for a cluster of ours: only the gate's script can repeat this load."""
     if party == "nobody":
         return {**proposed, "action": say("gate_green_step"), "command": None, "experiment": None}
     by_hand = diagnosis.kind and proposed["by"] == "person"
     lacks_files = party == "unknown" and bool(run.flaws)
+    # Attaching shows where time goes, which says nothing about a lost or damaged message.
+    misdelivered = "recv_errors" in missed or any(n.startswith("deliveries_") for n in missed)
     action = say(
         "gate_step",
         lacks_files=lacks_files,
         run=run,
+        workers=_lost_workers(run) if party == "load_generator" else [],
+        misdelivered=misdelivered,
         disk=party == "machine" and diagnosis.component == "storage_commit",
         usual=proposed["action"] if by_hand else "",
     )
     attach = commands.line("wktriage", "triage", duration=30, attach=API_URLS)
-    command = None if by_hand or lacks_files else attach
+    command = None if by_hand or lacks_files or misdelivered else attach
     return {**proposed, "action": action, "command": command, "experiment": None}

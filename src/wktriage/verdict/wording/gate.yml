@@ -40,6 +40,8 @@ gate_fault: >-
   The machine, unless the servers need more CPU than before: a green run as --reference shows that.
   {% elif cause == 'gate_standstill' %}Probably the machine: it stopped a whole process.
   {% else %}The {{ gate_parties[party] }}.{% endif %}
+  {% for worker, crash, site in crashes %}{{ worker }} crashed{% if site %} in {{ site | clean(200) }}{% endif %}:
+  "{{ crash.message | clean(200) }}" (logs/{{ worker }}.log:{{ crash.line }}). {% endfor %}
   {% if 'recv_errors' in missed and party in ('machine', 'load_generator') %}But that does not excuse what happened to
   acknowledged messages: check the servers, too.{% endif %}
 
@@ -61,11 +63,13 @@ gate_disagreement: >-
   repeat the run without that.{% endif %}
 
 gate_changed: >-
-  {% if not green %}The reference was not green.{% endif %}
+  {% if not reference.result %}Whether the reference was green is unknown: its local-step.json can't be read.
+  {% elif not reference.passed %}The reference was not green.{% endif %}
   {% if same_binary %}Both ran the same binary.{% endif %}
-  {% if before('offered_rate') != now('offered_rate') %}The offered rate went from
+  {% set rates = [before('offered_rate'), now('offered_rate')] %}
+  {% if none not in rates and rates[0] != rates[1] %}The offered rate went from
   {{ before('offered_rate') | show('1/s') }} to {{ now('offered_rate') | show('1/s') }}.{% endif %}
-  {% if limits[0] != limits[1] %}The limit for hot sends went from {{ limits[0] | show('s') }} to
+  {% if none not in limits and limits[0] != limits[1] %}The limit for hot sends went from {{ limits[0] | show('s') }} to
   {{ limits[1] | show('s') }}.{% endif %}
   {% for title, then, seconds in times[:3] %}{{ 'The' if loop.first else 'the' }} {{ title }} {{ 'went' if loop.first }}
   from {{ then | show('s') }} to {{ seconds | show('s') }}{{ '.' if loop.last else ',' }}
@@ -80,8 +84,13 @@ gate_step: >-
   --warmup-seconds.{% endif %}
   {% elif lacks_files %}Download the whole artifact again. If the gate did not write these files, its driver.log and
   logs/ may say why; if they are newer, update wktriage.
+  {% elif workers %}Find out why {{ workers | some }} ended, from
+  {% for worker in workers %}logs/{{ worker }}.log{{ ',' if not loop.last }} {% endfor %} in the gate's folder. If
+  nothing is there, look for a kill in the runner's kernel log.
   {% elif disk %}Run the gate again on another runner, or with its --run-dir on a fast disk with free space.
   {% elif usual %}{{ usual }}
+  {% elif misdelivered %}Look for failed deliveries, closed connections and changes of leader in logs/node*/ of the
+  gate's folder. Then run the gate on the base commit, to see whether the change brought this.
   {% else %}Run the gate again, and attach while it measures, with its WK_BENCH_API_TOKEN in the environment. That shows
   the lines at which sends wait.{% endif %}
 

@@ -121,7 +121,7 @@ def _how_read(bundle: Bundle) -> str:
         messages = {journey: costs.messages for journey, costs in found.costs.items()}
         parts.append(say("path_read", read=found.files, unread=found.unread, messages=messages))
     if bundle.scrapes:
-        parts.append(say("scraped_read", files=len(bundle.scrapes), times=of_pasted(bundle)))
+        parts.append(say("scraped_read", times=of_pasted(bundle)))
     if lines:
         files = f" in {len(bundle.texts)} files" if bundle.texts[1:] else ""
         kinds = ", ".join(f"{show(number)} {kind}" for kind, number in lines.items())

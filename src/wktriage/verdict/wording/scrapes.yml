@@ -29,11 +29,15 @@ scraped_step: >-
   {% else %}Scrapes show where the time goes, but not why, nor whether that is too slow for you.{% endif %}
   {% if times.since_start or not times.nodes %}To see only the time of the problem, save the whole /metrics of each node
   before and after it, and classify them together.
+  {% elif times.partial %}One scrape is incomplete, and may hide the problem: classify the fuller one alone, too.
   {% elif not slow_commits and times.stages %}For the cause, use "wktriage triage --attach" while it lasts.{% endif %}
 scraped_read: >-
-  {{ files | counted('scrape') }}{% if times.nodes %} of {{ times.nodes | length | counted('node') }}{% endif %}
+  {{ times.scrapes | counted('scrape') }}{% if times.nodes %} of {{ times.nodes | length | counted('node') }}{% endif %}
   {%- if times.since_start %}, counted since {{ times.since_start | some }} started, as there is no earlier one of the
   same process{% endif %}
+  {%- if times.partial %}; of {{ times.partial | some }}, only the series that both scrapes have{% endif %}
+  {%- if times.unused %}; not used: {{ times.unused | some }} (only the first and last readable scrape of a node's
+  latest process count){% endif %}
 scraped_stages: >-
   On average:
   {% for timer in timers %}{{ scraped_stage_names.get(timer.name, timer.name) | clean(120) }}
