@@ -17,7 +17,7 @@ from wktriage import report
 from wktriage.bundle import layout, manifest, redaction
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.profiles import NodeProfiles
-from wktriage.case.document import LATENCY, Answer, Run, Subject
+from wktriage.case.document import LATENCY, TAIL, Answer, Run, Subject
 from wktriage.case.registration import Side
 from wktriage.case.store import Case
 from wktriage.diagnosis.findings import comparison, summary
@@ -82,6 +82,16 @@ def test_a_function_explains_no_more_than_the_signal_changed(tmp_path: Path) -> 
     for row in (row for row in rows if row.signal in (LATENCY, "cost_cpu")):
         assert row.functions[0].endswith(show(0.1 * base.values[row.signal], "s"))
     assert "mapper.go:48" in changes.lead(pairs, tmp_path)[0]
+
+
+@pytest.mark.parametrize(("created", "compared"), [(3, True), (100, False)])
+def test_the_p99_of_cold_channels_is_not_compared(
+    tmp_path: Path, created: int, compared: bool
+) -> None:
+    case, verdict = Case.create(tmp_path, "Worse?", Subject()), incidents.verdict("healthy")
+    verdict["signals"]["channel_metadata_created"]["value"] = created
+    engine.adopt(case, Side.CONTROL, "", Bundle.open(recorded("healthy")), verdict)
+    assert (TAIL in case.document.trials[0].runs[0].values) is compared
 
 
 def planted(root: Path) -> Path:

@@ -226,3 +226,13 @@ def test_a_reference_with_impossible_paths_is_not_read(run_with: Opened, latency
     stored = json.loads(summary.encoded(summary.summarize(run_with("unchanged"))))
     stored["paths"]["costs"]["send"]["typical"]["latency"] = latency
     assert summary.decoded(json.dumps(stored).encode()) is None
+
+
+def test_a_comparison_says_what_makes_its_runs_unlike(run_with: Opened) -> None:
+    run = summary.summarize(run_with("unchanged"))
+    other = run._replace(paths=None, totals={**run.totals, summary.FOREIGN_LOAD: 0.6})
+    assert comparison.compare([run], [run]).caveats == []
+    assert comparison.compare([other], [run]).caveats == [
+        "paths_not_compared",
+        "other_foreign_load",
+    ]

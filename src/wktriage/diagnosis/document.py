@@ -31,6 +31,7 @@ CostName = Annotated[
         "|live_heap|cost_(cpu|allocated|allocations|calls))$"
     ),
 ]
+Caveat = Literal["paths_not_compared", "other_foreign_load"]
 DeliveryStep = Literal["owed", "handed", "recipients", "bound", "written", "received"]
 Level = Literal["symptom", "stage", "resource", "code"]
 Kind = Literal[
@@ -173,6 +174,7 @@ class Changes(TypedDict):
     edited: bool
     costs: list[ChangedCost]
     functions: list[ChangedFunction]
+    caveats: NotRequired[list[Caveat]]
     command: Text | None
 
 

@@ -11,7 +11,7 @@ import msgspec
 from msgspec import Meta
 
 from wktriage.core.declarations import Declared, convert
-from wktriage.core.durations import Duration, Rate, parse_duration, parse_rate
+from wktriage.core.durations import Duration, Rate, parse_rate
 from wktriage.core.errors import UsageError
 
 
@@ -158,14 +158,16 @@ def rate_for(workload: Mapping[str, Any], messages: float) -> str:
 
 
 def scaled(workload: Mapping[str, Any], share: float) -> dict[str, Any]:
-    """Return the same traffic for a share of the users and channels, with less to warm up."""
+    """Return the same traffic for a share of the users and channels.
+
+    The warm-up keeps its length: one of 3 s left 13 % of the channels to be created in the window.
+    """
     person, group = (
         math.ceil(share * workload[f"{kind}_channels"]) for kind in ("person", "group")
     )
     users = max(round(share * workload["users"]), 2 * person, workload["group_members"])
-    warmup = math.ceil(share * (parse_duration(workload["warmup"]) or 0.0))
     counts = {"users": users, "person_channels": person, "group_channels": group}
-    return {**workload, **counts, "warmup": f"{warmup}s"}
+    return {**workload, **counts}
 
 
 def spread(workload: Mapping[str, Any], times: int) -> dict[str, Any]:

@@ -17,7 +17,7 @@ from wktriage.bundle import fingerprint
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.comparability import differing, fingerprint_of, other_class
 from wktriage.bundle.readers.jsonl import number
-from wktriage.case.document import LIMITS, WEAK, Answer, Rules, Run, Series, Trial
+from wktriage.case.document import LIMITS, TAIL, WEAK, Answer, Rules, Run, Series, Trial
 from wktriage.case.registration import BundleRef, Side, Snapshot, TamperedError, Variable, parse
 from wktriage.case.store import Case
 from wktriage.core.categories import ABSTAIN, HEALTHY
@@ -200,6 +200,9 @@ def _finished(bundle: Bundle, verdict: Verdict, expect: str | None = None) -> Ru
     if measured and (lost or not failed) and flaw and flaw.kind != "missing_evidence":
         failure = f"It {flaw.text}."
     values = {name: number(shown.get(name)) for name in KEPT} if measured else {}
+    sends = (values.get("sent_rate") or 0.0) * (number(shown.get("window_seconds")) or 0.0)
+    if (number(shown.get("channel_metadata_created")) or 0.0) > sends / 100:
+        values[TAIL] = None  # This p99 is the time to create a channel, which hides any other tail.
     if expect is not None and category != ABSTAIN:
         result = parse(expect, "expect").evaluate(signals.compute(bundle))
         seen = ", ".join(f"{leaf.signal} was {show(leaf.value)}" for leaf in result.leaves)

@@ -55,6 +55,7 @@ def document(compared: Compared, command: str | None = None) -> Changes:
             for total in compared.totals
         ],
         "functions": [_function(total, change) for total, change in compared.changes],
+        "caveats": list(compared.caveats),
         "command": command,
     }
 

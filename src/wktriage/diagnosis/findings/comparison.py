@@ -8,10 +8,12 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from statistics import fmean
 
 from wktriage.bundle.bundle import Bundle, PastedFiles
+from wktriage.diagnosis.document import Caveat
 from wktriage.diagnosis.findings.evidence import Compared, ProfileKind, Total
 from wktriage.diagnosis.findings.summary import (
     COSTS,
     DELIVERY,
+    FOREIGN_LOAD,
     OLDEST_REFERENCE,
     PARKED,
     RATE,
@@ -44,6 +46,10 @@ TOLERANCES: Mapping[ProfileKind, Tolerance] = {
     "allocated_bytes": Tolerance(1.1),
     "allocations": Tolerance(1.1),
 }
+
+OTHER_FOREIGN_SHARE = 0.25
+"""Runs are unlike if other programs used this much more of the host in one of them. Batches and
+background work then differ between equal builds."""
 
 LATENCY_NOISE = {SEND: 1.35, SEND_TAIL: 2.5, TRACED_DELIVERY: 1.5, DELIVERY: 4.0}
 """The factor by which each latency may differ between two runs of one build on a quiet host."""
@@ -111,7 +117,13 @@ def compare(before: Sequence[Summary], now: Sequence[Summary]) -> Compared:
             changes=waits + [c for c in total.changes if c.function not in traced_functions],
             rose=total.now > total.before * (1.0 if explained else LATENCY_NOISE[name]),
         )
-    return Compared(before[-1].run, before[-1].build, now[-1].build, list(totals.values()))
+    caveats: list[Caveat] = []
+    if not pairs and any(run.paths for run in runs):
+        caveats.append("paths_not_compared")
+    foreign = [run.totals.get(FOREIGN_LOAD, 0.0) for run in runs]
+    if max(foreign) - min(foreign) > OTHER_FOREIGN_SHARE:
+        caveats.append("other_foreign_load")
+    return Compared(before[-1].run, before[-1].build, now[-1].build, list(totals.values()), caveats)
 
 
 def _is_traced(run: Summary) -> bool:

@@ -12,6 +12,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.comparability import CodeVersion
 from wktriage.bundle.profiles import Source
 from wktriage.core.model import Citation, SignalSet
+from wktriage.diagnosis.document import Caveat
 from wktriage.diagnosis.findings.traced import TracedPair, covers
 from wktriage.diagnosis.signals.hosts import BUSY_CPU_SHARE
 from wktriage.diagnosis.signals.plain import SLOW_S
@@ -52,6 +53,7 @@ class Compared(NamedTuple):
     base: CodeVersion
     head: CodeVersion
     totals: Sequence[Total]
+    caveats: Sequence[Caveat] = ()
 
     @property
     def other_code(self) -> bool:

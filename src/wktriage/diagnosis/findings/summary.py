@@ -40,6 +40,7 @@ CAP = 2_000_000
 """Largest summary that is read, in bytes; a real one has about 400 kB."""
 
 RATE, HEAP = "sent_rate", "live_heap"
+FOREIGN_LOAD = "foreign_cpu_of_host"
 SEND, SEND_TAIL = "send_server_latency_mean", "send_server_latency_p99"
 DELIVERY, TRACED_DELIVERY = "delivery_delay", "traced_delivery_time"
 LATENCIES = (SEND, SEND_TAIL, TRACED_DELIVERY, DELIVERY)
@@ -88,7 +89,7 @@ def summarize(bundle: Bundle, signal: Callable[[str], float | None] | None = Non
 
 
 def _summary(bundle: Bundle, signal: Callable[[str], float | None]) -> Summary:
-    known = {name: signal(name) for name in TOTALS if name != HEAP}
+    known = {name: signal(name) for name in (*TOTALS, FOREIGN_LOAD) if name != HEAP}
     # A cluster with its own load has no simulator that counts.
     known[RATE] = known[RATE] or signal("sendack_rate")
     totals = {

@@ -97,6 +97,7 @@ def heading(changes: Changes, *, with_latency: bool = True) -> str:
         "changes",
         slower=slower(changes),
         with_latency=with_latency,
+        caveats=changes.get("caveats", ()),
         reference=changes["reference"],
         commit=changes["commit"],
         edited=changes["edited"],

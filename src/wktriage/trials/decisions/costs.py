@@ -11,8 +11,19 @@ from collections.abc import Collection, Sequence
 from statistics import fmean
 from typing import Final
 
-from wktriage.case.document import LATENCY, LIMITS, MOVED, WEAK, Answer, Run, SignalChange
+from wktriage.case.document import (
+    DELIVERY,
+    LATENCY,
+    LIMITS,
+    MOVED,
+    TAIL,
+    WEAK,
+    Answer,
+    Run,
+    SignalChange,
+)
 from wktriage.case.results import Effect, known
+from wktriage.diagnosis import signals
 from wktriage.diagnosis.signals.accounting import COARSE_SHARE
 from wktriage.diagnosis.text import join, show
 from wktriage.trials import flaws
@@ -80,6 +91,10 @@ def answer(pairs: Pairs, compared: Sequence[SignalChange], deciding: Collection[
         by_signals = Answer("same", "Both sides meet the expectation.")
     else:
         by_signals = Answer(UNCLEAR, "Too few runs have finished.")
+    unmeasured = sorted({TAIL, DELIVERY}.intersection(deciding) - {row.signal for row in compared})
+    if by_signals.outcome in ("same", "better") and unmeasured:
+        missing = join([signals.title(name) for name in unmeasured])
+        by_signals = Answer(by_signals.outcome, f"{by_signals.why} Not compared: {missing}.")
     if by_signals.outcome in ("same", "better") and _delivers_less(carried):
         by_signals = Answer("worse", "Head delivers a message to fewer receivers, in every pair.")
     if len(carried) == len(pairs):

@@ -50,6 +50,8 @@ def unknowns(paths: TracedPair) -> Iterator[str]:
         yield say("path_uncounted")
     if any(costs.link_share >= NOTED_LINK_SHARE for costs in now.costs.values()):
         yield say("path_ends", one_clock=now.one_clock, simultaneous=now.simultaneous)
+    elif not now.simultaneous:
+        yield say("path_pooled")
 
 
 def _without_line(paths: TracedPair) -> str:

@@ -56,6 +56,7 @@ path_unknown: >-
   {% for journey, share in shares.items() %}{{ 'and' if not loop.first }}
   {{ share | round(3) | show('share') }} of a {{ journey }}'s {{ 'time' if loop.first }} {% endfor %}
   could not be followed.
+path_pooled: The traces are from different times, and were averaged. To compare two folders, give one as --reference.
 path_partial: >-
   The paths account for only a part of the latency in the window, so waits are estimated from samples of goroutines.
 path_ends: >-

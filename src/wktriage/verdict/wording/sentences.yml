@@ -65,12 +65,15 @@ changes: >-
   {% if not compared %}functions can't be compared, since the runs have no profiles of all nodes in common.
   {% elif more and less %}{{ more_cost }}, {{ less | length }} less.
   {% elif more %}{{ more_cost }}.
-  {% elif slower %}no function explains that. A busier machine looks the same.
+  {% elif slower %}no function explains that. {{ 'A busier machine looks the same.' if not caveats }}
   {% elif less %}{% set function, amount, title, unit = removed[0] %}
   your change removed {{ amount | show(unit) }} ({{ title }}) in {{ function }}.
   {% else %}no function changed.
   {% set seen = [cpu and cpu | show('s') ~ ' of CPU time', allocated and allocated | show('bytes')] | select | list %}
-  {% if seen %}A new one would show from {{ seen | join(' or ') }} per message.{% endif %}{% endif %}
+  {% if seen and not caveats %}
+  A new one would show from {{ seen | join(' or ') }} per message.{% endif %}{% endif %}
+  {% if 'paths_not_compared' in caveats %}Short waits are unknown: the execution traces can't be compared.{% endif %}
+  {% if 'other_foreign_load' in caveats %}Other programs disturbed one of the runs.{% endif %}
   {% if others %}verdict.json has {{ others }} more.{% endif %}
 slower: the {{ title }} rose from {{ before | show('s') }} to {{ now | show('s') }}
 drift: >-
