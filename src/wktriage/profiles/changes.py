@@ -257,7 +257,8 @@ class ProfileDiff:
         """
         stacks = self._unexplained_stacks(key)
         calls, excess = self._heaviest(stacks).calls, self._excess(stacks)
-        callers = calls[: calls.index(key[0]) + 1]
+        paths = (self._costs[number].calls for number in stacks)
+        callers = {name for path in paths for name in path[: path.index(key[0]) + 1]}
         opposite: set[int] = set()
         for caller in ("", *callers) if calls[0] in self._unmatched else callers:
             for callee, through in self._callees[caller].items():

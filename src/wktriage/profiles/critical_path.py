@@ -91,18 +91,20 @@ class MessagePath(NamedTuple):
         Its frames end at the function that put the two in a row, their lowest common ancestor: for
         ``Send > check > Call`` and then ``Send > store > Sync``, that is ``Send``.
         """
-        previous: dict[tuple[int, int] | None, Frames] = {}
+        previous: dict[tuple[int, int] | None, Piece] = {}
         for step in sorted((step for step in self.steps if step.task), key=lambda step: step.start):
+            earlier, previous[step.task] = previous.get(step.task), step
+            if earlier is None:
+                continue
             shared = 0
-            for earlier, frame in zip(
-                previous.get(step.task, ())[::-1], step.frames[::-1], strict=False
-            ):
-                shared += earlier.function == frame.function
-                if earlier != frame:
+            for one, other in zip(reversed(earlier.frames), reversed(step.frames), strict=False):
+                shared += one.function == other.function
+                if one != other:
                     break
+            # Making both at once would save the time of the shorter one.
+            end = min(step.end, step.start + earlier.end - earlier.start)
             if shared:
-                yield step._replace(kind="queue", frames=step.frames[-shared:])
-            previous[step.task] = step.frames
+                yield step._replace(end=end, kind="queue", frames=step.frames[-shared:])
 
 
 @dataclass
@@ -305,6 +307,14 @@ def _to_waker(walk: _Walk, index: int) -> Ending | None:
     return None
 
 
+def _callback(walk: _Walk, waiter: Goroutine) -> Frames:
+    """Return the ``time.AfterFunc`` callback at which a walk ended on the waiter's node, if any."""
+    first = walk.goroutine.transitions[0]
+    at_its_start = first.reason == CREATED and first.time == walk.time
+    local = walk.goroutine.node is waiter.node
+    return waiter.node.own[walk.stack][-1:] if at_its_start and local else ()
+
+
 def _salvage(walk: _Walk, ending: Ending, waiter: Goroutine, stack: int, began: int) -> None:
     """Repair a backward walk that strayed, and did not lead back to the waiting goroutine.
 
@@ -320,6 +330,11 @@ def _salvage(walk: _Walk, ending: Ending, waiter: Goroutine, stack: int, began: 
     elif ending == "tick" and walk.time > began and len(visited) == 1:
         # Nothing lies between the timer and the waiter, so it chose to wait for that.
         rest = "timer"
+    elif ending == "tick" and walk.time > began and (callback := _callback(walk, waiter)):
+        # Unlike a ticker, time.AfterFunc was set for this one occasion.
+        walk.stack, walk.fallback, own = 0, callback, walk.fallback
+        walk.steps.append(walk.back_to(began, "timer"))
+        walk.fallback = own
     elif visited and visited[-1][1] in helpers and walk.time <= began:
         # The helper was awake. What it had asked for earlier, it did for others.
         earlier = (s.end for s in walk.steps if s.start < began and s.kind != "timer")

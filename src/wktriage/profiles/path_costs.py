@@ -14,6 +14,7 @@ from __future__ import annotations
 import math
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
+from difflib import get_close_matches
 from functools import cached_property
 from itertools import groupby, islice, pairwise
 from statistics import fmean, median, quantiles, stdev
@@ -21,6 +22,7 @@ from typing import Annotated, Literal, NamedTuple
 
 import msgspec
 from msgspec import Meta
+from msgspec.structs import replace
 
 from wktriage.profiles.critical_path import PIECES_CAP, MessagePath, Piece, PieceKind
 from wktriage.profiles.stacks import NAME_CAP, Frames
@@ -49,6 +51,10 @@ DRIFT_FACTOR, TIMER_SLACK_SECONDS = 1.5, 0.0005
 """A wait may be so many times longer without any change, and a timer so much later: an idle Go
 process rounds its timers up to a millisecond, a busy one does not."""
 
+LATE_TIMER_SECONDS = 0.02
+"""Any timer may now and then be so late: two of the 10 ms rounds in which Go's monitor takes a
+processor back from a system call. A window of 1 ms lasted up to 20 ms in unchanged code."""
+
 STARVED_FACTOR = 2.0
 """A host is starved if messages wait so many times longer for a CPU than in the reference."""
 
@@ -65,6 +71,9 @@ FOLLOWED_SHARE = 0.9
 COUNTED_SHARE = 2 / 3
 """Counts are only compared if this share of the messages has them. On a starved host, few have,
 and those are the ones with the fewest steps."""
+
+SIMILAR_NAME, NAMESAKES_CAP = 0.85, 5
+"""A function that moved keeps this share of its full name. At most so many candidates are tried."""
 
 PLACES_CAP = 500
 """Most places that are kept of a group of messages. Real sends pass about 150."""
@@ -374,6 +383,39 @@ class PathChange(NamedTuple):
         return 2 if self.measure == "order" else 4 if self.is_queueing else 0
 
 
+def under_new_names(before: PathCosts, now: PathCosts) -> PathCosts:
+    """Return the earlier paths, with the functions that moved named as they are now.
+
+    A function has moved if it is gone, and a new one has its last name: after a package or a type
+    was renamed, ``transportv2.(*Conn).Call`` is compared with ``transport.(*Conn).Call``.
+    """
+
+    def functions(side: PathCosts) -> set[str]:
+        costs = (*side.typical.costs, *side.typical.in_a_row, *side.slowest.costs)
+        return {cost.place.function for cost in costs}
+
+    old, new, names = functions(before), functions(now), {}
+    added = sorted(new - old)
+    for gone in old - new:
+        same = [name for name in added if name.rpartition(".")[2] == gone.rpartition(".")[2]]
+        for name in get_close_matches(gone, same[:NAMESAKES_CAP], n=1, cutoff=SIMILAR_NAME):
+            names[gone] = name
+
+    def renamed(costs: Sequence[PlaceCost]) -> list[PlaceCost]:
+        return [
+            replace(cost, place=PathPlace(cost.place.kind, names[cost.place.function]))
+            if cost.place.function in names
+            else cost
+            for cost in costs
+        ]
+
+    typical, slowest = (
+        replace(group, costs=renamed(group.costs), in_a_row=renamed(group.in_a_row))
+        for group in (before.typical, before.slowest)
+    )
+    return replace(before, typical=typical, slowest=slowest, stalls=renamed(before.stalls))
+
+
 def changed(before: PathCosts, now: PathCosts) -> tuple[list[PathChange], list[PathChange]]:
     """Return the functions in which messages wait more, and those in which they wait less.
 
@@ -466,6 +508,9 @@ def tail_only(costs: PathCosts) -> Iterator[PathChange]:
     slowest = costs.slowest
     for place, seconds in slowest.means.items():
         if place.kind not in CHOSEN_WAITS or seconds < TAIL_SHARE * slowest.latency.mean:
+            continue
+        usual_timer = place.kind == "timer" and costs.typical.at(place).passes.mean >= LEAST_PASSES
+        if usual_timer and seconds < LATE_TIMER_SECONDS:
             continue
         occasions = slowest.at(place).occasions
         if (

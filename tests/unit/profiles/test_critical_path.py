@@ -7,7 +7,7 @@ from collections import Counter, defaultdict
 import pytest
 
 from wktriage.profiles.critical_path import HANDLERS, Journey, follow
-from wktriage.profiles.execution_trace import Trace, Transition
+from wktriage.profiles.execution_trace import CREATED, Trace, Transition
 from wktriage.profiles.stacks import Frames, frame
 
 MS = 1_000_000
@@ -99,6 +99,17 @@ def test_a_tick_that_had_woken_the_helper_is_not_blamed() -> None:
     node.wait(HELPER, 0, 25, "main.loop", by=THIRD)
     node.wait(THIRD, 0, 24, "main.ticker")
     assert waits(node) == {"unknown ask": 13}
+
+
+def test_the_timer_of_a_callback_that_starts_the_helper_counts() -> None:
+    node = asking()
+    node.wait(HELPER, 0, 25, "main.loop", by=THIRD)
+    node.goroutines[HELPER][1].waker_stack = node.stack("main.wake main.debounce")
+    node.goroutines[THIRD] += [
+        Transition(24 * MS, "runnable", 0, CREATED),
+        Transition(24 * MS + 1, "running"),
+    ]
+    assert waits(node) == {"timer debounce": 12, "runnable wake": 0}
 
 
 def test_the_timer_of_an_event_loop_that_got_the_request_counts() -> None:

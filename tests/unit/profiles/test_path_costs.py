@@ -8,7 +8,14 @@ from collections.abc import Callable
 import pytest
 
 from wktriage.profiles.critical_path import MessagePath, Piece, PieceKind
-from wktriage.profiles.path_costs import PathCosts, added_up, changed, grown, is_slower
+from wktriage.profiles.path_costs import (
+    PathCosts,
+    added_up,
+    changed,
+    grown,
+    is_slower,
+    under_new_names,
+)
 from wktriage.profiles.stacks import frame
 
 Waits = list[tuple[PieceKind, str, float]]
@@ -43,6 +50,10 @@ CASES: dict[str, tuple[Callable[[int], Waits], set[str]]] = {
             USUAL + [("timer", "retry", 50)] * (n % 30 == 9) + [("disk", "open", 500)] * (n < 5)
         ),
         {"retry tail"},
+    ),
+    "a timer that is late now and then": (
+        lambda n: [("timer", "collect", 1.3 if n % 50 else 14), *USUAL[1:]],
+        set(),
     ),
     "one stall": (lambda n: USUAL + [("lock", "metrics", 99)] * (50 < n < 58), set()),
     "a slower machine": (lambda _: [(kind, at, 2 * ms) for kind, at, ms in USUAL], set()),
@@ -112,3 +123,10 @@ def test_the_function_that_puts_calls_in_a_row_is_named(
 ) -> None:
     found = grown(requests("check", lambda _: 2), requests(caller, count_of))
     assert [change.place.function for change in found][:1] == expected
+
+
+def test_a_function_of_a_renamed_package_is_compared_with_itself() -> None:
+    before = costs(lambda _: [("timer", "pkg/transportv2.flush", 1), *USUAL])
+    now = costs(lambda _: [("timer", "pkg/transport.flush", 4), *USUAL])
+    (longer,), shorter = changed(under_new_names(before, now), now)
+    assert (longer.before, shorter) == (pytest.approx(0.001, rel=0.1), [])

@@ -96,7 +96,7 @@ class TracedPair:
     def _in_both(self) -> dict[Journey, tuple[PathCosts, PathCosts]]:
         before = self.reference.costs if self.reference else {}
         return {
-            journey: (before[journey], now)
+            journey: (path_costs.under_new_names(before[journey], now), now)
             for journey, now in self.now.costs.items()
             if journey in before
             if min(before[journey].messages, now.messages) >= path_costs.LEAST_MESSAGES
