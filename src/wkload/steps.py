@@ -59,7 +59,10 @@ def next_rate(steps: list[Document], first: float, plan: Document) -> float | No
     """Return the next step's messages per second, None after the last step.
 
     The rate moves until one step has passed and one has failed; then the gap is halved. Steps that
-    ``confirm`` start at the expected lower end, so they move by the width of a bracket at first.
+    ``confirm`` start at the expected lower end, so they move by the width of a bracket at first. A
+    first, doubtful failure may be repeated, and a search that does not confirm ends with an easy
+    rate unless it has seen the cluster recover. A lost worker or a step that did not drain ends it
+    at once.
     """
     if not steps:
         return first
@@ -132,9 +135,10 @@ def _rounded(rate: float) -> float:
 
 
 def judged(step: Document, p99: float) -> Document:
-    """Return a step with ``passed``: all was sent, without errors, and within ``p99`` seconds.
+    """Return a step with ``passed``: it met offer and ``p99`` (s), and drained without errors.
 
-    It also gets ``doubtful``: it failed although its median was fast, as after a single stall.
+    The offer is met from ``OFFER_MET_SHARE`` on. The step also gets ``doubtful``: only its p99
+    failed, and its median was fast, as after a single stall.
     """
     carried = step["sent"] >= OFFER_MET_SHARE * (step["sent"] + step["unsent"])
     clean = carried and not (step["send_errors"] or step["recv_errors"] or step["lost"])

@@ -76,7 +76,10 @@ def roots(paths: Iterable[str]) -> list[str]:
 
 
 def find(folder: Path) -> Path | None:
-    """Return the gate's folder at or below ``folder``. Raises UsageError if there are several."""
+    """Return the gate's folder at or below ``folder``. Raises UsageError if there are several.
+
+    None if there is none. Bundles that were made of such a folder don't count.
+    """
     # A bundle that was made of such a folder has the same marks.
     found = [
         root
@@ -175,7 +178,10 @@ def _names(files: EvidenceFiles, times: dict[str, float], first: str) -> Iterato
 
 
 def _copy(files: EvidenceFiles, name: str, target: Path) -> None:
-    """Copy a file if it exists. The script leaves an empty scrape if a node does not answer."""
+    """Copy a file if it exists; for a node's empty scrape, write ``<target>.err`` instead.
+
+    The gate's script leaves an empty scrape if a node does not answer.
+    """
     target.parent.mkdir(parents=True, exist_ok=True)
     if files.exists(name) and not files.size(name) and name.startswith("metrics/node"):
         Path(f"{target}.err").write_text("the gate got no answer\n")
@@ -184,7 +190,11 @@ def _copy(files: EvidenceFiles, name: str, target: Path) -> None:
 
 
 def _flaws(files: EvidenceFiles, needed: Iterable[str]) -> dict[str, list[str]]:
-    """Return the files that can't be trusted, by their flaw. The gate lists all with a checksum."""
+    """Return the files that can't be trusted, under "missing", "damaged" or "newer" (in format).
+
+    The ``needed`` files and all in the gate's list of checksums are checked. If the list omits a
+    needed file that exists, the list itself counts as damaged.
+    """
     listed = re.findall(
         r"(?m)^([0-9a-f]{64})  (.{1,200})\n", files.read_text(CHECKSUMS, 1 << 22) or ""
     )

@@ -151,7 +151,13 @@ def _leaders_proven(case: Case) -> bool:
 
 
 def _simpler_cause(case: Case) -> str | None:
-    """Return why workload or configuration may still be the cause; None if they are ruled out."""
+    """Return why the experiments don't yet justify a code change; None if they do.
+
+    A supported workload or configuration experiment always stands in the way, as do a growth that
+    no larger run has confirmed and an untested setting that may govern the call site. Otherwise one
+    experiment of each of the two kinds must have been refuted, unless a finding in the code or the
+    moving of leaders is proven to be the cause.
+    """
     if case.document.growth and not case.document.proven:
         return "No run at a larger size supports a finding: test one with wktriage investigate."
     for kind, word in (("workload", "workload"), ("config", "configuration")):
@@ -170,7 +176,10 @@ def _simpler_cause(case: Case) -> str | None:
 
 
 def _unexplained_fix(case: Case) -> str | None:
-    """Return what to add if the case doesn't say how the fix keeps cluster semantics."""
+    """Return what to add if the case doesn't say how the fix keeps cluster semantics.
+
+    Any text of ``_FEWEST_WORDS`` words or more is accepted: its content is not judged.
+    """
     text = private_files.read(case.evidence(SEMANTICS), 10_000) or b""
     if len(text.split()) >= _FEWEST_WORDS:
         return None
@@ -181,7 +190,10 @@ def _unexplained_fix(case: Case) -> str | None:
 
 
 def no_failure(test: TestRun | None, because: str) -> str | None:
-    """Return why a test run on the base doesn't show the defect, or None if it does."""
+    """Return why a test run on the base doesn't show the defect, or None if it does.
+
+    The test must fail, with ``because`` in its output, and print more than Go's own status lines.
+    """
     if test is None:
         return "No regression test has been run on the base."
     if test.result is Result.PASSED:

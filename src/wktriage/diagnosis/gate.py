@@ -37,10 +37,10 @@ class ChangedTime(NamedTuple):
 
 
 def at_fault(diagnosis: Diagnosis, signals: SignalSet, reference: SignalSet | None) -> Party:
-    """Return whose fault a diagnosis is.
+    """Return who is to blame: the servers, the machine, the load generator, nobody, or unknown.
 
-    A full host is the machine's, unless the servers need clearly more CPU time for the same load
-    than in the ``reference``.
+    A bad disk or a standstill is the machine's fault. So is a full host, unless the servers need
+    clearly more CPU time for the same load than in the ``reference``.
     """
     if diagnosis.category in (HEALTHY, ABSTAIN):
         return "nobody" if diagnosis.category == HEALTHY else "unknown"

@@ -152,12 +152,12 @@ class ScrapedTimes:
 
 
 def of_pasted(bundle: Bundle) -> ScrapedTimes:
-    """Measure the loose scrapes of a bundle, which may be of any nodes and in any order."""
+    """Return stage times and queues from loose scrapes, of any nodes and in any order."""
     return bundle.once("scraped times", lambda: _measure(bundle, bundle.scrapes))
 
 
 def of_run(bundle: Bundle) -> ScrapedTimes:
-    """Measure the scrapes at both ends of a run's window."""
+    """Return stage times and queues from the scrapes at both ends of a run's window."""
     ends = (file for file in bundle.files if re.fullmatch(r"metrics/[^/]+\.prom", file))
     return _measure(bundle, ends)
 
@@ -201,7 +201,11 @@ def _measure(bundle: Bundle, files: Iterable[str]) -> ScrapedTimes:
 
 
 def _read(bundle: Bundle, file: str) -> Iterator[_Scrape]:
-    """Yield the scrapes in a file. What can't be read is one without series, so it gets named."""
+    """Yield a scrape for each node and moment in a file, without the buckets of histograms.
+
+    An unreadable file, or the rest beyond ``SERIES_CAP``, yields an empty scrape, so that it is
+    reported as unused.
+    """
     name, lines = file.rpartition("/")[2], bundle.grep(file, *_WANTED)
     parsed = (
         (number, prom.parse_sample(line.decode(errors="replace").strip()))
@@ -301,7 +305,11 @@ def _name(point: Point) -> str:
 
 
 def _timers(bundle: Bundle, sums: Mapping[str, list[tuple[_Interval, Point]]]) -> list[Timer]:
-    """Divide the growth of each group of sums by that of their counts."""
+    """Return the mean duration for each group of histograms, the longest first.
+
+    That is the growth of their sums over that of their counts. Groups that counted nothing are left
+    out.
+    """
     timers = []
     for name, group in sums.items():
         seconds, counts = defaultdict[str, float](float), defaultdict[str, float](float)

@@ -131,7 +131,10 @@ def calls_of(frames: Frames) -> tuple[str, ...]:
 
 
 def library_call(frames: Frames) -> str:
-    """Return the library's function that the program's innermost one calls, or ""."""
+    """Return the library's function that the program's innermost one calls, or "".
+
+    Calls of the runtime's unexported functions, which the compiler inserts, give "" as well.
+    """
     library = next((callee.declaration for callee, frame in pairwise(frames) if frame.own), "")
     # Go's compiler makes these calls: they are the function's own work.
     by_compiler = library.startswith("runtime.") and library[8:9].islower()
@@ -139,7 +142,10 @@ def library_call(frames: Frames) -> str:
 
 
 def folded(samples: Iterable[PathCost]) -> list[PathCost]:
-    """Merge the costs with the same call path, whatever their line numbers; the largest first."""
+    """Merge the costs with the same call path, whatever their line numbers; the largest first.
+
+    Only the ``MAX_CALL_PATHS`` largest are kept.
+    """
     costs: dict[tuple[str, ...], PathCost] = {}
     for cost in sorted(samples, key=lambda cost: -cost.value):
         if old := costs.get(cost.calls):
@@ -328,7 +334,10 @@ class ProfileDiff:
         return self._costs[max(by_path.values(), key=lambda path: sign * self._excess(path))[-1]]
 
     def _usual_ratio(self) -> float:
-        """Return by what the values of an unchanged function are multiplied in the later run."""
+        """Return by what the values of an unchanged function are multiplied in the later run.
+
+        It is the ratio of all costs that no change explains yet, kept within the tolerated drift.
+        """
         same, drift = self._before.scale / self._now.scale, self._tolerance.drift
         before, now, _ = self._sums(self._unexplained)
         return min(max(now / before, same / drift), same * drift) if before else same

@@ -89,7 +89,8 @@ class MessagePath(NamedTuple):
         """Yield each request that a goroutine only made when its previous one was answered.
 
         Its frames end at the function that put the two in a row, their lowest common ancestor: for
-        ``Send > check > Call`` and then ``Send > store > Sync``, that is ``Send``.
+        ``Send > check > Call`` and then ``Send > store > Sync``, that is ``Send``. Its length is
+        that of the shorter of the two, which making both at once would save.
         """
         previous: dict[tuple[int, int] | None, Piece] = {}
         for step in sorted((step for step in self.steps if step.task), key=lambda step: step.start):
@@ -433,6 +434,7 @@ def follow(traces: Mapping[str, Trace]) -> tuple[dict[Journey, list[MessagePath]
 
     A send lasts from when a worker of the gateway gets it until its acknowledgement is written. A
     delivery lasts from when the message is stored until the nodes of all receivers have taken it.
+    Of more than ``MESSAGES_CAP`` sends or deliveries, an evenly spaced sample is followed.
     """
     nodes, walker = connected(traces), _Walker()
     walks, rates = {}, {}

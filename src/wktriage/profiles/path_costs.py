@@ -420,7 +420,8 @@ def changed(before: PathCosts, now: PathCosts) -> tuple[list[PathChange], list[P
     """Return the functions in which messages wait more, and those in which they wait less.
 
     One long wait, such as a poll, hides the steps that run meanwhile. They leave the path when it
-    comes, and return when it goes, without any change of their own.
+    comes, and return when it goes, without any change of their own. So if the latency moved, and
+    one wait outweighs the opposite changes, those are dropped unless they are of the tail.
     """
     more, less = grown(before, now), grown(now, before)
     if is_slower(before, now) and _hides(more, less):
@@ -436,7 +437,10 @@ def _hides(added: Sequence[PathChange], gone: Sequence[PathChange]) -> bool:
 
 
 def grown(before: PathCosts, now: PathCosts) -> list[PathChange]:
-    """Return each function in which messages wait longer or more often, the likely cause first."""
+    """Return each function in which messages wait longer or more often, the likely cause first.
+
+    Renamed waits are left out, and so are those that one more sequential request explains.
+    """
     serial = _more_in_a_row(before.typical, now.typical)
     # One more step in a row passes the old waits again, and reaches their timers at other moments.
     added_step = max((change.seconds for change in serial), default=0.0)
@@ -504,7 +508,10 @@ def _lateness(before: PathGroup, now: PathGroup) -> dict[PathPlace, float]:
 
 
 def tail_only(costs: PathCosts) -> Iterator[PathChange]:
-    """Yield the waits that repeatedly dominate the slowest messages, and hardly affect others."""
+    """Yield the waits that repeatedly dominate the slowest messages, and hardly affect others.
+
+    A timer that typical messages pass, too, only counts from ``LATE_TIMER_SECONDS`` on.
+    """
     slowest = costs.slowest
     for place, seconds in slowest.means.items():
         if place.kind not in CHOSEN_WAITS or seconds < TAIL_SHARE * slowest.latency.mean:
@@ -535,7 +542,11 @@ def _longer_tail(before: PathCosts, now: PathCosts) -> Iterator[PathChange]:
 
 
 def _more_often(before: PathGroup, now: PathGroup) -> list[PathChange]:
-    """Return the waits that a message passes more often: new ones first, then the most certain."""
+    """Return the waits that a message passes more often: new ones first, then the most certain.
+
+    The rise must be significant and cost ``LEAST_SECONDS``. There are none if too few messages of
+    either side could be followed.
+    """
     found = []
     for place in now.steps if before.is_counted and now.is_counted else ():
         was, passes = before.at(place).passes, now.at(place).passes
@@ -552,7 +563,11 @@ def _more_often(before: PathGroup, now: PathGroup) -> list[PathChange]:
 
 
 def _more_in_a_row(before: PathGroup, now: PathGroup) -> list[PathChange]:
-    """Return the functions that make more sequential requests than before, the costliest first."""
+    """Return the functions that make more sequential requests than before, the costliest first.
+
+    The rise must be significant, last through most of the trace, and not match what another
+    function lost. There are none if too few messages of either side could be followed.
+    """
     old = {cost.place: cost.passes for cost in before.in_a_row}
     new = {cost.place: cost.passes for cost in now.in_a_row}
     # What one function gains and another loses has only moved, as after a renaming.

@@ -101,7 +101,10 @@ class CallSite:
 
 @lru_cache(maxsize=5_000)
 def activity(frames: Frames, state: str) -> Activity:
-    """Return what a goroutine does at its innermost line of the server's code."""
+    """Return what a goroutine does at its innermost line of the server's code.
+
+    A lock, sleep, full channel or call of the runtime inside a third-party library is a "result".
+    """
     called = list(takewhile(lambda f: not f.own, frames))
     names = [state, *(frame.function for frame in called)]
     # Old versions of Go have one semaphore for all waits: only its caller shows that it is a lock.
@@ -120,7 +123,8 @@ def activity(frames: Frames, state: str) -> Activity:
 def call_sites(samples: Mapping[str, Sequence[Profile]], idle: Iterable[Profile]) -> list[CallSite]:
     """Group the sampled goroutines by line of code, without idle workers; the fullest line first.
 
-    ``idle`` are samples from before the load, if there are any.
+    A line has one site for each activity. Goroutines without the server's own code, or that serve
+    metrics, profiles or traces, are left out. ``idle`` are samples from before the load, if any.
     """
     everything = [s for profiles in samples.values() for p in profiles for s in p.stacks]
     before_load = [stack for profile in idle for stack in profile.stacks]
@@ -162,8 +166,9 @@ def _idle(
 ) -> set[Frames]:
     """Return the server's own frames of the stacks in which workers wait for work.
 
-    That is the first wait in each loop, since work comes after it, and any wait that was there
-    before the load: a periodic job sleeps in its loop, and an event loop sits in a system call.
+    That is the first passive wait in each loop, since work comes after it, and any wait but for a
+    lock that was there before the load: a periodic job sleeps in its loop, and an event loop sits
+    in a system call. Only shallow stacks count (see ``LOOP_DEPTH``).
     """
     by_loop: dict[str, set[Frames]] = defaultdict(set)
     for stack in (*stacks, *before_load):
@@ -182,7 +187,11 @@ def _idle(
 
 
 def _calls(stacks: Iterable[Frames]) -> dict[Frames, Frames]:
-    """Return the server's own frames of each stack, without wrappers that start goroutines."""
+    """Map each stack to the server's own frames, without wrappers that start goroutines.
+
+    Stacks that serve a request for metrics, a profile or a trace get no entry: observing the server
+    causes them.
+    """
     own = {frames: [f for f in frames if f.own] for frames in stacks if not observes(frames)}
     wrappers = launchers(own.values())
     return {

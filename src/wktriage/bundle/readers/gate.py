@@ -162,7 +162,11 @@ class GateReport(Struct):
     resources: _Resources
 
     def histograms(self, name: str) -> list[Latencies]:
-        """Return those of an operation, or of an attempt's time ``unwritten`` or ``unanswered``."""
+        """Return the clients' latency histograms for an ``Operation``, or for a part of a send.
+
+        The parts are "unwritten", until an attempt is written, and "unanswered", from then until
+        its sendack. Only "cold" has two: for creating a channel, and for loading it again.
+        """
         return {
             "hot": [self.latency.hot_sendack],
             "cold": [self.latency.cold_first_create_sendack, self.lifecycle.reheat_latency],
@@ -239,7 +243,11 @@ class GateRun:
         return over / max(1, observed.count) if 0 <= over <= observed.count else None
 
     def latencies(self, name: str) -> Histogram | None:
-        """Return a histogram of the time after the warm-up, or of a run that ended within it."""
+        """Return the clients' latencies after the warm-up; all of them if the run ended within it.
+
+        ``name`` is as for :meth:`GateReport.histograms`. None if a report that was due is unusable,
+        or the two contradict each other.
+        """
         if self.final is None or (self.warmed_up is None and WARMED_UP in self.flaws):
             return None
         total = EMPTY
@@ -252,7 +260,10 @@ class GateRun:
 
 
 def in_bundle(file: str) -> str:
-    """Return where a bundle has a file of the gate. Redaction takes a .tsv for configuration."""
+    """Return the path in a bundle of one of the gate's files.
+
+    A .tsv gets .txt appended, since redaction would take it for configuration.
+    """
     return f"{layout.GATE}/{file}{'.txt' if file.endswith('.tsv') else ''}"
 
 

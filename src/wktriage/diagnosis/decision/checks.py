@@ -118,7 +118,10 @@ def gaps(bundle: Bundle, signal_set: SignalSet) -> list[Gap]:
 
 
 def _of_gate(bundle: Bundle) -> Iterator[Gap]:
-    """Yield the unusable files of WuKongIM's gate. And a run that it failed is never healthy."""
+    """Yield gaps for the unusable files of WuKongIM's gate, and one if the gate failed the run.
+
+    Each of them keeps the run from being called healthy.
+    """
     if (run := gate.read(bundle)) is None:
         return
     lacks = {
@@ -303,7 +306,10 @@ class _Evidence:
         return end - start
 
     def _early(self, last: float | None) -> bool:
-        """Return whether samples that end at this time miss the second half of the window."""
+        """Return whether samples that end at this time miss the second half of the window.
+
+        It is false if a time is unknown, or the window is shorter than ``MIN_SAMPLED_SECONDS``.
+        """
         window = self.bundle.window
         if last is None or window is None or self._seconds < MIN_SAMPLED_SECONDS:
             return False

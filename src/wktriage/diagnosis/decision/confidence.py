@@ -103,7 +103,12 @@ def _may_hide_a_defect(
 
 
 def _damaged_share(bundle: Bundle, signals: SignalSet, diagnosis: Diagnosis) -> float:
-    """Return how much of the evidence is missing or damaged (0 to 1)."""
+    """Return how much of the evidence is missing or damaged (0 to 1).
+
+    It adds up the shares of unreadable status rows and of lost evidence, and a penalty for the
+    bundle's problems. Nothing counts as lost if the load never ran, or on a blamed node's silent
+    host.
+    """
     invalid = signals.number("status_unreadable_rows") or 0.0
     samples = signals.number("status_samples") or 0.0
     unreadable = invalid / (invalid + samples) if invalid else 0.0

@@ -113,7 +113,11 @@ class Diagnosis:
 
     @property
     def other_failures(self) -> tuple[State, ...]:
-        """Failures of further nodes, each node once: one dead node must not hide another."""
+        """Failures of further nodes, each node once: one dead node must not hide another.
+
+        There are only any beside a cause of the kind "run" or "event" that does not hold on all
+        nodes, and none if they may just follow from a failed or interrupted start.
+        """
         if self.cause is None or self.kind not in ("run", "event") or self.cause.everywhere:
             return ()
         # Nodes that are still starting don't answer, either.
@@ -180,13 +184,17 @@ class Observations:
 
     @property
     def slow(self) -> bool:
-        """Whether sends take too long in the servers."""
+        """Whether a latency criterion is missed, unless most of the p99 is outside the servers."""
         outside = (self.signals.number("client_p99_vs_servers") or 0.0) >= OUTSIDE_P99_RATIO
         return self.symptom.missed[SLOW] is Tri.YES and not outside
 
     @property
     def fast(self) -> bool:
-        """Whether sends are measured to be fast, so that no slow stage can explain the symptom."""
+        """Whether no slow stage can explain the symptom.
+
+        That needs a measured time in the servers, sends that are not :attr:`slow`, and a symptom
+        other than capacity.
+        """
         timed = self.signals.value("send_server_latency_mean") is not None
         return self.symptom.kind != CAPACITY and timed and not self.slow
 
@@ -206,7 +214,11 @@ class Observations:
 
     @property
     def is_whole(self) -> bool:
-        """Whether there is enough evidence to call a run healthy that meets its criteria."""
+        """Whether there is enough evidence to call a run healthy that meets its criteria.
+
+        The simulator's counters must cover ``MIN_COVERED_SHARE`` of the window; without a
+        simulator, each node's failed sends must be known. A last error or a panic rules it out.
+        """
         covered = self.signals.value("publication_coverage")
         # None means that there was no simulator. Then only each node knows about its own users.
         if covered is None:
@@ -258,7 +270,11 @@ class Observations:
         return finding.kind == "cpu" and (ours or whole or 0.0) >= BUSY_CPU_SHARE
 
     def _explained_by(self, finding: Finding) -> bool:
-        """Return whether a line of code can account for the symptom."""
+        """Return whether a line of code can account for the symptom.
+
+        It needs a proof, and must fit: a panic always does, an error if messages fail, and a leak
+        only if none fail or are late. Waits and CPU time never explain lost or repeated deliveries.
+        """
         kind = self.symptom.kind
         if not finding.proof or finding.kind == "panic":
             return bool(finding.proof)
@@ -315,7 +331,10 @@ class Observations:
         )
 
     def open(self) -> Diagnosis:
-        """Return a diagnosis without a cause: only the symptom and the slowest stage."""
+        """Return a diagnosis without a cause: only the symptom and the slowest stage.
+
+        It abstains if capacity falls short although the servers are not slow.
+        """
         kind, stage = self.symptom.kind, self.server_stage
         if kind == CAPACITY and not self.slow:
             # The servers are fast enough, so there is no evidence against them.

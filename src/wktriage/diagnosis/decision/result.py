@@ -58,7 +58,12 @@ def decide(bundle: Bundle, observed: Observations) -> Decision:
 def conclude(
     bundle: Bundle, observed: Observations, diagnosis: Diagnosis, to_fix: Sequence[Finding]
 ) -> Decision:
-    """Complete a diagnosis and the findings worth fixing with place, start and confidence."""
+    """Build the whole ``Decision`` around a given diagnosis and the findings worth fixing.
+
+    It adds the confidence, the component and nodes at fault, when the problem began, the findings
+    to show, and the missing checks that alone keep the run from being healthy. If the cause is a
+    failed baseline run, component and nodes come from that run's verdict.
+    """
     listed = _listed(observed, diagnosis, to_fix)
     baseline = _failed_baseline(bundle, diagnosis)
     return Decision(
@@ -94,7 +99,10 @@ def _failed_baseline(bundle: Bundle, diagnosis: Diagnosis) -> Mapping[str, Any]:
 
 
 def _component(bundle: Bundle, diagnosis: Diagnosis, failed_baseline: Mapping[str, Any]) -> str:
-    """Return the part that is at fault; after a failed baseline, the one that its verdict names."""
+    """Return the part that is at fault; after a failed baseline, the one that its verdict names.
+
+    It is "none" if there is only the clients' evidence, and no known cause.
+    """
     if bundle.only_clients and diagnosis.cause is None:
         return "none"
     named = failed_baseline.get("component")
@@ -104,7 +112,10 @@ def _component(bundle: Bundle, diagnosis: Diagnosis, failed_baseline: Mapping[st
 def _nodes(
     bundle: Bundle, diagnosis: Diagnosis, failed_baseline: Mapping[str, Any]
 ) -> tuple[str, ...]:
-    """Return the nodes at fault; after a failed baseline, those that its verdict names."""
+    """Return the nodes at fault; after a failed baseline, those that its verdict names.
+
+    For lost or repeated deliveries without a cause, they are those whose counters don't add up.
+    """
     named = failed_baseline.get("nodes")
     if isinstance(named, list):
         return tuple(clean(node, 80) for node in named[:50])
@@ -114,7 +125,11 @@ def _nodes(
 
 
 def _since(observed: Observations, diagnosis: Diagnosis) -> tuple[str | None, str | None]:
-    """Return the latest and earliest possible start of the problem, from symptom and cause."""
+    """Return the latest and earliest possible start of the problem, from symptom and cause.
+
+    The first sign of either counts, but a recorded event's own time overrides the symptom's. Both
+    are None for a healthy run, or if nothing has a time.
+    """
     if diagnosis.category == HEALTHY:
         return None, None
     # A mean has no start, and the worst interval need not be the first that fell short.

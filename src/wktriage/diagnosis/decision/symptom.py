@@ -127,7 +127,11 @@ class Symptom:
 
     @property
     def kind(self) -> SymptomKind:
-        """The main kind of symptom: ``none`` if all criteria are met, ``unknown`` if unclear."""
+        """The main kind of symptom; ``unknown`` if none is known to dominate.
+
+        If the scenario's criteria are met, it is that of late or miscounted deliveries, or
+        ``none``.
+        """
         if self.criteria is Tri.YES:
             if MISCOUNTS.intersection(self.deliveries) and "delivery_delay" not in self.deliveries:
                 return MISCOUNTED
@@ -176,7 +180,10 @@ def find_symptom(signal_set: SignalSet, success: Mapping[str, Any]) -> Symptom:
 
 
 def delivery_criteria(signal_set: SignalSet) -> dict[str, Any]:
-    """Return the criteria for the way from commit to receiver, which hold for every scenario."""
+    """Return the criteria for the way from commit to receiver, which hold for every scenario.
+
+    If lost deliveries can't be counted, criteria for routes and receivers are added in their place.
+    """
     if signal_set.value(LOST) is not None:
         return {"all": [*_DELIVERY_CRITERIA]}
     simulated = signal_set.value("verify_recv_on") is not None and signal_set.value("workload_ran")
@@ -304,7 +311,10 @@ def _families(missed: Mapping[str, Tri], shares: Mapping[str, float | None]) -> 
 
 
 def _receives(missed: Mapping[str, Tri], signal_set: SignalSet) -> Tri:
-    """Return whether more receives than sends failed."""
+    """Return whether the failures are mainly of receives, and not of sends.
+
+    Their counts are only compared if the criteria of both may have been missed.
+    """
     if Tri.NO in (missed[FAILED_SENDS], missed[FAILED_RECEIVES]):
         return missed[FAILED_RECEIVES]
     received, failed = signal_set.number("recv_errors"), signal_set.number("send_errors")

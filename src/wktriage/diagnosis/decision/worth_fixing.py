@@ -23,8 +23,10 @@ MOST_FINDINGS = 5
 def select(diagnosis: Diagnosis, findings: Sequence[Finding]) -> list[Finding]:
     """Return those ranked findings that are worth fixing and no mere consequence, the cause first.
 
-    There are none if an event, a limit, a link or a disk is the cause: profiles then show its
-    consequences. Other programs make every wait long, but they make no function sleep or compute.
+    Findings about the same work count once, and ``MOST_FINDINGS`` are kept. There are none if the
+    verdict abstains, or if a known cause other than load or missing routes disturbs the servers:
+    profiles then show its consequences. If other programs fill the host, only findings that a lack
+    of CPU can't explain are kept.
     """
     cause, state = diagnosis.code, diagnosis.cause
     crowded = state is not None and state.element == "other_processes"

@@ -21,7 +21,8 @@ class Grew(Fact, frozen=True):
 def find(evidence: Evidence) -> Iterator[Finding]:
     """Yield one finding for each function that costs more than in the reference run.
 
-    None of them counts as a proven cause, since it rests on one pair of runs.
+    None of them counts as a proven cause, since it rests on one pair of runs. Waits on the critical
+    path are left to its own detector, and a reference with the same code yields nothing.
     """
     compared = evidence.compared
     if compared is None or not compared.other_code:

@@ -44,7 +44,8 @@ class OnPath(Fact, frozen=True):
 def find(evidence: Evidence) -> Iterator[Finding]:
     """Yield the waits that grew since the reference, and the largest timers, locks and queues.
 
-    Loose traces with a reference only ask for the former.
+    The former need a reference whose code may differ. The latter need traces that account for the
+    run's latency, or loose traces without a reference.
     """
     paths, compared = evidence.paths, evidence.compared
     if paths is None:

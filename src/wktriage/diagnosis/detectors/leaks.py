@@ -70,7 +70,11 @@ class HeapGrows(Fact, frozen=True):
 
 
 def find(evidence: Evidence) -> Iterator[Finding]:
-    """Yield the leaks. Nodes that gained connections are left out: these need memory, too."""
+    """Yield leaks of goroutines and heap, and lines with very many goroutines in a dump.
+
+    Leaks need a window of ``SHORTEST_LEAK_S``. They are not sought on nodes whose connections grew
+    by over a tenth, since those need memory, too.
+    """
     bundle, nodes = evidence.bundle, []
     for node in bundle.nodes:
         connections = Metrics.from_bundle(bundle).levels(node, ACTIVE)
@@ -231,7 +235,9 @@ def _heap(evidence: Evidence, nodes: list[str], seconds: float) -> Iterator[Find
 def _on_all_nodes(heaps: Mapping[str, Sequence[Source]], evidence: Evidence) -> dict[str, Consumer]:
     """Return the functions whose live heap grew beyond noise in the sum of all nodes.
 
-    This finds leaks that are too small to show on a single node.
+    This finds leaks that are too small to show on a single node. They must keep
+    ``MIN_BYTES_PER_MESSAGE`` and go on growing after the window. None are found while messages are
+    slow.
     """
     whole = {node: taken for node, taken in heaps.items() if len(taken) == 3}
     start = consumers.by_function({node: taken[0].profile.stacks for node, taken in whole.items()})
@@ -251,7 +257,8 @@ def _on_all_nodes(heaps: Mapping[str, Sequence[Source]], evidence: Evidence) -> 
 def _by_profiles(heaps: Mapping[str, Sequence[Source]]) -> Iterator[tuple[Consumer, float]]:
     """Yield what grew in the window and went on growing after it, with its bytes per second.
 
-    Each node has three profiles: from the window's start, from its end, and a later one.
+    Each node has three profiles: from the window's start, from its end, and a later one. Memory in
+    third-party libraries is left out.
     """
     during, after = (
         {node: difference(taken[n].profile, taken[n + 1].profile) for node, taken in heaps.items()}

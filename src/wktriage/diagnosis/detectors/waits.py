@@ -153,7 +153,11 @@ class Holder(Fact, frozen=True):
 
 
 def find(evidence: Evidence) -> Iterator[Finding]:
-    """Yield the lines at which work waits."""
+    """Yield a finding for each of the fullest lines at which goroutines with work are blocked.
+
+    A lock's holder in the same function as its waiters is reported with them. If execution traces
+    cover the run, only what its critical paths can't show is yielded.
+    """
     waits = _Waits(evidence) if evidence.bundle.window else _Dumps(evidence)
     for site in waits.examined:
         merged = any(_same_function(site, waiters) for waiters in waits.behind(site))
@@ -217,12 +221,16 @@ class _Waits:
 
     @cached_property
     def queued(self) -> bool:
-        """Whether work queues up anywhere."""
+        """Whether work queues up: the sites together average ``LEAST_GOROUTINES`` or more."""
         return sum(site.goroutines for site in self.examined) >= LEAST_GOROUTINES
 
     @cached_property
     def ends(self) -> list[CallSite]:
-        """The ends of the chains of waits: call sites that don't wait for another goroutine."""
+        """The ends of the chains of waits: call sites that don't wait for another goroutine.
+
+        Waits inside a library count as ends. So does a larger group than any of these that nobody
+        seems to serve.
+        """
         found = [
             site
             for site in self.examined
@@ -318,7 +326,10 @@ class _Waits:
         return None
 
     def measure(self, site: CallSite) -> Finding:
-        """Return the finding for a call site: its wait per message, and any lock's holder."""
+        """Return the finding for a call site: its wait per message, and any lock's holder.
+
+        It has no gain if the site is only a victim of that holder, or of another wait.
+        """
         holder = self._holder_of(site)
         finding = self._measure(site, holder)
         if holder is None:
@@ -538,7 +549,12 @@ def _never_leave(site: CallSite, samples: int) -> bool:
 
 
 def _stuck(site: CallSite, evidence: Evidence) -> Proof:
-    """Return how sure it is that goroutines never leave a line."""
+    """Return how sure it is that goroutines never leave a line.
+
+    It is firm if a dump shows a wait of minutes, or their number never fell in the last samples. It
+    is weak if single dumps of several nodes have one waiter each, while messages are slow on a host
+    that is not busy.
+    """
     if site.minutes or _never_leave(site, STUCK_SAMPLES + 2 * evidence.host_busy):
         return Proof.FIRM
     # Single dumps: a lone waiter at the same lock on several nodes, while messages are held up.

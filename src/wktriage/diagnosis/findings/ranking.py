@@ -93,7 +93,10 @@ def _is_sampled(first: Finding, finding: Finding) -> bool:
 
 
 def listed(findings: Sequence[Finding], cause: Finding | None) -> list[Finding]:
-    """Return the cause, then the first few ranked findings of each kind."""
+    """Return the cause, then the first few ranked findings of each kind.
+
+    Those without a proof need a share of ``MIN_LISTED_SHARE``.
+    """
     kept, kinds = [cause] if cause else [], Counter([cause.kind] if cause else [])
     for finding in findings:
         matters = finding.proof or finding.share >= MIN_LISTED_SHARE
@@ -123,7 +126,11 @@ def stands_out(finding: Finding) -> bool:
 
 
 def _same_work(one: Finding, other: Finding) -> bool:
-    """Return whether two findings measure one function, or a function and its helper."""
+    """Return whether two findings measure one function, or a function and its helper.
+
+    Errors never match another finding, and leaks only leaks. Waits and leaks must be in the very
+    same function. Two growths must be of different kinds of cost.
+    """
 
     def callers(finding: Finding) -> list[str]:
         depth = None if finding.law else HELPER_DEPTH + 1

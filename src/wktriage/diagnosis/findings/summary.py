@@ -156,8 +156,9 @@ def _memory(bundle: Bundle, cost: ClusterProfile, calls: Calls) -> Iterator[Path
 def _waiting(bundle: Bundle, rate: float) -> Sampled | None:
     """Return the seconds that a message waits in each function, by Little's law.
 
-    The goroutines of one snapshot are not independent, so it counts as one sample. Those from
-    before the window show the set-up. How a library waits is not its caller's doing.
+    The goroutines of one snapshot are not independent, so it counts as one sample. Snapshots from
+    before the window, and passive waits inside libraries, are left out. None if a node has no
+    snapshot, or none has two.
     """
     taken = {
         node: [n for n, sample in enumerate(recorded.samples) if "/before-" not in sample.files[0]]

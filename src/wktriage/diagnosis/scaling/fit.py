@@ -86,15 +86,18 @@ class Runs:
         return last_step if steeper_at_end else points
 
     def exponent(self, values: Sequence[float], least: float = 0.0) -> float | None:
-        """Return k in ``value = c * size ** k``; None if too few values are above ``least``."""
+        """Return k in ``value = c * size ** k``; None if too few values are above ``least``.
+
+        It is fitted to the points that :meth:`fitted` chooses, and capped at ``MAX_EXPONENT``.
+        """
         return min(_slope(points), MAX_EXPONENT) if (points := self.fitted(values, least)) else None
 
     def exceeds(self, values: Sequence[float], exponent: float, least: float = 0.0) -> bool:
         """Return whether the values, one for each size, grow at least like ``size ** exponent``.
 
-        The step to the largest size must be that steep, and earlier steps half as steep. With
-        ``jumps``, the last step is enough if it is also at least linear. Values up to ``least`` are
-        ignored as noise.
+        The step to the largest size must be that steep, but no sudden jump, and earlier steps half
+        as steep. With ``jumps``, the last step is enough if it is also at least linear. Values up
+        to ``least`` are ignored as noise.
         """
         before = max(values[-2], least)
         if self.jumps and 0 < before < values[-1]:

@@ -150,7 +150,10 @@ class Statements:
     # -- what grows
 
     def _growth(self, function: Function) -> GrowingBlock | None:
-        """Return a function's fastest-growing block, preferring a suspect; None if none grows."""
+        """Return a function's fastest-growing block, preferring a suspect; None if none grows.
+
+        Blocks that ran fewer than ``LEAST_COUNT`` times at the largest size are ignored.
+        """
         busy = (
             block
             for block, counts in function.counts.items()
@@ -201,6 +204,7 @@ class Statements:
         """Return whether work repeats while the cluster runs, instead of being done once.
 
         It does if its count is clearly higher in the long run than in the short one of equal size.
+        Without a short run, no work counts as steady.
         """
         if self._runs.short is None:
             return False
@@ -329,7 +333,9 @@ class Statements:
         """Guess which growing function calls ``helper``, and so causes its growth; None if none.
 
         The best evidence is a caller in a profile. Next is a suspect with a block that ran as often
-        as ``helper`` was called, and then one in its package with the same exponent.
+        as ``helper`` was called, and then one in its package with the same exponent. Steady work
+        that is in no profile falls back on a steady suspect with a similar exponent. A function
+        whose own loop causes its growth gets None.
         """
         if self._is_origin(helper):
             return None
@@ -362,7 +368,12 @@ class Statements:
     # -- results
 
     def findings(self) -> Iterator[Finding]:
-        """Yield a finding for each function that grows too fast, including its callees."""
+        """Yield one finding for each group of functions whose counts grow too fast together.
+
+        Each suspect is merged into the caller that seems to cause its growth. A group is only
+        reported if that caller has a growing loop or is itself called too often, and if the group
+        has ``LEAST_STATEMENT_SHARE`` of all executed statements or a function in ``Runs.followed``.
+        """
         suspects = [growth for growth in self._growing.values() if growth.suspect]
         groups: dict[GrowingBlock, list[Function]] = defaultdict(list)
         order = list(self._growing.values())
@@ -385,7 +396,9 @@ class Statements:
     def _is_called_too_often(self, growth: GrowingBlock) -> bool:
         """Return whether the number of calls alone grows enough to report a function without loop.
 
-        The loop that calls it may be in a library, or each item may have a timer.
+        The calls must grow clearly faster than the size, as when a library's loop makes them. For a
+        dimension with ``idle_calls``, steady calls that grow in proportion are enough: each item
+        may have a timer.
         """
         runs, calls = self._runs, growth.function.calls
         if runs.exceeds(

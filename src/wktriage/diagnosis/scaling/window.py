@@ -102,7 +102,8 @@ def _cpu_samples(node: NodeProfiles) -> Source | None:
 def _waiting(bundle: Bundle, blame: Blame) -> MeasuredCost | None:
     """Return how many goroutines wait, by the function that is to blame.
 
-    By Little's law, that is the seconds of waiting in each second.
+    By Little's law, that is the seconds of waiting in each second. Idle workers are left out. None
+    if a node has fewer than two samples.
     """
     nodes = profiles.read(bundle)
     samples = {node: [sample.profile for sample in each.samples] for node, each in nodes.items()}
@@ -193,7 +194,10 @@ def expected_exponent(kind: MeterKind, runs: Runs) -> int:
 
 
 def findings(meter: Meter, runs: Runs, statements: Statements | None) -> list[Finding] | None:
-    """Return the costs of one kind that grow faster than they should; None if a run lacks them."""
+    """Return the costs of one kind that grow faster than they should; None if a run lacks them.
+
+    Costs are left out if they are too small to fit, or below half as high in the short run.
+    """
     blame: Blame = statements.responsible if statements else lambda frames: frames[0]
     read = [meter.read(bundle, blame) for bundle in (*runs.bundles, runs.short) if bundle]
     measured = [each for each in read if each is not None]

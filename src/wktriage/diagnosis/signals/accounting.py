@@ -39,7 +39,8 @@ LATE_SECONDS = 1.0
 """The limit for the time of a delivery, as generous as that for the p99 of sends."""
 
 RECONNECT_SECONDS = 2.0
-"""A user who reconnects is owed nothing for so long: a login, and the next update of the routes."""
+"""A user who reconnects is owed nothing for so long: a login, and the next update of the routes.
+This is an estimate, not a measurement."""
 
 MIX_SHORTFALL_SHARE = 0.05
 """If the sends miss their offer by more, it is unknown how many of them went to groups."""
@@ -48,13 +49,15 @@ COARSE_SHARE = 0.05
 """A step counts as not checked if so much can be in flight: ten times as much as is usual."""
 
 UNEVEN_USERS_FACTOR = 2.0
-"""Some users may be owed so many times their share of the deliveries: they are in more groups."""
+"""Some users may be owed so many times their share of the deliveries: they are in more groups.
+This is an estimate, not a measurement."""
 
 MAIN_SHARE = 0.8
 """A node is named if it holds this share of a difference, and no other more than the rest."""
 
 UNEVEN_NODES_SHARE = 0.02
-"""On healthy clusters, a node's deliveries are off its users' share by up to so much of all."""
+"""A healthy node's deliveries may be off its users' share by up to so much of all.
+This is an estimate, not a measurement."""
 
 PERIOD_SHARE = 0.95
 """The seconds of a miscount are the shortest period that holds this share of it."""
@@ -161,7 +164,10 @@ class Balance:
 
     @cached_property
     def seconds(self) -> float:
-        """The length of the period between the first and the last reading of the counters."""
+        """The length of the period between the first and the last reading of the counters.
+
+        If the load has a ``sent_rate``, it is derived from that and the acknowledged messages.
+        """
         if self.traffic and self.traffic.sent_rate and self.acknowledged:
             return self.acknowledged / self.traffic.sent_rate
         return max(time_of(self.last) - time_of(self.first), SCRAPE_SECONDS)
@@ -190,7 +196,10 @@ class Balance:
     def _handed(self) -> float | None:
         """The number of messages that were passed on to delivery; None if it is unknown.
 
-        It is unknown with large groups, for which the server counts pages of members instead.
+        It is unknown without the counter, or if that seems to count pages of a large group's
+        members. Paging is inferred, if the load is known, from a surplus: the counter exceeds the
+        stored messages by over a tenth of the acknowledged ones, without the extra recipients that
+        real repetitions would add.
         """
         handed, members = self.grown.get("handed"), self.grown.get("recipients")
         if handed is None or members is None or self.traffic is None:
@@ -416,7 +425,12 @@ class Balance:
 
     @cached_property
     def miscounts(self) -> list[Miscount]:
-        """The steps that lose or repeat deliveries, in their order, without their times."""
+        """The steps that lose or repeat deliveries, in their order, without their times.
+
+        If only the whole way from owed to written exceeds its tolerance, the step that contributes
+        most gets all of the difference. A loss and a repetition on different nodes are both listed
+        if they cancel out.
+        """
         links = list(pairwise(self.deliveries))
         found = [miscount for link in links for miscount in self._miscounts_at(*link)]
         overall = self.difference("owed", "written")
@@ -486,7 +500,10 @@ class MessageAccount(NamedTuple):
 
     @property
     def unchecked(self) -> list[DeliveryStep]:
-        """The delivery steps whose tolerance is so wide that a loss of 5 % would go unnoticed."""
+        """The delivery steps whose tolerance is so wide that a loss of 5 % would go unnoticed.
+
+        Steps after the last one with a counter are included. A step with a miscount never is.
+        """
         balance, checked = self.balance, {"owed"}
         for previous, step in pairwise(balance.deliveries):
             unseen = balance.tolerance(previous, step).fewer / max(balance.deliveries[previous], 1)
@@ -503,7 +520,8 @@ def account_for(
 ) -> MessageAccount | None:
     """Check for lost and repeated deliveries, given two or more readings of all nodes' counters.
 
-    None if a node restarted, which resets its counters, or if either end was not counted.
+    None if a node restarted, which resets its counters, if no message was acknowledged, or if the
+    written deliveries were not counted.
     """
     first, last = cuts[0], cuts[-1]
     starts = ((first[n].values.get("started"), last[n].values.get("started")) for n in last)
@@ -520,10 +538,11 @@ def account_for(
 
 
 def _cancelled_later(partial: Sequence[Balance], whole: Balance) -> list[Miscount]:
-    """Return miscounts that show partway through the window, but not in its totals.
+    """Return the first miscount of the servers that shows partway, if the totals agree.
 
-    A later repetition can make up for a loss, or the reverse. It must show in two readings in a
-    row, since one slow scrape looks the same.
+    It must show in two readings in a row, since one slow scrape looks the same. If over half of it
+    is gone by the end, its opposite is returned, too: a repetition made up for a loss, or the
+    reverse.
     """
     for earlier, later in pairwise(partial):
         before = {(each.step, each.difference > 0) for each in earlier.miscounts}

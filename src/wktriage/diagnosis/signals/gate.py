@@ -53,7 +53,10 @@ def _over_limits(ctx: Context, run: GateRun, _node: str) -> Found:
 
 @of_gate("sends_slow_share", "client_latency_mean", "gate_time_outside_servers", why=_NO_REPORT)
 def _at_clients(ctx: Context, run: GateRun, _node: str) -> Found:
-    """Return how slow sends are for the clients. Times are per attempt, like the servers' own."""
+    """Return the clients' share of slow sends, mean latency, and time outside the servers.
+
+    Slow is above the gate's limit for the p99. Times are per attempt, like the servers' own.
+    """
     hot, cold, unwritten, unanswered = map(
         run.latencies, ("hot", "cold", "unwritten", "unanswered")
     )
@@ -85,7 +88,10 @@ def _late_at_clients(ctx: Context, run: GateRun, _node: str) -> Found:
 
 @of_gate("send_errors", "send_error_ratio", "recv_errors", "recv_error_ratio", why=_NO_COUNTERS)
 def _errors(ctx: Context, run: GateRun, _node: str) -> Found:
-    """Count failures from the start, since one in the warm-up fails the gate, too."""
+    """Return the counts and ratios of failed sends and receives, including the warm-up's.
+
+    A failure in the warm-up fails the gate, too. A send only counts once it has failed for good.
+    """
     if run.final is None and not run.cuts:
         return {}
     messages, found = run.final.messages if run.final else run.cuts[-1].messages, {}
@@ -170,7 +176,8 @@ def _standstill(ctx: Context, _run: GateRun, node: str) -> Found:
 
     Nobody probes the nodes, but each gives its channel reactors a tick 20 times a second, and Go
     drops the ticks of a process that does not run. The gate scrapes all nodes at once. So if the
-    peers count 660 and 662 ticks in 33 s and this node 580, it lacks 80, or 4 s.
+    peers count 660 and 662 ticks in 33 s and this node 580, it lacks 80. The peers' own difference
+    of 2 is taken off as noise, which leaves about 4 s.
     """
     ticks, cites = {}, []
     for name in sorted(ctx.nodes, key=lambda name: name != node):
@@ -195,7 +202,8 @@ def _hot_creations(ctx: Context, run: GateRun, _node: str) -> Found:
     """Return which share of the slow hot sends must have waited for a channel's creation.
 
     The gate counts the first send to a group as hot. If 1055 creations took longer than the hot
-    limit but only 940 cold sends did, then 115 of those who waited were hot sends.
+    limit but only 940 cold sends did, then 115 of those who waited were hot sends. The mean seconds
+    of a creation are returned, too.
     """
     labels = {"stage": CREATION, "result": "ok"}
     by_node = [ctx.metrics.histogram(node, APPEND_STAGE, labels) for node in ctx.nodes]
@@ -232,9 +240,10 @@ def _host_values(ctx: Context, files: str, metric: str) -> list[tuple[float, Cit
 
 @of_gate("host_cpu_busy", why="the gate has no sample of its host")
 def _host_busy(ctx: Context, run: GateRun, _node: str) -> Found:
-    """Return the median of the samples, each of a few seconds, or full if most were.
+    """Return the busy share of the host's CPU: the median of the gate's samples.
 
-    The scrapes before and after are left out: they mostly measure the script's own work.
+    It is at least ``FULL_CPU_SHARE`` if the gate's report counts half of its samples or more as
+    high. The scrapes before and after are left out: they mostly measure the script's own work.
     """
     samples = _host_values(ctx, r"node-1-sample-\d+", "wkbench_host_cpu_busy_percent")
     shares, cites = [value / 100 for value, _ in samples], [cite for _, cite in samples]

@@ -102,7 +102,8 @@ def forecasts(
     """Return a forecast for each quantity that grows steadily, by the name of its signal.
 
     ``room_left`` is the result of :func:`room`. If the load grows, too, quantities that rise with
-    it are left out.
+    it are left out. So are those that take longer than ``HORIZON_SECONDS`` to reach their limit, or
+    without one to double.
     """
     loaded = any(steady(history[each]) for each in LOAD if each in history)
     found = {}

@@ -75,7 +75,11 @@ class _View(msgspec.Struct):
 
 
 def find_outage(cuts: Sequence[Cut]) -> Outage | None:
-    """Return the worst period in which the nodes had fewer routes than connections, if any."""
+    """Return the worst period in which the nodes had fewer routes than connections, if any.
+
+    Connections that were opened between two readings don't count, since the gauge of routes lags.
+    So it takes at least two readings.
+    """
     cuts = [cut for cut in cuts if total(cut, "routes") is not None and total(cut, "connections")]
     lacking = {}
     for position, cut in enumerate(cuts if len(cuts) > 1 else ()):

@@ -146,7 +146,10 @@ def _idle(name: str, runs: Sequence[Run]) -> float | None:
 
 
 def _by_signals(deciding: Sequence[SignalChange]) -> Answer:
-    """Combine the signals' results into one answer. One that got worse outweighs any gain."""
+    """Combine the signals' results into one answer. One that got worse outweighs any gain.
+
+    "Same" needs all signals to be so. "Better" needs that no unclear one may be worse by its limit.
+    """
     changes = {row.change for row in deciding}
     if changes == {"same"}:
         limits = [f"{row.title} {show(row.effect.min_effect, 'share')}" for row in deciding]

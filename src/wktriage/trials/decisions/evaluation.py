@@ -166,7 +166,10 @@ def _moved(comparison: Effect, *, rises: bool) -> Outcome:
 
 
 def _counted(seen: Count, alpha: float, later: float) -> Part:
-    """Test whether the treatment runs meet the expectation more often (Fisher's exact test)."""
+    """Test whether the treatment runs meet the expectation more often (Fisher's exact test).
+
+    Support also needs every treatment run to meet it. Otherwise it is inconclusive, never refuted.
+    """
     left, right = known(seen.control), known(seen.treatment)
     if not left or not right:
         return Outcome.INCONCLUSIVE, f"{seen}: too few runs.", None

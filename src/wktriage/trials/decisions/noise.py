@@ -90,7 +90,11 @@ class Memory:
 
 
 def learned(samples: Sequence[Noise]) -> Noise:
-    """Pool the variances of the newest comparisons, which come first, into one for each signal."""
+    """Pool the variances of the newest comparisons, which come first, into one for each signal.
+
+    They are taken until they have ``REMEMBERED_DEGREES`` degrees of freedom, but the result claims
+    ``TRUSTED_DEGREES`` at most.
+    """
     noise = {}
     for name in {name for sample in samples for name in sample}:
         parts = [sample[name] for sample in samples if name in sample]

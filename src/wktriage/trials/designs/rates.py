@@ -291,8 +291,8 @@ def supporting(runs: Sequence[Run]) -> Sequence[Run]:
 def _unproven(found: Capacity, runs: Sequence[Run]) -> float | None:
     """Return a rate that still needs a full-length run to become the lower end of the bracket.
 
-    That is the highest one that has only passed in a short step. None if a run without flaws
-    supports the lower end already, or no such rate is left.
+    That is the highest one below all failures that has only passed in a short step. None if no run
+    has a flaw, if one without flaws supports the lower end already, or if no such rate is left.
     """
     if found.lower and not flaws.first(supporting(runs)):
         return None

@@ -304,7 +304,9 @@ def _evaluated(test: GrowthTest, run: Run, dimension: Dimension, bench: Bench) -
 def still_grows(before: Growth, cost: GrowthEntry, after: Fit, value: float) -> str | None:
     """Return why a fix has not removed a finding; None if it has.
 
-    ``after`` is the fit of its runs, and ``value`` what the finding costs at their largest size.
+    ``after`` is the fit of its runs, and ``value`` what the finding costs at their largest size. A
+    fix also fails if the growth moved to another function, if the new fit could measure less, or if
+    a sampled cost has hardly fallen.
     """
     if unseen := [text for text in after.unknown if text not in before.fit.unknown]:
         return unseen[0]
