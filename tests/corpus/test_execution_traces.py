@@ -236,3 +236,10 @@ def test_a_comparison_says_what_makes_its_runs_unlike(run_with: Opened) -> None:
         "paths_not_compared",
         "other_foreign_load",
     ]
+
+
+def test_a_reference_without_traces_hides_no_wait(run_with: Opened) -> None:
+    verdict = judge(run_with("commitlinger"), Bundle.open(incidents.recorded("healthy")))
+    for cost in verdict["changes"]["costs"]:
+        cost["by_function"] = True  # as with samples of goroutines on both sides
+    assert "Coordinator).collect" in dict(screen.verdict_rows(verdict))["finding"]

@@ -516,8 +516,7 @@ def tail_only(costs: PathCosts) -> Iterator[PathChange]:
     for place, seconds in slowest.means.items():
         if place.kind not in CHOSEN_WAITS or seconds < TAIL_SHARE * slowest.latency.mean:
             continue
-        usual_timer = place.kind == "timer" and costs.typical.at(place).passes.mean >= LEAST_PASSES
-        if usual_timer and seconds < LATE_TIMER_SECONDS:
+        if _is_only_late(place, seconds, costs.typical):
             continue
         occasions = slowest.at(place).occasions
         if (
@@ -525,6 +524,12 @@ def tail_only(costs: PathCosts) -> Iterator[PathChange]:
             and occasions >= LEAST_SLOWEST
         ):
             yield PathChange(place, "tail", 0.0, seconds, seconds)
+
+
+def _is_only_late(place: PathPlace, seconds: float, typical: PathGroup) -> bool:
+    """Return whether a wait may be a timer that many messages pass, and that fired late."""
+    usual = place.kind == "timer" and typical.at(place).passes.mean >= LEAST_PASSES
+    return usual and seconds < LATE_TIMER_SECONDS
 
 
 def _longer_tail(before: PathCosts, now: PathCosts) -> Iterator[PathChange]:
@@ -537,7 +542,8 @@ def _longer_tail(before: PathCosts, now: PathCosts) -> Iterator[PathChange]:
     for stall in now.stalls:
         was, seconds = before.slowest.at(stall.place).seconds.mean, stall.seconds.mean
         frequent = stall.occasions >= LEAST_STALLS * (1 + earlier.get(stall.place, 0))
-        if frequent and seconds > TAIL_FACTOR * was:
+        late = _is_only_late(stall.place, seconds, now.typical)
+        if frequent and seconds > TAIL_FACTOR * was and not late:
             yield PathChange(stall.place, "tail", was, seconds, seconds - was)
 
 

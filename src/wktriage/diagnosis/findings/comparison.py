@@ -52,7 +52,8 @@ OTHER_FOREIGN_SHARE = 0.25
 background work then differ between equal builds."""
 
 LATENCY_NOISE = {SEND: 1.35, SEND_TAIL: 2.5, TRACED_DELIVERY: 1.5, DELIVERY: 4.0}
-"""The factor by which each latency may differ between two runs of one build on a quiet host."""
+"""A latency that no wait explains rose if it grew by this factor. On a quiet host, most pairs of
+runs of one build differed by less; the machine's speed alone can exceed it."""
 
 
 def with_references(
@@ -107,23 +108,37 @@ def compare(before: Sequence[Summary], now: Sequence[Summary]) -> Compared:
                 _delays(total, wholes, difference.changes) if kind == "wait" else difference.changes
             )
             totals[total.name] = Total(*total[:3], kind, own, difference.resolution)
-    on_paths = _path_changes(pairs)
-    traced_functions = {change.function for _, change in on_paths}
+    on_paths = _path_changes(pairs) if pairs else None
     for name in LATENCY_NOISE.keys() & totals.keys():
-        total, waits = totals[name], [change for latency, change in on_paths if latency == name]
-        explained = any(change.amount > 0 for change in waits)
-        totals[name] = total._replace(
-            kind="wait" if pairs and name != DELIVERY else total.kind,
-            changes=waits + [c for c in total.changes if c.function not in traced_functions],
-            rose=total.now > total.before * (1.0 if explained else LATENCY_NOISE[name]),
-        )
+        totals[name] = _with_paths(totals[name], on_paths)
+    builds = before[-1].build, now[-1].build
+    return Compared(before[-1].run, *builds, list(totals.values()), _caveats(runs, pairs))
+
+
+def _with_paths(latency: Total, on_paths: Sequence[tuple[str, FunctionChange]] | None) -> Total:
+    """Add to a latency the waits that changed on its critical path, and whether it rose.
+
+    ``on_paths`` is None if no paths were compared. They replace the samples of the same function.
+    """
+    waits = [change for name, change in on_paths or () if name == latency.name]
+    traced = {change.function for _, change in on_paths or ()}
+    sampled = [change for change in latency.changes if change.function not in traced]
+    noise = 1.0 if any(change.amount > 0 for change in waits) else LATENCY_NOISE[latency.name]
+    return latency._replace(
+        kind=latency.kind if on_paths is None or latency.name == DELIVERY else "wait",
+        changes=waits + sampled,
+        rose=latency.now > noise * latency.before,
+    )
+
+
+def _caveats(runs: Sequence[Summary], compared_paths: Sequence[TracedPair]) -> list[Caveat]:
     caveats: list[Caveat] = []
-    if not pairs and any(run.paths for run in runs):
+    if not compared_paths and any(run.paths for run in runs):
         caveats.append("paths_not_compared")
     foreign = [run.totals.get(FOREIGN_LOAD, 0.0) for run in runs]
     if max(foreign) - min(foreign) > OTHER_FOREIGN_SHARE:
         caveats.append("other_foreign_load")
-    return Compared(before[-1].run, before[-1].build, now[-1].build, list(totals.values()), caveats)
+    return caveats
 
 
 def _is_traced(run: Summary) -> bool:

@@ -12,7 +12,7 @@ from wktriage.core.categories import HEALTHY
 from wktriage.core.tables import table
 from wktriage.diagnosis.decision.symptom import MISCOUNTED
 from wktriage.diagnosis.document import ChangedFunction, Changes, Verdict, WorthFixing
-from wktriage.diagnosis.findings.finding import LEAKS
+from wktriage.diagnosis.findings.finding import LEAKS, WAITS
 from wktriage.diagnosis.findings.summary import BUDGETS, HEAP, RATE
 from wktriage.diagnosis.text import clean, show
 from wktriage.verdict.changes import NAME_CAP, TITLES, first_of, short
@@ -153,6 +153,8 @@ def is_unchanged(verdict: Verdict, finding: WorthFixing) -> bool:
     if "changes" not in verdict:
         return False
     changes = verdict["changes"]
+    if finding["kind"] in WAITS and "paths_not_compared" in changes.get("caveats", ()):
+        return False
     compared = {BUDGETS.get(cost["name"]) for cost in changes["costs"] if cost["by_function"]}
     grown = tuple(each["function"] for each in changes["functions"] if each["change"] > 0)
     has_grown = finding["function"].startswith(grown) or finding["kind"] in LEAKS
