@@ -104,7 +104,7 @@ def due(verdict: Verdict) -> set[str | None]:
     [
         ("ticker-leak", dropped("pprof/series/*/1*", keep=3), "goroutine_leaks"),
         ("healthy", dropped("pprof/node1-heap.pb.gz"), "heap_leaks"),
-        in_full("ticker-leak", dropped("pprof/*"), "heap_leaks"),
+        in_full("ticker-leak", dropped("pprof/**/*"), "heap_leaks"),
         ("slowdelivery", renamed("wukongim_delivery"), "deliveries"),
         ("healthy", embedded, "heap_leaks"),
         in_full("ticker-leak", embedded, "goroutine_leaks"),

@@ -35,7 +35,9 @@ OF_WKBENCH = {name for name in scenarios.names() if scenarios.load(name).wkbench
 #: One of a kind: what is left of a bundle is the same for all. Only the kernel's counters show
 #: broken connections, and they are not left. WuKongIM's script only runs dev-sim.
 OF_DEV_SIM = [case for case in OWN if LABELS[case.name].scenario not in OF_WKBENCH]
-KINDS = {(case.label, case.components): case.name for case in OF_DEV_SIM if case.name != "severed3"}
+#: Without window.json, the window begins with the first counters, which one restart comes before.
+NEED_MORE = ("severed3", "routes-after-restart")
+KINDS = {(c.label, c.components): c.name for c in OF_DEV_SIM if c.name not in NEED_MORE}
 PLAIN = [*KINDS.values(), "freeze1"]
 #: WuKongIM's script records neither other programs on the host nor a quota that is set later.
 BEYOND_PLAIN = ("s20261124-11", "quotaall")

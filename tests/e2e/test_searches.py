@@ -18,7 +18,7 @@ from tests.support.repositories import commit, git
 from tests.support.searchmachine import LIGHT, Machine, allocating
 
 from wktriage.bundle.bundle import Bundle
-from wktriage.case.document import LIMITS, CallSiteTest, Subject
+from wktriage.case.document import DELIVERY, LIMITS, CallSiteTest, Subject
 from wktriage.case.registration import BundleRef, Variable
 from wktriage.case.results import Outcome
 from wktriage.case.store import Case
@@ -50,7 +50,8 @@ def machine(tmp_path: Path) -> Iterator[Machine]:
 
 
 def only_allocations(change: str) -> dict[str, str]:
-    return {**dict.fromkeys(LIMITS, "same"), "cost_allocations": change}
+    # The stand-in has no execution trace, which the time of a delivery comes from.
+    return {**dict.fromkeys(LIMITS.keys() - {DELIVERY}, "same"), "cost_allocations": change}
 
 
 def test_regress_finds_that_the_working_tree_allocates_more(machine: Machine) -> None:

@@ -23,7 +23,7 @@ class _EvidenceLoader(_LOADER):  # type: ignore[misc, valid-type] # one of two c
     """Bounds merge keys: mappings that merge each other twice grow exponentially."""
 
     def flatten_mapping(self, node: yaml.MappingNode) -> None:
-        """Apply the merge keys of a mapping."""
+        """Expand ``<<`` merge keys. Raises YAMLError if the mapping then has too many keys."""
         super().flatten_mapping(node)
         if len(node.value) > MAX_MERGED_KEYS:
             raise yaml.YAMLError("merge keys make a mapping too large")

@@ -125,7 +125,7 @@ def _pack_here(paths: RunPaths, reason: str | None) -> None:
 
 
 def close(paths: RunPaths) -> None:
-    """End a run whose bundle is written. It waits if a host still has evidence."""
+    """End a run whose bundle is written, or mark it as waiting if a host still has evidence."""
     record.end(paths, waits=bool(left_on_hosts(paths)))
 
 

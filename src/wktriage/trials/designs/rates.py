@@ -403,7 +403,10 @@ def with_stages(result: Measurements) -> Capacity:
 
 
 def _stages(bundle: Bundle, point: RatePoint) -> dict[str, float]:
-    """Return the latency breakdown of a step, from the scrapes around it; empty without them."""
+    """Return the mean seconds that a message spent in each stage, during one rate step.
+
+    "client" is what the servers' stages leave of the mean latency. It is empty without the scrapes.
+    """
     with tempfile.TemporaryDirectory(prefix="wktriage-") as directory:
         metrics = Path(directory, "metrics")
         metrics.mkdir()
