@@ -27,6 +27,8 @@ ALLOCATING = "github.com/WuKongIM/WuKongIM/internal/gateway.encode"
 """The function that the node's profiles show."""
 PUBLISHED = 10
 """Seconds between two updates of the simulator's counters, as in the real one."""
+RECORDED_MEMBERS = 6
+"""The mean size of the recording's channels: half have two members, and half have ten."""
 STARTED = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
 
 Page = str | bytes | dict[str, Any] | None
@@ -63,12 +65,15 @@ class Simulator:
         }
         channels = int(given["person_channels"]) + int(given["group_channels"])
         self._rate = channels * float(given["rate"].removesuffix("/s"))
+        person, group, size = (self._workload[name] for name in counts)
+        self._members = (2 * person + size * group) / channels
 
     def page(self, path: str, query: dict[str, str]) -> Page:
         if path != "/status":
             return {"status": "ok"}
         if self._since is None:
-            build_opener(ProxyHandler({})).open(f"{self._node}/load?rate={self._rate}").close()
+            load = f"{self._node}/load?rate={self._rate}&members={self._members}"
+            build_opener(ProxyHandler({})).open(load).close()
             # Updates are due half-way between two samples of the collector.
             self._since = time.monotonic() - 0.5
         updates = (time.monotonic() - self._since) // PUBLISHED
@@ -97,7 +102,7 @@ class Node:
         for name in ("app", "warn", "error"):
             (logs / f"{name}.log").touch()
         self._rate, self._since = 0.0, 0.0
-        self._series = list(_series(recording, factor))
+        self._series = self._recorded = list(_series(recording, factor))
         self._factor = factor
 
     def page(self, path: str, query: dict[str, str]) -> Page:
@@ -105,6 +110,10 @@ class Node:
         match path.removeprefix("/debug"):
             case "/load":
                 self._rate, self._since = float(query["rate"]), time.monotonic()
+                self._series = [
+                    (name, first, each and each * _fanout(name, float(query["members"])))
+                    for name, first, each in self._recorded
+                ]
                 return {}
             case "/healthz" | "/readyz":
                 return {"status": "ok", "ready": True}
@@ -131,6 +140,14 @@ class Node:
                 time.sleep(int(query["seconds"]))
                 return profile({"samples/count": 100, "cpu/nanoseconds": 10**9}, ALLOCATING)
         return None
+
+
+def _fanout(series: str, members: float) -> float:
+    """Return by what a series grows faster than recorded, if channels have so many members."""
+    if re.search("resolve_items_total|process_recipients_sum", series):
+        return members / RECORDED_MEMBERS
+    by_receiver = re.search("ack_batch_items|push_rpc_routes|messages_delivered|RECVACK", series)
+    return (members - 1) / (RECORDED_MEMBERS - 1) if by_receiver else 1.0
 
 
 def _summed(recording: Path, scrapes: str) -> dict[str, float]:
