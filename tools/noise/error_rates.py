@@ -36,7 +36,8 @@ OURS = {
     TAIL: 0.25,
     DELIVERY: 0.14,
 }
-"""The standard deviation of the ratio between equal builds on our machine with two cores."""
+"""The standard deviation of the ratio between equal builds on our machine with two cores. Those of
+the tail and of a delivery are estimates from a few pairs."""
 
 FALSE_ALARMS, MISSES = 0.05, 0.1
 GAIN = -0.1
