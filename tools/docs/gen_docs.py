@@ -18,7 +18,15 @@ from typing import Any
 import click
 import yaml
 
-from wktriage.bundle import clocks, collected, counts, fingerprint, manifest, redaction
+from wktriage.bundle import (
+    client_events,
+    clocks,
+    collected,
+    counts,
+    fingerprint,
+    manifest,
+    redaction,
+)
 from wktriage.core import topology
 from wktriage.core.categories import MEANINGS
 from wktriage.core.declarations import schema
@@ -262,6 +270,9 @@ def schema_files() -> dict[Path, str]:
         "growth_finding": (GrowthEntry, "One of the findings of scale --json"),
         "collectors": (collected.Report, "collectors.json of a collector"),
         "collector_spec": (collector.Spec, "spec.json of a collector"),
+        "client_plan": (client_events.Plan, client_events.PLAN),
+        "client_event": (client_events.Event, f"A row of {client_events.HISTORY}"),
+        "fault_event": (client_events.FaultEvent, f"A row of {client_events.FAULTS}"),
     }
     for file, row in collected.ROWS.items():
         name = re.sub(r"\B([A-Z])", r"_\1", row.__name__).lower()
