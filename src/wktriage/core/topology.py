@@ -99,6 +99,7 @@ class Topology(Declared, frozen=True):
     """A stack as its driver exports it.
 
     ``replay_of`` is the replayed incident. ``sim`` is None when other clients make the load.
+    ``capabilities`` names what was detected in the server's binary; see ``core/versions.py``.
     """
 
     driver: Name
@@ -108,6 +109,7 @@ class Topology(Declared, frozen=True):
     sim: Sim | None
     replay_of: str | None = None
     workers: tuple[Worker, ...] = ()
+    capabilities: tuple[str, ...] = ()
     schema_version: Literal[1] = 1
 
     @property

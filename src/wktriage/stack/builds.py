@@ -19,11 +19,10 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from wktriage.bundle.redaction import redact_output
-from wktriage.core import cleanup, git, private_files, user_environment
+from wktriage.core import cleanup, git, private_files, user_environment, versions
 from wktriage.core.errors import UsageError
 from wktriage.core.terminal import visible
 from wktriage.request.code import COMMAND, COUNTER_FLAGS, Code
-from wktriage.stack import versions
 from wktriage.stack.driver import Driver
 
 TIMEOUT_SECONDS = 1800

@@ -41,6 +41,7 @@ class RecordedTopology(msgspec.Struct, frozen=True):
     """The cluster of a bundle.
 
     ``pasted``: it was made up for loose files, and ``unread`` says which were left out, and why.
+    ``capabilities`` names what was detected in the server's binary; see ``core/versions.py``.
     """
 
     driver: str = ""
@@ -51,6 +52,7 @@ class RecordedTopology(msgspec.Struct, frozen=True):
     nodes: tuple[RecordedNode, ...] = ()
     sim: RecordedNode = RecordedNode()
     workers: tuple[RecordedNode, ...] = ()
+    capabilities: tuple[str, ...] = ()
 
 
 def read(files: EvidenceFiles) -> RecordedTopology:

@@ -17,6 +17,7 @@ from msgspec.structs import replace
 
 from wkhost import wk_data_root, wk_docker, wk_supervisor
 from wktriage.bundle.redaction import Redactor
+from wktriage.core import versions
 from wktriage.core.declarations import Declared, convert
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.git import git_state
@@ -25,7 +26,7 @@ from wktriage.core.settings import CHECKOUT, COMMAND
 from wktriage.core.topology import Worker
 from wktriage.request.code import Code
 from wktriage.request.request import Asked, Request
-from wktriage.stack import data_root, snapshots, versions
+from wktriage.stack import data_root, snapshots
 from wktriage.stack.compose.checkout import (
     COMPOSE_FILE,
     SIM_SERVICE,
