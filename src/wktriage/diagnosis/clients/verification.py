@@ -1,0 +1,108 @@
+"""Applies the checkers and the measurement of recovery to the client's files in a bundle."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from functools import cached_property
+
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.client_events import HISTORY, Event, FaultEvent, Plan
+from wktriage.bundle.readers import client_history
+from wktriage.bundle.readers.client_history import UnusableHistoryError
+from wktriage.core.model import Citation
+from wktriage.diagnosis.client_document import AnomalyKind
+from wktriage.diagnosis.clients.checkers import CHECKERS, Violation, unverified_messages
+from wktriage.diagnosis.clients.history import History
+from wktriage.diagnosis.clients.recovery import Recovery
+
+NOT_REQUESTED = "the verifying client did not run"
+
+
+@dataclass(frozen=True)
+class Fault:
+    """The recorded steps of a requested fault. The step at index ``n`` is on line ``n + 1``."""
+
+    kind: str
+    steps: Sequence[FaultEvent]
+
+    @property
+    def took_effect(self) -> bool:
+        """Whether the fault was injected, and each injection was observed to work."""
+        injections = [step.effective for step in self.steps if step.action == "inject"]
+        return bool(injections) and all(injections)
+
+    @cached_property
+    def nodes(self) -> list[str]:
+        """The nodes into which the fault was injected."""
+        return sorted({node for step in self.steps for node in step.nodes})
+
+    @cached_property
+    def unhealed(self) -> set[str]:
+        """The nodes whose last step was not a successful repair."""
+        last = {node: step for step in self.steps for node in step.nodes}
+        return {node for node, step in last.items() if step.action != "heal" or not step.effective}
+
+
+class Verification:
+    """The results of all checkers for one history.
+
+    ``anomalies`` has the violations by checker. Violations of live delivery between a fault and
+    the recovery are in ``tolerated`` instead, because WuKongIM does not promise it then.
+    """
+
+    def __init__(self, events: Sequence[Event], plan: Plan, fault: Fault | None = None) -> None:
+        """Run the checkers. Raises UnusableHistoryError if the events contradict each other."""
+        self.plan, self.fault = plan, fault
+        self.history = History(events, plan.deadline_seconds)
+        self.recovery = Recovery(self.history, fault.steps if fault else ())
+        self.anomalies: dict[AnomalyKind, list[Violation]] = {kind: [] for kind in CHECKERS}
+        self.tolerated: dict[AnomalyKind, list[Violation]] = {kind: [] for kind in CHECKERS}
+        for kind, checker in CHECKERS.items():
+            for violation in checker(self.history):
+                disrupted = any(map(self.recovery.disrupts, violation.live))
+                (self.tolerated if disrupted else self.anomalies)[kind].append(violation)
+        self.unverified = list(unverified_messages(self.history))
+
+    def unread(self, nodes: Sequence[str]) -> list[tuple[str, str]]:
+        """Return each channel and node without a final read, except for nodes that stay down."""
+        running = set(nodes) - (self.fault.unhealed if self.fault else set())
+        return [
+            (name, node)
+            for name, channel in self.history.channels.items()
+            for node in sorted(running - {read.node for read in channel.final_reads})
+        ]
+
+    def cite(self, bundle: Bundle, *events: Event) -> list[Citation]:
+        """Cite events of the history. Without any, cite its last line."""
+        lines = list(map(self.history.line_of, events)) or [len(self.history.events)]
+        return [bundle.cite(HISTORY, line=line) for line in dict.fromkeys(lines)]
+
+
+def requested_fault(bundle: Bundle) -> Fault | None:
+    """Return the fault that the user requested. It has no steps if their file is unusable."""
+
+    def read() -> Fault | None:
+        kind, steps = None, []
+        with suppress(UnusableHistoryError):
+            kind = client_history.read_plan(bundle).fault
+            steps = client_history.read_faults(bundle)
+        return Fault(kind, steps) if kind else None
+
+    return bundle.once("requested fault", read)
+
+
+def verify(bundle: Bundle) -> Verification | str:
+    """Return the results for a bundle's history, or the reason why there are none."""
+
+    def read() -> Verification | str:
+        if not client_history.was_requested(bundle):
+            return NOT_REQUESTED
+        try:
+            plan, events = client_history.read_plan(bundle), client_history.read_events(bundle)
+            return Verification(events, plan, requested_fault(bundle))
+        except UnusableHistoryError as error:
+            return str(error)
+
+    return bundle.once("client verification", read)
