@@ -46,7 +46,7 @@ class Regress(Search[Options]):
     side until the answer is clear. Writes comparison.json, and comment.md for a pull request, into
     the case. If it is interrupted, the same command continues. With one commit as both --base and
     --head, it measures this machine's noise, so that later comparisons end sooner.
-    Exit codes: 0 same or better, 2 refused, 3 worse, 4 too noisy to tell.
+    Exit codes: 0 same or better, 2 refused, 3 worse, 4 too noisy to tell or not measured.
     """
 
     OPTIONS = Options
@@ -100,7 +100,7 @@ class Regress(Search[Options]):
         fewest = (
             (self.options.repeats or noise.TRUSTED_DEGREES + 1) if itself else commits.FEWEST_PAIRS
         )
-        question = commits.Question(self.options.run, fewest=fewest)
+        question = commits.Question(self.options.run, fewest=fewest, all_latencies=True)
         try:
             compared = commits.step(case, (base, head), question, self.options, self.bench)
         except BuildError as exc:

@@ -42,12 +42,14 @@ def regress(
     capacity: float = 200,
     busy: float = 0,
     known: bool = True,
+    both: Mapping[str, Any] | None = None,
     **asked: Any,
 ) -> str:
     """Compare two commits on a machine whose speed changes by half from pair to pair.
 
     ``head`` returns factors for the head's signals; ``capacity`` is in messages per second;
     ``busy`` is the least usage of the host. With ``known``, the machine knows its noise of 0.5 %.
+    ``both`` replaces signals on both sides.
     """
     checkout = lab.root / "checkout"
     if not checkout.exists():
@@ -57,7 +59,7 @@ def regress(
 
     def shows(run: Mapping[str, Any]) -> dict[str, Any]:
         speed = 1 + (len(lab.ran) - 1) // 2 % 2 / 2
-        values: dict[str, Any] = dict.fromkeys(LIMITS, speed)
+        values: dict[str, Any] = {**dict.fromkeys(LIMITS, speed), **(both or {})}
         for name, factor in head(run).items() if run["code"] == changed else ():
             values[name] = factor * speed if isinstance(factor, int | float) else factor
         used = min(0.5, workload.offered(run) / capacity)
@@ -94,6 +96,22 @@ def test_a_change_shows_within_pairs(lab: Lab, factors: dict[str, Any], outcome:
     assert regress(lab, lambda run: factors) == outcome
     assert json.loads(lab.case().evidence(comment.JSON).read_text())["outcome"] == outcome
     assert (len(lab.ran) == 2 * commits.MOST_PAIRS) is (outcome == "unclear")
+
+
+@pytest.mark.parametrize(
+    ("both", "cpu", "outcome"),
+    [
+        ({TAIL: None}, 1, "not_measured"),
+        ({DELIVERY: None}, 0.5, "not_measured"),
+        ({DELIVERY: None}, 2, "worse"),
+        ({DELIVERY: None, "deliveries_per_message": 0}, 1, "same"),
+    ],
+)
+def test_head_does_not_pass_without_a_latency_that_should_have_been_measured(
+    lab: Lab, both: dict[str, Any], cpu: float, outcome: str
+) -> None:
+    assert regress(lab, lambda run: {"cost_cpu": cpu}, both=both) == outcome
+    assert json.loads(lab.case().evidence(comment.JSON).read_text())["outcome"] == outcome
 
 
 @pytest.mark.parametrize("tags", [("base", "head"), ("base", "between", "head")])

@@ -51,6 +51,13 @@ MIN_FAILED_PAIRS = 3
 2 of 64 comparisons, and at any other rate less often."""
 FISHER_ALPHA = 0.002
 """The level of each later look at a side that fails most of the time: 2 % for ten of them."""
+_HOW_TO_MEASURE = {
+    TAIL: "The p99 is not used if over 1 % of the sends create a channel. Use a longer --warmup.",
+    DELIVERY: (
+        "The delivery time comes from execution traces. Check that the nodes serve "
+        "/debug/pprof/trace, that profiling is on, and that the load is at least 20 messages/s."
+    ),
+}
 _TRIAGE = ("Triage a failed run, and start again with a new --case <id>.",)
 
 
@@ -103,6 +110,22 @@ def answer(pairs: Pairs, compared: Sequence[SignalChange], deciding: Collection[
     if found.outcome in ("same", "better") and (flaw := flaws.first(head for _, head in pairs)):
         return Answer("flaky", f"Head fails now and then. {flaw}", _TRIAGE)
     return found
+
+
+def require_latencies(found: Answer, pairs: Pairs) -> Answer:
+    """Replace a passing answer with "not measured" if the p99 or the delivery time is missing.
+
+    The delivery time is only optional if every run is known to have delivered nothing.
+    """
+    carried = _carried(pairs)
+    delivers = any(run.values.get("deliveries_per_message") != 0 for p in carried for run in p)
+    expected = (TAIL, DELIVERY) if delivers else (TAIL,)
+    missing = [name for name in expected if not sequential.log_ratios(_values(name, carried))]
+    if found.outcome not in ("same", "better") or not missing:
+        return found
+    titles = join([f"the {signals.title(name)}" for name in missing])
+    why = f"No measured signal got worse, but {titles} could not be compared."
+    return Answer("not_measured", why, tuple(_HOW_TO_MEASURE[name] for name in missing))
 
 
 def _carried(pairs: Pairs) -> Pairs:

@@ -62,12 +62,14 @@ class Question:
 
     With ``expect``, a predicate over signals, the whole load runs, and all that counts is which
     runs meet it. Otherwise these ``signals`` decide. No fewer than ``fewest`` pairs are run.
+    With ``all_latencies``, head can only pass if the p99 and the delivery time were compared.
     """
 
     run: Mapping[str, Any]
     expect: str | None = None
     signals: Collection[str] = tuple(LIMITS)
     fewest: int = FEWEST_PAIRS
+    all_latencies: bool = False
 
     @property
     def values(self) -> dict[str, Any]:
@@ -163,6 +165,8 @@ def _decided(
         current = replace(current, learning=not noise.is_known(learned, own))
     rows = costs.rows(pairs, learned)
     answer = costs.answer(pairs, rows, () if question.expect else question.signals)
+    if question.all_latencies:
+        answer = costs.require_latencies(answer, pairs)
     method = case_text.method(case.document, current)
     if len(pairs) < most and (answer.outcome == costs.UNCLEAR or len(pairs) < question.fewest):
         current = replace(current, answer=None)
