@@ -156,18 +156,25 @@ class Scenario:
 
 
 def gateway(sends: float, started: float = T0 - 9000) -> dict[str, float]:
-    """Return the series of a node that has answered so many sends, each in 10 ms."""
+    """Return the series of a node that has answered and delivered so many sends, each in 10 ms."""
     send = P + "gateway_frame_handle_duration_seconds"
     wait = P + "gateway_async_send_dispatch_wait_duration_seconds"
+    delivery = P + "delivery_recipient_worker_process_duration_seconds"
     return {
         "process_start_time_seconds": started,
-        f'{P}gateway_sendacks_total{{class="none"}}': sends,
+        f'{P}gateway_sendacks_total{{class="none",reason="success"}}': sends,
         f'{send}_bucket{{frame_type="SEND",le="0.1"}}': sends,
         f'{send}_bucket{{frame_type="SEND",le="+Inf"}}': sends,
         f'{send}_count{{frame_type="SEND"}}': sends,
         f'{send}_sum{{frame_type="SEND"}}': sends / 100,
-        f'{wait}_bucket{{le="+Inf"}}': 0,
-        f"{wait}_count": 0,
+        f'{delivery}_bucket{{le="+Inf"}}': sends,
+        f"{delivery}_count": sends,
+        f"{delivery}_sum": sends / 1000,
+        P + "delivery_recipient_authority_resolve_total": sends,
+        P + "delivery_recipient_authority_resolve_items_total": 2 * sends,
+        P + "gateway_messages_delivered_total": sends,
+        f'{wait}_bucket{{le="+Inf"}}': sends,
+        f"{wait}_count": sends,
         f"{wait}_sum": 0,
         P + "gateway_connections_active": 5,
         P + "delivery_recipient_worker_queue_depth": 0,

@@ -65,6 +65,7 @@ Check = Literal[
     "deliveries",
     "delivery_steps",
     "connections",
+    "counters",
     "goroutine_leaks",
     "heap_leaks",
     "metrics",

@@ -44,6 +44,9 @@ LATENCY_CRITERIA: Mapping[str, tuple[Operation, str]] = {
 }
 """Operation and percentile of each signal that is the share above one of the gate's limits."""
 
+_GOOD_OUTCOMES = ("operator_stop", "pass")
+"""How the coordinator ends if it found no fault. The script normally stops it."""
+
 NANOSECONDS = 1e9
 _Count = Annotated[int, Meta(ge=0, le=2**63 - 1)]
 _Word = Annotated[str, Meta(pattern=r"^[a-z0-9_]{0,80}\Z")]
@@ -62,6 +65,9 @@ class GateResult(Struct):
     qualification_reached: bool
     product_queue_evidence_complete: bool
     product_queues_converged: bool
+    acknowledged: _Count
+    harness_failure_reason: _Word = ""
+    operator_interrupted: bool = False
 
 
 class Latencies(Struct):
@@ -89,6 +95,7 @@ class Messages(Struct):
 
     sent: _Count
     send_acknowledged: _Count
+    received: _Count
     retry_attempts: _Count
     terminal: _Count
     losses: _Count
@@ -150,6 +157,16 @@ class _Resources(Struct):
     capacity: _Capacity
 
 
+class _Verdict(Struct):
+    outcome: _Word = ""
+
+
+class _Harness(Struct):
+    failures: _Count
+    drain_timed_out: bool
+    unexpected_exit: bool
+
+
 class GateReport(Struct):
     """What we use of final.json and qualification.json."""
 
@@ -160,6 +177,8 @@ class GateReport(Struct):
     sync: _Sync
     meta_create: _Creations
     resources: _Resources
+    verdict: _Verdict
+    harness: _Harness
 
     def histograms(self, name: str) -> list[Latencies]:
         """Return the clients' latency histograms for an ``Operation``, or for a part of a send.
@@ -200,7 +219,7 @@ class Ending(NamedTuple):
     @property
     def is_early(self) -> bool:
         """Whether the coordinator gave up by itself, and was not stopped by the script."""
-        return self.codes.get("outcome") not in ("operator_stop", "pass")
+        return self.codes.get("outcome") not in _GOOD_OUTCOMES
 
 
 @dataclass(frozen=True)
@@ -221,8 +240,54 @@ class GateRun:
 
     @property
     def passed(self) -> bool:
-        """Whether the gate itself is known to be green."""
+        """Whether local-step.json, which makes the job green, says that the run was clean."""
         return self.result is not None and self.result.outcome == "clean"
+
+    @property
+    def failure(self) -> str:
+        """The gate's reason if any of its files says that the run failed, or else ""."""
+        return next(self._failures(), "")
+
+    def _failures(self) -> Iterator[str]:
+        if result := self.result:
+            if not self.passed:
+                yield result.reason or result.outcome or f"{RESULT} has no outcome"
+            if result.harness_failure_reason:
+                yield f"{RESULT} names the failure {result.harness_failure_reason}"
+            if result.operator_interrupted or not result.qualification_reached:
+                yield f"{RESULT} says that the run ended early"
+        if self.final and self.final.verdict.outcome not in _GOOD_OUTCOMES:
+            yield f"{FINAL} says {self.final.verdict.outcome or 'nothing about the outcome'}"
+        if self.warmed_up and self.warmed_up.verdict.outcome not in ("", *_GOOD_OUTCOMES):
+            yield f"{WARMED_UP} says {self.warmed_up.verdict.outcome}"
+        if self.ending and self.ending.is_early:
+            yield f"{COORDINATOR_LOG} says {self.ending.codes.get('outcome', 'that it gave up')}"
+        if self.final and any(msgspec.structs.astuple(self.final.harness)):
+            yield f"{FINAL} says that the load generator failed"
+        yield from (f"{name} exited" for name in self.dead)
+
+    @property
+    def retried(self) -> bool:
+        """Whether a client repeated a send, which is then acknowledged twice but delivered once."""
+        return any(cut.messages.retry_attempts for cut in self.cuts)
+
+    def contradicting_files(self) -> list[str]:
+        """Return the files of a green run whose counts of messages don't fit together, if any."""
+        if not (self.passed and self.result and self.final and self.warmed_up and self.cuts):
+            return []
+        first, last = self.warmed_up.messages, self.final.messages
+        for file, earlier in ((WARMED_UP, first), (COORDINATOR_LOG, self.cuts[-1].messages)):
+            if any(getattr(earlier, name) > getattr(last, name) for name in last.__struct_fields__):
+                return [FINAL, file]
+        if self.cuts[0].kind == "qualification" and self.cuts[0].messages != first:
+            return [WARMED_UP, COORDINATOR_LOG]
+        acknowledged = last.send_acknowledged - first.send_acknowledged
+        if not 0 < self.result.acknowledged <= acknowledged:
+            return [FINAL, RESULT]
+        timed = sum((self.latencies(operation) or EMPTY).count for operation in ("hot", "cold"))
+        # The sends that load a channel again are timed separately, so the two are not equal.
+        measured = 2 * timed >= acknowledged and last.received > first.received
+        return [] if measured else [FINAL, WARMED_UP]
 
     def limit(self, operation: Operation, percentile: str) -> float | None:
         """Return a limit of the gate in seconds; None without any report."""
@@ -291,6 +356,8 @@ def _read(bundle: EvidenceFiles) -> GateRun | None:
     final, ending = document(FINAL, GateReport), _ending(bundle)
     if ending is None:
         flaws.setdefault(COORDINATOR_LOG, "damaged")
+    if not any(bundle.grep(in_bundle(CONTINUITY), b"service-")):
+        flaws.setdefault(CONTINUITY, "damaged")
     dead = {
         gone[1].decode(): number
         for number, line in bundle.lines(in_bundle(CONTINUITY))

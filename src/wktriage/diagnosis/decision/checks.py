@@ -1,29 +1,28 @@
-"""Finds the checks that could not be made, and the evidence for causes that is missing.
+"""Checks whether the evidence of a run is complete and consistent.
 
-A run is only healthy if every check that was due was made on every node. What the user switched
-off, or the source of the evidence can't provide, is stated, but is not due. And a cause is only
-likely if nothing is missing that could have shown another one.
+``requirements.py`` declares which of these checks must pass before a run is called healthy. A cause
+is only called likely if nothing is missing that could have shown another one.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, NamedTuple
 
-from wktriage.bundle import fingerprint, layout, profiles
+from wktriage.bundle import fingerprint, profiles
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.profiles import Source
 from wktriage.bundle.readers import gate, status
 from wktriage.core.json_files import parse_object
 from wktriage.core.model import SignalSet
 from wktriage.core.times import parse_time
+from wktriage.diagnosis.decision import consistency, requirements
 from wktriage.diagnosis.detectors import leaks
 from wktriage.diagnosis.document import Check
 from wktriage.diagnosis.signals import families, metrics
-from wktriage.diagnosis.signals.accounting import MessageAccount
 from wktriage.diagnosis.signals.deliveries import read_deliveries
 from wktriage.diagnosis.signals.metrics import Metrics
 
@@ -40,9 +39,6 @@ STATUS_END_SECONDS = 5.0
 """The simulator's status must be known until so many seconds before the end of the window. That is
 half the time between two updates of its counters."""
 
-_RECORD = (layout.MANIFEST, "window.json", "topology.json", "config/workload.json")
-_ONLY_OURS = (*_RECORD, "fingerprint.json", "clocks.json", "redaction.json")
-"""Files that no other tool writes. With any of them, a bundle is one of ours."""
 _NOT_SERVED = re.compile(r"HTTP 40[134]\b")
 _OfNode = Callable[[str], "Lack | None"]
 _AWAY = ("node_unreachable", "node_never_up", "node_host_silent", "node_restarted")
@@ -65,7 +61,8 @@ class Lack(NamedTuple):
 class Gap:
     """A check that was not made, on these ``nodes`` or (without any) for the whole run.
 
-    ``due``: the run can't be healthy without it. ``may_hide``: it could have shown another cause.
+    ``due`` means that the run can't be healthy without it; only :func:`gaps` sets that.
+    ``may_hide`` means that it could have shown another cause.
     """
 
     check: Check
@@ -76,74 +73,91 @@ class Gap:
 
 
 def gaps(bundle: Bundle, signal_set: SignalSet) -> list[Gap]:
-    """Return the checks for which a run lacks evidence; first those that "healthy" requires."""
-    if bundle.only_clients:
-        unseen: Sequence[Check] = ("deliveries", "connections")
-        return [Gap(check, Lack("only_clients"), due=True, may_hide=True) for check in unseen]
+    """Return the checks that did not pass; first those that "healthy" requires."""
+    results = _run_checks(_Evidence(bundle, Metrics.from_bundle(bundle), signal_set))
+    found = [gap for result in results.values() for gap in result]
+    skipped = requirements.required(bundle) - results.keys()
+    found += [Gap(check, Lack("skipped")) for check in sorted(skipped)]
+    rated = (
+        replace(gap, due=requirements.forbids_healthy(bundle, gap.check, gap.why.code))
+        for gap in found
+    )
+    return sorted(rated, key=lambda gap: not gap.due)
 
-    def on_nodes(check: Check, lacks: _OfNode, *, due: bool) -> Iterator[Gap]:
+
+def _run_checks(evidence: _Evidence) -> dict[Check, list[Gap]]:
+    """Return the gaps of each check that ran. A check has passed if its list is empty."""
+    bundle, results = evidence.bundle, dict[Check, list[Gap]]()
+
+    def of_run(check: Check, why: Lack | None, *, may_hide: bool = False) -> None:
+        results.setdefault(check, []).extend([Gap(check, why, may_hide=may_hide)] if why else [])
+
+    def of_nodes(check: Check, lacks: _OfNode, *, may_hide: bool = True) -> None:
+        results.setdefault(check, [])
         whys = {node: why for node in bundle.nodes if (why := lacks(node))}
         # That a failed node left no evidence is the finding, not a doubt about it.
-        present = [node for node in whys if not any(signal_set.value(s, node) for s in _AWAY)]
+        present = [node for node in whys if not evidence.was_away(node)]
         if whys:
-            yield Gap(check, whys[(present or list(whys))[0]], tuple(whys), due, bool(present))
+            why, doubt = whys[(present or list(whys))[0]], may_hide and bool(present)
+            results[check].append(Gap(check, why, tuple(whys), may_hide=doubt))
 
-    evidence = _Evidence(bundle, Metrics.from_bundle(bundle))
-    of_run: Mapping[Check, Lack | None] = {"run": evidence.record(), "sends": evidence.clients()}
-    found = [Gap(check, why, due=True, may_hide=True) for check, why in of_run.items() if why]
-    if (bundle.read_json("load.json") or {}).get("failed") is True:
-        found.append(Gap("run", Lack("wkbench_failed"), due=True))
-    found[:0] = _of_gate(bundle)
-    found += on_nodes("sends", partial(evidence.unread, SENDS), due=True)
-    found += on_nodes("deliveries", partial(evidence.unread, DELIVERIES), due=True)
-    if (account := read_deliveries(bundle).account) and account.unchecked:
-        found.append(Gap("delivery_steps", _why_unchecked(account)))
-    found += on_nodes("connections", evidence.connections, due=True)
+    if run := gate.read(bundle):
+        results["gate_files"] = [Gap("gate_files", why, may_hide=True) for why in _unusable(run)]
+    of_run("run", evidence.failed_by_own_account())
+    of_run("run", evidence.record(), may_hide=True)
+    of_run("sends", evidence.clients(), may_hide=True)
+    if bundle.only_clients:
+        of_run("deliveries", Lack("only_clients"), may_hide=True)
+        of_run("connections", Lack("only_clients"), may_hide=True)
+        return results
+    of_nodes("sends", partial(evidence.unread, SENDS))
+    of_nodes("deliveries", partial(evidence.unread, DELIVERIES))
+    of_run("delivery_steps", evidence.delivery_steps())
+    of_nodes("connections", evidence.connections)
+    if periods := evidence.intervals():
+        of_nodes("counters", partial(_contradiction, periods))
+        if counts := consistency.unconfirmed_sends(periods, evidence.signal_set):
+            of_run("counters", Lack("sends_unconfirmed", (), *counts))
+    if not results["deliveries"]:
+        of_run("deliveries", evidence.measured_deliveries())
     trends: Sequence[tuple[Check, Lack | None, _OfNode]] = (
         ("goroutine_leaks", evidence.why_no_goroutine_trend(), evidence.goroutine_trend),
         ("heap_leaks", evidence.why_no_heap_trend(), evidence.heap_trend),
     )
-    for check, excuse, lacks in trends:
-        found += [Gap(check, excuse)] if excuse else on_nodes(check, lacks, due=True)
-    found += on_nodes("metrics", evidence.other_metrics, due=False)
+    for check, why_not, lacks in trends:
+        if why_not:
+            of_run(check, why_not)
+        else:
+            of_nodes(check, lacks)
+    of_nodes("metrics", evidence.other_metrics)
     if not evidence.why_no_profiles():
-        found += on_nodes("profiles", evidence.cpu_and_dump, due=False)
-    if why := evidence.rows(bundle.expected_rows):
-        found.append(Gap("samples", why, may_hide=True))
-    if why := evidence.logs():
-        # Without any log, a crash after the last scrape and a failing disk go unseen.
-        none = not any(file.startswith("logs/") and file.endswith(".log") for file in bundle.files)
-        found.append(Gap("logs", why, due=none, may_hide=True))
-    return sorted(found, key=lambda gap: not gap.due)
+        of_nodes("profiles", evidence.cpu_and_dump)
+    of_run("samples", evidence.rows(bundle.expected_rows), may_hide=True)
+    of_run("logs", evidence.logs(), may_hide=True)
+    of_nodes("logs", evidence.node_log, may_hide=False)
+    return results
 
 
-def _of_gate(bundle: Bundle) -> Iterator[Gap]:
-    """Yield gaps for the unusable files of WuKongIM's gate, and one if the gate failed the run.
-
-    Each of them keeps the run from being called healthy.
-    """
-    if (run := gate.read(bundle)) is None:
-        return
+def _unusable(run: gate.GateRun) -> list[Lack]:
+    """Return what is wrong with the files of WuKongIM's gate, with one entry for each reason."""
     lacks = {
         "missing": Lack("gate_missing"),
         "damaged": Lack("gate_damaged"),
         "newer": Lack("gate_newer"),
     }
-    for flaw in sorted(set(run.flaws.values())):
-        files = [file for file in run.flaws if run.flaws[file] == flaw]
-        yield Gap("gate_files", lacks[flaw]._replace(names=files), due=True, may_hide=True)
-    if run.result and not run.passed:
-        yield Gap("run", Lack("gate_failed", detail=run.result.reason), due=True)
+    if not run.flaws and (files := run.contradicting_files()):
+        return [Lack("gate_contradicts", files)]
+    return [
+        lacks[flaw]._replace(names=[file for file in run.flaws if run.flaws[file] == flaw])
+        for flaw in sorted(set(run.flaws.values()))
+    ]
 
 
-def _why_unchecked(account: MessageAccount) -> Lack:
-    if account.balance.traffic is None:
-        return Lack("load_unknown", account.unchecked)
-    if not account.balance.all_online:
-        return Lack("users_offline", account.unchecked)
-    if account.unchecked == ["recipients"]:
-        return Lack("mix_unknown", account.unchecked)
-    return Lack("counts_too_coarse", account.unchecked)
+def _contradiction(periods: Sequence[consistency.Interval], node: str) -> Lack | None:
+    if decreased := {family for period in periods for family in period.decreased(node)}:
+        return Lack("counter_decreased", sorted(decreased))
+    frozen = {family for period in periods for family in period.frozen(node)}
+    return Lack("counter_frozen", sorted(frozen)) if frozen else None
 
 
 def missing_metrics(bundle: Bundle) -> dict[str, list[str]]:
@@ -164,15 +178,54 @@ class _Evidence:
 
     bundle: Bundle
     scrapes: Metrics
+    signal_set: SignalSet
+
+    def was_away(self, node: str) -> bool:
+        return any(self.signal_set.value(signal, node) for signal in _AWAY)
+
+    def failed_by_own_account(self) -> Lack | None:
+        if (run := gate.read(self.bundle)) and run.failure:
+            return Lack("gate_failed", detail=run.failure)
+        failed = (self.bundle.read_json("load.json") or {}).get("failed") is True
+        return Lack("wkbench_failed") if failed else None
+
+    def intervals(self) -> list[consistency.Interval]:
+        """Return the periods over which counters can be compared; none without two scrapes."""
+        cuts = read_deliveries(self.bundle).cuts
+        resampled = requirements.kind_of(self.bundle) in ("replay", "prometheus")
+        return consistency.intervals(self.scrapes, cuts, resampled=resampled) if cuts else []
+
+    def measured_deliveries(self) -> Lack | None:
+        """Return why nothing shows that acknowledged messages were delivered, and how fast."""
+        account, run = read_deliveries(self.bundle).account, gate.read(self.bundle)
+        if account and account.miscounts:
+            return None
+        # The gate's clients check the deliveries themselves, and their retries spoil our account.
+        if account is None and not (run and run.retried):
+            return Lack("no_account")
+        measured = ("delivery_delay", "deliveries_unacknowledged_ratio")
+        return Lack("no_deliveries") if None in map(self.signal_set.value, measured) else None
+
+    def delivery_steps(self) -> Lack | None:
+        account = read_deliveries(self.bundle).account
+        if account is None or not account.unchecked:
+            return None
+        if account.balance.traffic is None:
+            return Lack("load_unknown", account.unchecked)
+        if not account.balance.all_online:
+            return Lack("users_offline", account.unchecked)
+        if account.unchecked == ["recipients"]:
+            return Lack("mix_unknown", account.unchecked)
+        return Lack("counts_too_coarse", account.unchecked)
 
     def record(self) -> Lack | None:
         bundle = self.bundle
-        if not any(map(bundle.exists, _ONLY_OURS)):
+        if requirements.kind_of(bundle) == "script":
             return None
         references = [file for file in bundle.files if file.startswith("references/")]
         if len(references) < bundle.collected.get("references", 0):
             return Lack("reference_missing")
-        files = (*_RECORD, "fingerprint.json", *(f for f in references if f.endswith(".json")))
+        files = (*requirements.RECORD, *(f for f in references if f.endswith(".json")))
         return _damaged(
             [file for file in files if bundle.read_json(file) is None] or bundle.altered
         )
@@ -288,7 +341,17 @@ class _Evidence:
             return Lack("damaged", ["logs/"])
         if len(files) < collected:
             return Lack("few_logs", have=len(files), want=collected)
-        return _damaged([file for file in files if file.endswith(".log") and self._cut(file)])
+        cut = [file for file in files if file.endswith(".log") and self._cut(file)]
+        return Lack("log_cut", cut) if cut else None
+
+    def node_log(self, node: str) -> Lack | None:
+        """Return a lack unless the node's console output was captured and the node logged anything.
+
+        Only the console shows a panic. Every node logs its start, so empty logs were not captured.
+        """
+        console, app = (self.bundle.tail(f"logs/{kind}/{node}.log") for kind in ("compose", "app"))
+        captured = console is not None and (console + (app or b"")).strip()
+        return None if captured else Lack("no_log")
 
     @property
     def _profiled(self) -> object:

@@ -28,7 +28,14 @@ from typing import NamedTuple
 
 from wktriage.bundle.readers.jsonl import exact_sum
 from wktriage.diagnosis.document import DeliveryStep
-from wktriage.diagnosis.signals.message_counts import COUNTERS, Cut, NodeCounts, time_of, total
+from wktriage.diagnosis.signals.message_counts import (
+    COUNTERS,
+    Cut,
+    NodeCounts,
+    restarted,
+    time_of,
+    total,
+)
 
 STEPS: Sequence[DeliveryStep] = ("owed", "handed", "recipients", "bound", "written", "received")
 
@@ -138,12 +145,16 @@ class Balance:
     """Compares how many deliveries each step of the delivery pipeline counted in a period.
 
     ``first`` and ``last`` are its ends. A *cut* is one reading of the counters of all nodes.
+    ``one_device`` means that no user has two connections, even if the ``traffic`` is unknown.
+    ``interim`` means that a later cut shows what became of the deliveries pending at ``last``.
     """
 
     first: Cut
     last: Cut
     traffic: Traffic | None
     delays: Delays
+    one_device: bool = False
+    interim: bool = False
 
     @cached_property
     def by_node(self) -> dict[str, dict[str, float]]:
@@ -367,15 +378,20 @@ class Balance:
         # Who is offline is only known for each kind of channel.
         offline = mix if self._online_share < 1 else 0.0
         at_clients = self._rate * self.delays.client + left
+        # Without the load, the pages of a large group make the number of recipients inexact.
+        inexact = COARSE_SHARE * abs(self._recipients or 0.0) if self.one_device else inf
+        # A lost delivery may also stay pending, so that excuses nothing at the end of the window.
+        pending = _level(self.last, "pending") - _level(self.first, "pending")
+        held_back = max(0.0, pending) if self.interim else 0.0
         return {
             "handed": self._in_handover(),
             "recipients": StepTolerance(mix, mix),
             # Other users than ours may be offline, or have several devices.
             "bound": StepTolerance(
                 queued_after + left + offline if self.traffic else inf,
-                queued_before + offline if self.traffic else inf,
+                queued_before + (offline if self.traffic else inexact),
             ),
-            "written": StepTolerance(left, 0.0),
+            "written": StepTolerance(left + held_back, max(0.0, -pending)),
             # To acknowledge twice, or to catch up, is the client's affair.
             "received": StepTolerance(at_clients if self.traffic else inf, inf),
         }
@@ -389,6 +405,19 @@ class Balance:
             slack + exact_sum(self._in_flight[each].fewer for each in passed),
             slack + exact_sum(self._in_flight[each].more for each in passed),
         )
+
+    def write_delay(self, node: str) -> float:
+        """Return the seconds that deliveries wait to be written at one end of the period.
+
+        This is Little's law: if a node binds 200 deliveries a second, and 600 more are pending and
+        unwritten than at the other end, each of them waits for 3 s.
+        """
+        unwritten = -self.node_differences("bound", "written").get(node, 0.0)
+        first, last = (cut[node].values.get("pending", 0.0) for cut in (self.first, self.last))
+        backlog = min(unwritten, last - first) if last > first else min(-unwritten, first - last)
+        if backlog <= self._slack:
+            return 0.0
+        return self.seconds * backlog / max(self.by_node["bound"][node], backlog)
 
     # -- what does not add up ---------------------------------------------------------------------
 
@@ -483,10 +512,14 @@ class Balance:
 
 
 class MessageAccount(NamedTuple):
-    """The check of a run for lost or repeated deliveries: all counts, and those that disagree."""
+    """The check of a run for lost or repeated deliveries: all counts, and those that disagree.
+
+    ``write_delays`` has each node's longest ``Balance.write_delay``, if the counts agree.
+    """
 
     balance: Balance
     miscounts: Sequence[Miscount]
+    write_delays: Mapping[str, float] = {}
 
     @property
     def lost(self) -> list[Miscount]:
@@ -516,7 +549,7 @@ class MessageAccount(NamedTuple):
 
 
 def account_for(
-    cuts: Sequence[Cut], traffic: Traffic | None, delays: Delays
+    cuts: Sequence[Cut], traffic: Traffic | None, delays: Delays, *, one_device: bool = False
 ) -> MessageAccount | None:
     """Check for lost and repeated deliveries, given two or more readings of all nodes' counters.
 
@@ -524,17 +557,19 @@ def account_for(
     written deliveries were not counted.
     """
     first, last = cuts[0], cuts[-1]
-    starts = ((first[n].values.get("started"), last[n].values.get("started")) for n in last)
-    if any(then and now and now > then + 1 for then, now in starts):
+    if any(restarted(first[node], last[node]) for node in last):
         return None
-    *partial, whole = (Balance(first, cut, traffic, delays) for cut in cuts[1:])
+    whole = Balance(first, last, traffic, delays, one_device)
+    partial = [replace(whole, last=cut, interim=True) for cut in cuts[1:-1]]
     if not whole.acknowledged or "written" not in whole.grown:
         return None
     if partial and not any(each.step == "received" for each in partial[-1].miscounts):
         # Clients that had kept up until the last cut are only late.
         whole = replace(whole, delays=delays._replace(client=max(delays.client, LATE_SECONDS)))
-    miscounts = whole.miscounts or _cancelled_later(partial, whole)
-    return MessageAccount(whole, [_with_times(each, cuts, whole) for each in miscounts])
+    if miscounts := whole.miscounts or _cancelled_later(partial, whole):
+        return MessageAccount(whole, [_with_times(each, cuts, whole) for each in miscounts])
+    waits = {node: max(each.write_delay(node) for each in (*partial, whole)) for node in last}
+    return MessageAccount(whole, [], waits)
 
 
 def _cancelled_later(partial: Sequence[Balance], whole: Balance) -> list[Miscount]:

@@ -82,8 +82,11 @@ def _read(ctx: Context) -> Deliveries:
     outage = presence.find_outage(complete)
     # The gate repeats a send that times out. It is then acknowledged twice, but delivered once.
     gate_run = gate.read(ctx.bundle)
-    retried = gate_run and any(cut.messages.retry_attempts for cut in gate_run.cuts)
-    account = None if retried else account_for(cuts, _traffic(ctx), delays)
+    account = None
+    if not (gate_run and gate_run.retried):
+        # WuKongIM's load generators connect each user once.
+        generated = ctx.number("messages_sent") is not None
+        account = account_for(cuts, _traffic(ctx), delays, one_device=generated)
     if outage and outage.only_at_start and not ctx.number("recv_errors"):
         # Users may have connected just before the first scrape, as those of wkbench do. Then only
         # a loss that ends with the outage tells missing routes from a gauge that is behind.
@@ -192,8 +195,11 @@ def _miscounted(ctx: Context) -> Found:
     }
     step = account.lost[0].step if account.lost else "none"
     found["step_of_loss"] = lost._replace(value=step)
-    if not account.lost and {"bound", "written"}.intersection(account.unchecked):
-        found[LOST] = "not every step could be checked"
+    if {"bound", "written"}.intersection(account.unchecked):
+        # Users who are offline hide duplicates just as they hide losses.
+        for name, miscounts in ((LOST, account.lost), (REPEATED, account.repeated)):
+            if not miscounts:
+                found[name] = "not every step could be checked"
     return found
 
 
@@ -201,6 +207,8 @@ def _miscounted(ctx: Context) -> Found:
 def _unrouted(ctx: Context) -> Found:
     cuts, _, outage = read_deliveries(ctx.bundle, ctx)
     if outage is None:
+        if any(map(presence.lacks_routes, cuts[1:])):
+            return "missing routes can't be told from users who have just connected"
         known = cuts and None not in (total(cuts[-1], "routes"), total(cuts[-1], "connections"))
         return Seen(0, cite_counts(ctx.bundle, cuts[-1], "routes")) if known else {}
     gauges = (cite_counts(ctx.bundle, outage.worst, name) for name in ("routes", "connections"))

@@ -47,6 +47,7 @@ GAUGES = {
     "awaiting_handover": SeriesSum(metrics.WRITER_ITEMS, {"kind": "post_commit_backlog"}),
     "queued": SeriesSum(metrics.DELIVERY_QUEUE),
     "delivering": SeriesSum(metrics.DELIVERY_WORKERS_BUSY),
+    "pending": SeriesSum(metrics.UNACKNOWLEDGED),
     "connections": SeriesSum(metrics.ACTIVE),
     "routes": SeriesSum(metrics.ROUTES),
     "started": SeriesSum(metrics.STARTED),
@@ -86,6 +87,12 @@ def read_counts(time: float, scrape: Scrape, missing: Container[str] = ()) -> No
     # A float counts exactly up to 2**53. Any other value is damage.
     sound = {name: value for name, value in values.items() if 0 <= value < 2**53}
     return NodeCounts(time, sound, node_id, pushed, scrape)
+
+
+def restarted(earlier: NodeCounts, later: NodeCounts) -> bool:
+    """Return whether a node's process was started again between two of its scrapes."""
+    then, now = earlier.values.get("started"), later.values.get("started")
+    return bool(then and now and now > then + 1)
 
 
 def total(cut: Cut, name: str) -> float | None:

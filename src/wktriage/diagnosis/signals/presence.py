@@ -14,7 +14,8 @@ import msgspec
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import jsonl
-from wktriage.diagnosis.signals.message_counts import Cut, total
+from wktriage.diagnosis.signals.accounting import RECONNECT_SECONDS
+from wktriage.diagnosis.signals.message_counts import Cut, time_of, total
 
 CLUSTER_VIEWS = "cluster.jsonl"
 
@@ -74,29 +75,51 @@ class _View(msgspec.Struct):
     slots: list[_Slot]
 
 
-def find_outage(cuts: Sequence[Cut]) -> Outage | None:
-    """Return the worst period in which the nodes had fewer routes than connections, if any.
+def lacks_routes(cut: Cut) -> bool:
+    """Return whether a reading has clearly fewer routes than connections, for whatever reason."""
+    routes, connections = total(cut, "routes"), total(cut, "connections") or 0.0
+    return routes is not None and connections - routes > STRAY_SHARE * connections
 
-    Connections that were opened between two readings don't count, since the gauge of routes lags.
-    So it takes at least two readings.
+
+def _users_without_route(cuts: Sequence[Cut]) -> dict[int, float]:
+    """Return the users without a route by the position of each reading that has any.
+
+    The gauge of the routes lags, so users who have just connected don't count. Suppose that 85
+    routes are missing, and 120 connections were opened in the last 10 s. In a single reading, all
+    of these may be new. If the next or previous reading also lacks routes, such a coincidence is
+    unlikely. Then only the 24 connections of the last two seconds are new, which leaves 61 users.
     """
-    cuts = [cut for cut in cuts if total(cut, "routes") is not None and total(cut, "connections")]
-    lacking = {}
-    for position, cut in enumerate(cuts if len(cuts) > 1 else ()):
-        # The gauge of the routes is up to a second old, so new connections don't count.
-        neighbour = cuts[position - 1 if position else 1]
-        earlier, later = (neighbour, cut) if position else (cut, neighbour)
+    after_burst, at_steady_rate = {}, {}
+    for position, cut in enumerate(cuts):
+        earlier, later = (cuts[position - 1], cut) if position else (cut, cuts[1])
         opened = sum(
             max(0.0, later[node].values.get("opened", 0) - earlier[node].values.get("opened", 0))
             for node in cut
         )
-        users = (total(cut, "connections") or 0.0) - (total(cut, "routes") or 0.0) - opened
-        if users > 0:
-            lacking[position] = users
+        seconds = max(time_of(later) - time_of(earlier), RECONNECT_SECONDS)
+        missing = (total(cut, "connections") or 0.0) - (total(cut, "routes") or 0.0)
+        if missing > opened:
+            after_burst[position] = missing - opened
+        if missing > (recent := round(opened * RECONNECT_SECONDS / seconds)):
+            at_steady_rate[position] = missing - recent
+    return after_burst | {
+        position: users
+        for position, users in at_steady_rate.items()
+        if position - 1 in at_steady_rate or position + 1 in at_steady_rate
+    }
+
+
+def find_outage(cuts: Sequence[Cut]) -> Outage | None:
+    """Return the worst period in which the nodes had fewer routes than connections, if any.
+
+    It takes at least two readings to tell that from users who have just connected.
+    """
+    cuts = [cut for cut in cuts if total(cut, "routes") is not None and total(cut, "connections")]
+    lacking = _users_without_route(cuts) if len(cuts) > 1 else {}
     if not lacking:
         return None
     # Routes may go missing several times. The worst cut and its neighbours are one outage.
-    worst = first = last = max(lacking, key=lambda at: lacking[at])
+    worst = first = last = max(sorted(lacking), key=lambda at: lacking[at])
     while first - 1 in lacking:
         first -= 1
     while last + 1 in lacking:

@@ -10,6 +10,7 @@ from wktriage.bundle.readers.jsonl import exact_sum, number
 from wktriage.bundle.readers.prom import Histogram, Point, Scrape
 from wktriage.core.model import Citation
 from wktriage.diagnosis.signals.context import Context, Found, Seen, of_nodes, of_run, ratio
+from wktriage.diagnosis.signals.deliveries import read_deliveries
 from wktriage.diagnosis.signals.metrics import (
     ALLOCATED,
     ANTS_CAPACITY,
@@ -191,6 +192,8 @@ def _delivery_delay(ctx: Context, node: str) -> Found:
     seconds = ctx.window[1] - ctx.window[0]
     # A queue that does not move at all has waited for the whole window.
     wait = seconds * min(1.0, exact_sum(queued) / len(queued) / max(batches.count, 1))
+    if account := read_deliveries(ctx.bundle, ctx).account:
+        wait += account.write_delays.get(node, 0.0)
     cites = ctx.cites("delivery_batch_mean", node)[:2] + ctx.cites("delivery_backlog", node)
     return Seen(wait + (batches.mean or 0.0), cites)
 

@@ -485,8 +485,6 @@ def unknowns(decision: Decision) -> list[Unknown]:
         decision.observed.signals,
     )
     rows = _disturbances(signal_set)
-    if diagnosis.category == HEALTHY and signal_set.value("delivery_delay") is None:
-        rows.append(_unknown(**explanations("deliveries_unseen")))
     cause = diagnosis.cause
     before = states[: states.index(cause)] if cause in states else states
     for state in before:

@@ -105,11 +105,6 @@ clients_unseen:
   what: what the clients noticed
   why: There is no simulator. Sends that reach no gateway and messages that never arrive are not counted.
 
-deliveries_unseen:
-  signal: delivery_delay
-  what: whether messages reached their receivers in time
-  why: The servers' metrics show no deliveries.
-
 # The headline if there is only a load generator's report.
 only_clients:
   met: The clients' limits are met.

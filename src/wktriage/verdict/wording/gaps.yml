@@ -7,6 +7,17 @@ Gap: >-
   {{ '' if loop.first else ' and ' if loop.last else ', ' }}{{ delivery_steps[step] }}{% endfor %}
 
 # Why, by the code of a Lack. A template has its fields.
+skipped: the evidence for this check is missing
+counter_decreased: "{{ names | some }} decreased, although the node did not restart"
+counter_frozen: "{{ names | some }} stopped counting, although the node was active"
+sends_unconfirmed: >-
+  the clients counted {{ want | round | counted('send') }} in a period in which the servers acknowledged
+  {{ have | round | show }}
+no_account: a node restarted, or the servers' counters show no acknowledged message or are inconsistent
+no_deliveries: the servers' counters show no delivery to a client
+no_log: the logs are missing or empty
+log_cut: "a log ends in the middle of a line: {{ names | some }}"
+gate_contradicts: "the gate's counts of messages are inconsistent in {{ names | some }}"
 only_clients: the report has no evidence of the servers
 wkbench_failed: wkbench reports that its run failed
 gate_missing: the gate's folder lacks {{ names | some }}
@@ -57,9 +68,10 @@ words:
     deliveries: deliveries
     delivery_steps: whether all deliveries were
     connections: lost connections and restarts
+    counters: whether the servers' counters are reliable
     goroutine_leaks: goroutine leaks
     heap_leaks: memory leaks
     metrics: causes that metrics would show
     profiles: causes that profiles would show
     samples: causes that samples of hosts and containers would show
-    logs: causes that logs would show
+    logs: crashes and errors in the logs

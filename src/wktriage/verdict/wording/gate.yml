@@ -48,6 +48,7 @@ gate_fault: >-
 gate_disagreement: >-
   {% set outcome = run.result.outcome if run.result else '' %}
   {% if not outcome or party == 'nobody' %}
+  {% elif run.passed and run.failure %}Its local-step.json says "clean", but {{ run.failure }}.
   {% elif run.passed %}It says "clean". We {{ "can't confirm that" if party == 'unknown' else 'disagree' }}:
   {{ 'evidence is missing' if party == 'unknown' else 'its folder shows this problem' }}.
   {% elif missed | list == ['gate_latency_breaches'] and not proven %}

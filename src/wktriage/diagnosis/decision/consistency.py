@@ -1,0 +1,154 @@
+"""Finds server counters that contradict themselves, each other or the clients.
+
+A counter that is frozen or was reset shows no errors and no losses, so it looks like a healthy
+cluster. Three rules expose it:
+
+- A counter never decreases while its process is running.
+- A counter moves if its *witness* does, which is another counter of the same messages. If a node
+  timed 300 sends between two scrapes and counted no acknowledgement, one of the two is wrong.
+- The servers acknowledged about as many messages as the clients say.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from itertools import pairwise, permutations
+
+from wktriage.bundle.readers.prom import Scrape
+from wktriage.core.model import SignalSet
+from wktriage.diagnosis.signals import metrics
+from wktriage.diagnosis.signals.message_counts import COUNTERS, Cut, SeriesSum, restarted, time_of
+from wktriage.diagnosis.signals.metrics import Metrics
+
+MIN_INTERVAL_SECONDS = 5.0
+"""Scrapes that were requested closer together may have been answered in the opposite order."""
+
+MIN_WITNESSED = 30
+"""A witness must grow by this many events. Fewer may all be in flight during a scrape."""
+
+MIN_CONFIRMED_SHARE = 0.8
+"""The servers must confirm this share of the clients' sends. The two count over periods that differ
+by a few seconds; in the healthy recordings, the share is at least 0.99."""
+
+_COUNTERS = {
+    **COUNTERS,
+    "timed": SeriesSum(metrics.SEND, {"frame_type": "SEND"}, "_count"),
+    "dispatched": SeriesSum(metrics.DISPATCH_WAIT, suffix="_count"),
+    "processed": SeriesSum(metrics.DELIVERY, suffix="_count"),
+}
+_WITNESSES_ON_NODE = (
+    *permutations(("answered", "timed")),
+    ("answered", "submitted"),
+    ("answered", "dispatched"),
+    ("handed", "recipients"),
+    ("handed", "processed"),
+    ("processed", "handed"),
+    ("written", "bound"),
+    ("received", "written"),
+)
+"""Pairs of a witness and the counter of the same node that must move with it."""
+
+
+@dataclass(frozen=True)
+class Interval:
+    """The period between two readings of all nodes."""
+
+    scrapes: Metrics
+    first: Cut
+    last: Cut
+
+    @property
+    def seconds(self) -> float:
+        """The length of the period."""
+        return time_of(self.last) - time_of(self.first)
+
+    def changes(self, node: str, name: str) -> list[float] | None:
+        """Return the change of each series of a counter; None if that is unknown."""
+        counter, first, last = _COUNTERS[name], self.first[node], self.last[node]
+        # Only the scrapes at the ends of the window are parsed in full.
+        in_full = (
+            self.scrapes.before(node) is first.scrape and self.scrapes.after(node) is last.scrape
+        )
+        was_read = in_full or counter.family in metrics.SERIES_FAMILIES
+        if not was_read or counter.family in self.scrapes.missing(node) or restarted(first, last):
+            return None
+        if not all(each.known(counter.family) for each in (first.scrape, last.scrape) if each):
+            return None
+        before, after = (_values(counter, each.scrape) for each in (first, last))
+        return [after.get(series, 0.0) - before.get(series, 0.0) for series in before | after]
+
+    def growth(self, name: str, *nodes: str) -> float | None:
+        """Return a counter's growth on these nodes, or on all; None if it is unknown on one."""
+        by_node = [self.changes(node, name) for node in nodes or self.last]
+        return None if None in by_node else sum(sum(changes or ()) for changes in by_node)
+
+    def decreased(self, node: str) -> Iterator[str]:
+        """Yield the metric families in which a series of the node fell or disappeared."""
+        for name, counter in _COUNTERS.items():
+            if min(self.changes(node, name) or [0]) < 0:
+                yield counter.family
+
+    def frozen(self, node: str) -> Iterator[str]:
+        """Yield the node's metric families that stood still although they had to move."""
+        for witness, name in _WITNESSES_ON_NODE:
+            if (self.growth(witness, node) or 0) >= MIN_WITNESSED and self.growth(name, node) == 0:
+                yield _COUNTERS[name].family
+        first, last = self.first[node], self.last[node]
+        # The witness of this counter is the time itself, which exposes a cached scrape.
+        if last.time - first.time >= MIN_INTERVAL_SECONDS and self.changes(node, "seconds") == [0]:
+            yield metrics.EXPIRY_PASSES
+        pushed_to_itself = last.pushed.get(last.node_id, 0) - first.pushed.get(last.node_id, 0)
+        if pushed_to_itself >= MIN_WITNESSED and self.growth("bound", node) == 0:
+            yield metrics.BOUND
+
+
+def _values(counter: SeriesSum, scrape: Scrape | None) -> dict[str, float]:
+    return {point.series: point.value for point in counter.points(scrape)} if scrape else {}
+
+
+def intervals(scrapes: Metrics, cuts: Sequence[Cut], *, resampled: bool) -> list[Interval]:
+    """Return the whole window and then its parts, given at least two readings of all nodes.
+
+    A ``resampled`` source, such as Prometheus, repeats a scrape until it has a newer one. Parts in
+    which it did so are left out.
+    """
+    spaced = [cuts[0]]
+    for cut in cuts[1:-1]:
+        if _far_apart(spaced[-1], cut) and _far_apart(cut, cuts[-1]):
+            spaced.append(cut)
+    parts = [
+        Interval(scrapes, first, last)
+        for first, last in pairwise([*spaced, cuts[-1]])
+        if not (resampled and any(first[node].values == last[node].values for node in last))
+    ]
+    return [Interval(scrapes, cuts[0], cuts[-1]), *parts]
+
+
+def _far_apart(first: Cut, last: Cut) -> bool:
+    return all(last[node].time - first[node].time >= MIN_INTERVAL_SECONDS for node in last)
+
+
+def unconfirmed_sends(
+    periods: Sequence[Interval], signal_set: SignalSet
+) -> tuple[float, float] | None:
+    """Return the sends that servers and clients counted, in a period in which they disagree.
+
+    ``periods`` is the result of :func:`intervals`. Returns None if they agree, or if one of the two
+    counts is unknown.
+    """
+    whole, *parts = periods
+    sent, acknowledged = signal_set.number("messages_sent"), whole.growth("acknowledged")
+    if not sent or acknowledged is None:
+        return None
+    # On a busy host the first scrape may be seconds late, which the nodes' own clocks show.
+    covered = min(whole.growth("seconds", node) or whole.seconds for node in whole.last)
+    expected = sent * covered / whole.seconds if 0 < covered < whole.seconds else sent
+    if acknowledged < MIN_CONFIRMED_SHARE * expected - MIN_WITNESSED:
+        return acknowledged, sent
+    steady = (signal_set.number("worst_achieved_rate_ratio") or 0.0) >= MIN_CONFIRMED_SHARE
+    for part in parts if steady else ():
+        expected = (signal_set.number("sent_rate") or 0.0) * part.seconds
+        if expected >= MIN_WITNESSED and part.growth("acknowledged") == 0:
+            return 0.0, expected
+    return None

@@ -1,0 +1,89 @@
+"""Declares which checks must have passed before each kind of input can be called healthy.
+
+This is the only place that makes evidence required or optional. ``checks.py`` runs the checks. A
+required check that was skipped, lacks evidence or found a contradiction makes a run without a
+symptom inconclusive, unless its reason is listed in :data:`WAIVED`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Set
+from typing import Literal
+
+from wktriage.bundle import foreign, layout
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.readers import gate
+from wktriage.diagnosis.document import Check
+
+InputKind = Literal["own_stack", "replay", "attached", "script", "benchmark", "gate", "prometheus"]
+"""Where the evidence of a run comes from. Standalone files are no run, and are never healthy."""
+
+_ALWAYS: Set[Check] = {"run", "sends", "deliveries", "connections", "counters"}
+_LEAKS: Set[Check] = {"goroutine_leaks", "heap_leaks"}
+_LOGS: Set[Check] = {"logs"}
+
+REQUIRED: Mapping[InputKind, Set[Check]] = {
+    # Our collector observed a cluster that we started, a recording, or somebody's running cluster.
+    "own_stack": _ALWAYS | _LOGS | _LEAKS,
+    "replay": _ALWAYS | _LOGS,
+    "attached": _ALWAYS | _LOGS | _LEAKS,
+    # WuKongIM's dev-sim-perf-triage.sh always copies the logs.
+    "script": _ALWAYS | _LOGS,
+    # Its benchmark scripts only have logs if they started the nodes themselves.
+    "benchmark": _ALWAYS,
+    "gate": {*_ALWAYS, *_LOGS, "gate_files"},
+    "prometheus": _ALWAYS,
+}
+"""The checks that must pass. Any other check is optional: the verdict only lists it as unknown."""
+
+WAIVED: Mapping[str, Set[InputKind]] = {
+    # The user turned profiles off, or chose a window that is too short to show a leak.
+    "not_profiled": {"own_stack", "attached"},
+    "no_pprof": {"own_stack", "attached"},
+    "short_window": {"own_stack", "attached"},
+    # An earlier version of our collector recorded the run.
+    "heap_not_sampled": {"own_stack", "attached"},
+    "goroutines_not_sampled": {"own_stack", "attached"},
+    # A running node may log nothing in the window, or its logs may be out of our reach.
+    "no_log": {"attached"},
+    # These tools copy a log while the node is writing it.
+    "log_cut": {"script", "gate"},
+}
+"""The reasons (``Lack.code``) that excuse a required check, each with the inputs that it is for."""
+
+RECORD = (
+    layout.MANIFEST,
+    "window.json",
+    "topology.json",
+    "config/workload.json",
+    "fingerprint.json",
+)
+"""The files that say how a run was set up."""
+_ONLY_OURS = (*RECORD, "clocks.json", "redaction.json")
+"""Files that no other tool writes. With any of them, a bundle was assembled by us."""
+
+
+def kind_of(bundle: Bundle) -> InputKind:
+    """Return where a run's evidence comes from. A bundle that does not say is our own stack's."""
+    hosts = {node.host for node in bundle.topology.nodes}
+    if gate.read(bundle):
+        return "gate"
+    if not any(map(bundle.exists, _ONLY_OURS)):
+        return "script"
+    if bundle.replay_of is not None:
+        return "replay"
+    if bundle.driver != foreign.ATTACH:
+        return "own_stack"
+    if hosts == {layout.PROMETHEUS}:
+        return "prometheus"
+    return "benchmark" if hosts == {layout.LOAD_TOOL} else "attached"
+
+
+def required(bundle: Bundle) -> Set[Check]:
+    """Return the checks that must pass before this run can be called healthy."""
+    return REQUIRED[kind_of(bundle)]
+
+
+def forbids_healthy(bundle: Bundle, check: Check, reason: str) -> bool:
+    """Return whether a check that did not pass for this reason (``Lack.code``) is decisive."""
+    return check in required(bundle) and kind_of(bundle) not in WAIVED.get(reason, ())
