@@ -31,7 +31,7 @@ def attached(root: Path, down: Mapping[str, range], **started: float) -> Scenari
         scrape=scrape,
         files={
             "env.txt": "SCENARIO=attached\n",
-            "manifest.json": {},
+            "manifest.json": {"driver": "attach"},
             "config/workload.json": {},
             "fingerprint.json": {"inputs": {"mode": "attached"}},
         },
