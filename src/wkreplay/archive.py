@@ -58,7 +58,6 @@ DAMAGE = (
     ArithmeticError,
     TypeError,
     RecursionError,
-    MemoryError,
 )
 
 

@@ -43,6 +43,10 @@ def replaced(text: str, key: bytes = b"key") -> str:
         {"error": "key=1:alice channel_id=bruno, UID:张三 DeviceId:13800138000"},
         {"error": "no such channel ", "text": "uid=", "uid": "alice"},
         {"path": "/users/13800138000", "uid": "13800138000"},
+        {"uid": "alice7", "error": "user_alice7 alice7-2-m1 x-alice7_y alice7.json 用户alice7不在"},
+        {"uid": "bruno-9_a", "error": "dev_bruno-9_a-2 and bruno-9_a_bruno-9_a"},
+        {"uid": "13800138000", "error": "u_13800138000-1"},
+        {"uid": "t:alice/bruno", "error": "of_t:alice/bruno_2"},
         {"subscribers": ["alice", "bruno"]},
         {"uid": 13800138000, "n": 1},
         {"uids": [13800138000, 7], "from": 13800138000},
@@ -112,7 +116,7 @@ def run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return root
 
 
-@pytest.mark.parametrize(("options", "files_with_ids"), [([], 0), (["--keep-ids"], 5)])
+@pytest.mark.parametrize(("options", "files_with_ids"), [([], 0), (["--keep-ids"], 4)])
 def test_archive_is_a_bundle_with_its_report(
     run: Path, options: list[str], files_with_ids: int
 ) -> None:

@@ -17,7 +17,7 @@ from pathlib import Path, PurePosixPath
 
 from wkreplay import archive as archives
 from wkreplay.errors import ReplayError
-from wktriage.bundle import layout, pasted
+from wktriage.bundle import layout, pasted, redaction
 from wktriage.bundle.bundle import has_loose_files
 from wktriage.core import private_files
 from wktriage.core.errors import UsageError
@@ -59,8 +59,8 @@ def opened(bundle: Path) -> Iterator[Path]:
     if not bundle.is_file():
         yield bundle
         return
-    with tempfile.TemporaryDirectory(prefix="wktriage-") as temporary:
-        yield _to_bundle([bundle], Path(temporary))
+    with gathered([bundle]) as root:
+        yield root
 
 
 @contextmanager
@@ -72,7 +72,7 @@ def gathered(
     The folder of one of WuKongIM's tools becomes a bundle in ``runs_dir``, or else a temporary one.
     ``say`` is told which of its runs was chosen. Raises UsageError if it can't be read.
     """
-    with tempfile.TemporaryDirectory(prefix="wktriage-") as temporary:
+    with tempfile.TemporaryDirectory(prefix="wktriage-") as temporary, redaction.input_scope():
         yield _to_bundle(paths, Path(temporary), runs_dir, say)
 
 
@@ -87,7 +87,7 @@ def unpack_cached(archive: Path, cache: Path) -> Path:
     target = cache / f"{archive.name.partition('.')[0]}-{digest}"
     if not target.is_dir():
         private_files.directory(cache)
-        with tempfile.TemporaryDirectory(dir=cache) as temporary:
+        with tempfile.TemporaryDirectory(dir=cache) as temporary, redaction.input_scope():
             whole = _to_bundle([archive], Path(temporary))
             if (whole / layout.PASTED).is_dir():
                 raise UsageError(f"{archive} is no run: give a bundle, or an archive of one")
@@ -115,6 +115,8 @@ def _to_bundle(
         if path.is_file() and (_is_zip(path) or _is_tar(path)):
             path = _unpacked(path, private_files.directory(folder / "unpacked"), room)
             room -= sum(size for _, size in layout.walk(path))
+        if not (path / layout.MANIFEST).exists():
+            redaction.learn_input(path)
         if path.is_dir() and not (path / layout.MANIFEST).exists():
             path = _converted(path, runs_dir if runs_dir and not paths[1:] else folder, say)
         if path.is_dir() and not has_loose_files(path):
@@ -219,7 +221,7 @@ def _bulk_of_gate(names: Sequence[str]) -> tuple[str, ...]:
     """Return how the paths begin that need no unpacking, if the zip has a run of the gate."""
     from wktriage.bundle import gate
 
-    return tuple(root + part for root in gate.roots(names)[:1] for part in gate.NO_EVIDENCE)
+    return tuple(root + part for root in gate.roots(names)[:1] for part in ("bin/", "data/"))
 
 
 def _unsafe(name: PurePosixPath, member: zipfile.ZipInfo) -> str:

@@ -18,7 +18,7 @@ from wktriage.bundle import layout, plain
 from wktriage.bundle.files import EXCERPT_CAP, EvidenceFiles
 from wktriage.bundle.readers import topology as topologies
 from wktriage.bundle.readers.jsonl import number
-from wktriage.core.budget import Budget
+from wktriage.core.budget import Budget, current
 from wktriage.core.commands import is_name
 from wktriage.core.errors import UsageError
 from wktriage.core.model import Citation, Value
@@ -69,7 +69,7 @@ class Bundle(EvidenceFiles):
 
     @classmethod
     def open(cls, path: Path, budget: Budget | None = None) -> Bundle:
-        """Open the bundle at ``path``; ``budget`` limits time and memory (default: 60 s, 500 MB).
+        """Open the bundle at ``path``; the default ``budget`` is that of the running command.
 
         Raises UsageError when it is not a directory, or has no file of a bundle.
         """
@@ -86,7 +86,7 @@ class Bundle(EvidenceFiles):
                 f"{root} is not a bundle: it has none of {', '.join(_MARKS)}; "
                 "use the directory with status.jsonl or manifest.json"
             )
-        bundle: Bundle = cls(root=root, budget=budget or Budget())
+        bundle: Bundle = cls(root=root, budget=budget or current())
         bundle._load()
         if bundle.topology.pasted and bundle.topology.nodes:
             bundle = PastedFiles(root=root, budget=bundle.budget)

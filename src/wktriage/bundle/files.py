@@ -14,6 +14,7 @@ from typing import Any, TypeVar
 from wktriage.bundle import redaction
 from wktriage.bundle.layout import content, walk
 from wktriage.bundle.manifest import sha256
+from wktriage.bundle.redaction import CONFIG_CAP, CONFIGS_CAP, without_input_secrets
 from wktriage.core import json_files, private_files
 from wktriage.core.budget import Budget
 
@@ -39,10 +40,6 @@ LINE_CAP = 64 * 1024
 
 _LINES, _BLOCK = 64, 256 * 1024
 """Lines, or bytes, that are read between two checks of the time budget."""
-
-CONFIGS_CAP, CONFIG_CAP = 64, 1024 * 1024
-"""Limits for the configuration files searched for secrets: number of files, bytes of each."""
-
 
 Mark = bytes | re.Pattern[bytes]
 """A text or pattern within one line."""
@@ -174,7 +171,8 @@ class EvidenceFiles:
     def lines(self, rel: str) -> Iterator[tuple[int, bytes]]:
         """Yield (1-based line number, line without newline, truncated to LINE_CAP bytes).
 
-        Stops early at a read error, or when the budget is used up.
+        Stops early at a read error, or when the budget is used up. Known secrets are hidden here,
+        because they would not be recognized after a reader has cut or normalized the line.
         """
         if not self.exists(rel):
             return
@@ -189,7 +187,7 @@ class EvidenceFiles:
                     if self.budget.late(rel):
                         return
                     line = handle.readline(LINE_CAP)
-                yield number, text
+                yield number, without_input_secrets(text)
 
     def grep(
         self, rel: str, *texts: Mark, wants_next: Callable[[], bool] = bool
@@ -215,7 +213,8 @@ class EvidenceFiles:
                             number += block.count(b"\n", start, begin)
                             start = begin
                         end = block.index(b"\n", start)
-                        yield number, block[start : min(end, start + LINE_CAP)].rstrip(b"\r")
+                        line = block[start : min(end, start + LINE_CAP)].rstrip(b"\r")
+                        yield number, without_input_secrets(line)
                         number, start = number + 1, end + 1
                 number += block.count(b"\n", start)
 

@@ -204,7 +204,6 @@ def make(
     clients: Clients | None = None,
     scenario: scenarios.Scenario | None = None,
     code: tuple[str | None, str | None] = (None, None),
-    secrets: Sequence[str] = (),
 ) -> None:
     """Make a bundle from the files in ``evidence``, which has the layout of a bundle.
 
@@ -254,11 +253,4 @@ def make(
             for name in (REPORT, STATE):
                 packed.add(work / name, name)
         tars = {tool: work / "evidence.tar"}
-        assemble(
-            bundle_dir,
-            tars,
-            work / "run",
-            work / "topology",
-            references=references,
-            secrets=secrets,
-        )
+        assemble(bundle_dir, tars, work / "run", work / "topology", references=references)

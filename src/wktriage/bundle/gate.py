@@ -6,7 +6,6 @@ The nodes' scrapes, logs and profiles get their usual names, and the gate's own 
 
 from __future__ import annotations
 
-import os
 import re
 import shutil
 import tempfile
@@ -32,7 +31,6 @@ NODE_IDS = (1, 2, 3)
 CHECKSUMS = "evidence/checksums.sha256"
 NO_EVIDENCE = ("bin/", "data/", "config/", "chat-lifecycle.yaml")
 """What is never read of the folder. Binaries and data are about 2 GB, and all the rest 20 MB."""
-TOKEN_VARIABLES = ("WK_BENCH_API_TOKEN", "WK_BENCH_WORKER_TOKEN")
 DEFAULT_THROUGHPUT_PERCENT = 90
 """MINIMUM_THROUGHPUT_PERCENT of the script, for a folder without local-step.json."""
 
@@ -135,7 +133,6 @@ def to_bundle(folder: Path, runs_dir: Path) -> Path | None:
             [api_node(number, layout.LOAD_TOOL, f"node-{number}") for number in NODE_IDS],
             scenario=_scenario(gate.typed(files.read_json(gate.RESULT), gate.GateResult)),
             code=(commit, identity.get("wukongim_binary_sha256")),
-            secrets=[os.environ[name] for name in TOKEN_VARIABLES if os.environ.get(name)],
         )
     return bundle
 

@@ -9,6 +9,7 @@ from collections import deque
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
+from typing import BinaryIO
 
 from wkreplay.archive import DEPTH_CAP
 from wktriage.bundle import collected
@@ -47,6 +48,8 @@ PROMETHEUS = "prometheus"
 
 LOAD_TOOL = "load-tool"
 """The only host of bundles that were made from the output of a WuKongIM load tool."""
+
+_BLOCK = 1 << 18
 
 _EVIDENCE = re.compile(
     r"(?:"
@@ -97,7 +100,7 @@ def content(path: Path, cap: int) -> bytes | None:
     """
     with private_files.opened(path) as handle:
         if path.suffix != ".gz":
-            return handle.read(cap)
+            return private_files.read_at_most(handle, cap)
         stream, data = zlib.decompressobj(wbits=31), bytearray()
         with suppress(zlib.error):
             while len(data) < cap and not stream.eof:
@@ -106,3 +109,15 @@ def content(path: Path, cap: int) -> bytes | None:
                     break
                 data += stream.decompress(packed, cap - len(data))
     return bytes(data) if data or stream.eof else None
+
+
+def line_blocks(source: BinaryIO) -> Iterator[bytes]:
+    """Yield a text in blocks of whole lines, so that a large log is rewritten in little memory.
+
+    A line that ends with a backslash stays in one block with the line that continues it.
+    """
+    while block := source.read(_BLOCK):
+        parts = [block + source.readline()]
+        while parts[-1].endswith(b"\\\n"):
+            parts.append(source.readline())
+        yield b"".join(parts)

@@ -76,7 +76,8 @@ def _read(bundle: Bundle, file: str, earlier: Sequence[Trace]) -> Trace:
     if len(earlier) >= NODES_CAP:
         raise UnreadableTraceError(f"is one too many: give at most {NODES_CAP}")
     if not bundle.budget.late(file):
-        trace = execution_trace.read(bundle.read_bytes(file, execution_trace.CAP_BYTES + 1) or b"")
+        data = bundle.read_bytes(file, execution_trace.CAP_BYTES + 1) or b""
+        trace = execution_trace.read(data, bundle.budget.room)
         if any((trace.start, trace.end) == (other.start, other.end) for other in earlier):
             raise UnreadableTraceError("is a copy of another: give one for each node")
         if bundle.budget.keep(file, trace.memory):

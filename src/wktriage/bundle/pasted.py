@@ -41,6 +41,12 @@ _PROFILES = {
 _NO_EVIDENCE = re.compile(r"(?i)\.(?:ya?ml|toml|conf|ini|env|pem|key|go|sh)$")
 """Settings and source often lie beside logs, and would be searched for errors."""
 
+_OF_SCRAPE = re.compile(
+    rb"# (?:HELP|TYPE|UNIT|EOF)\b.*|[A-Za-z_:][\w:]*+(?:\{\S*+|"
+    rb"(?:\{.*\})? ++(?:[\d.eE+-]++|NaN|[+-]Inf)(?: [\d.e+]++)?(?: # \{.*)?)"
+)
+"""A line of a scrape: a comment, a sample that is cut off inside its labels, or a whole sample."""
+
 _CONTROL = bytes(set(range(1, 32)) - set(b"\t\n\r\x1b"))
 _BLOCK = 1 << 20
 
@@ -65,7 +71,7 @@ def to_bundle(given: Sequence[Path], target: Path) -> Path:
             elif _is_text(start) and not pprof.TEXT_HEAP.match(start):
                 name = _name(file.name, position if len(files) > 1 else None)
                 room -= _copy(_as_utf8(_blocks(file), start), target / layout.PASTED / name, room)
-                _set_apart_if_scrape(target, name)
+                _separate_scrape(target, name)
             elif decoded < DECODED_CAP:
                 data = _profile(file)
                 decoded, found = decoded + len(data), pprof.decode(data, _PROFILES)
@@ -92,12 +98,28 @@ def to_bundle(given: Sequence[Path], target: Path) -> Path:
     return target
 
 
-def _set_apart_if_scrape(bundle: Path, name: str) -> None:
-    """Move a text with metrics to their folder: the word "error" in a label is no error."""
+def _separate_scrape(bundle: Path, name: str) -> None:
+    """Move the metrics in a text to a file of their own, because "error" in a label is no error.
+
+    All other lines, such as a panic after the scrape, stay. Both files keep the line numbers.
+    """
     text = bundle / layout.PASTED / name
-    if prom.is_scrape(private_files.read(text, 4096) or b""):
-        stem = Path(name).stem.removesuffix(".prom")
-        text.rename(private_files.directory(bundle / layout.SCRAPES) / f"{stem}.prom")
+    begins_so = prom.is_scrape(private_files.read(text, 4096) or b"")
+    if not (begins_so or any(b"\n# TYPE " in block for block in _blocks(text))):
+        return
+    stem = Path(name).stem.removesuffix(".prom")
+    scrape = private_files.directory(bundle / layout.SCRAPES) / f"{stem}.prom"
+    mixed, has_other_lines = text.rename(bundle / "mixed"), False
+    with mixed.open("rb") as source, scrape.open("wb") as metrics, text.open("xb") as others:
+        while line := source.readline(_BLOCK):
+            blank = b"\n" * line.endswith(b"\n")
+            is_metric = _OF_SCRAPE.fullmatch(line.removeprefix(codecs.BOM_UTF8).strip())
+            metrics.write(line if is_metric else blank)
+            others.write(blank if is_metric else line)
+            has_other_lines |= not (is_metric or line.isspace())
+    mixed.unlink()
+    if not has_other_lines:
+        text.unlink()
 
 
 def _profile(file: Path) -> bytes:

@@ -1,20 +1,24 @@
 """Replaces ids of users, channels and devices, and client addresses, by pseudonyms.
 
 An id is recognised by the name before it, as in WuKongIM's log fields and error texts. Once known,
-it is also replaced where it has no name, unless it is a common word or a short number. A pseudonym
-is a keyed hash: the same in every file and export, and of no use without the key.
+it is also replaced where it has no name or is joined to other text, as in ``user_ID``, unless it
+is a common word or a short number. A pseudonym is a keyed hash:
+the same in every file and export, and of no use without the key.
 """
 
 from __future__ import annotations
 
 import base64
 import hmac
+import io
 import ipaddress
 import re
+from collections.abc import Iterator
 from contextlib import suppress
 from functools import cache
 from urllib.parse import quote
 
+from wktriage.bundle import layout
 from wktriage.bundle.redaction import HIDDEN, vocabulary
 from wktriage.profiles import execution_trace, pprof
 
@@ -61,7 +65,10 @@ _JOINTS = re.compile(r"(^\d{1,3}:|^channel/\d+/|[@,]|____cmd$)")
 _WORD = re.compile(r'\\u[0-9a-f]{4}|\\.|": ?[\d.]+|\w+(?:[.+-]\w+)*')
 """A word that may be an id. Escapes and JSON numbers match so that they are skipped whole."""
 
-_RUN = re.compile(r"\w+")
+_RUN = re.compile(r"[^\W_]+")
+_PIECE = re.compile(r"anon-\d{12}|\d+(?:\.\d+)+|[A-Za-z0-9]+|[^\W_A-Za-z0-9]+|.")
+"""The parts of a word between which an id can begin or end. Chinese text has no spaces."""
+
 _JSON_NUMBER = re.compile(r'(?<!\\)(": ?)(\d{9,})(?=[,}\s])')
 """A number so long that it is no coincidence if it equals an id."""
 
@@ -71,7 +78,11 @@ _ADDRESS = re.compile(
     r"|\b(?:(?:H:){7}H|H(?::H){0,6}::(?:H(?::H){0,6})?)(?!\w))".replace("H", "[0-9a-fA-F]{1,4}")
 )
 _UNROUTED = {4: ipaddress.ip_network("240.0.0.0/4"), 6: ipaddress.ip_network("2001:db8::/32")}
-_METRIC_LABELS = re.compile(r"\{(?:.*\}|.*)")
+_METRIC_LABELS = re.compile(
+    r"^(?!# (?:HELP|TYPE) |[A-Za-z_:][\w:]*+(?:\{.*\})? (?:[\d.e+ -]++|NaN|[+-]Inf)\r?$).+|\{.*\}",
+    re.MULTILINE,
+)
+"""Where a scrape can have ids: in a line that is not a sample, and in the labels of a sample."""
 _TASK_LABELS = (b"module", b"task")
 """The labels that WuKongIM gives its goroutines (pkg/goroutine). Any other may be an id."""
 
@@ -90,12 +101,14 @@ class Pseudonyms:
         self._own = {*_ADDRESS.findall(topology), *_WORD.findall(topology)}
         self._pseudonyms: dict[str, str] = {}
         self._distinctive: set[str] = set()
+        self._lengths: dict[str, set[int]] = {}
+        """The numbers of pieces in the distinctive ids, by their first piece."""
         self._spellings: dict[str, str] = {}
         """Ids that are more than one word, by each way to write them."""
         self._spans: dict[str, set[tuple[int, int]]] = {}
         """By their first letters and digits: the characters before these, and the length."""
         self._learned_labels: set[str] = set()
-        self._labels = cache(self._text)
+        self._labels = cache(self.text)
 
     def learn(self, name: str, data: bytes) -> None:
         """Note the ids in an uncompressed file. Raises ValueError for a damaged profile."""
@@ -109,7 +122,8 @@ class Pseudonyms:
             self._named("\n".join(labels - self._learned_labels))
             self._learned_labels |= labels
         else:
-            self._named(_decoded(data))
+            for block in _blocks(data):
+                self._named(block)
 
     def replace(self, name: str, data: bytes) -> bytes:
         """Return an uncompressed file with pseudonyms. Raises ValueError for a damaged profile."""
@@ -117,10 +131,10 @@ class Pseudonyms:
             return self._profile(data)
         if execution_trace.HEADER.match(data):
             # A pseudonym has another length, which would break the file. No verdict needs labels.
-            return execution_trace.masked(data, lambda _key, _text: True)
+            return execution_trace.masked(data, lambda _key, text: True)
         if _is_scrape(name):
             return _encoded(_METRIC_LABELS.sub(lambda m: self._labels(m[0]), _decoded(data)))
-        return _encoded(self._text(_decoded(data)))
+        return b"".join(_encoded(self.text(block)) for block in _blocks(data))
 
     def _profile(self, data: bytes) -> bytes:
         profile = pprof.parse(data)
@@ -128,16 +142,28 @@ class Pseudonyms:
         tasks = {number for number, text in enumerate(strings) if text in _TASK_LABELS}
         for key, value in {(x.key, x.str) for sample in profile.sample for x in sample.label}:
             if value < len(strings):
-                rewrite = self._text if key in tasks else self._id
+                rewrite = self.text if key in tasks else self._id
                 strings[value] = _encoded(rewrite(_decoded(strings[value])))
         return bytes(profile.SerializeToString())
 
-    def _text(self, text: str) -> str:
+    def text(self, text: str) -> str:
+        """Return a text with pseudonyms."""
         text = _ADDRESS.sub(self._address, self._compounds(self._named(text)))
-        if self._distinctive.isdisjoint(_WORD.findall("\n".join(set(text.split())))):
-            return self._numbers(text)
-        text = _WORD.sub(lambda m: self._id(m[0]) if m[0] in self._distinctive else m[0], text)
-        return self._numbers(text)
+        words = set(_WORD.findall("\n".join(set(text.split())))) - self._own
+        fresh = {word: new for word in words if (new := self._word(word)) != word}
+        return self._numbers(_WORD.sub(lambda m: fresh.get(m[0], m[0]), text) if fresh else text)
+
+    def _word(self, word: str) -> str:
+        """Replace the known ids in a word such as ``user_ID`` or ``ID-2-m1``, the longest first."""
+        pieces = _PIECE.findall(word)
+        if word[0] in '\\"' or self._lengths.keys().isdisjoint(pieces):
+            return word
+        for at, piece in enumerate(pieces):
+            for length in sorted(self._lengths.get(piece, ()), reverse=True):
+                if (known := "".join(pieces[at : at + length])) in self._distinctive:
+                    pieces[at : at + length] = [self._id(known), *[""] * (length - 1)]
+                    break
+        return "".join(pieces)
 
     def _numbers(self, text: str) -> str:
         return _JSON_NUMBER.sub(
@@ -201,18 +227,20 @@ class Pseudonyms:
             self._pseudonyms[text] = f"anon-{self._hash(text) % 10**12:012}"
             common = text in self._own or _is_common(text)
             if not common and len(text) >= (_SHORTEST_NUMBER if text.isdigit() else _SHORTEST_WORD):
-                self._distinctive |= {text, f"{text}____cmd"}
-                if not _WORD.fullmatch(text):
+                self._distinctive.add(text)
+                if _WORD.fullmatch(text):
+                    pieces = _PIECE.findall(text)
+                    self._lengths.setdefault(pieces[0], set()).add(len(pieces))
+                else:
                     self._learn_compound(text)
         return self._pseudonyms[text]
 
     def _learn_compound(self, text: str) -> None:
         in_url = quote(_encoded(text), safe="")
-        for plain in (text, in_url, text.replace("/", "\\/")):
-            for spelling, meant in ((plain, text), (f"{plain}____cmd", f"{text}____cmd")):
-                if first := _RUN.search(spelling):
-                    self._spellings[spelling] = meant
-                    self._spans.setdefault(first[0], set()).add((first.start(), len(spelling)))
+        for spelling in (text, in_url, text.replace("/", "\\/")):
+            if first := _RUN.search(spelling):
+                self._spellings[spelling] = text
+                self._spans.setdefault(first[0], set()).add((first.start(), len(spelling)))
 
     def _address(self, match: re.Match[str]) -> str:
         try:
@@ -235,6 +263,10 @@ def _is_common(word: str) -> bool:
 
 def _is_scrape(name: str) -> bool:
     return name.endswith((".prom", ".prom.gz"))
+
+
+def _blocks(data: bytes) -> Iterator[str]:
+    return map(_decoded, layout.line_blocks(io.BytesIO(data)))
 
 
 def _decoded(data: bytes) -> str:

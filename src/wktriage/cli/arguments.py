@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 from functools import partial
 from pathlib import Path
@@ -14,6 +14,7 @@ from click.shell_completion import CompletionItem
 
 from wktriage.bundle.archive import STDIN, gathered
 from wktriage.cli.output import say
+from wktriage.core import budget
 from wktriage.core.durations import parse_duration
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import runs_dirs, work_dir
@@ -51,9 +52,43 @@ def evidence_path(name: str) -> Path:
     return STDIN if name == "-" else run_path(name)
 
 
-def bundle_of(paths: Sequence[Path], runs_dir: Path | None = None) -> AbstractContextManager[Path]:
-    """Open the EVIDENCE of a command as a bundle (see ``gathered``); by default the latest run."""
-    return gathered(paths or [run_path(LATEST)], runs_dir, partial(say, err=True))
+def budget_options(seconds: float = budget.SECONDS) -> Callable[[Any], Any]:
+    """Return a decorator that adds the two options for :func:`within_budget` to a command."""
+
+    def keep(context: click.Context, parameter: click.Parameter, value: float) -> None:
+        context.meta[str(parameter.name)] = value
+
+    option = partial(click.option, show_default=True, expose_value=False, callback=keep)
+    cpu = option(
+        "--budget-seconds",
+        type=click.FloatRange(min=1),
+        default=seconds,
+        help="CPU time for all work on the evidence.",
+    )
+    memory = option(
+        "--budget-mb",
+        type=click.FloatRange(min=10),
+        default=budget.MEGABYTES,
+        help="Memory for all work on the evidence.",
+    )
+    return lambda command: cpu(memory(command))
+
+
+def within_budget() -> AbstractContextManager[None]:
+    """Enforce the budget of the running command, which must have :func:`budget_options`."""
+    given = click.get_current_context().meta
+    return budget.enforced(budget.Budget(given["budget_seconds"], given["budget_mb"]))
+
+
+@contextmanager
+def bundle_of(paths: Sequence[Path], runs_dir: Path | None = None) -> Iterator[Path]:
+    """Open the EVIDENCE of a command as a bundle (see ``gathered``); by default the latest run.
+
+    The command's budget covers both the opening and the block.
+    """
+    given = paths or [run_path(LATEST)]
+    with within_budget(), gathered(given, runs_dir, partial(say, err=True)) as root:
+        yield root
 
 
 @contextmanager
@@ -61,7 +96,7 @@ def reference_bundle(path: Path) -> Iterator[Path]:
     """Open --reference like EVIDENCE. Its UsageError says that it is about the reference."""
     with ExitStack() as stack:
         try:
-            root = stack.enter_context(bundle_of([path]))
+            root = stack.enter_context(gathered([path], say=partial(say, err=True)))
         except UsageError as error:
             raise UsageError(f"{path} can't be the reference: {error}") from error
         yield root

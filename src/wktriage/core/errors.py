@@ -13,6 +13,12 @@ class UsageError(TriageError):
     exit_code = 2
 
 
+class BudgetError(TriageError):
+    """The evidence needs more CPU time or memory than its budget, so the result is inconclusive."""
+
+    exit_code = 4
+
+
 class UnknownSignalError(LookupError):
     """The code asks for a signal that is not in the catalogue: a bug.
 

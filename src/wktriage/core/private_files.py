@@ -125,7 +125,7 @@ def read(path: Path, cap: int, *, follow: bool = False) -> bytes | None:
     """
     try:
         with opened(path, follow=follow) as handle:
-            return handle.read(cap)
+            return read_at_most(handle, cap)
     except FileNotFoundError:
         return None
     except OSError as exc:
@@ -133,6 +133,13 @@ def read(path: Path, cap: int, *, follow: bool = False) -> bytes | None:
         if exc.errno in (errno.ELOOP, errno.EMLINK, errno.ENXIO, errno.ENODEV, errno.EINVAL):
             return None
         raise
+
+
+def read_at_most(handle: BinaryIO, cap: int) -> bytes:
+    """Read up to ``cap`` bytes. ``read(cap)`` would allocate all of them, even for a small file."""
+    size = os.fstat(handle.fileno()).st_size
+    # Files in /proc state a size of 0.
+    return handle.read(min(cap, max(size, 1 << 20)))
 
 
 def opened(path: Path, *, follow: bool = False) -> BinaryIO:

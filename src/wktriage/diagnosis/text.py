@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 
-from wktriage.bundle.redaction import redact_text
+from wktriage.bundle.redaction import redact_sentence, redact_text
 from wktriage.core.model import Value
 from wktriage.core.terminal import blanked
 
@@ -16,9 +16,18 @@ BEFORE_UNIT = re.compile(r"(?<=\d) (?=%|(?:m?s|[kMG]B)\b)")
 
 
 def clean(value: object, cap: int = TEXT_CAP) -> str:
-    """Return one line of at most ``cap`` characters, without secrets and control characters."""
+    """Return evidence as one printable line of at most ``cap`` characters, without secrets."""
+    return _one_line(value, cap, redact_text)
+
+
+def worded(value: object, cap: int = TEXT_CAP) -> str:
+    """Like :func:`clean`, for our own sentences, whose quotations were cleaned one by one."""
+    return _one_line(value, cap, redact_sentence)
+
+
+def _one_line(value: object, cap: int, redact: Callable[[str], str]) -> str:
     # Redact before truncating: a part of a secret may not be recognised.
-    text = redact_text(str(value)[: 4 * max(cap, TEXT_CAP)])[: 4 * cap]
+    text = redact(str(value)[: 4 * max(cap, TEXT_CAP)])[: 4 * cap]
     return " ".join(blanked(text).split())[:cap]
 
 

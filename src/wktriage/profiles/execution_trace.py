@@ -8,6 +8,7 @@ arguments. Most events don't name their goroutine: it is the one that the thread
 
 from __future__ import annotations
 
+import math
 import re
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
@@ -37,6 +38,9 @@ Three nodes on one host were 11 ns apart."""
 
 _EVENTS_CAP, _ENTRIES_CAP, _BATCHES_CAP = 1_500_000, 200_000, 20_000
 """Most events, entries of tables, and batches. A real trace reaches ``CAP_BYTES`` about as soon."""
+
+_EVENT_BYTES = 250
+"""Memory of an event while its generation is decoded: a tuple, a list and their numbers."""
 
 _BATCH_CAP_BYTES, _STRING_CAP_BYTES, _VARINT_CAP_BYTES = 64 << 10, 1 << 10, 10
 """Go's own limits."""
@@ -81,7 +85,7 @@ CREATED, FOUND = "created", "found"
 
 _CUT = "is cut off: save it again, and let the download finish"
 _DAMAGED = "is damaged: save it again, with curl -o"
-_TOO_LARGE = "is too large: trace fewer seconds"
+_TOO_LARGE = "is too large for the budget: trace fewer seconds"
 
 
 class UnreadableTraceError(ValueError):
@@ -141,12 +145,12 @@ class _Batch(NamedTuple):
     data: bytes
 
 
-def read(data: bytes) -> Trace:
-    """Decode a whole trace.
+def read(data: bytes, room: float = math.inf) -> Trace:
+    """Decode a whole trace within about ``room`` bytes of memory.
 
     Raises UnreadableTraceError if it is of another version, too large, cut off or damaged.
     """
-    reader = _TraceReader()
+    reader = _TraceReader(int(min(_EVENTS_CAP, room / _EVENT_BYTES)))
     with _refusing_damage():
         for batches in _generations(data):
             reader.add(batches)
@@ -284,7 +288,7 @@ def _events(
 class _TraceReader:
     """Replays generations one after the other, to know which goroutine each thread runs."""
 
-    def __init__(self) -> None:
+    def __init__(self, most_events: int) -> None:
         self.goroutines: dict[int, list[Transition]] = defaultdict(list)
         self.stacks: dict[Frames, int] = {(): 0}
         self.start = self.end = self.booted = 0
@@ -292,7 +296,7 @@ class _TraceReader:
         self._running: dict[int, int] = {}
         self._texts: dict[int, str] = {}
         self._stack_indexes: dict[int, int] = {}
-        self._events_left, self._entries_left = _EVENTS_CAP, _ENTRIES_CAP
+        self._events_left, self._entries_left = most_events, _ENTRIES_CAP
 
     def add(self, batches: Sequence[_Batch]) -> None:
         self._read_tables(batches)

@@ -14,7 +14,6 @@ from __future__ import annotations
 import math
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
-from difflib import get_close_matches
 from functools import cached_property
 from itertools import groupby, islice, pairwise
 from statistics import fmean, median, quantiles, stdev
@@ -383,6 +382,15 @@ class PathChange(NamedTuple):
         return 2 if self.measure == "order" else 4 if self.is_queueing else 0
 
 
+def _similarity(one: str, other: str) -> float:
+    """Return the share of adjacent character pairs that two names share (Dice coefficient).
+
+    "abcd" and "abce" share two of three pairs. Unlike difflib, this takes linear time.
+    """
+    shared = Counter(pairwise(one)) & Counter(pairwise(other))
+    return 2 * shared.total() / max(1, len(one) + len(other) - 2)
+
+
 def under_new_names(before: PathCosts, now: PathCosts) -> PathCosts:
     """Return the earlier paths, with the functions that moved named as they are now.
 
@@ -398,7 +406,9 @@ def under_new_names(before: PathCosts, now: PathCosts) -> PathCosts:
     added = sorted(new - old)
     for gone in old - new:
         same = [name for name in added if name.rpartition(".")[2] == gone.rpartition(".")[2]]
-        for name in get_close_matches(gone, same[:NAMESAKES_CAP], n=1, cutoff=SIMILAR_NAME):
+        scored = ((_similarity(gone, name), name) for name in same[:NAMESAKES_CAP])
+        similarity, name = max(scored, default=(0.0, ""))
+        if similarity >= SIMILAR_NAME:
             names[gone] = name
 
     def renamed(costs: Sequence[PlaceCost]) -> list[PlaceCost]:

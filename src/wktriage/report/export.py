@@ -85,8 +85,8 @@ def write(
         root = Path(temporary) / name_of(bundle)
         try:
             files = _copy(bundle, root)
-            if not bundle.exists("redaction.json"):
-                redaction.redact_tree(root)
+            # Even a bundle that says it is redacted may be older than a rule, or edited.
+            redaction.redact_tree(root)
             if key is not None:
                 _replace_ids(root, pseudonyms.Pseudonyms(key, _own_names(bundle)))
             manifest.reseal(root)
@@ -104,7 +104,9 @@ def write(
             private_files.write(archive, _packed(root))
         except OSError as error:
             raise private_files.failure(archive, error) from error
-    return Contents(packed, [file for file in files if not copy.exists(file)])
+    return Contents(
+        packed, [file for file in files if copy.exists(f"{file}.err") and not copy.exists(file)]
+    )
 
 
 def _copy(bundle: Bundle, root: Path) -> list[str]:
@@ -134,6 +136,10 @@ def _replace_ids(root: Path, names: pseudonyms.Pseudonyms) -> None:
         data = names.replace(file, _content(root, file))
         packed = file.endswith(".gz")
         (root / file).write_bytes(gzip.compress(data, _LEVEL, mtime=0) if packed else data)
+        # Users choose the names of standalone files, such as alice7731.log.
+        if file.startswith((f"{layout.PASTED}/", f"{layout.SCRAPES}/")):
+            path = root / file
+            path.rename(path.with_stem(names.text(path.stem)))
     (root / pseudonyms.NOTE_FILE).write_text(pseudonyms.NOTE + "\n")
 
 

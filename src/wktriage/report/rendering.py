@@ -12,7 +12,7 @@ from jinja2 import Environment, PackageLoader, StrictUndefined
 from markupsafe import Markup
 
 from wktriage.core.times import iso
-from wktriage.diagnosis.text import BEFORE_UNIT, clean, counted
+from wktriage.diagnosis.text import BEFORE_UNIT, clean, counted, worded
 
 CAP = 700
 PHONE_LINE_CHARACTERS = 28
@@ -28,7 +28,7 @@ def markdown(value: object) -> str:
 
     Nothing in it becomes a link or a mention, not even on GitHub.
     """
-    parts = _ACTIVE.split(clean(value, CAP))
+    parts = _ACTIVE.split(worded(value, CAP))
     # Odd parts are the matches of _ACTIVE.
     parts[1::2] = [f"`{part}`" for part in parts[1::2]]
     parts[::2] = [_SPECIAL.sub(lambda m: "\\" + m.group(), part) for part in parts[::2]]
@@ -82,7 +82,9 @@ def templates(kind: str) -> Environment:
     environment.policies["json.dumps_kwargs"] = {"sort_keys": True, "separators": (",", ":")}
     if kind == "html":
         environment.finalize = _unbroken
-    environment.filters.update(clean=clean, counted=counted, clock=clock, words=words)
+    environment.filters.update(
+        clean=clean, worded=worded, counted=counted, clock=clock, words=words
+    )
     environment.filters.update(md=markdown, code=code)
     return environment
 

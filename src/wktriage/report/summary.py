@@ -11,7 +11,7 @@ from jinja2 import TemplateError
 from wktriage.core.errors import UsageError
 from wktriage.core.model import Cited
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.text import clean
+from wktriage.diagnosis.text import worded
 from wktriage.report import rendering
 from wktriage.report.rendering import CAP
 from wktriage.report.source import NO_SOURCE, SourceCode
@@ -40,7 +40,7 @@ def reason_line(verdict: Verdict) -> str:
         text = reason["text"].rstrip(".") + (f" ({', '.join(locations)})" if locations else "")
         if parts and sum(map(len, parts)) + len(text) + len(end) > CAP - 60:
             break
-        parts.append(clean(text, CAP - 160))
+        parts.append(worded(text, CAP - 160))
     left = len(verdict["reasons"]) - len(parts)
     more = f"{left} more in verdict.json" if left else ""
     return "; ".join(filter(None, [*parts, more, end])) or "no cause was found"

@@ -19,13 +19,15 @@ from wktriage.diagnosis.advice import hard_stops, inputs, next_experiment
 from wktriage.diagnosis.decision import checks, symptom
 from wktriage.diagnosis.document import HardStop, Measurement, Verdict, WorthFixing
 from wktriage.diagnosis.reading import Reading, read
-from wktriage.diagnosis.text import clean
+from wktriage.diagnosis.text import clean, worded
 from wktriage.verdict import changes, critical_path
 from wktriage.verdict.wording import advice, deliveries, explanation, findings, gate, pasted
 from wktriage.verdict.wording.sentences import criteria, stated_value
 
 SCHEMA_VERSION: Final = 2
 _CITATION = frozenset(Citation("", "").as_dict())
+_SENTENCES = frozenset({"headline", "text", "action", "statement", "reason", "what", "why", "read"})
+"""The keys of a verdict whose values are our own wording. All other texts count as evidence."""
 MISMATCHES_LISTED = 20
 """Most differences from the manifest that a verdict lists."""
 
@@ -161,7 +163,7 @@ def _first_of(mismatches: Sequence[str]) -> list[str]:
     return [*mismatches[:MISMATCHES_LISTED], *([f"and {more} more"] if more > 0 else [])]
 
 
-def _plain(value: Any) -> Any:
+def _plain(value: Any, key: str = "") -> Any:
     """Return a copy for JSON, the same on any machine: rounded, finite, printable."""
     if isinstance(value, bool) or value is None or isinstance(value, int):
         return value
@@ -171,7 +173,7 @@ def _plain(value: Any) -> Any:
         if set(value) == _CITATION:
             # Unchanged, so that it can be compared with the file.
             return value
-        return {str(k): _plain(v) for k, v in value.items()}
+        return {str(k): _plain(v, k) for k, v in value.items()}
     if isinstance(value, (list, tuple)):
-        return [_plain(v) for v in value]
-    return clean(value)
+        return [_plain(v, key) for v in value]
+    return worded(value) if key in _SENTENCES else clean(value)

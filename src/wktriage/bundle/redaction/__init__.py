@@ -5,15 +5,22 @@ that WuKongIM and Go use. All others are replaced by a short keyed hash. In rows
 profiles, these are hidden: values of names such as "password", random-looking words, secrets found
 in the configuration, and unknown words in sentences about secrets. The names of Go's functions
 and files are kept.
+
+Whatever a user gives is opened inside :func:`input_scope`. The secrets of its configuration files
+and of the environment are then known to every redactor: in conversion, analysis and export.
 """
 
 from __future__ import annotations
 
 import gzip
+import io
 import re
-from collections.abc import Mapping
-from contextlib import suppress
+import shutil
+import tempfile
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager, suppress
 from functools import lru_cache, partial
+from itertools import islice
 from pathlib import Path
 from typing import Annotated, Final, Literal, TypedDict
 
@@ -22,7 +29,8 @@ from msgspec import Meta
 from wktriage.bundle import layout
 from wktriage.bundle.redaction import configuration, detection, vocabulary
 from wktriage.bundle.redaction.configuration import is_configuration
-from wktriage.bundle.redaction.redactor import NUMERALS, SERIES, Redactor
+from wktriage.bundle.redaction.redactor import INPUT_SECRETS, NUMERALS, SERIES, Redactor
+from wktriage.core import private_files
 from wktriage.core.declarations import Count
 from wktriage.core.text import HIDDEN
 from wktriage.profiles import execution_trace, pprof
@@ -30,16 +38,25 @@ from wktriage.profiles import execution_trace, pprof
 __all__ = [
     "HIDDEN",
     "Redactor",
+    "input_scope",
     "is_configuration",
     "learn",
+    "learn_input",
     "redact_output",
+    "redact_sentence",
     "redact_text",
     "redact_tree",
+    "without_input_secrets",
 ]
 
 SCHEMA_VERSION: Final = 1
 FILE_CAP = 256 << 20
 """Largest file that is redacted, in bytes; larger ones are left out of the bundle."""
+
+CONFIGS_CAP, CONFIG_CAP = 64, 1024 * 1024
+"""Limits for the configuration files searched for secrets: number of files, bytes of each."""
+
+_SETTINGS_FILE = re.compile(r"(?i)(?:\.(?:ya?ml|toml|conf|ini|env)|\benv\.txt)$")
 
 RULES = {
     "setting": "a value in the configuration that is not known to be harmless",
@@ -79,10 +96,61 @@ class Redactions(TypedDict):
     redactions: list[Redacted]
 
 
-@lru_cache(maxsize=4096)
+@contextmanager
+def input_scope() -> Iterator[None]:
+    """Hide the environment's secrets and those of :func:`learn_input` until the block ends."""
+    redactor = Redactor()
+    redactor.learn_environment()
+    token = INPUT_SECRETS.set(frozenset(redactor.known))
+    try:
+        yield
+    finally:
+        INPUT_SECRETS.reset(token)
+
+
+def learn_input(path: Path) -> None:
+    """Add the secrets of a configuration file, or of those in a folder, to the input's scope."""
+    files = (path / name for name, _ in layout.walk(path)) if path.is_dir() else [path]
+    redactor = Redactor()
+    for file in islice((f for f in files if _SETTINGS_FILE.search(f.name)), CONFIGS_CAP):
+        with suppress(OSError):
+            data = private_files.read(file, CONFIG_CAP, follow=file == path)
+            learn(file.name, _decoded(data or b""), redactor)
+    INPUT_SECRETS.set(frozenset(redactor.known))
+
+
+def without_input_secrets(line: bytes) -> bytes:
+    """Redact a line if it has a secret of the open input. This is fast enough for every line."""
+    if not (secrets := INPUT_SECRETS.get()):
+        return line
+    redactor = _knowing(secrets)
+    return _lines(line, redactor) if redactor.suspects_known(line) else line
+
+
 def redact_text(text: str, redactor: Redactor | None = None) -> str:
     """Return text from evidence with secrets redacted."""
-    return _lines(_encoded(text), redactor or Redactor()).decode("utf-8", "replace")
+    return _redacted(text, redactor, INPUT_SECRETS.get(), prose=True)
+
+
+def redact_sentence(text: str) -> str:
+    """Check a sentence of ours for secrets, in case that a value in it was not redacted.
+
+    Only known secrets, known formats and named values are hidden. Words are never guessed to be
+    secret, because the sentence or a quotation in it may well mention a password.
+    """
+    return _redacted(text, None, INPUT_SECRETS.get(), prose=False)
+
+
+@lru_cache(maxsize=1)
+def _knowing(secrets: frozenset[str]) -> Redactor:
+    return Redactor(secrets)
+
+
+@lru_cache(maxsize=4096)
+def _redacted(text: str, redactor: Redactor | None, secrets: frozenset[str], *, prose: bool) -> str:
+    # A redactor learns from what it reads, so a shared one would make results depend on the order.
+    redactor = redactor or Redactor(secrets, prose=prose)
+    return _lines(_encoded(text), redactor).decode("utf-8", "replace")
 
 
 def redact_output(output: bytes, command: str, environment: Mapping[str, str]) -> bytes:
@@ -143,6 +211,10 @@ def redact_tree(root: Path, redactor: Redactor | None = None) -> Redactions:
 
 def _rewrite(name: str, path: Path, redactor: Redactor) -> None:
     """Redact a file in place. Raises ValueError if it can't be searched."""
+    plain_text = path.suffix in (".log", ".txt", ".jsonl") and not is_configuration(name)
+    if plain_text and not execution_trace.HEADER.match(layout.content(path, 16) or b""):
+        _rewrite_log(path, redactor)
+        return
     data = layout.content(path, FILE_CAP + 1)
     if data is None or len(data) > FILE_CAP:
         raise ValueError("too large, or damaged")
@@ -155,9 +227,20 @@ def _rewrite(name: str, path: Path, redactor: Redactor) -> None:
     elif path.suffix == ".json":
         fresh = _encoded(redactor.line(_decoded(data)))
     else:
-        fresh = _lines(data, redactor)
+        fresh = b"".join(_lines(block, redactor) for block in layout.line_blocks(io.BytesIO(data)))
     if fresh != data:
         path.write_bytes(gzip.compress(fresh, 1, mtime=0) if path.suffix == ".gz" else fresh)
+
+
+def _rewrite_log(path: Path, redactor: Redactor) -> None:
+    """Redact a text in place, one block at a time. Raises ValueError if it is too large."""
+    if path.stat().st_size > FILE_CAP:
+        raise ValueError("too large")
+    with private_files.opened(path) as source, tempfile.TemporaryFile(dir=path.parent) as fresh:
+        fresh.writelines(_lines(block, redactor) for block in layout.line_blocks(source))
+        fresh.seek(0)
+        with path.open("wb") as out:
+            shutil.copyfileobj(fresh, out)
 
 
 def _lines(data: bytes, redactor: Redactor) -> bytes:

@@ -90,7 +90,7 @@ def webhook_tokens(text: str, name: str) -> Iterator[Span]:
                 yield segment.span()
 
 
-def _named(text: str) -> Iterator[Span]:
+def _named(text: str, *, prose: bool) -> Iterator[Span]:
     """Yield values of names such as "password", and unknown words in sentences about secrets."""
     position, mentions_secret = 0, False
     while match := _NAME.search(text, position):
@@ -130,7 +130,7 @@ def _named(text: str) -> Iterator[Span]:
         if vocabulary.is_secret(name, hidden):
             yield begins, ends
             mentions_secret, position = mentions_secret or strong, ends
-    if mentions_secret:
+    if mentions_secret and prose:
         yield from _odd(text)
 
 
@@ -212,20 +212,21 @@ def _masked(frame: re.Match[str]) -> str:
 
 
 def find(
-    text: str, known: Mapping[str, str], name: str = "", nested: int = 0
+    text: str, known: Mapping[str, str], name: str = "", nested: int = 0, *, prose: bool = True
 ) -> Iterator[tuple[int, int, str]]:
     """Yield start, end and rule of each secret in a text.
 
     ``known`` maps the first characters of each known secret to all of it, in lower case. ``name``
-    is the field or setting that contains the text.
+    is the field or setting that contains the text. With ``prose``, the unknown words of a sentence
+    that mentions a secret count as secrets.
     """
     yield from ((*span, "known-secret") for span in _known(text, known))
     text = _FRAME.sub(_masked, text)
     yield from ((*span, "form") for span in webhook_tokens(text, name))
     yield from ((*m.span("value"), "form") for form in _FORMS for m in form.finditer(text))
     yield from ((*span, "form") for span in _random(text, name))
-    yield from ((*span, "named-value") for span in _named(text))
+    yield from ((*span, "named-value") for span in _named(text, prose=prose))
     if nested < _NESTED and _ESCAPED.search(text):
         meant, places = _unescaped(text)
-        for start, end, rule in find(meant, known, name, nested + 1):
+        for start, end, rule in find(meant, known, name, nested + 1, prose=prose):
             yield places[start], places[end], rule

@@ -9,9 +9,12 @@ import base64
 import hmac
 import itertools
 import json
+import os
 import re
 from collections import Counter
 from collections.abc import Iterable
+from contextvars import ContextVar
+from functools import lru_cache
 from typing import Any
 
 from wktriage.bundle.redaction import detection, vocabulary
@@ -29,8 +32,11 @@ TEXT_CAP = 1 << 16
 LONG_NUMBER = re.compile(r"\d{8,}")
 """A secret number of this length is hidden everywhere: a counter hardly ever has the same value."""
 
-MAX_CACHED_TEXTS = 100_000
-"""Most harmless texts that are kept in memory; a node has about 6 000 series."""
+CACHE_BYTES = 16 << 20
+"""Memory for texts that are known to be harmless. The 6 000 series of a node take 1.5 MB."""
+
+INPUT_SECRETS: ContextVar[frozenset[str]] = ContextVar("input_secrets", default=frozenset())
+"""The secrets of the input that is open. Every redactor knows them, so no caller can omit them."""
 
 NUMERALS = b"0123456789.e+-\n"
 ENVIRONMENTS = frozenset({"node_env", "environment", "env"})
@@ -40,6 +46,7 @@ _LABEL = re.compile(r'([A-Za-z_]\w*)="((?:[^"\\]|\\.)*+)"')
 SERIES = re.compile(rf"[A-Za-z_:][\w:]*\{{(?:{_LABEL.pattern},?|(?!))*+\}} ")
 
 
+@lru_cache(maxsize=1024)
 def _writings(secret: str) -> dict[str, str]:
     """Return the encodings of a secret (plain, hex, base64, ...) by their first characters."""
     data = secret.encode("utf-8", "replace")
@@ -58,8 +65,14 @@ def _writings(secret: str) -> dict[str, str]:
 class Redactor:
     """Removes secrets from a bundle; a secret found in one file is removed from all."""
 
-    def __init__(self, secrets: Iterable[str] = (), key: bytes = b"") -> None:
-        """Start with known secrets, and a key for hashes; without a key, there are no hashes."""
+    def __init__(
+        self, secrets: Iterable[str] = (), key: bytes = b"", *, prose: bool = True
+    ) -> None:
+        """Start with known secrets, and a key for hashes; without a key, there are no hashes.
+
+        With ``prose``, a sentence that mentions a secret loses all of its unknown words.
+        """
+        self._prose, self._cached_bytes = prose, 0
         self.counts: Counter[str] = Counter()
         self.known: set[str] = set()
         self.written: dict[str, str] = {}
@@ -69,6 +82,15 @@ class Redactor:
         # What was searched in vain since the last secret was learnt: lines, series and values.
         self.harmless: set[bytes | tuple[str, str]] = set()
         self._know(word for word in map(str.strip, secrets) if len(word) >= 4)
+        self._know(INPUT_SECRETS.get())
+
+    def learn_environment(self) -> None:
+        """Remember the secrets in the WK_ variables of this process."""
+        for name, value in os.environ.items():
+            if name.startswith("WK_") and vocabulary.is_secret_setting(name, value):
+                self.learn(value, named=True)
+                if len(value) >= 4 and not vocabulary.is_known(value):
+                    self._know([value.strip()])
 
     def learn(self, value: str, *, named: bool) -> None:
         """Remember a value from the configuration, to hide it in all files.
@@ -89,7 +111,7 @@ class Redactor:
             self.known.add(secret)
             self.harmless.clear()
             self.written |= _writings(secret)
-            self._heads = [head.encode("utf-8", "replace") for head in self.written]
+            self._heads += [head.encode("utf-8", "replace") for head in _writings(secret)]
 
     def text(self, text: str, name: str = "") -> str:
         """Redact a text, which is the value of ``name``. A long text is truncated."""
@@ -99,7 +121,9 @@ class Redactor:
         if (name, text) in self.harmless:
             return text
         suspect = self.suspects(text.encode("utf-8", "replace"))
-        spans = sorted(detection.find(text, self.written, name)) if suspect else []
+        spans = (
+            sorted(detection.find(text, self.written, name, prose=self._prose)) if suspect else []
+        )
         if not spans:
             self.remember([(name, text)])
         pieces, done = [], 0
@@ -113,7 +137,11 @@ class Redactor:
 
     def suspects(self, data: bytes) -> bool:
         """Return whether text may contain a secret: a fast test for the common case."""
-        return any(map(data.lower().__contains__, self._heads)) or detection.suspicious(data)
+        return self.suspects_known(data) or detection.suspicious(data)
+
+    def suspects_known(self, data: bytes) -> bool:
+        """Return whether text contains the start of a known secret, in any of its encodings."""
+        return bool(self._heads) and any(map(data.lower().__contains__, self._heads))
 
     def suspects_numbers(self, data: bytes) -> bool:
         """Return whether a known secret may reach into a number at the end of a line."""
@@ -122,9 +150,12 @@ class Redactor:
 
     def remember(self, harmless: Iterable[bytes | tuple[str, str]]) -> None:
         """Note what has no secret, so that it isn't searched again."""
-        if len(self.harmless) > MAX_CACHED_TEXTS:
+        if self._cached_bytes > CACHE_BYTES:
             self.harmless.clear()
-        self.harmless.update(harmless)
+            self._cached_bytes = 0
+        for text in harmless:
+            self.harmless.add(text)
+            self._cached_bytes += 100 + len(text if isinstance(text, bytes) else text[1])
 
     def line(self, line: str) -> str:
         """Redact a line of evidence: JSON, a Prometheus series or text."""

@@ -114,8 +114,9 @@ next:
 codes:
   - '(?:passw\w*|pwd|secret|pin|otp|(?:pass|time|sms|login|auth|access|security|verification).?code)\Z|[密口码]|подтвержд'
   - '(?:join|api|access|auth|admin|manager|refresh).?(?:token|key)\Z'
-# Short ids.
+# Short ids, and the names of signals.
 ids:
+  - '(?-i:SIG(?:ABRT|ALRM|BUS|CHLD|FPE|HUP|ILL|INT|KILL|PIPE|QUIT|SEGV|STOP|SYS|TERM|TRAP|USR[12]|XCPU|XFSZ))'
   - '[a-z]{1,2}\d{1,6}|(?-i:[A-Z]{2,5}\d{1,2})|(?:debug|node|worker|sim|slot|shard|sha|base|http|utf)\d{1,3}'
 # What no secret looks like, as regular expressions.
 plain:

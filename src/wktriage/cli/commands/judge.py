@@ -19,13 +19,14 @@ from wktriage.cli.arguments import (
     DIRECTORY,
     EVIDENCE,
     JSON,
+    budget_options,
     bundle_of,
     directory,
     moment,
     reference_bundle,
 )
 from wktriage.cli.output import say
-from wktriage.core import budget, commands, git, paths, settings
+from wktriage.core import commands, git, paths, settings
 from wktriage.core.errors import UsageError
 from wktriage.core.suggestions import did_you_mean
 from wktriage.diagnosis import verdict_files
@@ -67,20 +68,7 @@ COMPARISONS = 30
 @JSON
 @click.option("--out", type=directory, help="Write verdict.json, summary.md, report.html there.")
 @click.option("--runs-dir", type=directory, default=paths.runs_dir, help="Default: runs/.")
-@click.option(
-    "--budget-seconds",
-    type=click.FloatRange(min=1),
-    default=budget.SECONDS,
-    show_default=True,
-    help="CPU time for reading the bundle.",
-)
-@click.option(
-    "--budget-mb",
-    type=click.FloatRange(min=10),
-    default=budget.MEGABYTES,
-    show_default=True,
-    help="Memory for reading the bundle.",
-)
+@budget_options()
 def classify(
     bundle: Sequence[Path],
     prometheus: str | None,
@@ -95,8 +83,6 @@ def classify(
     as_json: bool,
     out: Path | None,
     runs_dir: Path,
-    budget_seconds: float,
-    budget_mb: float,
 ) -> int:
     """Judge evidence that was collected before.
 
@@ -139,8 +125,8 @@ def classify(
         reference_bundle(reference) if reference else nullcontext() as other,
     ):
         run = folder if folder.parent == runs_dir else run
-        evidence = Bundle.open(folder, budget.Budget(budget_seconds, budget_mb))
-        usual = Bundle.open(other, budget.Budget(budget_seconds, budget_mb)) if other else None
+        evidence = Bundle.open(folder)
+        usual = Bundle.open(other) if other else None
         if usual and (refused := comparability.refusals(usual, evidence)):
             named = reference if usual.topology.pasted else usual.bundle_id
             raise UsageError(f"{named} can't be the reference. {refused[0]}")
@@ -249,6 +235,7 @@ def _write(
     "--cause", "element", metavar="NAME", help="Show only this cause, even if it doesn't hold."
 )
 @JSON
+@budget_options()
 def explain(bundle: Sequence[Path], everything: bool, element: str | None, as_json: bool) -> int:
     """Show how the verdict on BUNDLE was found.
 

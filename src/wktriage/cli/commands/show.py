@@ -10,7 +10,15 @@ import click
 
 from wktriage.bundle import openmetrics
 from wktriage.bundle.bundle import Bundle
-from wktriage.cli.arguments import CASES, DIRECTORY, EVIDENCE, RUN, bundle_of, evidence_path
+from wktriage.cli.arguments import (
+    CASES,
+    DIRECTORY,
+    EVIDENCE,
+    RUN,
+    budget_options,
+    bundle_of,
+    evidence_path,
+)
 from wktriage.cli.output import say
 from wktriage.core import private_files
 from wktriage.core.errors import UsageError
@@ -19,10 +27,14 @@ from wktriage.core.tables import aligned
 from wktriage.incidents.run_names import LATEST, run_path
 from wktriage.request import scenarios
 
+EXPORT_SECONDS = 600.0
+"""An export rewrites every line and analyzes the run twice, so it needs more than a verdict."""
+
 
 @click.command("open")
 @RUN(metavar="[BUNDLE | FILE... | CASE]", nargs=-1, type=str)
 @CASES(type=DIRECTORY)
+@budget_options()
 def open_command(bundle: Sequence[str], cases_dir: Path) -> None:
     """Open the report of a run or a case in your browser.
 
@@ -96,6 +108,7 @@ def _write_reports(run: Path, more: Sequence[Path]) -> Path:
 @click.option("--keep-ids", is_flag=True, help="Don't replace ids and client addresses.")
 @click.option("--with-source", is_flag=True, help="Keep source lines and commit subjects.")
 @click.option("--metrics", is_flag=True, help="Print the metrics instead, as OpenMetrics.")
+@budget_options(EXPORT_SECONDS)
 def export_command(
     bundle: Sequence[Path], out: Path | None, keep_ids: bool, with_source: bool, metrics: bool
 ) -> None:

@@ -12,7 +12,7 @@ from wktriage.bundle import layout
 from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.signature import signer
-from wktriage.cli.arguments import BUNDLE, PATH
+from wktriage.cli.arguments import BUNDLE, PATH, budget_options, within_budget
 from wktriage.cli.output import say
 from wktriage.core import private_files
 from wktriage.diagnosis import verdict_files
@@ -36,6 +36,7 @@ SHOWN = 200
     show_default=True,
     help="File of allowed signers, as ssh-keygen reads it.",
 )
+@budget_options()
 def verify(bundle: Path, signature: Path | None, allowed_signers: Path) -> int:
     """Check that a bundle is unchanged and its verdict is right.
 
@@ -45,7 +46,7 @@ def verify(bundle: Path, signature: Path | None, allowed_signers: Path) -> int:
     makes of it.
     Exit codes: 0 everything matches, 3 something doesn't.
     """
-    with opened(bundle) as directory:
+    with within_budget(), opened(bundle) as directory:
         allowed = allowed_signers.expanduser()
         by, why = signer(directory, signature, allowed) if signature else (None, "")
         evidence = Bundle.open(directory)

@@ -8,7 +8,7 @@ from typing import Any
 from wktriage.bundle.readers.jsonl import exact_sum
 from wktriage.diagnosis.decision import rules
 from wktriage.diagnosis.document import StageTime, Times, Verdict
-from wktriage.diagnosis.text import clean, counted, join, show
+from wktriage.diagnosis.text import clean, counted, join, show, worded
 from wktriage.report.text.verdict_text import percent
 
 SHARES = {
@@ -43,7 +43,7 @@ def lines(verdict: Verdict) -> list[str]:
         found += [f"  {text}" for text in failures(breakdown)]
     if verdict["walk"]:
         found += ["", "How the cause was found:"]
-        found += [f"  {n}. {clean(step['text'])}" for n, step in enumerate(verdict["walk"], 1)]
+        found += [f"  {n}. {worded(step['text'])}" for n, step in enumerate(verdict["walk"], 1)]
     rule = verdict["decided_by"]
     found += ["", f'Decided by the rule "{rule.replace("_", " ")}": {rules.reasons()[rule]}']
     return found

@@ -16,7 +16,7 @@ from wktriage.core.yaml_files import read_mapping
 from wktriage.diagnosis.document import Criterion
 from wktriage.diagnosis.predicates import OPERATORS
 from wktriage.diagnosis.signals.growth import Forecast
-from wktriage.diagnosis.text import clean, join, show
+from wktriage.diagnosis.text import join, show, worded
 from wktriage.verdict.wording import templates
 
 PLURALS = {
@@ -76,7 +76,7 @@ class SentenceContext:
 
     def text(self, template: str) -> str:
         """Return the text of a sentence, even if a signal in it is unknown or zero."""
-        text = clean(templates.compiled(template).render(self._variables(template)))
+        text = worded(templates.compiled(template).render(self._variables(template)))
         # The name of a node keeps its small letter at the start of a sentence; "the nodes" doesn't.
         if template.startswith("{{ nodes }}") and not self.nodes:
             return text[:1].upper() + text[1:]
