@@ -14,14 +14,14 @@ import pytest
 from tests.support import incidents
 from tests.support.incidents import copied, in_full, recorded, wktriage
 from tools.accuracy import score
-from tools.stress import robustness
-from tools.stress.robustness import RENAME, Trial
+from tools.stress import all_clear, robustness
+from tools.stress.robustness import EMPTY, FREEZE, FREEZE_LATE, RENAME, RESET, Trial
 
 from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.paths import PROJECT
 from wktriage.diagnosis import signals
-from wktriage.diagnosis.decision import checks
+from wktriage.diagnosis.decision import checks, requirements
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.signals import families
 from wktriage.diagnosis.signals.catalogue import sources
@@ -291,3 +291,38 @@ def test_variants_that_were_once_judged_wrongly(name: str, target: str, damage: 
     assert finding.mistake == ""
     # Or the damage did not reach the verdict.
     assert finding.answer.cause != finding.whole.cause
+
+
+ONCE_HEALTHY = {
+    "own_stack": [
+        (DELIVERED, RESET, True),
+        (all_clear.MESSAGE_COUNTERS, FREEZE, False),
+        ("wukongim_", FREEZE_LATE, False),
+        ("logs/*/{node}.log", EMPTY, True),
+    ],
+    "gate": [("wukongim_", FREEZE, False)],
+    "script": [("logs/*/{node}.log", "drop", False)],
+}
+"""Damage that used to pass, by input: the target, the kind, and whether it is on one node."""
+
+
+@pytest.mark.parametrize("name", ONCE_HEALTHY)
+def test_stale_or_empty_evidence_is_not_healthy(name: str) -> None:
+    def choose(trials: list[Trial]) -> list[Trial]:
+        return [t for t in trials if (t.target, t.damage, t.one_node) in ONCE_HEALTHY[name]]
+
+    outcomes = [outcome for outcome, _ in all_clear.run(name, choose)]
+    assert outcomes == [all_clear.REFUSED] * len(ONCE_HEALTHY[name])
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("name", all_clear.INPUTS)
+def test_only_optional_evidence_may_be_damaged_in_a_healthy_run(name: str) -> None:
+    results = all_clear.run(name, lambda trials: random.Random(name).sample(trials, 20))
+    assert {outcome for outcome, _ in results} - {all_clear.OPTIONAL} == {all_clear.REFUSED}
+
+
+def test_each_kind_of_input_and_each_required_check_is_stressed() -> None:
+    assert requirements.REQUIRED.keys() <= all_clear.INPUTS.keys()
+    stressed = {check for check, _, _ in all_clear.EVIDENCE}
+    assert all(required <= stressed for required in requirements.REQUIRED.values())

@@ -101,6 +101,7 @@ class Node:
         logs.mkdir(parents=True, exist_ok=True)
         for name in ("app", "warn", "error"):
             (logs / f"{name}.log").touch()
+        os.write(1, b"WuKongIM is ready\n")
         self._rate, self._since = 0.0, 0.0
         self._series = self._recorded = list(_series(recording, factor))
         self._factor = factor

@@ -8,7 +8,8 @@ with garbage, on one node and on all. A verdict may become less sure or inconclu
 run must not exit 0, a healthy one must not fail, and no wrong cause may be likely.
 
 The damage is that of a collection gone wrong: the manifest matches the files, and does not help.
-Ctrl-C prints the totals so far.
+Ctrl-C prints the totals so far. ``tools.stress.all_clear`` uses the same trials to check that a
+healthy run of each kind stops being healthy when its evidence is frozen, reset, emptied or removed.
 """
 
 from __future__ import annotations
@@ -33,12 +34,15 @@ from itertools import groupby
 from pathlib import Path
 from typing import Any, NamedTuple
 
+import msgspec
+
 from tools.accuracy import score
 from wktriage.bundle import archive, layout
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.readers.prom import Histogram, Scrape
+from wktriage.bundle.readers.prom import Histogram, Point, Scrape
 from wktriage.core.budget import Budget
 from wktriage.core.categories import ABSTAIN, HEALTHY
+from wktriage.core.json_files import parse_object
 from wktriage.core.model import Citation
 from wktriage.core.paths import PROJECT
 from wktriage.core.times import parse_time
@@ -50,6 +54,11 @@ RENAME = "rename"
 DAMAGES = (RENAME, "drop", "truncate", "garbage")
 LINES = ("lose lines", "double lines", "shuffle lines")
 """More kinds of damage, which --damage selects."""
+
+FREEZE, FREEZE_LATE, RESET, EMPTY = "freeze", "freeze late", "reset", "empty"
+STALE = (FREEZE, FREEZE_LATE, RESET, EMPTY)
+"""Counters freeze at the start or in the middle of the window, fall to zero in its middle, or are
+zero throughout. An emptied file has no bytes."""
 
 SUBSYSTEMS = ("", "channel", "delivery", "gateway", "storage")
 METRICS = (*sorted(set(FAMILIES)), *(f"wukongim_{name}" for name in SUBSYSTEMS))
@@ -77,6 +86,8 @@ _PARSED: Mapping[str, str | tuple[str, ...]] = {
 _DESCRIBING = (layout.MANIFEST, "window.json", "topology.json")
 """Nodes and window come from these, so all other files are read again."""
 
+_COUNT = re.compile(rb'("(?:messages_sent|sent|send_acknowledged|acknowledged|received)": ?)(\d+)')
+
 PLAIN_KEEPS = re.compile(
     r"(env\.txt|git\.txt|compose-config\.yml|docker-stats\.jsonl|(logs|pprof)/.*"
     r"|metrics/node\d+\.prom(\.err)?)$"
@@ -92,7 +103,7 @@ CONFIDENT = 0.7
 
 @dataclass(frozen=True)
 class Trial:
-    """A damage to a recording. ``target`` is in METRICS or FILES.
+    """A damage to a recording. ``target`` is a glob of files, or prefixes of metrics with spaces.
 
     ``one_node`` limits it to the node at fault, or to the first one.
     """
@@ -102,14 +113,23 @@ class Trial:
     damage: str
     one_node: bool = False
 
+    @property
+    def families(self) -> tuple[str, ...]:
+        """How the names of the damaged metric families begin; empty if the target is files."""
+        return () if re.search("[./]", self.target) else tuple(self.target.split())
+
 
 class Answer(NamedTuple):
-    """What a verdict says. ``cause`` is the name of a known one, a function, or ""."""
+    """What a verdict says. ``cause`` is the name of a known one, a function, or "".
+
+    ``unchecked`` are the checks that it lists as not passed.
+    """
 
     category: str
     cause: str
     nodes: tuple[str, ...]
     confidence: float
+    unchecked: frozenset[str] = frozenset()
 
     @classmethod
     def from_bundle(cls, bundle: Bundle) -> Answer:
@@ -118,7 +138,8 @@ class Answer(NamedTuple):
         found = reading.decision.diagnosis
         place = (found.code.frame.declaration or found.code.frame.file) if found.code else ""
         cause = found.cause.element if found.cause else place
-        return cls(found.category, cause, found.nodes, reading.decision.confidence)
+        unchecked = frozenset(gap.check for gap in reading.decision.observed.gaps)
+        return cls(found.category, cause, found.nodes, reading.decision.confidence, unchecked)
 
 
 @dataclass(frozen=True)
@@ -207,13 +228,18 @@ class _Recording:
         whole = self.bundle
         nodes = (self.whole.nodes or whole.nodes)[:1] if trial.one_node else whole.nodes
         changes = self._changes(trial, nodes, source)
-        if not changes:
+        if not (changes or self._has_counters(trial, nodes)):
             return None
         with _replaced(whole.root, changes):
             try:
                 return Answer.from_bundle(self._variant(trial, nodes, list(changes)))
             except Exception as exc:  # noqa: BLE001 (any exception is the finding)
                 return Answer("", repr(exc), (), 0.0)
+
+    def _has_counters(self, trial: Trial, nodes: Sequence[str]) -> bool:
+        """Return whether the trial changes parsed metrics, which is faster than changing files."""
+        scrapes = filter(None, map(Metrics.from_bundle(self.bundle).after, nodes))
+        return any(name.startswith(trial.families) for each in scrapes for name in each.families)
 
     def _changes(
         self, trial: Trial, nodes: Sequence[str], source: random.Random
@@ -248,8 +274,8 @@ class _Recording:
             kept: object = whole.once(name, _nothing)
             if kept is not None and not any(file.startswith(origin) for file in changed):
                 bundle.once(name, partial(whole.once, name, _nothing))
-        if trial.damage == RENAME:
-            scrapes = _Scrapes(bundle, self.parsed, renamed=trial.target, on=nodes)
+        if trial.families:
+            scrapes = _Scrapes(bundle, self.parsed, trial=trial, on=nodes)
         else:
             scrapes = _Scrapes(bundle, self.parsed, damaged=changed)
         bundle.once("metrics", lambda: scrapes)
@@ -257,29 +283,46 @@ class _Recording:
 
 
 class _Scrapes(Metrics):
-    """Scrapes from a cache, but for ``damaged`` files. Some nodes lack the ``renamed`` families."""
+    """Scrapes from a cache, but for ``damaged`` files. A ``trial`` changes metrics ``on`` nodes."""
 
     def __init__(
         self,
         bundle: Bundle,
         parsed: dict[object, Any],
         damaged: Sequence[str] = (),
-        renamed: str = "",
+        trial: Trial | None = None,
         on: Sequence[str] = (),
     ) -> None:
         super().__init__(bundle)
         self._parsed, self._damaged = parsed, damaged
-        self._renamed, self._on = renamed, on
+        self._targets, self._damage = (trial.families, trial.damage) if trial else ((), "")
+        self._on = on
 
     def _load(self, rel: str, wanted: Sequence[str]) -> Scrape | None:
         if rel in self._damaged:
             return super()._load(rel, wanted)
         scrape: Scrape | None = self._cached(rel, partial(super()._load, rel, wanted))
-        keys = "|".join(map(self.bundle.metrics_key, self._on))
-        if scrape is None or not self._on or not re.search(rf"/({keys})\b", rel):
+        node = next(
+            (n for n in self._on if re.search(rf"/{self.bundle.metrics_key(n)}\b", rel)), ""
+        )
+        if scrape is None or not node:
             return scrape
-        left = {f: p for f, p in scrape.families.items() if not f.startswith(self._renamed)}
-        return replace(scrape, families=left)
+        families = {f: p for f, p in scrape.families.items() if not f.startswith(self._targets)}
+        if self._damage != RENAME:
+            for family in scrape.families.keys() - families.keys():
+                families[family] = self._stale(node, scrape, family)
+        return replace(scrape, families=families)
+
+    def _stale(self, node: str, scrape: Scrape, family: str) -> list[Point]:
+        """Return the series of a family after they were frozen, reset or emptied."""
+        intact = self._cached("intact", partial(_Scrapes, self.bundle, self._parsed))
+        *earlier, _ = intact.scrapes(node, family) or [scrape]
+        unharmed = earlier[: {EMPTY: 0, FREEZE: 1}.get(self._damage, (len(earlier) + 1) // 2)]
+        if any(each is scrape for each in unharmed):
+            return scrape.points(family)
+        if unharmed and self._damage != RESET:
+            return list(unharmed[-1].points(family))
+        return [msgspec.structs.replace(point, value=0.0) for point in scrape.points(family)]
 
     def histogram(self, node: str, family: str, labels: Labels) -> Histogram | str:
         """Return a histogram; computing them is most of the time of a verdict."""
@@ -302,7 +345,7 @@ class _Scrapes(Metrics):
             return True
         # The start time and the node's id say which scrapes to compare.
         needed = (family, STARTED, ACTIVE)
-        return node in self._on and any(name.startswith(self._renamed) for name in needed)
+        return node in self._on and any(name.startswith(self._targets) for name in needed)
 
     def _cached(self, key: object, compute: Callable[[], Any]) -> Any:
         if key not in self._parsed:
@@ -332,12 +375,29 @@ def _replaced(root: Path, changes: Mapping[str, bytes | None]) -> Iterator[None]
 def hurt(data: bytes, trial: Trial, source: random.Random) -> bytes | None:
     """Return the contents of a file after the damage, None if it is dropped."""
     if trial.damage == RENAME:
-        return data.replace(trial.target.encode(), b"renamed")
+        return re.sub("|".join(trial.families).encode(), b"renamed", data)
+    if trial.damage in STALE:
+        return b"" if trial.damage == EMPTY else _stale(data, trial.damage)
     if trial.damage in LINES:
         return b"".join(_lines(data.splitlines(keepends=True), trial.damage, source))
     if trial.damage == "truncate":
         return data[: source.randrange(len(data))]
     return None if trial.damage == "drop" else source.randbytes(min(len(data), 200_000))
+
+
+def _stale(data: bytes, damage: str) -> bytes:
+    """Return JSON whose counts of messages are frozen or reset. A history of events just stops."""
+    lines = data.splitlines(keepends=True)
+    counting = [at for at, line in enumerate(lines) if _COUNT.search(line)]
+    if not counting:
+        unharmed = lines[: 1 if damage == FREEZE else len(lines) // 2]
+        return b"".join(lines[len(unharmed) :] if damage == RESET else unharmed + lines[-1:])
+    # A report has each count only once, so it can only stay at zero.
+    is_report = parse_object(data) is not None
+    start = 0 if is_report else counting[0 if damage == FREEZE else len(counting) * 3 // 5]
+    kept = {} if is_report or damage == RESET else dict(_COUNT.findall(lines[start]))
+    rest = _COUNT.sub(lambda count: count[1] + kept.get(count[1], b"0"), b"".join(lines[start:]))
+    return b"".join(lines[:start]) + rest
 
 
 def _lines(lines: list[bytes], damage: str, source: random.Random) -> list[bytes]:

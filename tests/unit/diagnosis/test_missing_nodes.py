@@ -11,6 +11,7 @@ from tests.support import signalfakes
 from tests.support.recorded import NODES, T0, Scenario, at, gateway
 from tests.support.verdictfakes import verdict_with
 
+from wktriage.diagnosis.decision import requirements
 from wktriage.report.text.verdict_text import IMPACTS, impact
 from wktriage.verdict.judging import judge
 
@@ -113,3 +114,10 @@ def test_nodes_that_gave_up_waiting_for_a_dead_one_are_not_blamed() -> None:
     waiting = {"node_never_up": True, "node_exited": True}
     nodes = {node: waiting | {"node_stopped_at_end": node == "wk-node2"} for node in NODES}
     assert signalfakes.diagnose(signalfakes.run(nodes)).nodes == ("wk-node2",)
+
+
+def test_a_required_check_that_never_ran_has_not_passed(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setitem(requirements.REQUIRED, "attached", {"gate_files"})
+    assert judge(attached(tmp_path, {}).bundle())["category"] == "insufficient_evidence"

@@ -18,7 +18,14 @@ from itertools import pairwise, permutations
 from wktriage.bundle.readers.prom import Scrape
 from wktriage.core.model import SignalSet
 from wktriage.diagnosis.signals import metrics
-from wktriage.diagnosis.signals.message_counts import COUNTERS, Cut, SeriesSum, restarted, time_of
+from wktriage.diagnosis.signals.message_counts import (
+    COUNTERS,
+    Cut,
+    NodeCounts,
+    SeriesSum,
+    restarted,
+    time_of,
+)
 from wktriage.diagnosis.signals.metrics import Metrics
 
 MIN_INTERVAL_SECONDS = 5.0
@@ -120,9 +127,15 @@ def intervals(scrapes: Metrics, cuts: Sequence[Cut], *, resampled: bool) -> list
     parts = [
         Interval(scrapes, first, last)
         for first, last in pairwise([*spaced, cuts[-1]])
-        if not (resampled and any(first[node].values == last[node].values for node in last))
+        if not (resampled and any(_is_repeated(first[node], last[node]) for node in last))
     ]
     return [Interval(scrapes, cuts[0], cuts[-1]), *parts]
+
+
+def _is_repeated(first: NodeCounts, last: NodeCounts) -> bool:
+    """Return whether two readings are the same scrape: not even the node's CPU time has grown."""
+    before, after = (_values(SeriesSum(metrics.CPU), each.scrape) for each in (first, last))
+    return before == after and (bool(before) or first.values == last.values)
 
 
 def _far_apart(first: Cut, last: Cut) -> bool:
