@@ -27,8 +27,10 @@ causes:
     # more than that, or if anything else is late, they are slow besides.
     # The share is a lower bound: 0.86 and more in runs of unchanged code.
     when: >-
-      seen(gate_hot_over_p99 > 0.01) and gate_hot_creating_share >= 0.75 and gate_creation_mean <= 0.75
-      and gate_hot_over_p999 <= 0.01 and gate_cold_over_p99 <= 0.01 and gate_sync_over_p99 <= 0.01
+      (seen(gate_hot_over_p99 > 0.01) or seen(gate_hot_over_p95 > 0.05))
+      and gate_hot_creating_share >= 0.75 and gate_creation_mean <= 0.75
+      and not seen(gate_hot_over_p999 > 0.01) and gate_cold_over_p99 <= 0.01
+      and (gate_sync_over_p99 <= 0.01 or gate_sync_over_p95 <= 0.05)
       and send_errors == 0 and recv_errors == 0 and achieved_rate_ratio >= 0.9 and gate_drained == true
     category: {capacity: cold_start}
     message:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from pathlib import Path
 
@@ -9,9 +10,12 @@ import pytest
 from tests.support import incidents
 from tests.support.incidents import copied, recorded
 
+from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
+from wktriage.core.versions import PRESENCE_RECOVERY
 from wktriage.diagnosis.signals.deliveries import read_deliveries
 from wktriage.trials import flaws
+from wktriage.verdict.judging import verdict_of
 
 
 def test_a_planted_repetition_fails_the_run_and_every_search() -> None:
@@ -42,6 +46,15 @@ def test_routes_lost_in_a_restart_are_told_beside_it() -> None:
     assert routes["back"]
     assert {"restarted", "routes"} <= {reason["rule"] for reason in verdict["reasons"]}
     assert verdict["signals"]["deliveries_lost_ratio"]["value"] is None
+
+
+def test_a_server_that_rebuilds_routes_still_fails_by_lost_deliveries(tmp_path: Path) -> None:
+    file = copied("routes-at-start", tmp_path / "run") / "topology.json"
+    topology = json.loads(file.read_text()) | {"capabilities": [PRESENCE_RECOVERY.name]}
+    file.write_text(json.dumps(topology))
+    manifest.reseal(file.parent)
+    verdict = verdict_of(file.parent)
+    assert (verdict["category"], verdict["deliveries"]["missing_routes"]) == ("delivery_path", None)
 
 
 def test_a_gauge_that_is_behind_at_the_start_is_no_outage(tmp_path: Path) -> None:

@@ -6,6 +6,7 @@ submitSendBatchLane whose holder sleeps. They are trimmed to the files and metri
 
 from __future__ import annotations
 
+import hashlib
 import json
 import re
 import shutil
@@ -23,6 +24,9 @@ from tests.support.wrappings import FIXTURES
 from wktriage.bundle import gate, manifest
 from wktriage.bundle.archive import gathered
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.files import EvidenceFiles
+from wktriage.bundle.readers import gate as gate_reader
+from wktriage.core import versions
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis import scrapes
 from wktriage.diagnosis.document import Verdict
@@ -78,6 +82,7 @@ def test_a_green_run_is_healthy_although_it_misses_our_own_limit(green: Bundle) 
     verdict = judge(green)
     assert float(verdict["signals"]["send_server_latency_mean"]["value"] or 0) > 0.25
     assert (verdict["category"], verdict["gate"]["at_fault"]) == ("healthy", "nobody")
+    assert verdict["signals"]["deliveries_repeated_ratio"]["value"] is None, "its load is unknown"
     screens.assert_as_read("gate-green", screen.verdict_rows(verdict))
 
 
@@ -149,8 +154,99 @@ def test_a_red_gate_without_a_sign_is_neither_healthy_nor_blamed_on_creating_cha
     assert "create" not in [step["name"] for step in verdict["walk"]]
 
 
+def account(green: Bundle, tmp_path: Path, *edits: Edit) -> gate_reader.GateRun:
+    """Return what the gate says about the green run after these edits to its files."""
+    edit(Path(shutil.copytree(green.root / "gate", tmp_path / "gate")), *edits)
+    run = gate_reader.read(EvidenceFiles(tmp_path))
+    assert run is not None
+    return run
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        ("report/final.json", "operator_stop", "product_failure"),
+        ("report/final.json", '"unexpected_exit": false', '"unexpected_exit": true'),
+        ("report/qualification.json", '"terminal": false', '"outcome": "harness_invalid"'),
+        ("logs/coordinator.log", "operator_stop", "product_failure"),
+        ("local-step.json", 'interrupted": false', 'interrupted": true'),
+        ("local-step.json", 'io_evidence_complete": true', 'io_evidence_complete": false'),
+        ("evidence/process*", "worker-2\ttrue", "worker-2\tfalse"),
+    ],
+)
+def test_a_failure_in_any_file_counts(change: Edit, green: Bundle, tmp_path: Path) -> None:
+    assert account(green, tmp_path, change).failure
+
+
+def test_a_loss_that_only_the_log_has_is_a_contradiction(green: Bundle, tmp_path: Path) -> None:
+    run = account(green, tmp_path, ("logs/coordinator.log", '"losses":0', '"losses":2'))
+    assert gate_reader.COORDINATOR_LOG in run.contradicting_files()
+
+
+def limits(operation: str, **milliseconds: int) -> Edit:
+    text = json.dumps({name: limit * 10**6 for name, limit in milliseconds.items()})
+    return "report/*", rf'("{operation}": )\{{\s*"p99"[^}}]*\}}', rf"\1{text}"
+
+
+def seal(folder: Path) -> None:
+    """Write the gate's list of checksums again."""
+    (folder / gate.CHECKSUMS).unlink()
+    files = {file.relative_to(folder): file.read_bytes() for file in folder.rglob("*.*")}
+    lines = (f"{hashlib.sha256(data).hexdigest()}  {name}\n" for name, data in files.items())
+    (folder / gate.CHECKSUMS).write_text("".join(lines))
+
+
+@pytest.mark.parametrize(("limit", "category"), [(1000, "healthy"), (400, "cold_start")])
+def test_a_current_gate_run_is_judged_by_its_p95(limit: int, category: str, folder: Path) -> None:
+    """Its server rebuilds presence routes, and its folder has files that we don't read."""
+    nested = '"latency_gate": {"schema_version": "wukongim/chat-lifecycle-latency-gate/v3"},'
+    family = versions.PRESENCE_RECOVERY.families[0]
+    recovery = f"# HELP {family} x\n# TYPE {family} gauge\n{family} 0\n"
+    edit(
+        folder,
+        ("report/*", "report/v4", "report/v11"),
+        ("report/*", "thresholds/v1", "thresholds/v5"),
+        ("report/*", '"AboveP99"', '"AboveP95"'),
+        ("report/*", r'"verdict": \{', rf"\g<0>{nested}"),
+        limits("hot_sendack", p95=limit),
+        limits("sync", p95=1000, p999=3000),
+        ("metrics/node-*", r"(expiry_index_routes\{.*) \d+", r"\1 9"),
+        ("metrics/node-*", r"wukongim_presence_expiry_total\{.*\n", rf"\g<0>{recovery}"),
+    )
+    (folder / "report/w.json").write_text('{"schema":"wukongim/chat-lifecycle-worker-evidence/v3"}')
+    (folder / "evidence/runner.json").write_text('{"$schema": "https://example.org/runner/v2"}')
+    seal(folder)
+    verdict = judged(folder)
+    met = {row["signal"]: row["met"] for row in verdict["scenario"]["success_criteria"]}
+    assert verdict["category"] == category
+    assert (met["gate_hot_over_p95"], met["gate_sync_over_p95"]) == (limit == 1000, True)
+    assert met.keys().isdisjoint(("gate_hot_over_p99", "gate_hot_over_p999", "gate_sync_over_p99"))
+
+
+def test_reports_v4_to_v12_are_known() -> None:
+    stated = "wukongim/chat-lifecycle-report/v{}".format
+    assert [n for n in range(3, 14) if versions.is_unknown_gate_format(stated(n))] == [3, 13]
+
+
+def test_a_report_that_lost_a_limit_is_damaged(green: Bundle, tmp_path: Path) -> None:
+    run = account(green, tmp_path, limits("hot_sendack", p999=1000))
+    assert run.flaws[gate_reader.FINAL] == "damaged"
+
+
+def test_a_limit_inside_a_bucket_needs_the_gates_own_count(green: Bundle, tmp_path: Path) -> None:
+    inside = limits("hot_sendack", p95=600, p999=1000)
+    assert account(green, tmp_path / "uncounted", inside).share_over_limit("hot") is None
+    counted = r'\g<0>,"hot_latency":{"limit_nanos":600000000,"above_limit":%d}'
+    cuts = [
+        ("logs/coordinator.log", f'"cut":"{kind}"', counted % count)
+        for kind, count in (("qualification", 10), ("terminal", 14))
+    ]
+    run = account(green, tmp_path, inside, *cuts)
+    assert run.share_over_limit("hot") == 4 / run.latencies("hot").count
+
+
 def newer(file: Path) -> None:
-    edit(file.parent, (file.name, r"/v\d", "/v9"))
+    edit(file.parent, (file.name, r"/v\d+", "/v99"))
 
 
 def cut_off(file: Path) -> None:

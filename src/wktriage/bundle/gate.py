@@ -19,6 +19,7 @@ from wktriage.bundle import foreign, layout
 from wktriage.bundle.files import FILES_CAP, SIZE_CAP, EvidenceFiles
 from wktriage.bundle.readers import gate, prom
 from wktriage.bundle.readers.gate import ALLOWED_SHARES, LATENCY_CRITERIA, Flaw
+from wktriage.core import versions
 from wktriage.core.errors import UsageError
 from wktriage.core.json_files import write_object
 from wktriage.core.times import parse_time
@@ -37,21 +38,6 @@ DEFAULT_THROUGHPUT_PERCENT = 90
 _REPORTS = (gate.RESULT, gate.FINAL, gate.WARMED_UP)
 _ALWAYS_WRITTEN = (gate.COORDINATOR_LOG, gate.TIMELINE, gate.IDENTITY, gate.CONTINUITY)
 _MARKS = (gate.RESULT, gate.FINAL, gate.IDENTITY, gate.CONTINUITY)
-_KNOWN_FORMATS = {
-    "wukongim/chat-lifecycle-diagnostic-status/v1",
-    "wukongim/chat-lifecycle-graceful-stop-status/v1",
-    "wukongim/chat-lifecycle-local-evidence/v1",
-    "wukongim/chat-lifecycle-local-step/v1",
-    "wukongim/chat-lifecycle-measured-host-overlap/v1",
-    "wukongim/chat-lifecycle-report/v4",
-    "wukongim/chat-lifecycle-threshold-pprof-status/v1",
-    "wukongim/chat-lifecycle-thresholds/v1",
-    "wukongim/chat-lifecycle-unified-timeline/v1",
-    "wukongim/chat-lifecycle-worker-cut-query/v1",
-    "wukongim.chat_lifecycle.run_start/v1",
-    "wukongim.local_threshold_pprof/v1",
-}
-"""The formats that the gate's files state, as of WuKongIM b249d3a61."""
 _STATED_FORMAT = re.compile(
     r'(?:schema|schema_version|threshold_version)(?:": ?"|\t)([^"\n]+)["\n]'
 )
@@ -131,7 +117,7 @@ def to_bundle(folder: Path, runs_dir: Path) -> Path | None:
             work,
             (start, end),
             [api_node(number, layout.LOAD_TOOL, f"node-{number}") for number in NODE_IDS],
-            scenario=_scenario(gate.typed(files.read_json(gate.RESULT), gate.GateResult)),
+            scenario=_scenario(files),
             code=(commit, identity.get("wukongim_binary_sha256")),
         )
     return bundle
@@ -209,21 +195,33 @@ def _flaws(files: EvidenceFiles, needed: Iterable[str]) -> dict[str, list[str]]:
 
 
 def _is_newer(files: EvidenceFiles, file: str) -> bool:
-    """Return whether a file states an unknown format, or is a whole report that states none."""
+    """Return whether a file states an unknown format, or is a report without a known one."""
     if not file.endswith((".json", ".tsv")):
         return False
     stated = set(_STATED_FORMAT.findall(files.read_text(file, 1 << 16) or ""))
     report = files.read_json(file) if file in _REPORTS else None
-    unstated = report is not None and report.keys().isdisjoint(("schema", "schema_version"))
-    return unstated or bool(stated - _KNOWN_FORMATS)
+    if report is not None:
+        name = str(report.get("schema_version", report.get("schema"))).rpartition("/v")[0]
+        if name not in versions.GATE_FORMATS:
+            return True
+    return any(map(versions.is_unknown_gate_format, stated))
 
 
-def _scenario(result: gate.GateResult | None) -> scenarios.Scenario:
+def _scenario(files: EvidenceFiles) -> scenarios.Scenario:
     """Return the gate's criteria, as ``wkbench report local-chat-lifecycle-step`` applies them."""
+    result = gate.typed(files.read_json(gate.RESULT), gate.GateResult)
+    reports = (
+        gate.typed(files.read_json(f), gate.GateReport) for f in (gate.FINAL, gate.WARMED_UP)
+    )
+    report = next(filter(None, reports), None)
     throughput = result.minimum_throughput_percent if result else DEFAULT_THROUGHPUT_PERCENT
     criteria = [
         *((name, "==", 0) for name in ("send_errors", "recv_errors", "gate_failed_operations")),
-        *((name, "<=", ALLOWED_SHARES[limit]) for name, (_, limit) in LATENCY_CRITERIA.items()),
+        *(
+            (name, "<=", ALLOWED_SHARES[percentile])
+            for name, (operation, percentile) in LATENCY_CRITERIA.items()
+            if percentile in gate.limited_percentiles(report, operation)
+        ),
         ("achieved_rate_ratio", ">=", throughput / 100),
         ("gate_latency_breaches", "==", 0),
         ("gate_drained", "==", True),

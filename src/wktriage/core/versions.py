@@ -53,7 +53,12 @@ PRESENCE_RECOVERY = Capability(  # beta.12
     "presence_recovery",
     "rebuilds missing presence routes on demand",
     markers=("presence.(*AuthorityRecovery)", "wukongim_presence_recovery_"),
-    families=("wukongim_presence_recovery_queued_calls",),
+    # Recovery has had metrics of its own only since beta.25. The second family is unrelated, but it
+    # is newer than recovery, and beta.24 exports it from the start.
+    families=(
+        "wukongim_presence_recovery_queued_calls",
+        "wukongim_conversation_read_stage_duration_seconds",
+    ),
 )
 CAPABILITIES = (PRESENCE_RECOVERY,)
 
@@ -62,3 +67,36 @@ CAPABILITIES = (PRESENCE_RECOVERY,)
 
 
 # -- Reports of WuKongIM's gate -------------------------------------------------------------------
+
+GATE_FORMATS = {
+    "wukongim/chat-lifecycle-local-evidence": range(1, 2),
+    "wukongim/chat-lifecycle-local-step": range(1, 2),
+    # b249d3a61 writes v4, and beta.25 writes v8 by default. The sections that we read are the same.
+    "wukongim/chat-lifecycle-report": range(4, 13),
+    "wukongim/chat-lifecycle-thresholds": range(1, 7),
+}
+"""The formats of the gate's files that we read, each with the versions that we understand."""
+
+GATE_DIAGNOSTICS = (
+    "wukongim/chat-lifecycle-",
+    "wukongim.chat_lifecycle.",
+    "wukongim.local_threshold_pprof",
+)
+"""How the names of the gate's other formats begin. We don't read these, so any version will do."""
+
+GATE_PERCENTILES = {
+    # Reports v9 to v11 limit the p95 instead of the p99. In v10 and v11, that is the only limit.
+    "hot": (("p99", "p999"), ("p95", "p999"), ("p95",)),
+    "cold": (("p99", "p999"),),
+    # Reports v10 and v11 limit the p95.
+    "sync": (("p99", "p999"), ("p95", "p999")),
+}
+"""For each operation, the sets of percentiles that a report may limit, default first."""
+
+
+def is_unknown_gate_format(stated: str) -> bool:
+    """Return whether a format such as "wukongim/NAME/v2" is WuKongIM's, but unknown to us."""
+    name, _, version = stated.rpartition("/v")
+    if name in GATE_FORMATS:
+        return version not in map(str, GATE_FORMATS[name])
+    return stated.startswith(("wukongim/", "wukongim.")) and not stated.startswith(GATE_DIAGNOSTICS)

@@ -23,6 +23,7 @@ from wktriage.core.errors import InfraError
 from wktriage.core.json_files import parse_object
 from wktriage.core.times import iso, utc_now
 from wktriage.core.topology import Topology, Url
+from wktriage.core.versions import PRESENCE_RECOVERY
 from wktriage.request.request import Request
 from wktriage.run.planning import ready_timeout
 from wktriage.stack import drivers
@@ -122,6 +123,8 @@ def spec(
     lead, begin_at = topology.lead == host, settings.get("begin_at")
     # wkbench measures by its own clock, so its window can't wait.
     may_wait = topology.data_root is not None and not request.start_at_once and not request.load
+    # Such a server only rebuilds a route when a message needs it, so waiting gains nothing.
+    may_wait = may_wait and not PRESENCE_RECOVERY.is_present(topology.capabilities)
     document = {
         "schema_version": 1,
         "run_id": request.bundle_id,

@@ -37,6 +37,7 @@ from wktriage.core.errors import InfraError, TriageError
 from wktriage.core.json_files import write_object
 from wktriage.core.private_files import PRIVATE_DIRECTORY, directory
 from wktriage.core.times import iso, parse_time
+from wktriage.core.versions import PRESENCE_RECOVERY
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.signals import (
     accounting,
@@ -430,7 +431,9 @@ class Watch:
         """Evaluate a node's scrape after it was stored."""
         node, file = name.split("/")[2:]
         moment, text = int(file.split(".")[0]) / 1000, gzip.decompress(packed)
-        scrape = prom.parse(text, FAMILIES, name, NEEDLES, self._series)
+        scrape = prom.parse(
+            text, (*FAMILIES, *PRESENCE_RECOVERY.families), name, NEEDLES, self._series
+        )
         then, before = self._scrapes.get(node, (moment, scrape))
         missing = families.missing(FAMILIES, scrape, text, before)
         # One scrape alone may have caught a first message halfway.

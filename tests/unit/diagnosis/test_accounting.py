@@ -7,6 +7,8 @@ from dataclasses import replace
 
 import pytest
 
+from wktriage.bundle.readers.prom import Scrape
+from wktriage.core.versions import PRESENCE_RECOVERY
 from wktriage.diagnosis.signals import presence
 from wktriage.diagnosis.signals.accounting import Delays, MessageAccount, Traffic, account_for
 from wktriage.diagnosis.signals.message_counts import SERIES, NodeCounts
@@ -133,6 +135,27 @@ def test_a_backlog_is_late_and_not_lost(step: str, gauge: str) -> None:
     assert found(cluster.set([40], **{gauge: 100}).account()) == []
 
 
+@pytest.mark.parametrize("times", [(10, 20), (0, 10), (10, 20, 30)])
+def test_pending_deliveries_that_are_written_later_are_only_late(times: tuple[int, ...]) -> None:
+    cluster = Cluster()
+    for time in times:
+        behind = cluster.values[time]["2"]["written"] - 600
+        cluster.set([time], "2", written=behind, received=behind, pending=600)
+    account = cluster.account()
+    assert (found(account), account.write_delays) == ([], {"1": 0, "2": 3, "3": 0})
+
+
+def test_deliveries_that_stay_pending_are_lost() -> None:
+    cluster = Cluster().plant("written", -0.02).add(pending=4)
+    assert found(cluster.account()) == [("written", -0.02, None)]
+
+
+def test_a_surplus_under_an_unknown_load_is_duplicates_unless_users_have_several_devices() -> None:
+    cuts = Cluster().plant("bound", 1).cuts()
+    assert found(account_for(cuts, None, Delays(), one_device=True)) == [("bound", 1, None)]
+    assert found(account_for(cuts, None, Delays())) == []
+
+
 def test_an_absent_user_or_a_steady_queue_excuses_no_more_than_it_holds() -> None:
     always = range(0, 50, 10)
     absent = Cluster().set(always, "1", connections=99, routes=99).plant("bound", -0.005)
@@ -221,6 +244,23 @@ def test_the_worst_outage_of_routes_is_found_with_its_end() -> None:
     outage = presence.find_outage(cluster.cuts())
     assert outage is not None
     assert (outage.users, outage.share, outage.first_seen, outage.back) == (30, 0.1, 20, 40)
+
+
+def test_steady_reconnects_neither_mask_missing_routes_nor_look_like_them() -> None:
+    assert presence.find_outage(Cluster().add(opened=4).set([20, 30], routes=96).cuts()) is None
+    outage = presence.find_outage(Cluster().add(opened=4).set([20, 30], "2", routes=15).cuts())
+    assert outage is not None
+    assert (outage.users, outage.first_seen, outage.back) == (61, 20, 40)
+
+
+@pytest.mark.parametrize("family", PRESENCE_RECOVERY.families)
+@pytest.mark.parametrize("lost", [0, 0.02])
+def test_watch_only_reports_losses_if_the_server_rebuilds_routes(family: str, lost: float) -> None:
+    recent = RecentDeliveries(len(NODES), seconds=60)
+    for cut in Cluster().set([20, 30, 40], routes=70).plant("written", -lost).cuts():
+        for node, counts in cut.items():
+            recent.add(node, replace(counts, scrape=Scrape("", {family: []})))
+    assert bool(recent.trouble) is bool(lost)
 
 
 def test_users_who_just_connected_lack_no_route() -> None:

@@ -19,6 +19,7 @@ from msgspec import Meta, Struct
 from wktriage.bundle import layout
 from wktriage.bundle.files import EvidenceFiles
 from wktriage.bundle.readers.prom import EMPTY, Histogram
+from wktriage.core import versions
 from wktriage.core.json_files import parse_object
 from wktriage.core.times import parse_time
 
@@ -32,13 +33,15 @@ Flaw = Literal["missing", "damaged", "newer"]
 Operation = Literal["hot", "cold", "sync"]
 """Sends to a loaded channel, sends that create or load theirs, and a login's conversation sync."""
 OPERATIONS: tuple[Operation, ...] = ("hot", "cold", "sync")
-ALLOWED_SHARES = {"p99": 0.01, "p999": 0.001}
+ALLOWED_SHARES = {"p95": 0.05, "p99": 0.01, "p999": 0.001}
 """The share of the operations that may take longer than the limit of each percentile."""
 LATENCY_CRITERIA: Mapping[str, tuple[Operation, str]] = {
+    "gate_hot_over_p95": ("hot", "p95"),
     "gate_hot_over_p99": ("hot", "p99"),
     "gate_hot_over_p999": ("hot", "p999"),
     "gate_cold_over_p99": ("cold", "p99"),
     "gate_cold_over_p999": ("cold", "p999"),
+    "gate_sync_over_p95": ("sync", "p95"),
     "gate_sync_over_p99": ("sync", "p99"),
     "gate_sync_over_p999": ("sync", "p999"),
 }
@@ -68,6 +71,11 @@ class GateResult(Struct):
     acknowledged: _Count
     harness_failure_reason: _Word = ""
     operator_interrupted: bool = False
+    storage_evidence_complete: bool = True
+    host_io_evidence_complete: bool = True
+    product_metrics_complete: bool = True
+    process_continuity_complete: bool = True
+    timeline_evidence_complete: bool = True
 
 
 class Latencies(Struct):
@@ -105,14 +113,27 @@ class Messages(Struct):
 
 
 class _PercentileLimits(Struct):
-    p99: _Count
-    p999: _Count
+    """Limits in nanoseconds. A percentile without a limit is zero or left out."""
+
+    p95: _Count = 0
+    p99: _Count = 0
+    p999: _Count = 0
+
+    @property
+    def percentiles(self) -> tuple[str, ...]:
+        return tuple(name for name in ALLOWED_SHARES if getattr(self, name))
 
 
 class _LatencyLimits(Struct):
     hot: _PercentileLimits = msgspec.field(name="hot_sendack")
     cold: _PercentileLimits
     sync: _PercentileLimits
+
+    def __post_init__(self) -> None:
+        # A limit that got lost must not turn into a criterion that is not checked.
+        for operation, known in versions.GATE_PERCENTILES.items():
+            if getattr(self, operation).percentiles not in known:
+                raise ValueError(f"unknown limits for {operation}")
 
 
 class _Thresholds(Struct):
@@ -133,9 +154,14 @@ class _Lifecycle(Struct):
     reheat_latency: Latencies
 
 
-class _CountedOverLimits(Struct, rename={"p99": "AboveP99", "p999": "AboveP999"}):
-    p99: _Count
+class _CountedOverLimits(
+    Struct, rename={"p95": "AboveP95", "p99": "AboveP99", "p999": "AboveP999"}
+):
+    """Operations above each limit. Go may leave out a count of zero."""
+
     p999: _Count
+    p99: _Count = 0
+    p95: _Count = 0
 
 
 class _Sync(Struct):
@@ -195,10 +221,26 @@ class GateReport(Struct):
         }[name]
 
 
+def limited_percentiles(report: GateReport | None, operation: Operation) -> tuple[str, ...]:
+    """Return the percentiles that have a limit, the lowest first; the default without a report."""
+    if report is None:
+        return versions.GATE_PERCENTILES[operation][0]
+    limits: _PercentileLimits = getattr(report.thresholds.latency, operation)
+    return limits.percentiles
+
+
+class HotLatency(Struct):
+    """How many hot sends took longer than the limit of their lowest limited percentile."""
+
+    limit_nanos: _Count
+    above_limit: _Count
+
+
 class _LoggedCut(Struct):
     at: str
     cut: str
     messages: Messages
+    hot_latency: HotLatency | None = None
 
 
 class Cut(NamedTuple):
@@ -208,6 +250,7 @@ class Cut(NamedTuple):
     time: float
     kind: str
     messages: Messages
+    hot_latency: HotLatency | None
 
 
 class Ending(NamedTuple):
@@ -256,6 +299,9 @@ class GateRun:
                 yield f"{RESULT} names the failure {result.harness_failure_reason}"
             if result.operator_interrupted or not result.qualification_reached:
                 yield f"{RESULT} says that the run ended early"
+            parts = (name for name in result.__struct_fields__ if name.endswith("_complete"))
+            if not all(getattr(result, name) for name in parts):
+                yield f"{RESULT} says that its evidence is incomplete"
         if self.final and self.final.verdict.outcome not in _GOOD_OUTCOMES:
             yield f"{FINAL} says {self.final.verdict.outcome or 'nothing about the outcome'}"
         if self.warmed_up and self.warmed_up.verdict.outcome not in ("", *_GOOD_OUTCOMES):
@@ -289,23 +335,51 @@ class GateRun:
         measured = 2 * timed >= acknowledged and last.received > first.received
         return [] if measured else [FINAL, WARMED_UP]
 
-    def limit(self, operation: Operation, percentile: str) -> float | None:
-        """Return a limit of the gate in seconds; None without any report."""
+    def limit(self, operation: Operation, percentile: str = "") -> float | None:
+        """Return a limit in seconds, by default that of the lowest percentile that has one.
+
+        Returns None if there is no report, or if the percentile has no limit.
+        """
         if (report := self.final or self.warmed_up) is None:
             return None
-        return int(getattr(getattr(report.thresholds.latency, operation), percentile)) / NANOSECONDS
+        limits = getattr(report.thresholds.latency, operation)
+        return int(getattr(limits, percentile or limits.percentiles[0])) / NANOSECONDS or None
 
-    def share_over_limit(self, operation: Operation, percentile: str) -> float | None:
-        """Return the share (0 to 1) of :meth:`latencies` above a limit; None if it is unknown."""
+    def share_over_limit(self, operation: Operation, percentile: str = "") -> float | None:
+        """Return the share (0 to 1) of :meth:`latencies` above a :meth:`limit`; None if unknown.
+
+        A limit may lie inside a bucket, as 600 ms does between 400 ms and 1 s. The histogram then
+        only gives a range, and the gate's own count is used unless it is below that range.
+        """
+        percentile = percentile or limited_percentiles(self.final, operation)[0]
         observed, limit = self.latencies(operation), self.limit(operation, percentile)
-        if not (self.final and observed and limit):
+        if not (observed and limit):
             return None
-        if operation != "sync":
-            return (observed.share_above(limit) or 0.0) if limit in dict(observed.buckets) else None
-        # No bucket ends at the syncs' limit of 3 s, so the gate counts them by itself.
-        over: int = getattr(self.final.sync.thresholds, percentile)
-        over -= getattr(self.warmed_up.sync.thresholds, percentile) if self.warmed_up else 0
-        return over / max(1, observed.count) if 0 <= over <= observed.count else None
+        least = round((observed.share_above(limit) or 0.0) * observed.count)
+        most = sum(count for upper, count in observed.buckets if upper > limit)
+        over = self._counted_over_limit(operation, percentile)
+        if over is None and least == most:
+            over = least
+        return (
+            over / max(1, observed.count)
+            if over is not None and least <= over <= observed.count
+            else None
+        )
+
+    def _counted_over_limit(self, operation: Operation, percentile: str) -> int | None:
+        """Return the gate's own count of the operations above a limit, if it keeps one."""
+        if operation == "sync" and self.final:
+            before = getattr(self.warmed_up.sync.thresholds, percentile) if self.warmed_up else 0
+            return int(getattr(self.final.sync.thresholds, percentile) - before)
+        logged = {
+            cut.kind: cut.hot_latency.above_limit
+            for cut in self.cuts
+            if operation == "hot" and cut.hot_latency
+            if cut.hot_latency.limit_nanos / NANOSECONDS == self.limit(operation, percentile)
+        }
+        if "terminal" not in logged or (self.warmed_up and "qualification" not in logged):
+            return None
+        return logged["terminal"] - logged.get("qualification", 0)
 
     def latencies(self, name: str) -> Histogram | None:
         """Return the clients' latencies after the warm-up; all of them if the run ended within it.
@@ -385,7 +459,7 @@ def _cuts(bundle: EvidenceFiles) -> Iterator[Cut]:
     for number, line in bundle.grep(in_bundle(COORDINATOR_LOG), b"worker_status_cut"):
         logged = typed(parse_object(line), _LoggedCut)
         if logged and (time := parse_time(logged.at)):
-            yield Cut(number, time, logged.cut, logged.messages)
+            yield Cut(number, time, logged.cut, logged.messages, logged.hot_latency)
 
 
 def _ending(bundle: EvidenceFiles) -> Ending | None:

@@ -1761,6 +1761,13 @@ signals:
     source: pprof/
 
   # WuKongIM's own gate
+  - name: gate_hot_over_p95
+    title: hot sends over their p95 limit
+    unit: "share"
+    scope: cluster
+    meaning: >-
+      Sends to a channel that the gate takes for loaded, after the gate's warm-up; 0 without any
+    source: gate/
   - name: gate_hot_over_p99
     title: hot sends over their p99 limit
     unit: "share"
@@ -1788,6 +1795,13 @@ signals:
     scope: cluster
     meaning: >-
       Sends that create or load their channel, after the gate's warm-up; 0 without any
+    source: gate/
+  - name: gate_sync_over_p95
+    title: conversation syncs over their p95 limit
+    unit: "share"
+    scope: cluster
+    meaning: >-
+      Syncs at a login, after the gate's warm-up; 0 without any
     source: gate/
   - name: gate_sync_over_p99
     title: conversation syncs over their p99 limit

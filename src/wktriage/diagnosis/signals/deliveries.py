@@ -79,7 +79,7 @@ def _read(ctx: Context) -> Deliveries:
     )
     # The last scrape of a node that is gone still has its users, but the others took its slots.
     complete = cuts if all(ctx.metrics.after(node) for node in ctx.nodes) else cuts[:-1]
-    outage = presence.find_outage(complete)
+    outage = presence.find_outage(complete, ctx.bundle.topology.capabilities)
     # The gate repeats a send that times out. It is then acknowledged twice, but delivered once.
     gate_run = gate.read(ctx.bundle)
     account = None
@@ -208,6 +208,8 @@ def _unrouted(ctx: Context) -> Found:
     cuts, _, outage = read_deliveries(ctx.bundle, ctx)
     if outage is None:
         if any(map(presence.lacks_routes, cuts[1:])):
+            if presence.is_rebuilt_on_demand(cuts, ctx.bundle.topology.capabilities):
+                return "this server only rebuilds a missing route when a message needs it"
             return "missing routes can't be told from users who have just connected"
         known = cuts and None not in (total(cuts[-1], "routes"), total(cuts[-1], "connections"))
         return Seen(0, cite_counts(ctx.bundle, cuts[-1], "routes")) if known else {}
@@ -222,7 +224,9 @@ def _unrouted(ctx: Context) -> Found:
 @of_run("routes_explain_loss", why="the presence routes were not scraped on every node")
 def _explained(ctx: Context) -> Found:
     """Return whether users without a presence route account for the lost deliveries."""
-    _, account, outage = read_deliveries(ctx.bundle, ctx)
+    cuts, account, outage = read_deliveries(ctx.bundle, ctx)
+    if presence.is_rebuilt_on_demand(cuts, ctx.bundle.topology.capabilities):
+        return Seen(False, cite_counts(ctx.bundle, cuts[-1], "connections"))
     if outage is None:
         explained = False
     elif account is None or not account.lost:

@@ -40,6 +40,13 @@ def _count_above(observed: Histogram, seconds: float) -> float:
     return (observed.share_above(seconds) or 0.0) * observed.count
 
 
+def _count_slow(run: GateRun, operation: gate.Operation) -> float:
+    """Return how many operations were above their lowest limit, or a lower bound for that."""
+    observed = run.latencies(operation) or EMPTY
+    counted = (run.share_over_limit(operation) or 0.0) * observed.count
+    return counted or _count_above(observed, run.limit(operation) or 0.0)
+
+
 @of_gate(*LATENCY_CRITERIA, why=_NO_REPORT)
 def _over_limits(ctx: Context, run: GateRun, _node: str) -> Found:
     return {
@@ -47,6 +54,8 @@ def _over_limits(ctx: Context, run: GateRun, _node: str) -> Found:
             run.share_over_limit(operation, percentile),
             _cite(ctx, f"/latency/{_HISTOGRAM_KEYS[operation]}/count"),
         )
+        if percentile in gate.limited_percentiles(run.final, operation)
+        else "the gate has no limit for this percentile"
         for name, (operation, percentile) in LATENCY_CRITERIA.items()
     }
 
@@ -55,15 +64,14 @@ def _over_limits(ctx: Context, run: GateRun, _node: str) -> Found:
 def _at_clients(ctx: Context, run: GateRun, _node: str) -> Found:
     """Return the clients' share of slow sends, mean latency, and time outside the servers.
 
-    Slow is above the gate's limit for the p99. Times are per attempt, like the servers' own.
+    Slow is above the gate's limit for the p95 or p99. Times are per attempt, like the servers' own.
     """
     hot, cold, unwritten, unanswered = map(
         run.latencies, ("hot", "cold", "unwritten", "unanswered")
     )
     if not (hot and cold and unwritten and unanswered and unanswered.mean):
         return {}
-    slow = _count_above(hot, run.limit("hot", "p99") or 0.0)
-    slow += _count_above(cold, run.limit("cold", "p99") or 0.0)
+    slow = _count_slow(run, "hot") + _count_slow(run, "cold")
     mean, inside = (unwritten.mean or 0.0) + unanswered.mean, ctx.number("send_server_latency_mean")
     cites = _cite(ctx, "/latency/send_write_to_ack/sum_nanos")
     return {
@@ -210,9 +218,9 @@ def _hot_creations(ctx: Context, run: GateRun, _node: str) -> Found:
     created = sum((each for each in by_node if not isinstance(each, str)), EMPTY)
     cites = [c for n in ctx.nodes for c in ctx.metrics.cite_histogram(n, APPEND_STAGE, labels)[:1]]
     found = {"gate_creation_mean": Seen(created.mean, cites)}
-    hot, cold, limit = run.latencies("hot"), run.latencies("cold"), run.limit("hot", "p99")
+    hot, cold, limit = run.latencies("hot"), run.latencies("cold"), run.limit("hot")
     answered = (ctx.number("sendack_rate") or 0.0) * (ctx.number("window_seconds") or 0.0)
-    if hot and cold and limit and answered and (slow_hot := _count_above(hot, limit)):
+    if hot and cold and limit and answered and (slow_hot := _count_slow(run, "hot")):
         # Servers and clients have other buckets. Each bound is lowered, so that every cold send
         # with a slow creation is subtracted.
         bound = _bound_up_to(created, limit)

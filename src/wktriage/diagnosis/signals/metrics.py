@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 
 from wktriage.bundle.readers import prom
 from wktriage.bundle.readers.prom import Histogram, Point, Scrape
+from wktriage.core import versions
 from wktriage.core.durations import parse_duration
 from wktriage.core.model import Citation
 from wktriage.diagnosis.signals import families
@@ -86,6 +87,9 @@ FAMILIES = (
 """Families that are read from the scrapes before and after the window. Never use the channel_
 copies of the channelv2_ families: one of them is exported, but always empty."""
 
+_AT_ENDS = (*FAMILIES, ADMISSIONS, *versions.PRESENCE_RECOVERY.families)
+"""All families that are parsed there, including those that a server need not have."""
+
 NEEDLES = {
     ADMISSIONS: b'pool="reactor_0",priority="low"',  # Only the timer's ticks have this priority.
     EFFECT_ITEMS: b"_sum{",
@@ -156,10 +160,10 @@ class Metrics:
         return scrape if scrape.last_family else None
 
     def _before(self, node: str) -> Scrape | None:
-        return self._load(self.file(node, before=True), (*FAMILIES, ADMISSIONS))
+        return self._load(self.file(node, before=True), _AT_ENDS)
 
     def _after(self, node: str) -> Scrape | None:
-        return self._own(node, self._load(self.file(node), (*FAMILIES, ADMISSIONS)))
+        return self._own(node, self._load(self.file(node), _AT_ENDS))
 
     def _own(self, node: str, scrape: Scrape | None) -> Scrape | None:
         """Return the scrape, or None if another node answered at this node's address."""

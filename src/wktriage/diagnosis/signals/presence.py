@@ -1,12 +1,13 @@
 """Finds connected users without a presence route, who get no deliveries.
 
 The leader of a slot keeps the routes of that slot's users in memory. A new leader starts without
-any, and a route only comes back with its client's next heartbeat.
+any, and a route only comes back with its client's next heartbeat. Newer servers rebuild a missing
+route when a message needs it, so on those only the account of the deliveries shows a loss.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Container, Sequence
 from math import inf
 from typing import NamedTuple
 
@@ -14,8 +15,9 @@ import msgspec
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import jsonl
+from wktriage.core import versions
 from wktriage.diagnosis.signals.accounting import RECONNECT_SECONDS
-from wktriage.diagnosis.signals.message_counts import Cut, time_of, total
+from wktriage.diagnosis.signals.message_counts import Cut, NodeCounts, time_of, total
 
 CLUSTER_VIEWS = "cluster.jsonl"
 
@@ -75,6 +77,16 @@ class _View(msgspec.Struct):
     slots: list[_Slot]
 
 
+def is_rebuilt_on_demand(cuts: Sequence[Cut], capabilities: Container[str] = ()) -> bool:
+    """Return whether all nodes rebuild missing routes, by their ``capabilities`` or metrics."""
+
+    def rebuilds(counts: NodeCounts) -> bool:
+        families = counts.scrape.families if counts.scrape else ()
+        return versions.PRESENCE_RECOVERY.is_present(capabilities, families)
+
+    return any(all(map(rebuilds, cut.values())) for cut in cuts)
+
+
 def lacks_routes(cut: Cut) -> bool:
     """Return whether a reading has clearly fewer routes than connections, for whatever reason."""
     routes, connections = total(cut, "routes"), total(cut, "connections") or 0.0
@@ -109,11 +121,14 @@ def _users_without_route(cuts: Sequence[Cut]) -> dict[int, float]:
     }
 
 
-def find_outage(cuts: Sequence[Cut]) -> Outage | None:
+def find_outage(cuts: Sequence[Cut], capabilities: Container[str] = ()) -> Outage | None:
     """Return the worst period in which the nodes had fewer routes than connections, if any.
 
-    It takes at least two readings to tell that from users who have just connected.
+    It takes at least two readings to tell that from users who have just connected. Servers that
+    rebuild routes on demand have no such outage; ``capabilities`` are those of the topology.
     """
+    if is_rebuilt_on_demand(cuts, capabilities):
+        return None
     cuts = [cut for cut in cuts if total(cut, "routes") is not None and total(cut, "connections")]
     lacking = _users_without_route(cuts) if len(cuts) > 1 else {}
     if not lacking:

@@ -122,7 +122,7 @@ def _changed(bundle: Bundle, reference: Bundle) -> str:
     return say(
         "gate_changed",
         reference=runs[0],
-        limits=[run.limit("hot", "p99") for run in runs],
+        limits=[run.limit("hot") for run in runs],
         same_binary=len(digests) == 1 and None not in digests,
         times=[(signals.title(c.signal), c.before, c.now) for c in changed_times(now, before)],
         before=before.value,

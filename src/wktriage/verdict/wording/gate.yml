@@ -8,8 +8,8 @@ gate_criteria: >-
   {% elif run.ending and run.ending.is_early %}The gate gave up before it could check its thresholds
   ({% for name, code in run.ending.codes.items() %}{{ name }}={{ code }}{{ ' ' if not loop.last }}{% endfor %}).
   {% elif party == 'nobody' %}The gate's thresholds are met at {{ value('offered_rate') }} sends/s:
-  {{ value('gate_hot_over_p99') | percent }} of the hot sends took over {{ run.limit('hot', 'p99') | show('s') }}, and
-  {{ value('gate_cold_over_p99') | percent }} of the cold ones over {{ run.limit('cold', 'p99') | show('s') }}.
+  {{ run.share_over_limit('hot') | percent }} of the hot sends took over {{ run.limit('hot') | show('s') }}, and
+  {{ run.share_over_limit('cold') | percent }} of the cold ones over {{ run.limit('cold') | show('s') }}.
   {% elif run.flaws %}The gate's folder can't be read in full.
   {% else %}None of the gate's thresholds is known to be missed.{% endif %}
 gate_limit: "{{ title }}{% if limit %} of {{ limit | show('s') }}{% endif %}"
