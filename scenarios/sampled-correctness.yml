@@ -1,10 +1,11 @@
 ---
 name: sampled-correctness
 purpose: >-
-  Receive correctness and delivery across nodes, on a sample of messages.
+  Whether users on all nodes receive the right messages in order, and can read them later.
 isolates: []
 duration: 60
 mode: clean
+verifying_client: true
 workload:
   users: 40
   person_channels: 10

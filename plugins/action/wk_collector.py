@@ -19,8 +19,10 @@ from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure, AnsibleE
 
 from wkcollect import host_tasks
 from wkcollect.start import FAILED_START
+from wkcollect.window import RELEASE
 from wktriage.bundle.clocks import SUFFIX, ClockReading
 from wktriage.bundle.host_evidence import PROBLEM, fell_silent
+from wktriage.client.control import ClientProcess
 from wktriage.core import topology, zipapps
 from wktriage.core.errors import TriageError
 from wktriage.core.json_files import parse_object, read_object, write_object
@@ -35,13 +37,18 @@ QUIET_SECONDS = 10
 OPENED = "window-opened"
 """File that marks the start of the window. If a host is lost later, the run continues."""
 
+RELEASE_SECONDS = 3
+"""A window with a fault ends so long after the recovery, when every host has been told."""
+
+STATES = ("started", "opened", "followed", "collected")
+
 SSH_ENDED = re.compile(r"^(?:Shared c|C)onnection to \S+ closed\.\s*$", re.MULTILINE)
 
 
 class ActionModule(TriageAction):
     ARGUMENTS = {
         "request": REQUEST,
-        "state": {"type": "str", "required": True, "choices": ["started", "followed", "collected"]},
+        "state": {"type": "str", "required": True, "choices": STATES},
         "python": {"type": "str", "default": "python3"},
         "settings": {"type": "dict", "default": {}},
         "interrupted": {"type": "str"},
@@ -50,7 +57,7 @@ class ActionModule(TriageAction):
 
     def act(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
         if self.dry:
-            return {"changed": arguments["state"] != "followed"}
+            return {"changed": arguments["state"] in ("started", "collected")}
         self._host = task_vars["inventory_hostname"]
         self._python = arguments["python"]
         self._out = collector.directory(self.request, self._host)
@@ -58,8 +65,8 @@ class ActionModule(TriageAction):
         try:
             if arguments["state"] == "started":
                 return self._start(arguments["settings"])
-            if arguments["state"] == "followed":
-                return self._follow()
+            if arguments["state"] in ("opened", "followed"):
+                return self._follow(until_open=arguments["state"] == "opened")
             return self._collect(arguments["interrupted"] or "the run ended before its window did")
         except (AnsibleError, TriageError) as exc:
             # If this can't be written (full disk), the error itself matters more.
@@ -99,20 +106,21 @@ class ActionModule(TriageAction):
 
     # -- follow --------------------------------------------------------------------------------
 
-    def _follow(self) -> dict[str, Any]:
+    def _follow(self, *, until_open: bool) -> dict[str, Any]:
         """Follow the collector until it is done, dies or hangs. None of these fails the task.
 
-        If a host is lost before the window, the run ends on all hosts.
+        If a host is lost before the window, the run ends on all hosts. With ``until_open``, only
+        the lead host is followed, and only until its window opens.
         """
         spec = read_object(self._spec)
-        if spec is None:
+        if spec is None or (until_open and not spec["lead"]):
             return {"changed": False, "skipped": True}
         self._heard, self._answered = time.time(), True
         watch = progress.ProgressWatch(time.monotonic(), progress.offered(self.request))
         for signum in (signal.SIGINT, signal.SIGTERM):
             signal.signal(signum, self._interrupt)
         try:
-            self._watch(watch, lead=spec["lead"], seconds=collector.deadline_seconds(spec))
+            self._watch(watch, spec, until_open=until_open)
         except KeyboardInterrupt:
             reason = record.facts(self.paths).interrupted or CONTROLLER_GONE
             stop = [f"{self._out}/{host_tasks.PROGRAM}", "stop", self._out, "--reason", reason]
@@ -125,7 +133,7 @@ class ActionModule(TriageAction):
             self._problem.write_text(silent)
             if not (self.paths.packed / OPENED).exists():
                 raise AnsibleActionFail(f"{silent}, before the window began")
-        return {"changed": False, "done": watch.done}
+        return {"changed": False, "done": watch.done, "open": watch.measuring}
 
     def _interrupt(self, signum: int, _frame: object) -> None:
         for number in (signal.SIGINT, signal.SIGTERM):
@@ -135,13 +143,18 @@ class ActionModule(TriageAction):
             record.note(self.paths, interrupted=BY_USER)
         raise KeyboardInterrupt
 
-    def _watch(self, watch: progress.ProgressWatch, *, lead: bool, seconds: float) -> None:
+    def _watch(
+        self, watch: progress.ProgressWatch, spec: Mapping[str, Any], *, until_open: bool
+    ) -> None:
+        lead, seconds = spec["lead"], collector.deadline_seconds(spec)
         due = time.monotonic()
         end, opened = due + seconds, self.paths.packed / OPENED
         while True:
             pause = QUIET_SECONDS if opened.exists() else collector.START_POLL_SECONDS
+            if held := watch.state.get("held", bool(self.request.fault)):
+                pause = 0
             # After the window the host waits, and so answers as soon as its collector is done.
-            state = self._poll((1 if watch.closing else 0) if lead else pause)
+            state = self._poll((1 if watch.closing else 0) if lead else pause, held=held)
             now = time.monotonic()
             watch.update(state, now)
             if watch.state.get("failed_start"):
@@ -152,12 +165,12 @@ class ActionModule(TriageAction):
                     opened.touch()
             elif not opened.exists() and any(self.paths.packed.glob(f"*{PROBLEM}")):
                 return
-            if watch.done or watch.stalled(now) or now > end:
+            if watch.done or watch.stalled(now) or now > end or (until_open and watch.opened):
                 return
             due = max(due + 1.0, now)
             time.sleep(due - now)
 
-    def _poll(self, seconds: int) -> dict[str, Any] | None:
+    def _poll(self, seconds: int, *, held: bool) -> dict[str, Any] | None:
         """Return the collector's state; None if its host does not answer or has none.
 
         The host waits up to ``seconds`` for the end, since each connection is expensive.
@@ -170,6 +183,9 @@ class ActionModule(TriageAction):
             )
         if self.paths.failed_start.exists():
             command = f"touch {shlex.quote(self._out)}/{FAILED_START}; {command}"
+        if held and (over := ClientProcess(self.paths.work).observed_until()):
+            file = shlex.quote(f"{self._out}/{RELEASE}")
+            command = f"echo {over + RELEASE_SECONDS} > {file}; {command}"
         try:
             answer = self._low_level_execute_command(command, in_data=data)
         except AnsibleConnectionFailure:

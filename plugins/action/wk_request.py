@@ -43,8 +43,6 @@ class ActionModule(TriageAction):
                 "this needs a running cluster: add --attach with its Compose project "
                 "(docker compose ls), or with the API URLs of its nodes"
             )
-        if driver.notice:
-            self.say(driver.notice)
         needs_stack, only_check = arguments["needs_stack"], arguments["only_check"]
         runs = needs_stack and not only_check
         notes = remembered.overview() if only_check else []
@@ -58,6 +56,10 @@ class ActionModule(TriageAction):
         request = drivers.check_request(
             values, root=work_dir(), needs_stack=needs_stack, only_check=only_check, **site
         )
+        if driver.attached and request.verification:
+            self.say("The verifying client creates users and channels in this running cluster.")
+        elif driver.notice:
+            self.say(driver.notice)
         if runs and (code := driver.describe_code(request)):
             self.say(f"The nodes run {code}.")
         if "runs_dir" not in typed:

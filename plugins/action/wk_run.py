@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from wktriage.bundle.host_evidence import PROBLEM, fell_silent
+from wktriage.client.control import ClientProcess
 from wktriage.core import private_files
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.paths import note_runs_dir
@@ -23,6 +24,7 @@ from wktriage.plugin_support.action_base import (
 from wktriage.plugin_support.extra_vars import typed_variables
 from wktriage.report.text import verdict_text
 from wktriage.run import planning, record, recovery
+from wktriage.stack import drivers
 from wktriage.stack.driver import Findings
 
 STATES = ("found", "finished", "opened", "failed", "packed", "closed")
@@ -55,8 +57,9 @@ class ActionModule(TriageAction):
                 record.note_failure(paths, task, why)
             return {"changed": True, "msg": why}
         places = {"bundle": str(paths.bundle), "work": str(paths.work)}
+        about = {"paths": places, "attached": drivers.named(self.request.driver).attached}
         if self.dry:
-            return {"changed": state != "finished", "paths": places, "left_on": []}
+            return {"changed": state != "finished", **about, "left_on": []}
         if state == "finished":
             finished = recovery.finalise_all(paths.runs_dir, asked=reached(task_vars))
             for bundle in filter(Path.exists, finished):
@@ -67,7 +70,7 @@ class ActionModule(TriageAction):
             self._open(arguments, task_vars)
             if arguments["purpose"] == "target":
                 self.say(f"This run takes about {planning.expected_time(self.request)}.")
-            return {"changed": True, "paths": places}
+            return {"changed": True, **about}
         if state == "packed":
             return self._pack(arguments["secrets_file"], arguments["interrupted"], task_vars)
         failed = record.failure(paths)
@@ -96,6 +99,8 @@ class ActionModule(TriageAction):
         # For whoever has to make the bundle if this process can't.
         document |= {"cwd": str(Path.cwd()), "secrets": read_secrets(arguments["secrets_file"])}
         record.begin(self.paths, document, pid=pid, remote=remote)
+        if self.request.verification:
+            ClientProcess(self.paths.work).write_plan(self.request.verification)
         typed = typed_variables(self._loader)
         finish = finishing_command(typed, self.request, self.paths.work / "typed.json")
         record.note(self.paths, finish=finish, guard=recovery.guard_run(self.paths, pid))

@@ -74,6 +74,16 @@ class Process:
             return int(pid.read()) if self.alive() else None
         return None
 
+    def state(self) -> str:
+        """Return running, paused or exited, as the operating system reports it."""
+        pid, letter = self.pid(), ""
+        if pid is not None and os.path.isdir("/proc/self"):
+            with contextlib.suppress(OSError), open("/proc/%d/stat" % pid) as stat:
+                letter = stat.read().rpartition(") ")[2][:1]
+        elif pid is not None:  # macOS
+            letter = subprocess.getoutput("ps -o state= -p %d" % pid).strip()[:1]
+        return {"": "exited", "Z": "exited", "T": "paused"}.get(letter.upper(), "running")
+
     @contextlib.contextmanager
     def _turn(self) -> Iterator[None]:
         """Let one caller at a time start or stop the process, so that it has one supervisor."""
@@ -299,7 +309,7 @@ def remove(top: str) -> bool:
     return True
 
 
-VERBS = ("start", "stop", "kill", "restart", "pause", "unpause", "logs")
+VERBS = ("start", "stop", "kill", "restart", "pause", "unpause", "logs", "state")
 
 
 def act(verb: str, directory: str) -> None:
@@ -315,6 +325,8 @@ def act(verb: str, directory: str) -> None:
     if verb == "logs":
         with open(process.log_file, "rb") as log:
             shutil.copyfileobj(log, sys.stdout.buffer)
+    if verb == "state":
+        sys.stdout.write("%s %s\n" % (process.state(), process.pid()))
     if verb == "supervise":
         process.supervise()
 

@@ -7,6 +7,7 @@ DOCUMENTATION:
     - >-
       V(started) copies the collector to a host and starts it in the background. Hosts without a node or simulator of
       the stack are skipped.
+    - V(opened) waits until the window begins.
     - >-
       V(followed) waits until it is done, and shows its progress on the simulator's host. On Ctrl-C, the collector
       finishes early. Losing a host is an error before the window, but not later.
@@ -22,7 +23,7 @@ DOCUMENTATION:
       description: The state to reach.
       type: str
       required: true
-      choices: [started, followed, collected]
+      choices: [started, opened, followed, collected]
     python:
       description: Python on the host, 3.8 or newer.
       type: str

@@ -7,6 +7,7 @@ import os
 import threading
 import time
 from collections.abc import Callable
+from contextlib import suppress
 from typing import Any
 
 from wkcollect import client, logs, samplers
@@ -15,7 +16,7 @@ from wkcollect.evidence import SCHEMA_VERSION, compact_json, write_atomic
 from wkcollect.http import describe
 from wkcollect.profiles import DUMPS, Profiles
 from wkcollect.run import Run
-from wkcollect.window import number, one_line
+from wkcollect.window import RELEASE, number, one_line
 
 #: Threads that only have a tally if they crash: their work is counted under other names.
 _HELPERS = ("nodes", "logs")
@@ -87,7 +88,7 @@ class Collector:
                 # The simulator reports 0 until all users are connected, so ask the gateways.
                 users = sum(v for v in run.connections.values() if v is not None)
             left = None
-            if window.start is not None and window.end is None:
+            if window.start is not None and window.end is None and not window.held:
                 left = round(max(0.0, window.start + window.seconds - now), 1)
             return {
                 "schema_version": SCHEMA_VERSION,
@@ -105,6 +106,7 @@ class Collector:
                 "send_errors": number(status.get("send_errors")),
                 "recv_errors": number(status.get("recv_errors")),
                 "seconds_left": left,
+                "held": window.held,
                 "window_seconds": window.seconds,
                 "sample_time": run.clock.iso(now),
                 "elapsed_s": round(now - run.launched, 1),
@@ -117,7 +119,7 @@ class Collector:
         run = self.run
         for _slot in Cadence(run.launched + 0.7, 1.0, run.over).slots():
             # An error in one step must not prevent the other.
-            for step in (self._take_stop_request, self.publish):
+            for step in (self._take_stop_request, self._take_release, self.publish):
                 try:
                     step()
                 except Exception:
@@ -131,6 +133,12 @@ class Collector:
             with open(path, "rb") as handle:
                 reason = handle.read(300).decode("utf-8", "replace").strip()
             self.run.stop(reason or "asked to stop")
+
+    def _take_release(self) -> None:
+        run = self.run
+        # The file is empty for a moment while the controller writes it.
+        with suppress(FileNotFoundError, ValueError), open(os.path.join(run.out, RELEASE)) as file:
+            run.window.release(run.clock.mono(float(file.read(40))))
 
     # -- phases
 
@@ -190,6 +198,7 @@ class Collector:
         with window.changed:
             while time.monotonic() < end and run.stop_reason is None:
                 window.changed.wait(min(0.5, max(0.01, end - time.monotonic())))
+                end = start + window.seconds
             if run.stop_reason is not None:
                 end = time.monotonic()
                 if end < start + window.seconds - run.interval:
@@ -204,7 +213,9 @@ class Collector:
                 if run.stop_reason is not None:
                     break
                 window.changed.wait(0.1)
-            window.judge_samples()
+            # The simulator restarts or gives up when it loses a node. With a fault, that is normal.
+            if not run.has_fault:
+                window.judge_samples()
 
     def _scrape_before(self) -> None:
         run = self.run

@@ -40,8 +40,9 @@ def get(
     sink: Callable[[bytes], Any] | None = None,
     authorization: str = "",
     enough: int = 0,
+    post: bytes = b"",
 ) -> tuple[int, bytes]:
-    """GET a path; return (status, body). Raises Unanswered.
+    """GET a path, or POST the JSON in ``post`` to it; return (status, body). Raises Unanswered.
 
     ``server`` is http[s]://[user:password@]host:port[/prefix of the path], or unix:/path/of/socket.
     ``timeout`` is for the whole request, in seconds; ``limit`` is the largest body, in bytes. With
@@ -62,12 +63,15 @@ def get(
         wanted = parts.path.rstrip("/") + path or "/"
         with _connect(server, timeout) as sock:
             user, _, host = parts.netloc.rpartition("@")
-            head = f"GET {wanted} HTTP/1.0\r\nHost: {host or 'localhost'}\r\n"
+            method = "POST" if post else "GET"
+            head = f"{method} {wanted} HTTP/1.0\r\nHost: {host or 'localhost'}\r\n"
             if user:
                 authorization = f"Basic {b64encode(unquote(user).encode()).decode()}"
             if authorization:
                 head += f"Authorization: {authorization}\r\n"
-            sock.sendall(head.encode() + b"\r\n")
+            if post:
+                head += f"Content-Type: application/json\r\nContent-Length: {len(post)}\r\n"
+            sock.sendall(head.encode() + b"\r\n" + post)
             return _read(sock, deadline, limit, sink, enough)
     except socket.timeout:
         raise Unanswered(f"no answer within {timeout:.1f} s", timeout=True) from None

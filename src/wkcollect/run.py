@@ -57,6 +57,9 @@ class Run:
         self.proc = Proc(bool(spec.get("hide_proc")))
         seconds, at_once = float(spec["window"]["seconds"]), bool(spec["window"].get("at_once"))
         self.window = Window(self.clock, seconds, self.interval, at_once)
+        self.has_fault = "held_up_to" in spec["window"]
+        if self.has_fault:
+            self.window.hold(float(spec["window"]["held_up_to"]))
         self.start = Start(self.out)
         self.reserve = Reserve(self.out)
         self.evidence = Evidence(os.path.join(self.out, "evidence"))

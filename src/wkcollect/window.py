@@ -5,6 +5,7 @@ The simulator's status decides when the window starts, and whether it is valid.
 
 from __future__ import annotations
 
+import math
 import threading
 import time
 from typing import Any
@@ -13,6 +14,9 @@ from wkcollect.clock import Clock, iso, parse_iso, spread
 from wkcollect.evidence import SCHEMA_VERSION
 
 COUNTERS = ("messages_sent", "send_errors", "recv_errors")
+
+RELEASE = "release"
+"""The file in which the controller writes when a held window ends, in epoch seconds."""
 
 ROUTES_SECONDS = 25.0
 """For so long, users without a presence route put off the window. It then opens with the next
@@ -57,6 +61,7 @@ class Window:
     ``opening`` has the counters at the start; it is empty without a simulator. ``changed`` is
     notified of each status sample. ``profile`` says when CPU profiles were taken, and whether the
     load was running before and after (``fenced``).
+    A ``held`` window lasts longer than was asked for, until the controller releases it.
     """
 
     def __init__(
@@ -64,7 +69,8 @@ class Window:
     ) -> None:
         self.changed = threading.Condition()
         self.at_once = at_once
-        self.seconds = seconds
+        self.seconds = self._asked_seconds = seconds
+        self.held = False
         self.interval = interval
         self.phases: list[dict[str, Any]] = []
         self.start: float | None = None
@@ -109,6 +115,17 @@ class Window:
         if self.phases and self.phases[-1]["end"] is None:
             self.phases[-1]["end"] = moment
         self.phases.append({"name": phase, "start": moment, "end": None})
+
+    def hold(self, longest: float) -> None:
+        """Keep the window open until it is released, but for at most ``longest`` seconds."""
+        self.held, self.seconds = True, max(self.seconds, longest)
+
+    def release(self, end: float) -> None:
+        """Let a held window end at this monotonic time, but not before its requested length."""
+        with self.changed:
+            if self.held and self.start is not None:
+                length = math.ceil(max(end, time.monotonic()) - self.start)
+                self.held, self.seconds = False, max(self._asked_seconds, min(self.seconds, length))
 
     def invalidate(self, reason: str) -> None:
         """Mark the window as invalid; the first reason is kept."""
@@ -201,7 +218,7 @@ class Window:
             "reason": self.invalid or (self._remark if self.opened else "the window did not begin"),
             "start": None if self.start is None else self._clock.iso(self.start),
             "end": None if self.end is None else self._clock.iso(self.end),
-            "asked_seconds": self.seconds,
+            "asked_seconds": self._asked_seconds,
             "running_since": self._running_since,
             "warmup_over": self._running_since,
             "opened_at_once": self.at_once,

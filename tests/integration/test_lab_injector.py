@@ -36,7 +36,7 @@ def injected(path: Path, hold_s: float = 0.05, **options: str) -> injector.Recor
 def test_fault_is_injected_once_the_load_runs_and_healed_when_the_run_ends(
     path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("tools.lab.containers.inspect", lambda *_: "paused 1")
+    monkeypatch.setattr("wktriage.stack.faults.Host.state", lambda *_: ("paused", "1"))
     record = injected(path, 0.3, node="wk-node2")
     assert (path.parent / "log").read_text().split() == ["pause", "unpause"]
     assert (record.took_hold, record.targets) == (True, ["wk-node2"])
@@ -46,14 +46,14 @@ def test_fault_is_injected_once_the_load_runs_and_healed_when_the_run_ends(
 def test_a_fault_that_did_not_take_hold_is_said_and_healed(
     path: Path, monkeypatch: pytest.MonkeyPatch, ends: bool
 ) -> None:
-    answers = iter(["running 1"] * (2 if ends else 1000))
+    answers = iter([("running", "1")] * (2 if ends else 1000))
 
-    def inspect(*_: object) -> str:
+    def inspect(*_: object) -> tuple[str, str]:
         if (answer := next(answers, None)) is None:
             raise InfraError("docker inspect 1f: Error: No such object: 1f")
         return answer
 
-    monkeypatch.setattr("tools.lab.containers.inspect", inspect)
+    monkeypatch.setattr("wktriage.stack.faults.Host.state", inspect)
     record = injected(path)
     assert record.took_hold is False
     assert "is running, not paused" in record.problems[0]
@@ -67,7 +67,7 @@ def test_a_fault_that_did_not_take_hold_is_said_and_healed(
 def test_a_fault_that_went_with_its_container_is_healed(
     path: Path, monkeypatch: pytest.MonkeyPatch, answer: str, problems: int
 ) -> None:
-    monkeypatch.setattr("tools.lab.containers.inspect", lambda *_: "paused 1")
+    monkeypatch.setattr("wktriage.stack.faults.Host.state", lambda *_: ("paused", "1"))
     fails = ["sh", "-c", f"echo Error response: {answer} >&2; exit 1"]
     stack = json.loads(path.read_text())
     for node in stack["nodes"]:

@@ -28,7 +28,8 @@ def node(number: int, address: str | None = None) -> Node:
         data_dir=None,
         log_dir=None,
         verbs={
-            verb: ["py", verb, f"/srv/wk-node{number}"] for verb in ("pause", "unpause", "restart")
+            verb: ["py", verb, f"/srv/wk-node{number}"]
+            for verb in ("pause", "unpause", "restart", "state")
         },
     )
 
@@ -38,7 +39,7 @@ class Hosts:
 
     def __init__(self) -> None:
         self.asked: list[tuple[str, str]] = []
-        self.state: dict[str, object] = {"state": "running", "started": "1@1", "cpus": None}
+        self.state: dict[str, object] = {"cpus": None}
         self.state.update(descriptors=1024, open=38, writes="", filled_mb_left=None)
 
     def __call__(self, host: str, argv: Sequence[str]) -> str:
@@ -156,11 +157,10 @@ def test_what_is_connected_to_a_port_of_the_process_is_severed() -> None:
 
 
 def test_a_restart_is_told_by_what_has_begun_since() -> None:
-    hosts = Hosts()
-    steps = Processes([], hosts)
+    states = iter(["running 11", "running 11", "running 12"])
+    steps = Processes([], lambda *_: next(states))
     steps.remember([node(1)])
     assert steps.perform({"do": "restarted"}, [node(1)]) == ["wk-node1 did not restart"]
-    hosts.state.update(started="2@7")
     assert steps.perform({"do": "restarted"}, [node(1)]) == []
 
 

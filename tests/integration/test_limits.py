@@ -66,16 +66,10 @@ def test_cpu_is_limited_by_a_group_that_goes_again(place: Path) -> None:
     assert not group.exists()
 
 
-def test_the_state_of_a_process_is_told(place: Path) -> None:
-    first = json.loads(ask("state", place))
-    assert first["state"] == "running"
-    os.kill(pid_of(place), signal.SIGSTOP)
+def test_a_process_that_has_exited_cannot_be_limited(place: Path) -> None:
     end = time.monotonic() + 5
-    while (state := json.loads(ask("state", place)))["state"] != "paused":
-        assert time.monotonic() < end
-    assert state["started"] == first["started"]
     os.kill(pid_of(place), signal.SIGKILL)
-    while json.loads(ask("state", place))["state"] != "exited":
+    while json.loads(ask("state", place))["open"] is not None:
         assert time.monotonic() < end
     with pytest.raises(RuntimeError, match="wk-node1"):
         ask("descriptors", place, 20)

@@ -55,7 +55,7 @@ def bundle(runs: Path, at: str = "11", **changes: Any) -> Path:
     derived = {"image_digest": STACK["image_digest"]}
     observed = {"boot_id": STACK["boot_id"], "data_bytes_at_start": 0}
     for key, value in changes.items():
-        next(d for d in (manifest, derived, observed, inputs) if key in d)[key] = value
+        next((d for d in (manifest, derived, observed) if key in d), inputs)[key] = value
     prints = {"inputs": inputs, "derived": derived, "observed": observed}
     (path / "manifest.json").write_text(json.dumps(manifest))
     (path / "fingerprint.json").write_text(json.dumps(prints))

@@ -11,7 +11,7 @@ inject:
   - {do: disconnect}
 heal:
   - {do: reconnect}
-check: {do: disconnected}
+check: {do: state, equals: disconnected}
 labels:
   - label: send_path
     when: {signal: send_errors, op: ">", value: 0}

@@ -20,12 +20,14 @@ import time
 import urllib.request
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
 from typing import Any, Literal
 
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.json_files import parse_object
 from wktriage.core.topology import Node, Sim
+from wktriage.stack.faults import Host
 
 Target = Node | Sim
 Step = Mapping[str, Any]
@@ -103,6 +105,7 @@ class Actions:
     def __init__(self, data_root: str | None = None) -> None:
         self.data_root = None if data_root is None else Path(data_root)
         self.started: dict[str, str] = {}
+        self._by_host: dict[str, Host] = {}
         self._severed: dict[str, int] = {}
         self._cycles: dict[str, threading.Thread] = {}
         self._cycles_ended = threading.Event()
@@ -116,12 +119,8 @@ class Actions:
         """Run a command in the target's network namespace; return its output."""
         raise NotImplementedError
 
-    def act(self, target: Target, verb: str) -> None:
-        """Run the command that the topology has for a verb."""
-        raise NotImplementedError
-
-    def state_of(self, target: Target) -> tuple[str, str]:
-        """Return the target's state, and a value that changes with each start."""
+    def run_on(self, host: str, argv: Sequence[str]) -> str:
+        """Run a command on a host of the stack; return its output."""
         raise NotImplementedError
 
     def addresses(self, targets: Sequence[Target]) -> dict[str, list[str]]:
@@ -159,6 +158,17 @@ class Actions:
         except OSError as exc:
             raise InfraError(f"{step['do']}: {exc}") from exc
         return [answer for answer in answers if answer]
+
+    def act(self, target: Target, verb: str) -> None:
+        """Apply a verb of :mod:`wktriage.stack.faults`."""
+        self._host_of(target).act(verb, [target])
+
+    def state_of(self, target: Target) -> tuple[str, str]:
+        """Return the target's state, and a value that changes with each start."""
+        return self._host_of(target).state(target)
+
+    def _host_of(self, target: Target) -> Host:
+        return self._by_host.setdefault(target.host, Host(partial(self.run_on, target.host)))
 
     def remember(self, targets: Sequence[Target]) -> None:
         """Remember when the targets were started, for later checks."""

@@ -79,7 +79,6 @@ class Containers(Actions):
 
     def __init__(self, data_root: str | None = None) -> None:
         super().__init__(data_root)
-        self._networks: dict[str, list[str]] = {}
         self._descriptors: dict[int, tuple[int, int]] = {}
         self._emptied: dict[str, float] = {}
         self._proxies: dict[str, subprocess.Popen[bytes]] = {}
@@ -89,14 +88,9 @@ class Containers(Actions):
         """Run a command in the target's network namespace; return its output."""
         return actions.run(["nsenter", "-t", process_id(target), "-n", *argv])
 
-    def act(self, target: Target, verb: str) -> None:
-        """Run the command that the topology has for a verb."""
-        actions.run(target.verbs[verb])
-
-    def state_of(self, target: Target) -> tuple[str, str]:
-        """Return the container's state, and when it started."""
-        state, started = inspect(target, "{{.State.Status}} {{.State.StartedAt}}").split()
-        return state, started
+    def run_on(self, host: str, argv: Sequence[str]) -> str:
+        """Run a command on this machine, which has all containers; return its output."""
+        return actions.run(argv)
 
     def addresses(self, targets: Sequence[Target]) -> dict[str, list[str]]:
         """Return the addresses from which each target sends."""
@@ -248,28 +242,11 @@ class Containers(Actions):
 
     def disconnect(self, target: Target) -> None:
         """Disconnect the target from its networks, so from peers and clients."""
-        self._networks[target.name] = _networks(target)
-        for network in self._networks[target.name]:
-            actions.run(["docker", "network", "disconnect", network, str(target.handle.id)])
+        self.act(target, "disconnect")
 
     def reconnect(self, target: Target) -> None:
         """Reconnect the target to its networks."""
-        for network in self._networks.pop(target.name, []):
-            actions.run(
-                [
-                    "docker",
-                    "network",
-                    "connect",
-                    "--alias",
-                    target.name,
-                    network,
-                    str(target.handle.id),
-                ]
-            )
-
-    def disconnected(self, target: Target) -> str | None:
-        """Check that the target is disconnected from all networks."""
-        return f"{target.name} is still on a network" if _networks(target) else None
+        self.act(target, "reconnect")
 
     def cap_link(self, target: Target, rate_kbit: int, port: int | None = None) -> None:
         """Limit the target's sending rate; with ``port``, only for packets to or from that port."""
@@ -368,11 +345,6 @@ class Containers(Actions):
 def _processes(target: Target) -> list[int]:
     group = control_group(target, "memory", "cgroup.procs", "cgroup.procs")
     return [int(line) for line in group.read_text().split()]
-
-
-def _networks(target: Target) -> list[str]:
-    template = "{{range $name, $_ := .NetworkSettings.Networks}}{{$name}} {{end}}"
-    return inspect(target, template).split()
 
 
 def _write_limit(target: Target) -> Path:

@@ -55,7 +55,7 @@ def pid_of(directory: str) -> int:
 def state(directory: str) -> dict[str, Any]:
     """Return the state of a process.
 
-    This is ``state`` (running, paused, exited), ``started``, ``open`` descriptors, the limits
+    This is the number of ``open`` descriptors, the limits
     ``cpus``, ``descriptors`` and ``writes`` (None: no limit), and the free megabytes of a filled
     volume (``filled_mb_left``).
     """
@@ -63,19 +63,13 @@ def state(directory: str) -> dict[str, Any]:
         pid = pid_of(directory)
     except LimitError:
         return {
-            "state": "exited",
-            "started": None,
             "cpus": None,
             "descriptors": None,
             "open": None,
             "writes": "",
             "filled_mb_left": filled_mb_left(directory),
         }
-    fields = read("/proc/%d/stat" % pid).rpartition(")")[2].split()
     return {
-        "state": "paused" if fields[0] in "Tt" else "running",
-        # Different for each process with this name.
-        "started": "%d@%s" % (pid, fields[19]),
         "cpus": cpus_of(pid),
         "descriptors": resource.prlimit(pid, resource.RLIMIT_NOFILE)[0],
         "writes": writes_of(pid),

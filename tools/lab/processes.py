@@ -46,14 +46,9 @@ class Processes(Actions):
         """Run a command on the target's host; return its output."""
         return self._ask(target.host, argv)
 
-    def act(self, target: Target, verb: str) -> None:
-        """Run the command that the topology has for a verb."""
-        self._ask(target.host, target.verbs[verb])
-
-    def state_of(self, target: Target) -> tuple[str, str]:
-        """Return the process's state, and a value that changes with each start."""
-        found = self._limits(target)
-        return str(found["state"]), str(found["started"])
+    def run_on(self, host: str, argv: Sequence[str]) -> str:
+        """Run a command on a host of the stack; return its output."""
+        return self._ask(host, argv)
 
     def addresses(self, targets: Sequence[Target]) -> dict[str, list[str]]:
         """Return the address of each target. Raises UsageError when two have the same."""
@@ -90,7 +85,7 @@ class Processes(Actions):
     def _limits(self, target: Target, verb: str = "state", *words: object) -> dict[str, Any]:
         """Run host_limits.py on the target's host, with the Python of the supervisor.
 
-        Returns the state of the process: state, started, limits, open files.
+        Returns the limits and the open files of the process.
         """
         python, *_, directory = target.verbs["restart"]
         program = Path(host_limits.__file__).read_text(encoding="utf-8")

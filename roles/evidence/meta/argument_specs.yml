@@ -57,6 +57,11 @@ argument_specs:
         type: str
         default: ""
         description: Why the run did not end by itself.
+  await_window:
+    short_description: Wait until the window begins
+    options:
+      evidence_request: *request
+      evidence_python: *python
   follow:
     short_description: Follow the collectors until they are done
     options:

@@ -43,6 +43,14 @@
           ansible.builtin.import_tasks: start.yml
           when: not ansible_check_mode
 
+        - name: Start the verifying clients
+          ansible.builtin.include_role:
+            name: wukongim.triage.verifying_client
+          vars:
+            verifying_client_request: "{{ pair_request }}"
+          loop: "{{ pair_requests | selectattr('verification') }}"
+          loop_control: *each
+
         - name: Watch the runs
           ansible.builtin.include_role:
             name: wukongim.triage.evidence
@@ -50,6 +58,15 @@
           vars:
             evidence_request: "{{ pair_request }}"
           loop: "{{ pair_requests }}"
+          loop_control: *each
+
+        - name: Let the verifying clients finish
+          ansible.builtin.include_role:
+            name: wukongim.triage.verifying_client
+            tasks_from: finish
+          vars:
+            verifying_client_request: "{{ pair_request }}"
+          loop: "{{ pair_requests | selectattr('verification') }}"
           loop_control: *each
 
         - name: Stop the load and the nodes, since Go writes its counters when a process exits

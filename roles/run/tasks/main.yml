@@ -6,6 +6,7 @@
     purpose: "{{ run_purpose }}"
     boot_id: "{{ run_boot_id }}"
     secrets_file: "{{ evidence_secrets_file | default('') }}"
+  register: run_opened
   run_once: true
 
 - name: Run the scenario, and keep its evidence whatever fails
@@ -23,6 +24,11 @@
           vars:
             stack_state: created
             stack_request: "{{ run_request }}"
+
+        # The window of a cluster that is already running opens as soon as the collector starts.
+        - name: Start the verifying client on an attached cluster
+          ansible.builtin.include_tasks: verify.yml
+          when: run_request.verification is truthy and run_opened.attached
 
         - name: Start the collector
           ansible.builtin.import_role:
@@ -47,6 +53,10 @@
           vars:
             workload_request: "{{ run_request }}"
 
+        - name: Start the verifying client, and inject the fault
+          ansible.builtin.include_tasks: verify.yml
+          when: run_request.verification is truthy and not run_opened.attached
+
         - name: Watch the run
           ansible.builtin.import_role:
             name: wukongim.triage.evidence
@@ -54,6 +64,14 @@
             public: false
           vars:
             evidence_request: "{{ run_request }}"
+
+        - name: Let the verifying client finish
+          ansible.builtin.include_role:
+            name: wukongim.triage.verifying_client
+            tasks_from: finish
+          vars:
+            verifying_client_request: "{{ run_request }}"
+          when: run_request.verification is truthy
 
         - name: Stop the load and the nodes, since Go writes its counters when a process exits
           ansible.builtin.include_role:

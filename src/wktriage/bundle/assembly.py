@@ -19,8 +19,16 @@ from typing import Any
 from msgspec.structs import replace
 
 from wkcollect.evidence import Evidence
+from wktriage.bundle import (
+    client_events,
+    collected,
+    fingerprint,
+    host_evidence,
+    layout,
+    manifest,
+    redaction,
+)
 from wktriage.bundle import clocks as host_clocks
-from wktriage.bundle import collected, fingerprint, host_evidence, layout, manifest, redaction
 from wktriage.bundle.host_evidence import HostEvidence
 from wktriage.bundle.readers.jsonl import number
 from wktriage.bundle.run_record import Checkout, RunRecord
@@ -52,7 +60,8 @@ def assemble(
     """Write the bundle of a run and return its manifest.
 
     ``tars`` maps each host to its collector's archive; a host without one is recorded as failed.
-    ``run_file`` is run.json. ``references`` are more files for ``references/``, by name, beside
+    ``run_file`` is run.json; the verifying client's files are taken from its directory.
+    ``references`` are more files for ``references/``, by name, beside
     those in run.json. ``clocks`` is the folder with the hosts' clock readings and problems.
     ``secrets`` are values to redact, beside those found in the configuration. ``interrupted`` says
     why the run ended early. ``left_on_hosts`` goes into the manifest: only a bundle that has it may
@@ -75,7 +84,9 @@ def assemble(
         hosts = _hosts(scratch / "hosts", tars, run, topology, clocks)
         stage = scratch / "bundle"
         stage.mkdir()
-        document = _fill(stage, hosts, run, topology, references, clocks, redactor, interrupted)
+        document = _fill(
+            stage, hosts, run, topology, references, clocks, redactor, interrupted, run_file.parent
+        )
         # A late fetch does not make a run, or a baseline, any younger.
         document["created"] = earlier.get("created", document["created"])
         if left_on_hosts:
@@ -134,6 +145,7 @@ def _fill(
     clocks: Path | None,
     redactor: redaction.Redactor,
     interrupted: str | None,
+    work: Path,
 ) -> manifest.Manifest:
     """Write everything but the manifest to ``stage``, and return the manifest."""
     host_evidence.merge(hosts, stage)
@@ -146,6 +158,9 @@ def _fill(
     recorded, run = read_object(stage / "fingerprint.json"), _at_its_rate(run, stage)
     own = ControllerFiles(str(stage))
     own.add_run(run, topology, references)
+    for name in (client_events.PLAN, client_events.HISTORY, client_events.FAULTS):
+        if (work / name).is_file():
+            own.copy("client", name, work / name)
     if clocks is not None:
         own.add_clocks(clocks)
     facts = {h.host: h.report["facts"] for h in hosts if h.report.get("facts")}

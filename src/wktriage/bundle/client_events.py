@@ -10,12 +10,10 @@ from typing import Annotated, Literal
 from msgspec import Meta, Struct
 
 from wktriage.core.declarations import Count, Declared
+from wktriage.request.verification import FaultKind
 
 PLAN, HISTORY, FAULTS = "client/plan.json", "client/history.jsonl", "client/faults.jsonl"
 
-FaultKind = Literal[
-    "restart", "crash", "kill", "pause", "rolling-restart", "crash-all", "partition"
-]
 Time = Annotated[float, Meta(ge=0, le=1e11)]
 Seconds = Annotated[float, Meta(gt=0, le=86_400)]
 Name = Annotated[str, Meta(max_length=200)]

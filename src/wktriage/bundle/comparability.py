@@ -105,6 +105,11 @@ def other_class(one: Mapping[str, Any], other: Mapping[str, Any]) -> dict[str, s
             "Scrapes add to the costs per message, and only one of these runs left them out. Run "
             "both with the same quiet_window."
         )
+    if one["inputs"].get("verification") != other["inputs"].get("verification"):
+        found["verification"] = (
+            "These runs differ in their fault, or only one had the verifying client's messages. "
+            "Run both with this version of wktriage and with the same options."
+        )
     if one["inputs"].get("memprofilerate") != other["inputs"].get("memprofilerate"):
         found["memprofilerate"] = (
             "Sampling allocations costs CPU time, and these runs sample at different rates. Run "
@@ -150,8 +155,8 @@ def differing(
     scenario's name into ``custom``; that is not a second variable. Mode and profiling are refused
     separately.
     """
-    apart = {*CODE, "mode", "profiled", "memprofilerate", "quiet_window"}
-    left = [path for path in paths if path not in apart]
+    apart = {*CODE, "mode", "profiled", "memprofilerate", "quiet_window", "verification"}
+    left = [path for path in paths if path.partition(".")[0] not in apart]
     renamed = "custom" in (one.get("scenario"), other.get("scenario"))
     if renamed and any(path.startswith("workload.") for path in left):
         left = [path for path in left if path != "scenario"]

@@ -30,11 +30,13 @@ class Inputs(TypedDict):
 
     memprofilerate is the rate of the nodes' heap profiler in bytes, if the harness set it.
     Only runs whose load wkbench run made have load, so they differ from all runs of dev-sim.
+    verification has the options of the verifying client and of the fault, if the client ran.
     """
 
     scenario: str | None
     workload: dict[str, Any]
     load: NotRequired[dict[str, Any]]
+    verification: NotRequired[dict[str, Any]]
     node_env: dict[str, Any]
     node_config_sha256: str | None
     mode: str | None
@@ -152,6 +154,7 @@ def inputs_of(run: RunRecord, driver: str, hosts: Iterable[str]) -> dict[str, An
     load = {name: value for name, value in (run.load or {}).items() if value is not None}
     return {
         **({"load": load} if load else {}),
+        **({"verification": run.verification} if run.verification else {}),
         "scenario": run.scenario,
         "workload": {k: workload.get(k) for k in KEYS},
         "node_env": Redactor().settings(run.node_env),

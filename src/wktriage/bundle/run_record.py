@@ -46,6 +46,7 @@ class RunRecord(msgspec.Struct, frozen=True):
     duration: int | float | None = None
     workload: dict[str, Any] = {}
     load: dict[str, Any] | None = None
+    verification: dict[str, Any] | None = None
     node_env: dict[str, str] = {}
     connect_rate: int | float | None = None
     profile: str | None = None

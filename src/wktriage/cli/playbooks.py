@@ -18,6 +18,7 @@ from wktriage.core.commands import option as option_of
 from wktriage.core.commands import runnable
 from wktriage.core.errors import InfraError, TriageError, UsageError
 from wktriage.plugin_support import answers, extra_vars, inventories
+from wktriage.request.verification import FAULTS
 
 
 def run_to_end(playbook: str, options: Mapping[str, Sequence[str]], **own: str) -> PlaybookOutcome:
@@ -120,6 +121,12 @@ _RUN_HELP = {
     "like": "Take the load and node settings of this run; other options change them.",
     "duration": "Length of the measured window in seconds.",
     "mode": "clean starts with empty data, accumulated keeps the existing data.",
+    "verifying_client": "Also check what clients receive. This creates users and channels.",
+    "fault": f"Inject a fault and measure the recovery: {', '.join(FAULTS)}.",
+    "fault_node": "The nodes of the fault: ids such as 2 or 1,2, or all. Default: the last node.",
+    "fault_at": "Seconds from the start of the window to the fault. Default: 5.",
+    "fault_seconds": "How long the nodes stay down, paused or disconnected.",
+    "recovery_limit": "Seconds in which clients must recover from the fault. Default: 60.",
     "incident": "Which recorded incident to replay, with -i replay.",
     "wukongim_checkout": "The WuKongIM checkout.",
     "stack_build_command": "Your shell command that builds a revision.",
@@ -215,7 +222,12 @@ def run_options(names: Iterable[str]) -> list[click.Option]:
     return [
         _NODE_ENV
         if name == _NODE_ENV.name
-        else variable_option(name, hidden=name not in _RUN_HELP, help=_RUN_HELP.get(name))
+        else variable_option(
+            name,
+            hidden=name not in _RUN_HELP,
+            help=_RUN_HELP.get(name),
+            is_flag=name == "verifying_client" or None,
+        )
         for name in names
     ]
 

@@ -26,7 +26,7 @@ class Handle(Declared, frozen=True, omit_defaults=True):
     """How to reach a node's or simulator's process: a container, a process, or replay URLs.
 
     For kind ``api``, only the address of its API is known. ``ports`` are the ports of a process by
-    their purpose; containers have none here.
+    their purpose; a container only has the published port of its gateway here.
     """
 
     kind: Literal["container", "process", "http", "api"]

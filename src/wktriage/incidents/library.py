@@ -22,13 +22,15 @@ from wktriage.bundle.archive import unpack_bundle, unpack_cached
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.manifest import ENDED_BY
 from wktriage.bundle.readers import status
-from wktriage.core.declarations import Declared
+from wktriage.core.declarations import Declared, convert
 from wktriage.core.durations import parse_rate
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import cache_dir
 from wktriage.core.suggestions import did_you_mean
 from wktriage.core.yaml_files import load_typed
 from wktriage.incidents import labels
+from wktriage.request.verification import OPTIONS as VERIFICATION_OPTIONS
+from wktriage.request.verification import Verification, recorded_options
 from wktriage.request.workload import KEYS
 
 DEFAULT = "mutex"
@@ -42,6 +44,9 @@ OF_SCENARIO = {
     "client-latency": "capacity-ends",
 }
 """The incident that is replayed when a request names only a scenario."""
+
+WITH_FAULT = "fault-{fault}"
+"""The incident that is replayed when a request names a fault."""
 
 WITH_COUNTERS = "users-{users}-for-{duration}s"
 """The incidents that are replayed for ``scale``."""
@@ -89,6 +94,7 @@ class Recorded:
     plain: bool
     stack: Mapping[str, Any]
     steps: Mapping[str, Any] | None = None
+    verification: Verification | None = None
 
 
 def list_incidents(root: Path) -> list[Incident]:
@@ -144,6 +150,7 @@ def recorded(bundle_dir: Path) -> Recorded:
     inputs = (bundle.read_json("fingerprint.json") or {}).get("inputs") or {}
     rate = parse_rate(status.effective_config(bundle).get("connect_rate"))
     scenario = bundle.scenario if bundle.scenario != "unknown" else inputs.get("scenario")
+    client = recorded_options(inputs)
     return Recorded(
         scenario=str(scenario or "custom"),
         mode=str(inputs.get("mode") or bundle.env.get("MODE") or "clean"),
@@ -157,6 +164,7 @@ def recorded(bundle_dir: Path) -> Recorded:
         plain=not bundle.exists("manifest.json"),
         stack=_stack_facts(bundle, inputs),
         steps=(inputs.get("load") or {}).get("steps"),
+        verification=convert(client, Verification, "fingerprint.json") if client else None,
     )
 
 
@@ -207,6 +215,10 @@ def check_request(
     for key, value in asked.get("steps", {}).items():
         if value != (own := (recording.steps or {}).get(key)):
             refuse(f"steps with {key}={value}", f"{key}={own}" if own else "no steps")
+    for key in asked.keys() & VERIFICATION_OPTIONS:
+        own = getattr(recording.verification, key, None)
+        if str(asked[key]).lower() != str(own).lower():
+            refuse(f"{key}={asked[key]}", f"{key}={own}" if own else f"no {key}")
     node_env = dict(asked.get("node_env", recording.node_env))
     if node_env != recording.node_env:
         settings = _settings(recording.node_env) or "no node_env"
@@ -224,6 +236,7 @@ def check_request(
         "duration": duration,
         "workload": dict(recording.workload),
         "node_env": node_env,
+        "verification": recording.verification,
     }
 
 
@@ -239,6 +252,14 @@ def _default(root: Path, asked: Mapping[str, Any]) -> str:
             raise UsageError(
                 "not recorded: counters at this size. A replay has scale --along users, at its "
                 "default sizes. For others, use a real cluster (-i inventory/processes)"
+            )
+        return name
+    if "fault" in asked:
+        name = WITH_FAULT.format(fault=asked["fault"])
+        if not (root / f"{name}.tar.xz").is_file():
+            raise UsageError(
+                f"not recorded: fault={asked['fault']}. Choose a recorded fault "
+                "(wktriage incidents), or use a real cluster (-i inventory/compose)"
             )
         return name
     if "steps" in asked:

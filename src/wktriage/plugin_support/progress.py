@@ -7,11 +7,13 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from wktriage.bundle.client_events import FaultEvent
 from wktriage.core.terminal import visible
 from wktriage.plugin_support.console import elapsed
 from wktriage.request import workload
 from wktriage.request.request import Request
-from wktriage.stack import drivers
+from wktriage.request.verification import FaultKind
+from wktriage.stack import drivers, faults
 
 PLAIN_INTERVAL_S = 10.0
 # Seconds without a new state after which the collector counts as dead or hanging. It writes its
@@ -24,6 +26,15 @@ PHASE_WORDS = {
     "profile": "CPU profiles",
     "heap": "heap and goroutines",
     "done": "collected",
+}
+_VERBS_DONE = {
+    "stop": "Stopped",
+    "kill": "Killed",
+    "start": "Started",
+    "pause": "Paused",
+    "unpause": "Resumed",
+    "disconnect": "Disconnected",
+    "reconnect": "Reconnected",
 }
 
 
@@ -73,6 +84,8 @@ def parts(state: Mapping[str, Any], offer: float | None = None) -> list[str]:
     left = state.get("seconds_left")
     if left is not None:
         pieces.append(f"{elapsed(left + 0.5)} left")
+    elif state.get("held") and state.get("phase") == "window":
+        pieces.append("waiting for recovery")
     elif waits:
         pieces.append(elapsed(state.get("elapsed_s") or 0))
     return pieces
@@ -91,6 +104,15 @@ def render(state: Mapping[str, Any], width: int, offer: float | None = None) -> 
         done = min(20, max(0, round(20 * (1 - left / seconds))))
         text = "\u2588" * done + "\u2591" * (20 - done) + "  " + text
     return text[: max(0, width - 1)]
+
+
+def fault_step(fault: FaultKind, step: FaultEvent) -> str:
+    """Return the progress line for a completed step of a fault."""
+    nodes = ", ".join(step.nodes)
+    if not step.effective:
+        return f"Could not {step.action} the fault on {nodes}: {step.detail}."
+    inject, heal = faults.VERBS[fault]
+    return f"{_VERBS_DONE[heal if heal and step.action == 'heal' else inject]} {nodes}."
 
 
 @dataclass
@@ -114,6 +136,11 @@ class ProgressWatch:
     def opened(self) -> bool:
         """Whether the window has begun."""
         return self.state.get("phase") not in {None, "starting", "waiting"}
+
+    @property
+    def measuring(self) -> bool:
+        """Whether the window has begun and is not over."""
+        return self.state.get("phase") in {"before-scrape", "window"}
 
     @property
     def closing(self) -> bool:

@@ -11,6 +11,7 @@ import msgspec
 
 from wktriage.core.errors import UsageError
 from wktriage.core.suggestions import did_you_mean
+from wktriage.request import verification
 from wktriage.request.request import FOREIGN_PREFIXES, KNOWN
 from wktriage.request.workload import KEYS
 
@@ -28,6 +29,7 @@ LOAD = (
     "steps_up_to",
     "steps_confirm",
     "wkbench_scenario",
+    *verification.OPTIONS,
     *KEYS,
 )
 """Extra vars that define the run itself. The others describe the stack."""

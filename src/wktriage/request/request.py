@@ -25,10 +25,11 @@ from wktriage.core.paths import COLLECTION
 from wktriage.core.suggestions import require_known
 from wktriage.core.text import HIDDEN
 from wktriage.request import code as codes
-from wktriage.request import scenario_file, scenarios
+from wktriage.request import scenario_file, scenarios, verification
 from wktriage.request.code import Code
 from wktriage.request.load import CHURN_SECONDS, P99, Load, Steps
 from wktriage.request.scenario_file import ScenarioFile
+from wktriage.request.verification import Verification
 from wktriage.request.workload import INTEGERS, KEYS, offered
 
 MODES = ("clean", "accumulated")
@@ -92,6 +93,7 @@ OTHER = (
     "keep_stack",
     "incident",
     "bundle_id",
+    *verification.OPTIONS,
 )
 LIMITS = (
     "achieved_rate_ratio",
@@ -215,6 +217,14 @@ class Request(Declared, frozen=True):
 
     load: Load | None = None
     """What ``wkbench run`` does; None if ``dev-sim`` makes the load."""
+
+    verification: Verification | None = None
+    """What the verifying client does; None if it does not run."""
+
+    @property
+    def fault(self) -> str | None:
+        """The fault that is injected during the window, if any."""
+        return self.verification.fault if self.verification else None
 
     @property
     def memprofilerate(self) -> int:
@@ -422,7 +432,15 @@ class Asked:
         chosen = own.workload(self.workload()) if own else self.workload()
         workload = scenarios.effective_workload(scenario.name, chosen)
         seconds = (own and round(own.seconds)) or scenario.duration
+        client = self._verification(scenario)
+        if client and client.fault:
+            seconds = verification.FAULT_DURATION
         duration = self.integer("duration", seconds, MIN_DURATION, MAX_DURATION)
+        if client and duration > verification.MAX_SECONDS:
+            raise UsageError(
+                f"duration={duration}: the verifying client records every message, so its window "
+                f"is limited to {verification.MAX_SECONDS} s"
+            )
         load = self._load(scenarios.limited(scenario, limits), own, offered(workload), duration)
         snapshot = self.values.get("data_snapshot")
         if snapshot is not None and mode != "accumulated":
@@ -440,6 +458,7 @@ class Asked:
             connect_rate=self.connect_rate(),
             workload=workload,
             load=load,
+            verification=client,
             checkout=checkout,
             incident=None,
             limits=limits,
@@ -448,6 +467,39 @@ class Asked:
             quiet_window=self.boolean("quiet_window"),
             counters=self.boolean("counters"),
             **self.shared(scenario.name, project=project),
+        )
+
+    def _verification(self, scenario: scenarios.Scenario) -> Verification | None:
+        membership = bool(scenario.membership_changes) or self.boolean("membership_changes")
+        implied = scenario.verifying_client or membership or "fault" in self.values
+        wanted = self.boolean("verifying_client")
+        if implied and not wanted and "verifying_client" in self.values:
+            raise UsageError("this scenario or fault needs the client: leave verifying_client out")
+        if (implied or wanted) and "steps_up_to" in self.values:
+            raise UsageError("a capacity search cannot include the verifying client or a fault")
+        client = Verification(verifying_client=True, membership_changes=membership)
+        if "fault" in self.values:
+            return self._with_fault(client)
+        if unused := [name for name in verification.FAULT_OPTIONS if name in self.values]:
+            raise UsageError(f"{unused[0]} needs a fault: add one, such as --fault restart")
+        return client if implied or wanted else None
+
+    def _with_fault(self, client: Verification) -> Verification:
+        fault, longest = self.choice("fault", verification.FAULTS, ""), verification.MAX_SECONDS
+        if fault in verification.OF_ALL_NODES and "fault_node" in self.values:
+            raise UsageError(f"fault={fault} affects all nodes: leave fault_node out")
+        if fault == "kill" and "fault_seconds" in self.values:
+            raise UsageError("with fault=kill the node stays down: use fault=crash to start it")
+        default = verification.DEFAULT_SECONDS.get(fault, 0)
+        seconds = self.integer("fault_seconds", default, 0, longest)
+        return msgspec.structs.replace(
+            client,
+            fault=fault,
+            fault_node=verification.node_list(plain(self.values.get("fault_node", ""))),
+            # The client needs a few undisturbed seconds to show that the cluster worked before.
+            fault_at=self.integer("fault_at", client.fault_at, 3, longest),
+            fault_seconds=None if fault == "kill" else seconds,
+            recovery_limit=self.integer("recovery_limit", client.recovery_limit, 1, longest),
         )
 
     def _load(

@@ -34,6 +34,7 @@ class Scenario(Declared, frozen=True):
     ``duration`` is the default length of the window in seconds, ``mode`` the default mode.
     ``success`` is a predicate over signals. ``isolates`` are the simpler scenarios to try when this
     one mixes traffic and fails. With ``wkbench``, ``wkbench run`` makes the load, not ``dev-sim``.
+    ``verifying_client`` and ``membership_changes`` turn on the options with these names.
     """
 
     name: Name
@@ -44,6 +45,8 @@ class Scenario(Declared, frozen=True):
     success: PredicateTree
     mode: Literal["clean", "accumulated"] = "clean"
     wkbench: Shape | msgspec.UnsetType = msgspec.UNSET
+    verifying_client: bool | msgspec.UnsetType = msgspec.UNSET
+    membership_changes: bool | msgspec.UnsetType = msgspec.UNSET
 
 
 def names(directory: Path = DIRECTORY) -> list[str]:

@@ -75,6 +75,8 @@ def find_baseline(runs_dir: Path, stack: Mapping[str, Any]) -> Found | None:
         asked = manifest.get("scenario") == BASELINE_SCENARIO and _is_recent(manifest)
         candidate = _identity({**prints["observed"], **prints["derived"], **prints["inputs"]})
         same = candidate == target and None not in target.values()
+        if prints["inputs"].get("verification"):
+            return False  # A fault or the verifying client makes it a different test.
         return asked and same and manifest.get("purpose") in ACCEPTED_PURPOSES
 
     newest = next(earlier_runs(runs_dir, fits), None)
@@ -133,7 +135,7 @@ def needed(request: Request, purpose: str) -> bool:
     the baseline is a way to diagnose it, and must work on a machine that the baseline would fill.
     Runs of growing size have a low rate, and each only starts when a smaller one carried its load.
     """
-    if request.scenario == BASELINE_SCENARIO:
+    if request.scenario == BASELINE_SCENARIO and not request.fault:
         return False
     if purpose not in (COMPARISON, SCALE):
         return True

@@ -17,7 +17,7 @@ from wktriage.bundle.run_record import RunRecord
 from wktriage.core.errors import UsageError
 from wktriage.core.git import git_state
 from wktriage.request import code as codes
-from wktriage.request import node_settings, scenarios
+from wktriage.request import node_settings, scenarios, verification
 from wktriage.request.code import Code
 from wktriage.request.load import P99
 from wktriage.request.options import RunOptions
@@ -184,6 +184,7 @@ def request_of(inputs: Mapping[str, Any]) -> dict[str, Any]:
         request |= {"steps_up_to": steps.get("max_rate"), P99: steps.get("p99")}
         request |= {"steps_confirm": steps.get("confirm")}
     request |= {"node_env": inputs.get("node_env") or None}
+    request |= verification.recorded_options(inputs)
     flags = ("counters", "quiet_window", START_AT_ONCE)
     request |= {flag: True for flag in flags if inputs.get(flag) is True}
     request |= {CONNECT_RATE: inputs.get(CONNECT_RATE) or SIMULATOR_RATE}

@@ -52,10 +52,15 @@ GOOD_SECONDS = 0.05
 
 
 class WindowSpec(TypedDict):
-    """The window to measure. With at_once it opens when the load runs, else when it has counted."""
+    """The window to measure. With at_once it opens when the load runs, else when it has counted.
+
+    With held_up_to, the window has a fault. It then lasts at least its seconds, and continues until
+    the controller ends it or until it has this length.
+    """
 
     seconds: Positive
     at_once: NotRequired[bool]
+    held_up_to: NotRequired[Amount]
 
 
 class Spec(TypedDict):
@@ -125,6 +130,9 @@ def spec(
     may_wait = topology.data_root is not None and not request.start_at_once and not request.load
     # Such a server only rebuilds a route when a message needs it, so waiting gains nothing.
     may_wait = may_wait and not PRESENCE_RECOVERY.is_present(topology.capabilities)
+    held_up_to = 0
+    if request.verification and request.fault and not topology.replay_of:
+        held_up_to = request.verification.longest_window(len(topology.nodes))
     document = {
         "schema_version": 1,
         "run_id": request.bundle_id,
@@ -142,6 +150,7 @@ def spec(
         "window": {
             "seconds": float(request.duration),
             "at_once": drivers.named(request.driver).opens_window_at_once(request),
+            **({"held_up_to": held_up_to} if held_up_to else {}),
         },
         "interval": float(settings["interval"]),
         "series_interval": float(settings["series_interval"]),
@@ -164,7 +173,7 @@ def spec(
 
 def deadline_seconds(document: Mapping[str, Any]) -> float:
     """Return the seconds after which a collector must have finished."""
-    window = float(document["window"]["seconds"])
+    window = float(max(document["window"]["seconds"], document["window"].get("held_up_to", 0)))
     # If a node hangs, its profile times out a few seconds after the regular duration.
     profiles = 2 * float(document["profile_seconds"])
     return float(document["ready_timeout"]) + SETTLE_SECONDS + window + profiles + SLACK_SECONDS

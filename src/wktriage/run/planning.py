@@ -56,6 +56,7 @@ def baseline_request(request: Request) -> Request:
         data_snapshot=None,
         limits={},
         load=None,
+        verification=None,
         start_at_once=False,
         keep_stack=False,
         bundle_id=new_bundle_id(BASELINE_SCENARIO),
@@ -92,6 +93,9 @@ def expected_seconds(request: Request) -> float:
     # Otherwise the cluster runs already, or is a recording.
     starts_load = drivers.named(request.driver).runs_baselines
     waiting = _before_window(request) + _steps(request) if starts_load else 0.0
+    if starts_load and (client := request.verification) and client.fault:
+        # The window grows until the clients have recovered, which may take up to the limit.
+        waiting += max(0, client.fault_at + client.recovery_limit - request.duration)
     measured = max if request.profile == "during" else sum
     return SETUP_SECONDS + waiting + measured([request.duration, request.profile_seconds])
 

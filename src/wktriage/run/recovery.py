@@ -32,6 +32,7 @@ from wktriage.bundle import assembly, fingerprint, layout, manifest
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.host_evidence import PROBLEM
 from wktriage.bundle.run_record import RunRecord
+from wktriage.client.control import ClientProcess
 from wktriage.core import private_files
 from wktriage.core import topology as topologies
 from wktriage.core.errors import TriageError
@@ -68,6 +69,7 @@ def make_bundle(
         interrupted = earlier.ended_early
     stack = read_object(paths.work / "stack.json") or {}
     record.note(paths, **stack, secrets=secrets, ended_early=interrupted)
+    ClientProcess(paths.work).abort()
     _pack_here(paths, interrupted)
     tars = {host: paths.archive(host) for host in _directories(paths)}
     baseline = paths.work / "baseline.json"

@@ -106,6 +106,9 @@ def like(name: str, given: Mapping[str, Any]) -> tuple[dict[str, Any], list[str]
         inputs = _inputs(old)
         inputs["workload"] = {**inputs["workload"], **{k: given[k] for k in KEYS if k in given}}
         values = {k: v for k, v in recorded(inputs).items() if k not in _NOT_TAKEN}
+        if given.get("fault", values.get("fault")) != values.get("fault"):
+            # The nodes and the length of one fault may not suit another.
+            values = {k: v for k, v in values.items() if k not in ("fault_node", "fault_seconds")}
         with suppress(UsageError):  # it may have failed before its window
             values["duration"] = window_of(old)
     if (profiled := fingerprint.profiled(inputs.get("profiled"))) is not None:

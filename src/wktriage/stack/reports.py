@@ -7,6 +7,9 @@ import msgspec
 from wktriage.core.declarations import Declared
 from wktriage.core.topology import Handle, Node, Sim, container_verbs
 
+GATEWAY_PORT = 5100
+"""The port of WKProto over TCP in WuKongIM's containers."""
+
 
 class PublishedPort(Declared, frozen=True):
     """The ``address`` and ``port`` on the host for a container's ``target``, such as 5001/tcp."""
@@ -45,7 +48,9 @@ class Container(Declared, frozen=True):
         return Sim(self.service, host, f"{url}/status", self._handle(), verbs=verbs)
 
     def _handle(self) -> Handle:
-        return Handle(kind="container", id=self.id, name=self.name)
+        gateway = self.url(GATEWAY_PORT)
+        ports = {"gateway": int(gateway.rpartition(":")[2])} if gateway else None
+        return Handle(kind="container", id=self.id, name=self.name, ports=ports)
 
 
 class DockerProbe(Declared, frozen=True):

@@ -54,11 +54,15 @@ def beside(bench: Bench, values: Mapping[str, Any]) -> dict[str, Any]:
     }
 
 
-def possible(schedule: Schedule, bench: Bench, mode: str) -> bool:
-    """Return whether two runs in this mode may run together.
+def possible(schedule: Schedule, bench: Bench, mode: str, fault: str | None = None) -> bool:
+    """Return whether two runs in this mode and with this fault may run together.
 
     Raises UsageError if they can't, although the user asked for it.
     """
+    if fault:
+        if schedule == "together":
+            raise UsageError("runs with a fault cannot run side by side: leave schedule out")
+        return False
     can = mode == "clean" and drivers.named(bench.driver).runs_baselines
     if schedule == "together" and not can:
         raise UsageError(

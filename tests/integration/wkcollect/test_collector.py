@@ -16,6 +16,7 @@ from tests.support.collectstack import Stack, seconds_between, until
 from tests.support.standin import serving
 
 from wkcollect import limits, profiles
+from wkcollect.window import RELEASE
 from wktriage.bundle import collected, layout
 
 
@@ -395,6 +396,18 @@ def test_a_quiet_window_is_traced_after_it_and_hardly_sampled(stack: Stack) -> N
     assert "/debug/pprof/trace?seconds=1" in seen[closing:]
     assert (stack.evidence / "traces/node1.trace").read_bytes() == b"a trace"
     assert all(layout.is_evidence(str(f.relative_to(stack.evidence))) for f in series.iterdir())
+
+
+def test_a_window_with_a_fault_stays_open_until_it_is_released(stack: Stack) -> None:
+    stack.spec["window"] = {"seconds": 0.2, "held_up_to": 600}
+    stack.sim.run()
+    stack.start()
+    until(lambda: len(stack.collector.run.window.lateness) > 5)
+    assert stack.phase() == "window"
+    stack.sim.status["run_id"] = "restarted after it lost a node"
+    (stack.evidence.parent / RELEASE).write_text(str(time.time() + 0.3))
+    window = stack.finish()
+    assert (window["valid"], window["asked_seconds"]) == (True, 0.2)
 
 
 def test_a_window_can_open_before_anything_is_counted(stack: Stack) -> None:

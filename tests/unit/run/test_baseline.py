@@ -127,6 +127,7 @@ UNUSABLE: list[dict[str, Any]] = [
         {"boot_id": "other"},
         {"boot_id": None},
         {"purpose": "lab"},
+        {"verification": {"verifying_client": True, "fault": "restart"}},
         {"scenario": "mixed-highrate"},
     ],
 )

@@ -86,6 +86,11 @@ class AttachDriver(Driver):
 
     def check_request(self, asked: Asked) -> Request:
         """Return the checked request. The workload is that of the cluster's simulator, if any."""
+        if "fault" in asked.values:
+            raise UsageError(
+                "faults are only injected into a cluster that wktriage has started itself: "
+                "leave out fault, or run without --attach"
+            )
         at_gateways = asked.values.get("scenario") == AT_GATEWAYS
         fixed = FIXED - {"scenario"} if at_gateways else FIXED
         if given := sorted(fixed & asked.values.keys()):

@@ -110,6 +110,8 @@ class ComposeDriver(Driver):
             raise UsageError(f"wukongim_checkout {checkout} has no {COMPOSE_FILE}")
         services = read_services(checkout)
         sim_settings(services, checkout)
+        if request.verification:
+            request.verification.targets(numbers(services).values())
         own = Project(list(numbers(services)), remote)
         return replace(request, checkout=str(checkout), own=own.as_dict())
 

@@ -106,9 +106,16 @@ class ProcessesDriver(Driver):
                 f"{BINARIES[0]} would run in place of the build of {asked.values[CODE]}: "
                 "leave it out, in the inventory, too"
             )
+        if request.fault == "partition":
+            raise UsageError(
+                "fault=partition disconnects a container from its network, so it needs the compose "
+                "inventory: use -i compose, or fault=pause"
+            )
         if not asked.needs_stack:
             return request
         places = tuple(place.moved(request.port_offset) for place in layout(asked.hosts))
+        if request.verification:
+            request.verification.targets([place.id for place in places if place.id])
         senders = tuple(place.moved(request.port_offset) for place in workers(asked.hosts))
         if request.load:
             load = replace(request.load, workers=len(senders))

@@ -16,6 +16,7 @@ from wktriage.core.json_files import read_object
 from wktriage.core.paths import PROJECT
 from wktriage.core.topology import Handle, Node, Sim
 from wktriage.incidents import library
+from wktriage.request import verification
 from wktriage.request.code import Code
 from wktriage.request.load import P99
 from wktriage.request.request import MAX_DURATION, MIN_DURATION, Asked, Request
@@ -53,7 +54,8 @@ class ReplayDriver(Driver):
 
     def check_request(self, asked: Asked) -> Request:
         """Return the recording's request. Raises UsageError if it doesn't match this request."""
-        wishes = {k: v for k, v in asked.values.items() if k in {"scenario", "mode", "incident"}}
+        as_typed = {"scenario", "mode", "incident", *verification.OPTIONS}
+        wishes = {k: v for k, v in asked.values.items() if k in as_typed}
         wishes |= asked.workload() | {"counters": asked.boolean("counters")}
         code = asked.code()
         if code is not None and (why := self.unbuilt(code)) is not None:

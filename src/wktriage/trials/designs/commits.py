@@ -22,6 +22,7 @@ from wktriage.case.document import (
 )
 from wktriage.case.registration import DISTURBED, Side, Variable, exclusion_rule
 from wktriage.case.store import Case
+from wktriage.core.errors import UsageError
 from wktriage.core.paths import cache_dir
 from wktriage.diagnosis.findings.summary import LATENCIES
 from wktriage.report.cases import case_text
@@ -102,7 +103,12 @@ def _begin(
 ) -> Comparison:
     values = {**question.values, codes.CODE: commits[0]}
     request = bench.check(values, built=False)
-    together = duet.possible(options.schedule, bench, request.mode)
+    if request.fault and question.expect is None:
+        raise UsageError(
+            "costs per message cannot be compared while nodes fail: leave fault out, or use "
+            "bisect with --expect and a recovery time or an anomaly count"
+        )
+    together = duet.possible(options.schedule, bench, request.mode, request.fault)
     # An expectation is about the scenario's whole load, and two such clusters may not fit.
     together &= question.expect is None or options.schedule == "together"
     # Runs of wkbench can't be side by side.

@@ -25,6 +25,7 @@ from wktriage.diagnosis.advice.next_experiment import SHIPPED
 from wktriage.diagnosis.document import Hypothesis, NextExperiment
 from wktriage.request import code as codes
 from wktriage.request.options import RECORDED, described
+from wktriage.request.verification import recorded_options
 from wktriage.run.bench import START_AT_ONCE, Bench, window_of
 from wktriage.trials import duet, search, variables
 from wktriage.trials.designs.validation import Control
@@ -99,7 +100,8 @@ def registration_of(options: Options, bench: Bench, control: Control) -> Registr
             "the loads of a pair start together, so both would wait for settled leaders: leave "
             "schedule out"
         )
-    together = duet.possible(options.schedule, bench, str(inputs.get("mode"))) and (
+    fault = recorded_options(inputs).get("fault")
+    together = duet.possible(options.schedule, bench, str(inputs.get("mode")), fault) and (
         options.schedule == "together"
         or duet.has_room(control.signals, str(verdict["component"]), variable)
     )

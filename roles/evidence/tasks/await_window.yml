@@ -1,0 +1,7 @@
+---
+- name: Wait for the window
+  wukongim.triage.wk_collector:
+    state: opened
+    request: "{{ evidence_request }}"
+    python: "{{ evidence_python }}"
+  register: evidence_window

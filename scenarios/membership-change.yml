@@ -1,0 +1,30 @@
+---
+name: membership-change
+purpose: >-
+  Whether deliveries follow when members of groups are replaced through the HTTP API.
+isolates: []
+duration: 60
+mode: clean
+verifying_client: true
+membership_changes: true
+workload:
+  users: 40
+  person_channels: 10
+  group_channels: 3
+  group_members: 12
+  rate: "0.5/s"
+  concurrency: 16
+  warmup: 10s
+  verify_recv: sampled
+success:
+  all:
+    - {signal: sim_ever_running, op: "==", value: true}
+    - {signal: counters_moved, op: "==", value: true}
+    - {signal: send_errors, op: "==", value: 0}
+    - {signal: recv_errors, op: "==", value: 0}
+    - {signal: achieved_rate_ratio, op: ">=", value: $offer_met}
+    # A stall that is made up for later is still a stall.
+    - {signal: worst_achieved_rate_ratio, op: ">=", value: 0.8}
+    # Generous on purpose: shared disks and small machines reach 0.15 s when healthy (seconds).
+    - {signal: send_server_latency_p99, op: "<=", value: 1.0}
+    - {signal: send_server_latency_mean, op: "<=", value: 0.25}

@@ -1,0 +1,1 @@
+"""The verifying client, which exchanges messages with a cluster and records what it sees."""

@@ -1,0 +1,110 @@
+"""The client's process: ``python -m wktriage.client WORK_DIRECTORY``. See ``control.py``."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+from pathlib import Path
+
+import msgspec
+
+from wkcollect.http import Unanswered
+from wktriage.bundle import client_events as events
+from wktriage.client import endpoints
+from wktriage.client.control import POLL_SECONDS, ClientProcess, Spec
+from wktriage.client.traffic import ROUND_SECONDS, Traffic
+from wktriage.client.users import History
+from wktriage.core.errors import InfraError
+from wktriage.core.topology import Node
+from wktriage.diagnosis.clients.recovery import is_stable
+from wktriage.request.verification import CONFIRMATION_SECONDS
+
+PARALLEL_REQUESTS = 64
+"""Enough threads to read all channels from three nodes at once, so that timeouts do not add up."""
+
+ROUNDS_BEFORE_REPLACEMENT = 5
+"""Members are replaced after every sender has had a turn, when the servers' caches are filled."""
+
+
+async def record(files: ClientProcess) -> str | None:
+    """Run the client and write its history. Return why it gave up, or None if it completed."""
+    spec = msgspec.json.decode(files.spec.read_bytes(), type=Spec)
+    asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(PARALLEL_REQUESTS))
+    with files.history.open("wb") as file, ExitStack() as tunnels:
+        history, problem = History(file), None
+        try:
+            async with asyncio.TaskGroup() as tasks:
+                watchdog = tasks.create_task(_watch_playbook(files, spec.playbook_pid))
+                traffic = Traffic(await _locate(spec, tunnels), history, tasks)
+                await _exchange_messages(files, traffic, history)
+                traffic.close()
+                watchdog.cancel()
+        except* InfraError as errors:
+            problem = str(errors.exceptions[0])[:500]
+        cpu_seconds = round(time.process_time(), 3)
+        history.add(events.End(history.now(), len(history.events), cpu_seconds, problem))
+    return problem
+
+
+async def _locate(spec: Spec, tunnels: ExitStack) -> list[endpoints.Endpoint]:
+    async def locate(node: Node) -> endpoints.Endpoint:
+        gateway, ssh = spec.gateways.get(str(node.id)), spec.ssh.get(node.host, ())
+        try:
+            return await asyncio.to_thread(endpoints.locate, node, gateway, ssh, tunnels)
+        except (Unanswered, OSError, ValueError) as error:
+            raise InfraError(f"{node.name} cannot be reached ({error})") from None
+
+    return await asyncio.gather(*map(locate, spec.nodes))
+
+
+async def _exchange_messages(files: ClientProcess, traffic: Traffic, history: History) -> None:
+    plan = msgspec.json.decode(files.plan.read_bytes(), type=events.Plan)
+    await traffic.start()
+    files.sending.touch()
+    if plan.membership_changes:
+        await asyncio.sleep(ROUNDS_BEFORE_REPLACEMENT * ROUND_SECONDS)
+        await traffic.replace_members()
+    if plan.fault:
+        await _await_any(files.fault_over, files.finishing)
+        await _await_recovery(files, plan, history)
+        files.recovery_over.touch()
+    await _await_any(files.finishing)
+    # The cluster may have relapsed while the collectors took their profiles.
+    await _await_recovery(files, plan, history)
+    await traffic.finish(plan.deadline_seconds)
+
+
+async def _await_recovery(files: ClientProcess, plan: events.Plan, history: History) -> None:
+    """Wait until the traffic is stable after the fault, or has certainly missed the limit."""
+    steps = files.fault_events()
+    injections = [step.started for step in steps if step.action == "inject" and step.effective]
+    if not (injections and files.fault_over.exists()):
+        return
+    since = files.fault_over.stat().st_mtime
+    deadline = max(max(injections) + plan.recovery_limit_seconds, since) + CONFIRMATION_SECONDS
+    while history.now() < deadline and not is_stable(history.events, plan, since, history.now()):
+        await asyncio.sleep(2 * ROUND_SECONDS)
+
+
+async def _await_any(*files: Path) -> None:
+    while not any(file.exists() for file in files):
+        await asyncio.sleep(POLL_SECONDS)
+
+
+async def _watch_playbook(files: ClientProcess, pid: int) -> None:
+    """Raise InfraError when the run is aborted, or its playbook or work directory is gone."""
+    while files.spec.exists() and not files.aborting.exists():
+        try:
+            os.kill(pid, 0)
+        except OSError:
+            break
+        await asyncio.sleep(5 * POLL_SECONDS)
+    raise InfraError("the run ended before the client had read the channels")
+
+
+if __name__ == "__main__":
+    sys.exit(asyncio.run(record(ClientProcess(Path(sys.argv[1])))))

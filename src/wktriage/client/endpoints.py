@@ -1,0 +1,113 @@
+"""Reaches the HTTP API and the gateway of each node, directly or through an SSH tunnel."""
+
+from __future__ import annotations
+
+import asyncio
+import ipaddress
+import json
+import socket
+import subprocess
+import tempfile
+from collections.abc import Mapping, Sequence
+from contextlib import ExitStack, suppress
+from dataclasses import dataclass
+from http import HTTPStatus
+from typing import Any
+from urllib.parse import urlsplit
+
+from wkcollect import http, limits
+from wktriage.client.wkproto import Session
+from wktriage.core.topology import Node
+
+REQUEST_SECONDS = 5.0
+PROBE_SECONDS = 1.0
+"""If a direct connection takes longer than this, the client uses a tunnel."""
+
+_UNIX = "unix:"
+
+
+@dataclass(frozen=True)
+class Endpoint:
+    """A node as the client reaches it. Each address is a URL, or ``unix:PATH`` for a tunnel."""
+
+    name: str
+    id: int
+    api: str
+    gateway: str
+
+    async def post(self, path: str, document: Mapping[str, Any]) -> bytes:
+        """Send JSON to the API, and return the body of its answer. Raises http.Unanswered."""
+        request = json.dumps(document).encode()
+        status, body = await asyncio.to_thread(
+            http.get, self.api, path, REQUEST_SECONDS, limits.FILE_BYTES, post=request
+        )
+        if status != HTTPStatus.OK:
+            raise http.Unanswered(f"HTTP {status}: {body[:300].decode(errors='replace')}")
+        return body
+
+    async def connect(self) -> Session:
+        """Open a connection to the gateway. Raises OSError."""
+        if self.gateway.startswith(_UNIX):
+            return Session(*await asyncio.open_unix_connection(self.gateway.removeprefix(_UNIX)))
+        return Session(*await asyncio.open_connection(*_host_and_port(self.gateway)))
+
+
+def locate(node: Node, gateway: str | None, ssh: Sequence[str], tunnels: ExitStack) -> Endpoint:
+    """Return how to reach a node. Raises http.Unanswered, OSError or ValueError.
+
+    ``gateway`` is the ``host:port`` that the user has set, if any. ``ssh`` is the command that logs
+    in to the node's host, and is empty for the controller. Closing ``tunnels`` ends the tunnels.
+    """
+    api = _reach(node.api_url, ssh, tunnels)
+    gateway = gateway or _gateway_of(node, api)
+    return Endpoint(node.name, node.id, api, _reach(f"tcp://{gateway}", ssh, tunnels))
+
+
+def _gateway_of(node: Node, api: str) -> str:
+    """Return the gateway in the topology, or else the one that the node advertises to apps."""
+    api_host, _ = _host_and_port(node.api_url)
+    if port := (node.handle.ports or {}).get("gateway"):
+        return _address(api_host, port)
+    advertised = http.get_object(api, "/route", REQUEST_SECONDS).get("tcp_addr")
+    if not advertised:
+        raise ValueError("it advertises no TCP gateway, so set verifying_client_gateways")
+    host, port = _host_and_port(f"tcp://{str(advertised).removeprefix('tcp://')}")
+    return _address(api_host if _is_local(host) else host, port)
+
+
+def _reach(url: str, ssh: Sequence[str], tunnels: ExitStack) -> str:
+    if not ssh:
+        return url
+    host, port = _host_and_port(url)
+    # On the controller, another host's loopback address would lead to the wrong server.
+    if not _is_local(host):
+        with suppress(OSError), socket.create_connection((host, port), PROBE_SECONDS):
+            return url
+    # Unlike a port, a socket in a private directory is closed to the controller's other users.
+    path = tunnels.enter_context(tempfile.TemporaryDirectory(prefix="wktriage-")) + "/socket"
+    forward = ["-T", "-o", "ExitOnForwardFailure=yes", "-L", f"{path}:{_address(host, port)}"]
+    # The remote command ends with its input, so the tunnel ends even if this process is killed.
+    command = [ssh[0], *forward, *ssh[1:], "echo; cat"]
+    tunnel = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    tunnels.enter_context(tunnel)
+    tunnels.callback(tunnel.terminate)
+    if not (tunnel.stdout and tunnel.stdout.readline()):
+        raise ConnectionError(f"neither a direct connection nor SSH leads to port {port}")
+    return _UNIX + path
+
+
+def _host_and_port(url: str) -> tuple[str, int]:
+    parts = urlsplit(url)
+    return parts.hostname or "localhost", parts.port or 80
+
+
+def _address(host: str, port: int) -> str:
+    return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
+
+
+def _is_local(host: str) -> bool:
+    try:
+        address = ipaddress.ip_address(host)
+    except ValueError:
+        return host == "localhost"
+    return address.is_loopback or address.is_unspecified

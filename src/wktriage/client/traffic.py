@@ -1,0 +1,280 @@
+"""What the verifying client does: create users and channels, send messages, and read them back.
+
+The schedule is open-loop: a message is due at its time whether or not earlier messages were
+answered, so a stall cannot hide itself (this avoids coordinated omission).
+"""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+import secrets
+import time
+from collections.abc import Coroutine, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from typing import Any, TypeVar
+
+import msgspec
+
+from wkcollect.http import Unanswered
+from wktriage.bundle import client_events as events
+from wktriage.client import wkproto
+from wktriage.client.endpoints import Endpoint
+from wktriage.client.users import ANSWER_SECONDS, MAX_TEXT, History, Message, User, person_channel
+from wktriage.core.errors import InfraError
+
+USERS, PERSON_CHANNELS, GROUPS, GROUP_MEMBERS = 30, 8, 12, 5
+
+ROUND_SECONDS = 1.0
+"""Each channel has one turn per round, so this is the resolution of recovery times."""
+
+PAIR_EVERY = 7
+"""Every seventh turn sends two messages back to back, which gives them a chance to be reordered."""
+
+REPEAT_EVERY, REPEAT_DELAYS = 19, (0.1, 15.0)
+"""Every 19th message is sent again after its acknowledgement, as if that had been lost. The longer
+delay (in seconds) carries some of these retries across a restart or a change of leader."""
+
+BARRIERS = 2
+"""Some servers hide a channel's newest message from reads, so one barrier would be invisible."""
+
+PAGE_MESSAGES, MAX_PAGES = 500, 100
+
+_T = TypeVar("_T")
+
+
+@dataclass(frozen=True)
+class Channel:
+    """A channel and the users who take turns to send to it."""
+
+    name: str
+    type: int
+    senders: Sequence[User]
+
+    def id_for(self, user: User) -> str:
+        """Return the id by which a member addresses the channel."""
+        if self.type == wkproto.GROUP:
+            return self.name
+        return next(other.uid for other in self.senders if other is not user)
+
+
+class _StoredMessage(msgspec.Struct):
+    message_seq: int
+    client_msg_no: str = ""
+    payload: bytes | None = None
+
+
+class _Page(msgspec.Struct):
+    messages: list[_StoredMessage] | None
+    more: int = 0
+
+
+class Traffic:
+    """The users and channels of one run. Background work runs in ``tasks`` until :meth:`close`."""
+
+    def __init__(
+        self, nodes: Sequence[Endpoint], history: History, tasks: asyncio.TaskGroup
+    ) -> None:
+        self._nodes, self._history, self._tasks = nodes, history, tasks
+        # New names keep this run apart from earlier runs on the same data.
+        self._prefix = f"wktriage-{secrets.token_hex(3)}"
+        self._users = [
+            User(f"{self._prefix}-u{n}", _rotated(nodes, n), (n + 1) / USERS, history)
+            for n in range(USERS)
+        ]
+        self._channels: list[Channel] = []
+        self._replacements: dict[str, tuple[User, User]] = {}
+        self._message_numbers = itertools.count(1)
+        self._connections: set[asyncio.Task[None]] = set()
+        self._scheduled: set[asyncio.Task[None]] = set()
+        self._outstanding: set[asyncio.Task[None]] = set()
+
+    async def start(self) -> None:
+        """Create the users and channels, connect, and start sending. Raises InfraError."""
+        await asyncio.gather(*map(self._register, self._users))
+        await asyncio.gather(*map(self._create_group, range(GROUPS)))
+        for number in range(PERSON_CHANNELS):
+            # The varying distance puts some pairs on one node and others on two.
+            pair = self._users[number], self._users[-1 - number]
+            name = person_channel(pair[0].uid, pair[1].uid)
+            self._add_channel(Channel(name, wkproto.PERSON, pair), pair)
+        for user in self._users:
+            self._spawn(self._connections, user.stay_connected())
+        try:
+            async with asyncio.timeout(3 * ANSWER_SECONDS):
+                for user in self._users:
+                    await user.online.wait()
+        except TimeoutError:
+            raise InfraError(f"a user could not connect ({user.problem})") from None
+        self._spawn(self._scheduled, self._follow_schedule())
+
+    async def replace_members(self) -> None:
+        """Replace one member of each group, through the APIs of the nodes in turn."""
+        await asyncio.gather(*map(self._replace, self._replacements, itertools.cycle(self._nodes)))
+
+    async def finish(self, deadline_seconds: float) -> None:
+        """Stop sending, wait for deliveries, and read all channels before and after barriers."""
+        _cancel(self._scheduled)
+        if self._outstanding:
+            await asyncio.wait(self._outstanding, timeout=ANSWER_SECONDS)
+        _cancel(self._outstanding)
+        await asyncio.sleep(deadline_seconds)
+        await asyncio.gather(*map(self._read_back, self._channels))
+
+    def close(self) -> None:
+        """Cancel all background work, which closes the connections."""
+        _cancel(self._scheduled | self._outstanding | self._connections)
+
+    def _spawn(self, group: set[asyncio.Task[None]], work: Coroutine[Any, Any, None]) -> None:
+        task = self._tasks.create_task(work)
+        group.add(task)
+        task.add_done_callback(group.discard)
+
+    # -- users and channels
+
+    async def _register(self, user: User) -> None:
+        device = {"uid": user.uid, "token": user.token, "device_flag": wkproto.APP_DEVICE}
+        try:
+            await _post_to_any(user.nodes, "/user/token", device)
+        except InfraError as error:
+            # A server may quote the request in its answer.
+            raise InfraError(str(error).replace(user.token, "...")) from None
+
+    async def _create_group(self, number: int) -> None:
+        name = f"{self._prefix}-g{number}"
+        *members, outsider = _rotated(self._users, number * USERS // GROUPS)[: GROUP_MEMBERS + 1]
+        await _post_to_any(_rotated(self._nodes, number), "/channel", _subscribers(name, members))
+        # The member who may be replaced never sends, so that every send is permitted.
+        self._replacements[name] = members[-1], outsider
+        self._add_channel(Channel(name, wkproto.GROUP, members[:-1]), members)
+
+    def _add_channel(self, channel: Channel, members: Sequence[User]) -> None:
+        self._channels.append(channel)
+        self._history.add(
+            events.Channel(
+                time=self._history.now(),
+                channel=channel.name,
+                kind="group" if channel.type == wkproto.GROUP else "person",
+                members=tuple(user.uid for user in members),
+            )
+        )
+
+    async def _replace(self, group: str, node: Endpoint) -> None:
+        leaving, joining = self._replacements[group]
+        for action, user in (("remove", leaving), ("add", joining)):
+            started, problem = self._history.now(), None
+            try:
+                await node.post(f"/channel/subscriber_{action}", _subscribers(group, [user]))
+            except Unanswered as error:
+                problem = str(error)[:MAX_TEXT]
+            self._history.add(
+                events.Membership(
+                    time=self._history.now(),
+                    started=started,
+                    channel=group,
+                    node=node.name,
+                    added=(user.uid,) if user is joining else (),
+                    removed=(user.uid,) if user is leaving else (),
+                    error=problem,
+                )
+            )
+
+    # -- sending
+
+    async def _follow_schedule(self) -> None:
+        start, count = time.monotonic(), len(self._channels)
+        delays = itertools.cycle(REPEAT_DELAYS)
+        for turn, channel in enumerate(itertools.cycle(self._channels)):
+            await asyncio.sleep(start + turn * ROUND_SECONDS / count - time.monotonic())
+            sender = channel.senders[turn // count % len(channel.senders)]
+            for _ in range(1 if turn % PAIR_EVERY else 2):
+                message = self._new_message(channel, sender)
+                self._spawn(self._outstanding, sender.send(message))
+            if turn % REPEAT_EVERY == 0:
+                self._spawn(self._scheduled, _repeat(sender, message, next(delays)))
+
+    def _new_message(self, channel: Channel, sender: User, *, barrier: bool = False) -> Message:
+        number = next(self._message_numbers)
+        name, payload = f"m{number}", f"text of message {number}"
+        now = self._history.now()
+        self._history.add(events.Send(now, name, channel.name, sender.uid, payload, barrier))
+        return Message(name, channel.id_for(sender), channel.type, payload)
+
+    # -- reading
+
+    async def _read_back(self, channel: Channel) -> None:
+        await asyncio.gather(*(self._read(channel, node, final=False) for node in self._nodes))
+        with suppress(TimeoutError):
+            async with asyncio.timeout(BARRIERS * ANSWER_SECONDS):
+                for sender in channel.senders[:BARRIERS]:
+                    await sender.send(self._new_message(channel, sender, barrier=True))
+        await asyncio.gather(*(self._read(channel, node, final=True) for node in self._nodes))
+
+    async def _read(self, channel: Channel, node: Endpoint, *, final: bool) -> None:
+        messages: tuple[events.Stored, ...] = ()
+        # The checks for lost messages depend on the final read, so it is retried once.
+        for pause in (0.0, ROUND_SECONDS) if final else (0.0,):
+            await asyncio.sleep(pause)
+            started, problem = self._history.now(), None
+            try:
+                messages = await _stored_messages(channel, node)
+                break
+            except (Unanswered, msgspec.DecodeError, UnicodeError) as error:
+                problem = str(error)[:MAX_TEXT]
+        now = self._history.now()
+        self._history.add(
+            events.Read(now, started, channel.name, node.name, final, messages, problem)
+        )
+
+
+async def _repeat(sender: User, message: Message, delay: float) -> None:
+    await asyncio.sleep(delay)
+    if message.acknowledged:
+        await sender.attempt(message)
+
+
+async def _stored_messages(channel: Channel, node: Endpoint) -> tuple[events.Stored, ...]:
+    reader = channel.senders[0]
+    query = {
+        "login_uid": reader.uid,
+        "channel_id": channel.id_for(reader),
+        "channel_type": channel.type,
+        "limit": PAGE_MESSAGES,
+        "pull_mode": 1,  # towards newer messages
+    }
+    stored: list[events.Stored] = []
+    for _ in range(MAX_PAGES):
+        query["start_message_seq"] = stored[-1].seq + 1 if stored else 1
+        page = msgspec.json.decode(await node.post("/channel/messagesync", query), type=_Page)
+        for each in page.messages or ():
+            payload = (each.payload or b"")[:MAX_TEXT].decode(errors="replace")
+            stored.append(events.Stored(each.message_seq, each.client_msg_no[:MAX_TEXT], payload))
+        if not (page.more and page.messages):
+            return tuple(stored)
+    raise Unanswered(f"the history did not end after {MAX_PAGES} pages")
+
+
+async def _post_to_any(nodes: Sequence[Endpoint], path: str, document: Mapping[str, Any]) -> None:
+    for node in itertools.islice(itertools.cycle(nodes), 3):
+        try:
+            await node.post(path, document)
+            return
+        except Unanswered as error:
+            problem = f"POST {path} failed on {node.name} ({error})"
+    raise InfraError(problem)
+
+
+def _subscribers(group: str, users: Sequence[User]) -> dict[str, Any]:
+    uids = [user.uid for user in users]
+    return {"channel_id": group, "channel_type": wkproto.GROUP, "subscribers": uids}
+
+
+def _rotated(items: Sequence[_T], steps: int) -> list[_T]:
+    first = steps % len(items)
+    return [*items[first:], *items[:first]]
+
+
+def _cancel(tasks: set[asyncio.Task[None]]) -> None:
+    for task in tasks:
+        task.cancel()
