@@ -1,5 +1,5 @@
 ---
-# A whole run over SSH: a node and two workers of wkbench run on three hosts.
+# A whole run over SSH: a node and two workers of a downloaded release, on three hosts.
 - name: Ask as a person does
   hosts: localhost
   connection: local
@@ -10,6 +10,9 @@
     base: "{{ lookup('ansible.builtin.env', 'MOLECULE_EPHEMERAL_DIRECTORY') }}/stack/hosts"
     # A light comparison needs no baseline.
     light: [-e, scenario=client-latency, -e, triage_purpose=comparison]
+    release:
+      - -e
+      - wukongim_binary= wkbench_binary= wukongim_release=3.0.0 wukongim_release_url=file://{{ base }}/mirror
     whole: "{{ base }}/here/runs/20260101T000000Z-client-latency-0001"
   tasks:
     - name: Keep the keys of the hosts
@@ -36,11 +39,21 @@
         argv: [mv, "{{ base }}/known_hosts.right", "{{ base }}/known_hosts"]
         removes: "{{ base }}/known_hosts.right"
 
+    - name: Publish the stand-ins as a release
+      ansible.builtin.command:
+        argv:
+          - "{{ ansible_playbook_python }}"
+          - "{{ project }}/tests/support/generations.py"
+          - "{{ wukongim_binary }}"
+          - "{{ base }}/mirror/v3.0.0"
+        creates: "{{ base }}/mirror"
+
     - name: Run
       ansible.builtin.include_tasks: ../remote/tasks/asked.yml
       vars:
         ask:
-          more: "{{ light + ['-e', 'duration=5', '-e', 'counters=true', '-e', 'bundle_id=' ~ whole | basename] }}"
+          more: >-
+            {{ light + release + ['-e', 'duration=5', '-e', 'counters=true', '-e', 'bundle_id=' ~ whole | basename] }}
 
     - name: Both workers took the token, and their measurements are in the bundle
       ansible.builtin.assert:

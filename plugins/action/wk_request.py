@@ -69,10 +69,14 @@ class ActionModule(TriageAction):
             facts["request"] = request.as_dict()  # for wktriage watch
         elif runs:
             facts["bundle"] = str(RunPaths.from_request(request).bundle)
+        needs_baseline = baseline.needed(request, arguments["purpose"])
+        may_be_refused = request.release is not None or request.mode == "accumulated"
         return published(**facts) | {
             "changed": built,
             "request": request.as_dict(),
-            "needs_baseline": baseline.needed(request, arguments["purpose"]),
+            "needs_baseline": needs_baseline,
+            # The search for a baseline begins with an inspection anyway.
+            "needs_inspection": may_be_refused and driver.runs_baselines and not needs_baseline,
             "attached": driver.attached,
             "stack_options": stack_options(typed),
             "checkout": values.get("wukongim_checkout") or "",
@@ -98,7 +102,7 @@ class ActionModule(TriageAction):
     def _build(self, values: dict[str, Any], driver: Driver) -> bool:
         """Build the git ref of a run, if needed; return whether it was built now."""
         code = Asked(values, work_dir(), benchmark_host=False).code()
-        if code is None or builds.there(code, driver):
+        if code is None or code.is_release or builds.there(code, driver):
             return False
         # A build takes minutes, so the rest of the request is checked first.
         drivers.check_request(

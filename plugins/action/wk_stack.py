@@ -11,13 +11,14 @@ from wktriage.core import private_files
 from wktriage.core.declarations import convert
 from wktriage.core.json_files import write_object
 from wktriage.plugin_support.action_base import REQUEST, TriageAction
+from wktriage.plugin_support.answers import published
 from wktriage.request.request import plain
 from wktriage.run.planning import sim_env
-from wktriage.stack import drivers
+from wktriage.stack import drivers, releases, support
 from wktriage.stack.driver import Site
 from wktriage.stack.reports import HostReport
 
-STATES = ("placed", "recorded", "identified", "created")
+STATES = ("downloaded", "described", "placed", "recorded", "identified", "created")
 
 
 class ActionModule(TriageAction):
@@ -31,6 +32,7 @@ class ActionModule(TriageAction):
         "reports": {"type": "dict", "default": {}},
         "templates": {"type": "list", "elements": "str", "default": []},
         "sources": {"type": "dict", "default": {}},
+        "downloads": {"type": "list", "elements": "dict", "default": []},
         "process": {"type": "str"},
         "config": {"type": "str"},
     }
@@ -51,6 +53,18 @@ class ActionModule(TriageAction):
             ),
             sources=plain(arguments["sources"]),
         )
+        if state == "downloaded" and request.release:
+            for result in plain(arguments["downloads"]):
+                releases.check_download(request.release, result)
+            return {"changed": False}
+        if state == "described":
+            detected = driver.detect(request, site)
+            if detected is None:
+                return {"changed": False}
+            for line in support.lines(detected):
+                self.say(line)
+            support.check_data(detected, site.reports)
+            return {"changed": False} | published(answer={"wukongim": detected.as_dict()})
         if state == "placed":
             return {"changed": False, "placement": driver.place(request, site)}
         if state == "recorded":

@@ -7,7 +7,7 @@ from __future__ import annotations
 import base64
 from typing import Any
 
-from wktriage.core import zipapps
+from wktriage.core import versions, zipapps
 from wktriage.plugin_support.action_base import TriageAction
 
 
@@ -16,4 +16,5 @@ class ActionModule(TriageAction):
 
     def act(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
         asked = {**self._task.args, "program": base64.b64encode(zipapps.content("wkload")).decode()}
+        asked["mounted_at"] = versions.SIM_CONFIG_TARGET
         return self.call_module("wk_wkbench", asked, task_vars)

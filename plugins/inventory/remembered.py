@@ -10,6 +10,7 @@ short_description: The inventory that wktriage remembers
 author: WuKongIM triage harness authors (@WuKongIM)
 description:
   - Has the hosts, groups and variables of the remembered inventory, or else of C(compose).
+  - For a release, C(processes) takes the place of C(compose).
   - C(wktriage check --remember -i INVENTORY) changes it.
 """
 
@@ -26,16 +27,20 @@ from ansible.utils.vars import combine_vars
 from ansible.vars.plugins import get_vars_from_inventory_sources
 
 from wktriage.core import settings
+from wktriage.plugin_support import inventories
 
 
 class InventoryModule(BaseInventoryPlugin):
     NAME = "wukongim.triage.remembered"
 
     def parse(self, inventory: Any, loader: Any, path: str, cache: bool = True) -> None:
-        sources = [settings.inventory()]
+        sources = [inventories.default()]
         theirs = InventoryManager(loader, sources)
         # Said here, since the first task of a playbook already connects to them.
-        if name := settings.load().get(settings.INVENTORY):
+        if sources != [settings.inventory()]:
+            line = "A release runs as processes on this machine. -i chooses other hosts."
+            self.display.display(line, stderr=True)
+        elif name := settings.load().get(settings.INVENTORY):
             stack = theirs.groups.get("wk_stack")
             hosts = ", ".join(host.name for host in stack.get_hosts()) if stack else "none"
             line = f"Using the remembered inventory {name} (hosts: {hosts}). -i chooses another."

@@ -189,7 +189,16 @@ def check_unmounted(folder: str) -> None:
 
 def remove_as_root(image_name: str, folder: object, entries: Sequence[str]) -> None:
     """Remove entries of a directory that containers wrote as root, with a container's ``rm``."""
-    mount = "type=bind,source=%s,target=/wktriage-data" % folder
-    options = ["--rm", "--network", "none", "--user", "0", "--mount", mount]
     paths = ["/wktriage-data/" + entry for entry in entries]
-    run(["run", *options, "--entrypoint", "/bin/rm", image_name, "-rf", "--", *paths], timeout=300)
+    _run_as_root(image_name, folder, "/bin/rm", "-rf", "--", *paths)
+
+
+def read_as_root(image_name: str, folder: object, entry: str, limit: int) -> str:
+    """Return the first ``limit`` bytes of a file that a container wrote as root."""
+    return _run_as_root(image_name, folder, "head", "-c", str(limit), "/wktriage-data/" + entry)
+
+
+def _run_as_root(image_name: str, folder: object, program: str, *arguments: str) -> str:
+    mount = "type=bind,source=%s,target=/wktriage-data" % folder
+    options = ["--rm", "--pull", "never", "--network", "none", "--user", "0", "--mount", mount]
+    return run(["run", *options, "--entrypoint", program, image_name, *arguments], timeout=300)

@@ -7,13 +7,12 @@ from __future__ import annotations
 
 import json
 import os
-import tempfile
 from functools import partial
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils import wk_data_root, wk_docker, wk_supervisor
+from ..module_utils import wk_data_root, wk_docker, wk_programs, wk_supervisor
 
 SOURCE_LABEL = "org.wktriage.source"
 BUILD_SECONDS = 1800
@@ -74,12 +73,16 @@ def created(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     up = compose(params, "up", "--no-start", "--no-build", "--pull", "never", *params["services"])
     wk_docker.run(up, env=params["env"])
     containers = containers_of(params["project"], params["services"])
-    known = dict(params["known_programs"])
+    known, query = dict(params["known_programs"]), params["query"]
     config = wk_docker.run(compose(params, "config", *params["services"]), env=params["env"])
     report = {
         **data["report"],
         "containers": [wk_docker.summary(each) for each in containers],
-        "programs": {each["Path"]: program_hash(each, known) for each in containers},
+        "entrypoints": {
+            each["Path"]: wk_programs.in_container(each, each["Path"], query, known)
+            for each in containers
+            if os.path.basename(each["Path"]) in query["programs"]
+        },
         "known_programs": known,
         "compose_config": config,
     }
@@ -109,29 +112,6 @@ def containers_of(project: str, services: list[str]) -> list[dict[str, Any]]:
     return [found[name] for name in services]
 
 
-def program_hash(container: dict[str, Any], known: dict[str, str]) -> str | None:
-    """Return the sha256 of WuKongIM's binary that a container runs, or None; add it to ``known``.
-
-    The binary is copied out of the container, since images may have no tool to hash it.
-    """
-    path = container["Path"]
-    if os.path.basename(path) not in ("wukongim", "wkbench"):
-        return None
-    # A mounted binary can change while the image stays the same.
-    if any((path + "/").startswith(mount["Destination"] + "/") for mount in container["Mounts"]):
-        known = {}
-    key = container["Image"] + path
-    if key not in known:
-        with tempfile.TemporaryDirectory(prefix="wktriage-") as folder:
-            copy = os.path.join(folder, "program")
-            try:
-                wk_docker.run(["cp", "--follow-link", "%s:%s" % (container["Id"], path), copy])
-            except wk_docker.DockerError:
-                return None
-            known[key] = wk_supervisor.sha256_of(copy)
-    return known[key]
-
-
 STATES = {state.__name__: state for state in (built, empty, created, started, absent)}
 SPEC: dict[str, Any] = {
     "argument_spec": {
@@ -145,12 +125,13 @@ SPEC: dict[str, Any] = {
         "source": {"type": "str", "default": ""},
         "data": {"type": "dict"},
         "env": {"type": "dict", "default": {}},
+        "query": {"type": "dict"},
         "known_programs": {"type": "dict", "default": {}},
     },
     "required_if": [
         ("state", "built", ["image", "files", "services"]),
         ("state", "empty", ["directory"]),
-        ("state", "created", ["files", "services", "image", "data"]),
+        ("state", "created", ["files", "services", "image", "data", "query"]),
         ("state", "started", ["services"]),
         ("state", "absent", ["directory"]),
     ],

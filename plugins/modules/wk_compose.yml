@@ -51,8 +51,11 @@ DOCUMENTATION:
       description: Values of the variables in the compose files.
       type: dict
       default: {}
+    query:
+      description: What to look for in the binaries that the containers run (V(created)), as for C(wk_inspect).
+      type: dict
     known_programs:
-      description: Hashes of binaries from an earlier report, which need not be copied out of their image again.
+      description: Binaries from an earlier report, which need not be copied out of their image again.
       type: dict
       default: {}
 EXAMPLES: |

@@ -72,13 +72,12 @@ SPEC: dict[str, Any] = {
         "state": {
             "type": "str",
             "required": True,
-            "choices": ["identified", "created", "started", "absent"],
+            "choices": ["created", "started", "absent"],
         },
         "directory": {"type": "path", "required": True},
         "processes": {"type": "list", "elements": "dict", "default": []},
         "configs": {"type": "dict", "default": {}},
         "data": {"type": "dict", "default": {}},
-        "programs": {"type": "list", "elements": "path", "default": []},
         "forget_binaries": {"type": "bool", "default": False},
         "data_root": {"type": "path", "default": ""},
         "names": {"type": "list", "elements": "str", "default": []},
@@ -98,10 +97,6 @@ def run(asked: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     diff = [{"before": "", "after": text, "after_header": path} for path, text in files.items()]
     report: dict[str, Any] = {"python": sys.executable}
     try:
-        report["programs"] = {
-            path: wk_supervisor.sha256_of(path) if os.path.exists(path) else None
-            for path in asked["programs"]
-        }
         if state == "started":
             changed = start(top, asked["names"], check_mode)
         elif state == "absent":

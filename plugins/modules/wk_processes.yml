@@ -9,13 +9,12 @@ DOCUMENTATION:
   options:
     state:
       description:
-        - C(identified) reports the sha256 of C(programs) and changes nothing.
         - C(created) installs the supervisor and the configuration files without starting anything. It first
           stops and removes an earlier stack.
         - C(started) starts the named processes. C(absent) stops and removes them, but keeps data.
       type: str
       required: true
-      choices: [identified, created, started, absent]
+      choices: [created, started, absent]
     directory:
       description: The stack's directory on the host.
       type: path
@@ -37,11 +36,6 @@ DOCUMENTATION:
         - Mode V(clean) empties the root, but only one with the harness's marker file, which a new or empty one gets.
       type: dict
       default: {}
-    programs:
-      description: Binaries that are already on the host.
-      type: list
-      elements: path
-      default: []
     forget_binaries:
       description: Whether to remove copied binaries, too (C(absent)).
       type: bool
@@ -65,7 +59,6 @@ RETURN:
   report:
     description: Facts about the host's part of the stack.
     type: dict
-    returned: state is identified or created
+    returned: state is created
     sample:
-      programs: {/opt/wukongim: 0e5b...}
       python: /usr/bin/python3

@@ -14,12 +14,18 @@ DOCUMENTATION:
       required: true
     state:
       description:
+        - V(downloaded) explains a failure in O(downloads). V(described) shows the detected version of WuKongIM.
         - V(placed) returns the variables for the hosts' tasks and templates.
         - V(recorded) keeps a copy of the configuration of a process, for fingerprint and bundle, and returns it.
         - V(identified) writes C(stack.json). V(created) writes C(topology.json), too, and restores a snapshot of data.
       type: str
       required: true
-      choices: [placed, recorded, identified, created]
+      choices: [downloaded, described, placed, recorded, identified, created]
+    downloads:
+      description: The results of C(get_url) for the archives of a release.
+      type: list
+      elements: dict
+      default: []
     work_dir:
       description: The run's work directory; empty for that of the request.
       type: path

@@ -20,8 +20,6 @@ from ..module_utils import wk_docker, wk_supervisor
 Process = wk_supervisor.Process
 LEADER, FIRST_WORKER = "wk-load", "wk-sim"
 TOKEN, API_TOKEN = "WK_BENCH_WORKER_TOKEN", "WK_BENCH_API_TOKEN"
-#: Where the first worker's directory is in its container.
-MOUNTED_AT = "/etc/wkbench"
 
 
 def create(process: Process, argv: list[str]) -> None:
@@ -33,26 +31,31 @@ def create(process: Process, argv: list[str]) -> None:
     wk_supervisor.write(process.path("process.json"), json.dumps(spec))
 
 
-def wkbench_in(container: str) -> list[str]:
-    """Return the command that runs wkbench in a container, with our tokens."""
-    return ["docker", "exec", "--env", TOKEN, "--env", API_TOKEN, container, "wkbench"]
+def in_container(container: str, generator: list[str]) -> list[str]:
+    """Return the command that runs the load generator in a container, with our tokens."""
+    return ["docker", "exec", "--env", TOKEN, "--env", API_TOKEN, container, *generator]
 
 
-def create_worker(worker: Process, container: str, url: str) -> None:
+def create_worker(worker: Process, container: str, generator: list[str], url: str) -> None:
     """Start an idle container, and write the files of a process that runs a worker in it."""
     wk_docker.run(["start", container])
     wk_supervisor.install(os.path.dirname(worker.directory))
     listen = "0.0.0.0:%s" % urlsplit(url).port
-    create(worker, [*wkbench_in(container), "worker", "--listen", listen])
+    create(worker, [*in_container(container, generator), "worker", "--listen", listen])
 
 
 def create_leader(leader: Process, asked: dict[str, Any], container: str | None) -> None:
     """Write the leader's files. Those of wkbench go to the first worker, which is on this host."""
     first = Process(os.path.join(os.path.dirname(leader.directory), FIRST_WORKER))
+    generator = asked["generator"]
+    if container:
+        command = in_container(container, generator)
+    else:
+        command = [first.spec()["argv"][0], *generator[1:]]
     place = {
         "files": first.directory,
-        "files_mounted_at": container and MOUNTED_AT,
-        "wkbench": wkbench_in(container) if container else first.spec()["argv"][:1],
+        "files_mounted_at": container and asked["mounted_at"],
+        "wkbench": command,
     }
     program, spec = leader.path("wkload.pyz"), leader.path("load.json")
     create(leader, [sys.executable, program, spec])
@@ -78,7 +81,7 @@ def start(asked: dict[str, Any], check_mode: bool) -> bool:
     secrets = {TOKEN: asked["control_token"], API_TOKEN: asked["api_token"]}
     if container and workers:
         (worker_file,) = (part["workers"] for part in asked["load"]["parts"])
-        create_worker(workers[0], container, worker_file["workers"][0]["addr"])
+        create_worker(workers[0], container, asked["generator"], worker_file["workers"][0]["addr"])
     wk_supervisor.check_programs(workers)
     for worker in workers:
         worker.start(secrets)
@@ -93,7 +96,9 @@ SPEC: dict[str, Any] = {
     "argument_spec": {
         "directory": {"type": "path", "required": True},
         "handles": {"type": "list", "elements": "dict", "required": True},
+        "generator": {"type": "list", "elements": "str", "required": True},
         "load": {"type": "dict", "default": {}},
+        "mounted_at": {"type": "str", "default": ""},
         "program": {"type": "str", "default": ""},
         "control_token": {"type": "str", "required": True, "no_log": True},
         "api_token": {"type": "str", "default": "", "no_log": True},

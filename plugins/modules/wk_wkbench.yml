@@ -17,10 +17,19 @@ DOCUMENTATION:
       type: list
       elements: dict
       required: true
+    generator:
+      description: The C(load_generator) in C(topology.json), such as C([wkcli, bench]).
+      type: list
+      elements: str
+      required: true
     load:
       description: The rendered C(wkbench.yml.j2) of role C(workload); only on the host of the first worker.
       type: dict
       default: {}
+    mounted_at:
+      description: Where the worker's directory is in its container. The action plugin sets it.
+      type: str
+      default: ""
     program:
       description: The program that leads, in Base64. The action plugin sets it.
       type: str
@@ -42,4 +51,5 @@ EXAMPLES: |
     wukongim.triage.wk_wkbench:
       directory: /srv/wktriage/.processes/wktriage
       handles: ["{{ workload_topology.workers[1].handle }}"]
+      generator: "{{ workload_topology.load_generator }}"
       control_token: "{{ workload_token }}"

@@ -206,7 +206,7 @@ class TestAsked:
         assert driver.unbuilt(code) is None
         request = driver.check_request(processes(repository, code="new"))
         assert request.code == code
-        assert request.own["programs"]["wukongim"]["file"] == f"{code.directory}/wukongim"
+        assert request.own["programs"]["wukongim_binary"]["file"] == f"{code.directory}/wukongim"
 
 
 def processes(repository: Path, **given: Any) -> Any:

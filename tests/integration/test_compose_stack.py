@@ -40,9 +40,11 @@ def test_created_writes_a_topology_that_reads_back(docker: FakeDocker, tmp_path:
     assert not docker.ran("start")
 
 
+@pytest.mark.parametrize("command", [["wkbench"], ["wkcli", "bench"]])
 def test_wkbench_runs_in_the_simulators_container_and_the_engine_keeps_no_token(
-    docker: FakeDocker, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    docker: FakeDocker, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, command: list[str]
 ) -> None:
+    docker.binaries = {"wukongim": "", command[0]: ""}
     compose = stack(docker, scenario="client-latency")
     compose.create()
     found = topology.load(tmp_path / "work" / "topology.json")
@@ -61,11 +63,12 @@ def test_wkbench_runs_in_the_simulators_container_and_the_engine_keeps_no_token(
     asked = {"directory": str(directory), "handles": [worker.handle.as_dict()], "delay": 0}
     load = {"parts": [{"workers": {"workers": [{"addr": worker.coordinator_url}]}}]}
     asked |= {"load": load, "program": "", "control_token": "s3cret", "api_token": ""}
+    asked |= {"generator": list(found.load_generator), "mounted_at": "/etc/wkbench"}
     assert wk_wkbench.start(asked, check_mode=False)
     assert list(started) == ["wk-sim", "wk-load"]
     assert started["wk-sim"][:2] == ["docker", "exec"]
-    assert worker.handle.id in started["wk-sim"]
-    assert started["wk-sim"][-2:] == ["--listen", "0.0.0.0:19091"]
+    inside = started["wk-sim"][started["wk-sim"].index(worker.handle.id) + 1 :]
+    assert inside == [*command, "worker", "--listen", "0.0.0.0:19091"]
     written = (path.read_text() for path in directory.rglob("*") if path.is_file())
     assert "s3cret" not in repr([docker.commands, *written])
 
@@ -77,9 +80,9 @@ def test_binaries_are_hashed_once_for_an_image_unless_they_are_mounted(docker: F
         return sum(command[0] == "cp" for command in docker.commands)
 
     expected = {n: hashlib.sha256(n.encode()).hexdigest() for n in ("wukongim", "wkbench")}
-    assert (copies(), copies()) == (2, 0)
+    assert (copies(), copies()) == (3, 0)
     docker.image = "sha256:another"
-    assert (copies(), copies()) == (2, 0)
+    assert (copies(), copies()) == (3, 0)
     docker.mounts = [{"Destination": "/usr/local/bin/wkbench"}]
     assert (copies(), copies()) == (1, 1)
     docker.program = "sh"  # a wrapper hides which program it is

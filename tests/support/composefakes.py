@@ -6,15 +6,18 @@ from pathlib import Path
 from typing import Any
 
 import yaml
-from ansible.modules import wk_compose
+from ansible.modules import wk_compose, wk_inspect
 from msgspec import convert
 from tests.support.stackfakes import FakeDocker, asks, render
 from tests.support.stackfakes import docker as docker
 
+from wktriage.core.versions import QUERY
 from wktriage.request.request import Request
 from wktriage.stack.compose.driver import DRIVER
 from wktriage.stack.driver import Site
 from wktriage.stack.reports import HostReport
+
+SIM_ENV = {"WK_SIM_USERS": "40"}
 
 
 class Stack:
@@ -22,7 +25,7 @@ class Stack:
 
     def __init__(self, request: Request) -> None:
         self.request, self.work = request, Path(request.runs_dir).parent / "work"
-        self.plan = DRIVER.place(request, Site(self.work, sim_env={"WK_SIM_USERS": "40"}))
+        self.plan = DRIVER.place(request, Site(self.work, sim_env=SIM_ENV))
         self.nodes = [node["name"] for node in self.plan["nodes"]]
 
     def arguments(self, *services: str) -> dict[str, Any]:
@@ -37,8 +40,14 @@ class Stack:
 
     def create(self, *templates: str) -> dict[str, Any]:
         arguments, report = self.arguments(*self.nodes, "wk-sim"), {}
-        for task in (wk_compose.empty, wk_compose.built, wk_compose.created):
+        for task in (wk_compose.empty, wk_compose.built):
             report |= task(arguments, check_mode=False).get("report", {})
+        inspection = {**DRIVER.inspection(self.request, "localhost"), "query": QUERY}
+        report |= wk_inspect.run(inspection, False)["report"]
+        inspected = {"localhost": convert(report, HostReport)}
+        self.plan = DRIVER.place(self.request, Site(self.work, sim_env=SIM_ENV, reports=inspected))
+        arguments["known_programs"] = report["known_programs"]
+        report |= wk_compose.created(arguments, check_mode=False)["report"]
         reports = {"localhost": convert(report, HostReport)}
         site = Site(self.work, reports=reports, templates=templates)
         site.config("wk-sim").parent.mkdir(parents=True, exist_ok=True)

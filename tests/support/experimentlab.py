@@ -211,10 +211,10 @@ class StandIn(Bench):
 
     def build(self, ref: str, *, counters: bool = False) -> tuple[str, bytes]:
         """Build nothing."""
-        commit = self.code(ref).commit
+        commit = self.revision(ref).commit
         if commit in self.unbuildable:
             raise BuildError("it does not build", commit, b"no")
-        return f"build-{commit[:12]}.txt", b"built"
+        return f"build-{codes.short(commit)}.txt", b"built"
 
 
 Shows = Callable[[Mapping[str, Any]], dict[str, Any]]

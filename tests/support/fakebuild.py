@@ -4,6 +4,8 @@
 and wkbench. The simulator reports the workload that it was given, and always keeps up. The node
 serves the metrics of a healthy recording, whose counters grow with each message; its allocations
 are N times the recorded ones. So what a message costs doesn't depend on how busy the machine is.
+
+Unless N is 1, the build has ``wkcli bench`` and no wkbench, so every search crosses that change.
 """
 
 from __future__ import annotations
@@ -39,7 +41,7 @@ def build(recording: str) -> None:
     factor = re.search(r"const Allocations = (\d+)", Path("cost.go").read_text())
     if factor is None:
         sys.exit("cost.go: syntax error")
-    for name in ("wukongim", "wkbench"):
+    for name in ("wukongim", "wkbench" if factor[1] == "1" else "wkcli"):
         words = shlex.join([sys.executable, "-I", "-S", __file__, name, recording, factor[1]])
         program = Path(os.environ["WK_BUILD_DIRECTORY"], name)
         program.write_text(f'#!/bin/sh\nexec {words} "$@"\n')
@@ -50,6 +52,8 @@ class Simulator:
     """Sends from the first request for its status on."""
 
     def __init__(self, config: str) -> None:
+        if "token_mode: bench_api" not in config:
+            sys.exit("connack reason=ReasonAuthFail")
         self.address = re.findall(r'listen: "(.+)"', config)[0]
         self._node = re.findall(r'"(http://.+)"', config)[0]
         self._since: float | None = None
@@ -234,7 +238,15 @@ if __name__ == "__main__":
             build(recording)
         case ["wukongim", recording, factor, "-config", file]:
             serve(Node(Path(file).read_text(), Path(recording), int(factor)))
-        case ["wkbench", _, _, "dev-sim", "--config", file]:
+        case ["wkbench", _, _, "dev-sim", "--config", file] | [
+            "wkcli",
+            _,
+            _,
+            "bench",
+            "dev-sim",
+            "--config",
+            file,
+        ]:
             serve(Simulator(Path(file).read_text()))
         case unknown:
             sys.exit(f"unknown arguments: {unknown}")

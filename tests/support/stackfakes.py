@@ -51,6 +51,7 @@ def make_checkout(path: Path, *, nodes: int = 3, sim: bool = True) -> Path:
         services["wk-sim"] = {
             "image": "wukongim-dev:local",
             "profiles": ["dev-sim"],
+            "entrypoint": ["/usr/local/bin/wkbench"],
             "volumes": ["./docker/sim:/etc/wkbench:ro", "./docker/dev-sim:/var/lib/wkbench"],
             "ports": ["19091:19091"],
         }
@@ -100,6 +101,8 @@ class FakeDocker:
         self.containers: dict[str, dict[str, Any]] = {}
         self.commands: list[list[str]] = []
         self.program = "wukongim"
+        self.binaries = {name: name for name in ("wukongim", "wkbench")}
+        """The contents of the image's programs; the last one is the load generator."""
 
     def add(
         self, service: str, project: str = "wktriage", *, ours: bool = True, **state: Any
@@ -112,7 +115,8 @@ class FakeDocker:
         self.containers[ident] = {
             "Id": ident,
             "Name": f"/{project}-{service}-1",
-            "Path": "/usr/local/bin/" + ("wkbench" if service == "wk-sim" else self.program),
+            "Path": "/usr/local/bin/"
+            + ([*self.binaries][-1] if service == "wk-sim" else self.program),
             "Image": self.image,
             "Mounts": self.mounts,
             "Config": {"Labels": labels},
@@ -159,8 +163,13 @@ class FakeDocker:
         if command[0] == "compose":
             return self._compose(command)
         if command[0] == "cp":
-            Path(command[-1]).write_text(Path(command[-2]).name)
+            self._copy(Path(command[-2]).name, Path(command[-1]))
         return "24.0.0\n"
+
+    def _copy(self, program: str, target: Path) -> None:
+        if program not in self.binaries:
+            raise wk_docker.DockerError(f"Error: No such container:path: {program}")
+        target.write_text(self.binaries[program])
 
     def _compose(self, command: list[str]) -> str:
         if "version" in command:

@@ -9,6 +9,13 @@
   vars:
     preflight_only_check: true
 
+- name: Check the version of WuKongIM
+  ansible.builtin.include_role:
+    name: wukongim.triage.stack
+    tasks_from: describe
+  vars:
+    stack_request: "{{ wk_request }}"
+
 - name: Say that a run can start
   ansible.builtin.debug:
     msg: "a run can start on {{ ansible_play_hosts_all | join(', ') }}"

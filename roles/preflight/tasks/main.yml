@@ -24,3 +24,12 @@
   when: >-
     ansible_play_hosts_all | map('extract', hostvars, 'preflight_lock')
     | map(attribute='lost', default='not asked') | select | list | length > 0
+
+# A failed download or incompatible data must end the request before a run is opened.
+- name: Check the release and the existing data
+  ansible.builtin.include_role:
+    name: wukongim.triage.stack
+  vars:
+    stack_state: identified
+    stack_request: "{{ wk_request }}"
+  when: preflight_checked.needs_inspection

@@ -55,3 +55,10 @@ argument_specs:
         type: str
         default: "{{ ansible_python_interpreter | default('python3') }}"
         description: Driver replay, the Python (3.8 or newer) that runs them on the hosts.
+  describe:
+    short_description: Show the version of WuKongIM and its features, without building or starting it
+    options:
+      stack_request:
+        type: dict
+        required: true
+        description: The checked request.

@@ -3,6 +3,11 @@
 stack_plan: "{{ stack_placed.placement }}"
 stack_nodes_here: "{{ stack_plan.nodes | selectattr('host', 'eq', inventory_hostname) }}"
 
+# From inspect.yml: the report of each host, and the archives that are not cached yet.
+stack_answers: "{{ ansible_play_hosts_all | map('extract', hostvars) | map(attribute='stack_inspected', default={}) }}"
+stack_inspections: "{{ dict(ansible_play_hosts_all | zip(stack_answers | map(attribute='report', default={}))) }}"
+stack_downloads: "{{ stack_answers | map(attribute='download', default={}) | select | unique }}"
+
 stack_data:
   root: "{{ stack_request.data_root }}"
   mode: "{{ stack_request.mode }}"

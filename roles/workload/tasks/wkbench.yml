@@ -9,6 +9,7 @@
   wukongim.triage.wk_wkbench:
     directory: "{{ workload_request.host_dir }}/.{{ workload_request.driver }}/{{ workload_request.project }}"
     handles: "{{ workload_here | map(attribute='handle') }}"
+    generator: "{{ workload_topology.load_generator }}"
     load: >-
       {{ lookup('ansible.builtin.template', 'wkbench.yml.j2') | from_yaml
          if inventory_hostname == workload_topology.sim.host else {} }}

@@ -129,6 +129,7 @@ _RUN_HELP = {
     "recovery_limit": "Seconds in which clients must recover from the fault. Default: 60.",
     "incident": "Which recorded incident to replay, with -i replay.",
     "wukongim_checkout": "The WuKongIM checkout.",
+    "wukongim_release": "Run this release: a version to download, or the path of its archive.",
     "stack_build_command": "Your shell command that builds a revision.",
     "stack_project": "The name of the stack, to keep several apart.",
     "data_root": "The directory of the cluster's data. Default: .data/.",

@@ -8,7 +8,7 @@ import os
 import shutil
 import subprocess
 import tempfile
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
@@ -78,6 +78,13 @@ def git_state(checkout: Path) -> GitState:
             for name, file in files.items()
         },
     )
+
+
+def strings_in_code(checkout: Path, strings: Sequence[str]) -> tuple[str, ...]:
+    """Return the strings that occur in a checkout's Go files, without tests. Raises InfraError."""
+    patterns = (f"-e{string}" for string in strings)
+    found = run(checkout, "grep", "-hF", *patterns, "--", "*.go", ":(exclude)*_test.go").stdout
+    return tuple(string for string in strings if string.encode() in found)
 
 
 def changed_at(checkout: Path) -> float:

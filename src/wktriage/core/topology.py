@@ -99,7 +99,8 @@ class Topology(Declared, frozen=True):
     """A stack as its driver exports it.
 
     ``replay_of`` is the replayed incident. ``sim`` is None when other clients make the load.
-    ``capabilities`` names what was detected in the server's binary; see ``core/versions.py``.
+    ``version``, ``capabilities`` and the command of the ``load_generator`` were detected in the
+    binaries; see ``core/versions.py``.
     """
 
     driver: Name
@@ -109,7 +110,9 @@ class Topology(Declared, frozen=True):
     sim: Sim | None
     replay_of: str | None = None
     workers: tuple[Worker, ...] = ()
+    version: str | None = None
     capabilities: tuple[str, ...] = ()
+    load_generator: tuple[str, ...] = ()
     schema_version: Literal[1] = 1
 
     @property

@@ -14,6 +14,9 @@ from collections.abc import Container
 from dataclasses import dataclass
 from pathlib import Path
 
+from wktriage.core.declarations import Declared
+from wktriage.core.errors import UsageError
+
 # -- Source trees ---------------------------------------------------------------------------------
 
 V2 = (
@@ -24,7 +27,93 @@ V2 = (
 
 def is_v2(source: Path) -> bool:
     """Return whether a source tree has v2's storage package and no simulator."""
-    return (source / "pkg" / "wkdb").is_dir() and not (source / "cmd" / "wkbench").is_dir()
+    return (source / "pkg" / "wkdb").is_dir() and generator_in_source(source) is None
+
+
+def generator_in_source(source: Path) -> LoadGenerator | None:
+    """Return the load generator of a source tree; None if it has none."""
+    return next((g for g in LOAD_GENERATORS if (source / "cmd" / g.program).is_dir()), None)
+
+
+# -- Programs -------------------------------------------------------------------------------------
+
+
+class Binary(Declared, frozen=True):
+    """A program's hash, the markers that it contains, and the version that it prints, if any."""
+
+    sha256: str
+    markers: tuple[str, ...] = ()
+    version: str | None = None
+
+
+class LoadGenerator(Declared, frozen=True):
+    """The program for ``dev-sim``, ``worker`` and ``run``. ``prefix`` precedes these commands."""
+
+    program: str
+    prefix: tuple[str, ...] = ()
+
+    @property
+    def command(self) -> tuple[str, ...]:
+        """The program's name, followed by the prefix."""
+        return (self.program, *self.prefix)
+
+    @property
+    def marker(self) -> str:
+        """The end of the line in Go's build information that names the main package."""
+        return f"/cmd/{self.program}\n"
+
+
+SERVER = "wukongim"
+WKBENCH = LoadGenerator("wkbench")
+LOAD_GENERATORS = (WKBENCH, LoadGenerator("wkcli", ("bench",)))  # beta.12
+"""In the order of preference: versions with wkbench also have a wkcli, which has no simulator."""
+
+PROGRAMS = (SERVER, *(generator.program for generator in LOAD_GENERATORS))
+IMAGE_PROGRAMS = {name: f"/usr/local/bin/{name}" for name in PROGRAMS}
+SIM_CONFIG_TARGET, SIM_DATA_TARGET = "/etc/wkbench", "/var/lib/wkbench"
+"""The simulator's directories in its container."""
+
+_SIMULATOR_MARKER = "dev-sim"
+
+
+def load_generator(file: str, binary: Binary | None) -> LoadGenerator:
+    """Return which load generator a file is. A wrapper script is recognized by its name.
+
+    Raises UsageError for a program that has no simulator.
+    """
+    for generator in LOAD_GENERATORS:
+        if binary and generator.marker in binary.markers:
+            if _SIMULATOR_MARKER not in binary.markers:
+                raise UsageError(
+                    f"{file} cannot generate the load, because it has no command dev-sim. In this "
+                    f"version of WuKongIM, the load generator is cmd/{WKBENCH.program}."
+                )
+            return generator
+    return next((each for each in LOAD_GENERATORS if each.program in Path(file).name), WKBENCH)
+
+
+# -- Releases -------------------------------------------------------------------------------------
+
+RELEASES_URL = "https://github.com/WuKongIM/WuKongIM/releases/download"
+RELEASE_FOLDER = "{url}/v{version}"
+RELEASE_ARCHIVE = "wukongim_{version}_{platform}.tar.gz"
+RELEASE_CHECKSUMS = "wukongim_{version}_checksums.txt"
+RELEASE_PLATFORMS = frozenset({"linux_amd64", "linux_arm64", "darwin_amd64", "darwin_arm64"})
+FIRST_WITH_LOAD = "3.0.0-beta.12"
+"""The first release whose archive contains a load generator. Only messages use this number."""
+
+_GO_ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
+
+
+def release_platform(system: str, machine: str) -> str:
+    """Return a platform's name in releases, given that of ``uname``. Raises UsageError."""
+    platform = f"{system.lower()}_{_GO_ARCHITECTURES.get(machine, machine)}"
+    if platform not in RELEASE_PLATFORMS:
+        raise UsageError(
+            f"WuKongIM publishes no release for {system} on {machine}. Build it yourself, and "
+            "name the server with --wukongim-binary."
+        )
+    return platform
 
 
 # -- Capabilities of the server -------------------------------------------------------------------
@@ -52,7 +141,7 @@ class Capability:
 PRESENCE_RECOVERY = Capability(  # beta.12
     "presence_recovery",
     "rebuilds missing presence routes on demand",
-    markers=("presence.(*AuthorityRecovery)", "wukongim_presence_recovery_"),
+    markers=("AuthorityRecovery", "wukongim_presence_recovery_"),
     # Recovery has had metrics of its own only since beta.25. The second family is unrelated, but it
     # is newer than recovery, and beta.24 exports it from the start.
     families=(
@@ -60,7 +149,88 @@ PRESENCE_RECOVERY = Capability(  # beta.12
         "wukongim_conversation_read_stage_duration_seconds",
     ),
 )
-CAPABILITIES = (PRESENCE_RECOVERY,)
+_TOKEN_SWITCH = "WK_GATEWAY_TOKEN_AUTH_ON"  # noqa: S105 (the name of a setting)
+TOKEN_CHECK = Capability(  # beta.8
+    "token_check", "checks the tokens of users by default", markers=(_TOKEN_SWITCH,)
+)
+_FORMAT_FILE = "DATA-FORMAT.json"
+FORMAT_MARKER = Capability(  # beta.13
+    "format_marker", "records the format of its data", markers=(_FORMAT_FILE,)
+)
+FORMAT_2 = Capability(  # beta.22
+    "data_format_2", "refuses data older than format 2", ("unregistered nonempty directory",)
+)
+DEFERRED_ACKS = Capability(  # beta.22
+    "deferred_acks", "acknowledges sends from a callback", markers=("OnSendBatchDeferred",)
+)
+CAPABILITIES = (TOKEN_CHECK, PRESENCE_RECOVERY, FORMAT_MARKER, FORMAT_2, DEFERRED_ACKS)
+_ANY_SERVER_MARKER = "WK_NODE_DATA_DIR"
+SERVER_MARKERS = (_ANY_SERVER_MARKER, *(marker for each in CAPABILITIES for marker in each.markers))
+
+QUERY = {
+    "programs": list(PROGRAMS),
+    "markers": [*SERVER_MARKERS, _SIMULATOR_MARKER, *(each.marker for each in LOAD_GENERATORS)],
+    "version_marker": "wukongim version=%s",
+    "version_arguments": ["version", "--output", "json"],
+    "format_file": _FORMAT_FILE,
+    "format_key": "format_version",
+    "not_data": ["backup-repository"],
+}
+"""What hosts look for in binaries and data directories; see the module wk_inspect."""
+
+
+class Detected(Declared, frozen=True):
+    """What is known about the WuKongIM of a stack. ``source`` says where it was detected.
+
+    ``capabilities`` says by name whether the server has each one. Unknown ones are left out.
+    """
+
+    source: str
+    version: str | None
+    generator: LoadGenerator | None
+    capabilities: dict[str, bool]
+
+    @classmethod
+    def from_binary(
+        cls, source: str, server: Binary | None, generator: LoadGenerator | None
+    ) -> Detected:
+        """Return what the server's binary shows; nothing if it is missing or a wrapper script."""
+        if server is None or _ANY_SERVER_MARKER not in server.markers:
+            return cls(source, None, generator, {})
+        found = {
+            c.name: any(marker in server.markers for marker in c.markers) for c in CAPABILITIES
+        }
+        return cls(source, server.version, generator, found)
+
+    @property
+    def present(self) -> tuple[str, ...]:
+        """The names of the capabilities that the server has."""
+        return tuple(name for name, found in self.capabilities.items() if found)
+
+    @property
+    def node_env(self) -> dict[str, str]:
+        """The settings without which the simulator's users could not connect to this server.
+
+        From beta.8 to beta.11, the server checks tokens, but does not store those that the load
+        generator registers. Older servers must not get the setting, since they would not start.
+        """
+        discards_tokens = self.present == (TOKEN_CHECK.name,) and self.generator == WKBENCH
+        return {_TOKEN_SWITCH: "false"} if discards_tokens else {}
+
+    @property
+    def data_format(self) -> int:
+        """The format of the data that the server writes; 0 if it writes no format marker."""
+        if FORMAT_2.name in self.present:
+            return 2
+        return 1 if FORMAT_MARKER.name in self.present else 0
+
+    def rejects_data(self, data_format: int) -> bool:
+        """Return whether the server is known to be unable to use data of this format.
+
+        Data can't cross the change to format 2 in either direction. A binary does not show whether
+        it needs an even newer format, so the server decides that itself.
+        """
+        return bool(self.capabilities) and (data_format >= 2) != (self.data_format >= 2)
 
 
 # -- Functions in execution traces ----------------------------------------------------------------

@@ -30,7 +30,7 @@ from wktriage.core.private_files import umask
 from wktriage.core.terminal import visible
 from wktriage.plugin_support import console, inventories, remembered
 from wktriage.plugin_support.answers import published
-from wktriage.request.code import CODE, COMMAND
+from wktriage.request.code import CODE, COMMAND, RELEASE_URL
 from wktriage.request.request import (
     FOREIGN_PREFIXES,
     HOST_SETTINGS,
@@ -61,7 +61,7 @@ OPTIONS = {
 }
 """Ansible's options for inventory and connections: internal name and flag."""
 
-_MAY_HAVE_SECRETS = ("wk_api_urls", "ssh_common_args", "ssh_extra_args")
+_MAY_HAVE_SECRETS = (RELEASE_URL, "wk_api_urls", "ssh_common_args", "ssh_extra_args")
 
 # Set when the main process loads this file, since the processes of tasks have no terminal.
 PLAIN = console.is_plain(sys.stdout.isatty())
@@ -190,7 +190,10 @@ class TriageAction(HostAction):
         replace = boolean(typed.get(remembered.REPLACE, False), strict=False)
         if not self.dry and (replace or not only_check):
             values, driver = known_variables(self._templar, {}, typed), self.request.driver
-            sources = _values_of("inventory")
+            # A release implies its inventory, which would not suit a later run of a checkout.
+            implied = inventories.is_default(context.CLIARGS.get("inventory") or ())
+            implied &= inventories.default() != settings.inventory()
+            sources = [] if implied else _values_of("inventory")
             for line in remembered.learn(values, sources, drivers.named(driver), replace=replace):
                 self.say(line)
 
@@ -250,7 +253,9 @@ def stack_options(typed: Mapping[str, Any]) -> dict[str, str]:
 
     They are keyed by variable, quoted for a shell, and without secrets or what is remembered.
     """
-    options, usual = {}, inventories.actual(constants.DEFAULT_HOST_LIST)
+    options, usual = {}, list(constants.DEFAULT_HOST_LIST)
+    if inventories.is_default(usual):
+        usual = [settings.inventory()]
     for name, option in OPTIONS.items():
         values = _values_of(name)
         if name == "inventory" and values != usual:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -20,6 +21,15 @@ from wktriage.request.request import TEXTS
 def typed_variables(loader: Any) -> dict[str, Any]:
     """Return the extra vars of the current playbook. ``loader`` caches their files."""
     return _read(context.CLIARGS.get("extra_vars") or (), loader)
+
+
+def unencrypted() -> dict[str, Any]:
+    """Return the current playbook's extra vars, as far as they can be read without a vault."""
+    variables: dict[str, Any] = {}
+    for option in context.CLIARGS.get("extra_vars") or ():
+        with suppress(UsageError):  # The playbook reports an invalid option later.
+            variables |= read([option])
+    return variables
 
 
 def checked(option: str) -> str:

@@ -36,7 +36,7 @@ def heading(roles: Sequence[str], step: str, *, nodes: int | None, attached: boo
     if text is None:
         return None
     text = text.format(nodes=counted(nodes, "node") if nodes else "the nodes")
-    if "preflight" in roles and roles[0] != "preflight":
+    if "preflight" in roles and roles[0] != "preflight" and step != "identified":
         return f"{text} (interrupted run)"
     if "baseline" in roles and {"run", "report"} & set(roles):
         return f"{text} (baseline)"

@@ -9,6 +9,8 @@ from wktriage.core import settings
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import PROJECT
 from wktriage.core.suggestions import did_you_mean
+from wktriage.plugin_support import extra_vars
+from wktriage.request.code import CODE, COMMAND, RELEASE, is_release
 
 DIRECTORY = PROJECT / "inventory"
 
@@ -35,9 +37,25 @@ def resolve(inventory: str) -> str:
     raise UsageError(f"no inventory {inventory!r}: it is neither a path nor a known name{hint}")
 
 
+def default() -> str:
+    """Return the inventory of a playbook without ``-i``. Raises UsageError for damaged settings.
+
+    That is the remembered one, except that a release runs as processes instead of on Compose.
+    """
+    remembered = settings.inventory()
+    if short(remembered) != "compose":
+        return remembered
+    typed = extra_vars.unencrypted()
+    can_build = bool(typed.get(COMMAND) or settings.load().get(COMMAND))
+    revisions = (str(typed.get(name)) for name in (CODE, "base", "head"))
+    if typed.get(RELEASE) or any(is_release(each, can_build=can_build) for each in revisions):
+        return str(DIRECTORY / "processes")
+    return remembered
+
+
 def actual(sources: Iterable[str]) -> list[str]:
-    """Return Ansible's inventories, with the remembered one in place of the default."""
-    return [settings.inventory() if is_default([each]) else each for each in sources]
+    """Return Ansible's inventories, with :func:`default` in place of the one in ansible.cfg."""
+    return [default() if is_default([each]) else each for each in sources]
 
 
 def is_default(sources: Iterable[str]) -> bool:

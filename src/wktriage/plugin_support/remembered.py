@@ -11,9 +11,9 @@ from wktriage.core import git, settings
 from wktriage.core.errors import TriageError, UsageError
 from wktriage.core.settings import BINARIES, CHECKOUT, COMMAND, INVENTORY
 from wktriage.plugin_support import inventories
-from wktriage.request.code import CODE
+from wktriage.request.code import CODE, RELEASE
 from wktriage.stack.driver import Driver
-from wktriage.stack.processes.driver import ON_HOSTS
+from wktriage.stack.processes.programs import ON_HOSTS
 
 REPLACE = "wk_remember"
 """The extra var with which given values replace the remembered ones."""
@@ -27,7 +27,7 @@ def completed(values: Mapping[str, Any], driver: Driver) -> tuple[dict[str, Any]
     Binaries are taken by their driver, since a build must not be replaced by them.
     """
     defaults = {CHECKOUT: settings.checkout()}
-    if not values.get(BINARIES[0]):  # otherwise nothing is to be built
+    if not values.get(BINARIES[0]) and not values.get(RELEASE):  # otherwise nothing is to be built
         defaults[COMMAND] = settings.load().get(COMMAND)
     lacking = [name for name in driver.remembers if not values.get(name)]
     added = {name: value for name in lacking if (value := defaults.get(name))}
@@ -50,7 +50,9 @@ def up_to_date(
     UsageError if it can't be built: there is no command, or a search has planned its runs already.
     """
     binary = settings.load().get(BINARIES[0]) if BINARIES[0] in driver.remembers else None
-    chosen = values.get(BINARIES[0]) or values.get(CODE) or values.get("stack_build") == "never"
+    chosen = (
+        any(map(values.get, (BINARIES[0], CODE, RELEASE))) or values.get("stack_build") == "never"
+    )
     if chosen or not binary or not values.get(CHECKOUT) or not Path(binary).is_file():
         return dict(values), []
     checkout = Path(stored(CHECKOUT, values[CHECKOUT]))

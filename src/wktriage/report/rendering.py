@@ -13,6 +13,7 @@ from markupsafe import Markup
 
 from wktriage.core.times import iso
 from wktriage.diagnosis.text import BEFORE_UNIT, clean, counted, worded
+from wktriage.request.code import short
 
 CAP = 700
 PHONE_LINE_CHARACTERS = 28
@@ -85,7 +86,7 @@ def templates(kind: str) -> Environment:
     environment.filters.update(
         clean=clean, worded=worded, counted=counted, clock=clock, words=words
     )
-    environment.filters.update(md=markdown, code=code)
+    environment.filters.update(md=markdown, code=code, revision=short)
     return environment
 
 

@@ -1,7 +1,8 @@
-"""Runs that build WuKongIM from a git ref.
+"""Runs that build WuKongIM from a git ref, or that use one of its releases.
 
 The user's ``stack_build_command`` builds an image or binaries in a worktree of the ref. A build is
-identified by commit and command, so that both sides of an experiment are built the same way.
+identified by commit and command, so that both sides of an experiment are built the same way. A
+release is identified by its version and its mirror, or by the content of a local archive.
 """
 
 from __future__ import annotations
@@ -12,12 +13,13 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from wktriage.core import git
+from wktriage.core import git, versions
 from wktriage.core.commands import option
 from wktriage.core.declarations import Declared
 from wktriage.core.errors import UsageError
 
 CODE, COMMAND, REPOSITORY = "code", "stack_build_command", "wukongim_checkout"
+RELEASE, RELEASE_URL = "wukongim_release", "wukongim_release_url"
 DIRECTORY = ".builds"
 """Folder for builds, inside the directory of runs."""
 
@@ -28,14 +30,20 @@ CLEAN_DIFF = hashlib.sha256(b"").hexdigest()
 """``git_diff_sha256`` of a checkout without uncommitted changes."""
 
 _IMAGE = re.compile(r"wktriage-build:(?P<commit>[0-9a-f]{40})-(?P<command>[0-9a-f]{8})\Z")
+_VERSION = re.compile(r"\d{1,4}\.\d{1,4}\.\d{1,4}(?:-[0-9A-Za-z][0-9A-Za-z.-]{0,40})?", re.ASCII)
+_RELEASE_IMAGE = re.compile(r"wukongim-release:[0-9a-f]{16}")
+_ARCHIVE_SUFFIXES = (".tar.gz", ".tgz")
 
 
 class Code(Declared, frozen=True):
-    """A git ref to build and run.
+    """A git ref to build and run, or a release.
 
     ``commit`` is the full hash of ``ref``. ``image`` is the name of the built image, and identifies
     the build even if it only makes binaries. ``directory`` is where the build puts binaries.
     ``counters`` asks for Go's coverage counters.
+
+    A release has a ``source`` instead of command and repository: the base URL of the downloads, or
+    the path of a local archive. Its ``commit`` is the version, or again that path.
     """
 
     ref: str
@@ -45,34 +53,97 @@ class Code(Declared, frozen=True):
     image: str
     directory: str
     counters: bool = False
+    source: str = ""
+
+    @property
+    def is_release(self) -> bool:
+        """Whether the programs come from an archive, so that nothing is built."""
+        return bool(self.source)
+
+    @property
+    def is_local_archive(self) -> bool:
+        """Whether the user has supplied the release's archive."""
+        return self.source == self.commit
 
     @property
     def name(self) -> str:
         """The ref and its short commit hash, for messages."""
-        short = self.commit[:12]
-        return short if self.commit.startswith(self.ref) else f"{self.ref} ({short})"
+        if self.is_release or self.commit.startswith(self.ref):
+            return short(self.commit)
+        return f"{self.ref} ({short(self.commit)})"
 
     def inputs(self) -> dict[str, str]:
         """Return the fingerprint inputs that depend on the code."""
         return inputs_of(self.commit, self.image)
 
 
+def short(commit: str) -> str:
+    """Return the short form of a commit hash, a release's version, or an archive's file name."""
+    return Path(commit).name if is_release(commit) else commit[:12]
+
+
+def is_release(revision: str, *, can_build: bool = True) -> bool:
+    """Return whether a revision is a version number or an archive, as opposed to a git ref.
+
+    A tag such as ``v3.0.0`` is built if there is a build command, and downloaded otherwise.
+    """
+    version = revision if can_build else revision.removeprefix("v")
+    return bool(_VERSION.fullmatch(version)) or revision.endswith(_ARCHIVE_SUFFIXES)
+
+
+def named_release(values: Mapping[str, Any]) -> str | None:
+    """Return the release that the extra vars choose, if any. ``code`` takes precedence."""
+    if revision := str(values.get(CODE) or ""):
+        return revision if is_release(revision, can_build=bool(values.get(COMMAND))) else None
+    return str(values.get(RELEASE) or "") or None
+
+
+def _release(name: str, url: str, runs_dir: Path) -> Code:
+    """Return the release for a version or the path of an archive. Raises UsageError."""
+    if name.endswith(_ARCHIVE_SUFFIXES):
+        commit = source = str(Path.cwd() / Path(name).expanduser())
+        try:
+            with Path(source).open("rb") as archive:
+                identity = hashlib.file_digest(archive, "sha256")
+        except OSError as exc:
+            raise UsageError(
+                f"The archive {name} cannot be read ({exc.strerror}). Name a file on this machine, "
+                "or a version."
+            ) from exc
+    else:
+        commit, source = name.removeprefix("v"), url.rstrip("/")
+        if not _VERSION.fullmatch(commit):
+            raise UsageError(
+                f"{RELEASE}={name}: must be a version, such as 3.0.0-beta.25, or the path of a "
+                "release's .tar.gz archive"
+            )
+        if not source.startswith(("https://", "http://", "file://")):
+            raise UsageError(f"{RELEASE_URL} must be a URL, such as {versions.RELEASES_URL}")
+        identity = hashlib.sha256(f"{source}\0{commit}".encode())
+    image = f"wukongim-release:{identity.hexdigest()[:16]}"
+    directory = runs_dir / DIRECTORY / image.replace(":", "-")
+    return Code(short(commit), commit, "", "", image, str(directory), source=source)
+
+
 def requested(
     values: Mapping[str, Any], runs_dir: Path, ref: str | None = None, *, counters: bool = False
 ) -> Code | None:
-    """Return the code that the extra vars (or ``ref``) name; None if they name none.
+    """Return the code that the extra vars (or the git ``ref``) name; None if they name none.
 
     Raises UsageError when it can't be built: no command, no repository, or no such commit.
     """
+    if not ref and (release := named_release(values)):
+        return _release(release, str(values.get(RELEASE_URL) or versions.RELEASES_URL), runs_dir)
     name = ref or str(values.get(CODE, ""))
     if not name:
         return None
     command = str(values.get(COMMAND, "")).strip()
     if not command:
+        generators = " or ".join(each.program for each in versions.LOAD_GENERATORS)
         raise UsageError(
             f"{CODE}={name} needs {COMMAND} to build it: add {option(COMMAND)} '…'. It runs in "
             "a worktree of the ref, and must build the image $WK_BUILD_IMAGE, or the binaries "
-            "wukongim and wkbench in $WK_BUILD_DIRECTORY"
+            f"{versions.SERVER} and {generators} in $WK_BUILD_DIRECTORY"
         )
     where = values.get(REPOSITORY)
     if not where:
@@ -104,13 +175,19 @@ def inputs_of(commit: str, image: str) -> dict[str, str]:
 
 
 def built(inputs: Mapping[str, Any]) -> str | None:
-    """Return the commit that was built for a run with these fingerprint inputs, or None."""
+    """Return the commit or release version of a run with these fingerprint inputs, or None."""
+    if _RELEASE_IMAGE.fullmatch(str(inputs.get("image"))):
+        # Never the path of an archive: a bundle must not choose a program on this machine.
+        version = _VERSION.fullmatch(str(inputs.get("git_revision")))
+        return version[0] if version else None
     match = _IMAGE.match(str(inputs.get("image")))
     return match["commit"] if match and match["commit"] == inputs.get("git_revision") else None
 
 
 def build_of(inputs: Mapping[str, Any]) -> str | None:
     """Return the build's folder in DIRECTORY for a run with these fingerprint inputs, or None."""
+    if release := _RELEASE_IMAGE.fullmatch(str(inputs.get("image"))):
+        return release[0].replace(":", "-")
     match = _IMAGE.match(str(inputs.get("image")))
     return f"{match['commit']}-{match['command']}" if match else None
 

@@ -69,6 +69,8 @@ OTHER = (
     "wukongim_checkout",
     "wukongim_binary",
     "wkbench_binary",
+    codes.RELEASE,
+    codes.RELEASE_URL,
     "stack_build",
     "stack_build_command",
     "code",
@@ -121,6 +123,8 @@ PLACES = frozenset(
         "wukongim_checkout",
         "wukongim_binary",
         "wkbench_binary",
+        codes.RELEASE,
+        codes.RELEASE_URL,
         "stack_build",
         codes.COMMAND,
         "stack_project",
@@ -207,7 +211,7 @@ class Request(Declared, frozen=True):
     """The snapshot that replaces the data before the run; None keeps the data."""
 
     code: Code | None = None
-    """The git ref that is built and run; None runs the checkout or the given binaries."""
+    """The git ref or the release that runs; None runs the checkout or the given binaries."""
 
     limits: dict[str, float] = msgspec.field(default_factory=dict)
     """The user's limits for the scenario's success criteria, by signal."""
@@ -225,6 +229,11 @@ class Request(Declared, frozen=True):
     def fault(self) -> str | None:
         """The fault that is injected during the window, if any."""
         return self.verification.fault if self.verification else None
+
+    @property
+    def release(self) -> Code | None:
+        """The release that runs; None if the code is built, or was given as binaries."""
+        return self.code if self.code and self.code.is_release else None
 
     @property
     def memprofilerate(self) -> int:
@@ -383,7 +392,7 @@ class Asked:
         return {str(name): _node_variable(str(name), variables[name]) for name in variables}
 
     def code(self) -> Code | None:
-        """Return the git ref to run, if the user set one."""
+        """Return the git ref or the release to run, if the user set one."""
         if not self.needs_stack:
             return None
         runs_dir = self.path("runs_dir", self.root / "runs")

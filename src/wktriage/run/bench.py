@@ -85,6 +85,8 @@ class Bench:
         scenario = scenarios.load(request.scenario).as_dict() if known else None
         hosts = [(h.name, h.address, sorted(h.groups), plain(h.settings)) for h in self.hosts]
         parts = [self.driver, hosts, inputs, scenario, values.get(codes.COMMAND)]
+        if codes.RELEASE in values and (code := codes.requested(values, self.runs_dir)):
+            parts.append(code.image)
         return codes.digest(json.dumps(parts, sort_keys=True, default=str))
 
     def request(self, original: Bundle, inputs: Mapping[str, Any], duration: int) -> dict[str, Any]:
@@ -139,12 +141,22 @@ class Bench:
             raise UsageError("no git ref given")
         return code
 
+    def revision(self, name: str, *, counters: bool = False) -> Code:
+        """Resolve a release, or else a git ref. Raises UsageError when that isn't possible."""
+        values = {**self.stack, codes.CODE: name}
+        code = codes.requested(values, self.runs_dir, counters=counters)
+        if code is None:
+            raise UsageError("no revision given")
+        return code
+
     def build(self, ref: str, *, counters: bool = False) -> tuple[str, bytes]:
         """Build a git ref; return the file name for the build's output, and the output.
 
         Raises BuildError.
         """
-        code = self.code(ref, counters=counters)
+        code = self.revision(ref, counters=counters)
+        if code.is_release:  # role stack downloads it
+            return f"{Path(code.directory).name}.txt", f"{code.name} needs no build.\n".encode()
         build = builds.build(code, drivers.named(self.driver), self.say)
         return f"build-{build.code.commit[:12]}.txt", build.output
 

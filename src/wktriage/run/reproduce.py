@@ -27,6 +27,7 @@ from wktriage.request.workload import KEYS
 from wktriage.run import differences
 from wktriage.run.bench import Bench, window_of
 from wktriage.run.bench import request_of as recorded
+from wktriage.stack import drivers
 
 _NOT_TAKEN = (codes.CODE, "counters", "quiet_window", "steps_up_to", "steps_confirm", P99)
 
@@ -84,8 +85,12 @@ def request_of(old: Bundle, bench: Bench) -> dict[str, Any]:
     Raises UsageError when the bundle lacks some, or when the user must give node settings.
     """
     inputs = _inputs(old)
-    if codes.built(inputs) is not None and codes.COMMAND not in bench.stack:
-        # There is no command to build the ref, so run the stack's own code, which may differ.
+    revision = codes.built(inputs)
+    available = codes.COMMAND in bench.stack
+    if revision and codes.is_release(revision):
+        available = drivers.named(bench.driver).runs_releases
+    if revision and (codes.RELEASE in bench.stack or not available):
+        # The revision can't or shouldn't be used, so run the stack's own code, which may differ.
         inputs["image"] = None
     values = bench.request(old, inputs, window_of(old))
     # The bundle may come from somebody else, so its values are checked like user input.

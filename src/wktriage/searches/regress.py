@@ -17,6 +17,7 @@ from wktriage.core.errors import UsageError
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.text import show
 from wktriage.incidents.run_names import LATEST
+from wktriage.request import code as codes
 from wktriage.request.options import described
 from wktriage.run import reproduce
 from wktriage.stack.builds import BuildError
@@ -42,10 +43,11 @@ class Options(commits.Options, frozen=True):
 class Regress(Search[Options]):
     """Check whether a revision is slower or costs more per message.
 
-    Needs --base REF, and once --stack-build-command. Base and head run side by
-    side until the answer is clear. Writes comparison.json, and comment.md for a pull request, into
-    the case. If it is interrupted, the same command continues. With one commit as both --base and
-    --head, it measures this machine's noise, so that later comparisons end sooner.
+    Needs --base REF, and once --stack-build-command. A release, named by its version or its
+    archive, needs no build command: --base 3.0.0-beta.24 --head 3.0.0-beta.25. Base and head run
+    side by side until the answer is clear. Writes comparison.json, and comment.md for a pull
+    request, into the case. If it is interrupted, the same command continues. With one commit as
+    both --base and --head, it measures this machine's noise, so that later comparisons end sooner.
     Exit codes: 0 same or better, 2 refused, 3 worse, 4 too noisy to tell or not measured.
     """
 
@@ -72,9 +74,18 @@ class Regress(Search[Options]):
                 "give the revision to compare with: --base <ref>. The other one is --head <ref>, "
                 "or else the working tree"
             )
-        base, head = map(self.bench.code, (options.base, options.head or git.WORKING_TREE))
-        self.bench.say(f"Both revisions are those of {head.repository}.")
+        if codes.RELEASE in options.run and options.head is None:
+            raise UsageError("name the release to check with --head, such as --head 3.0.0-beta.25")
+        base, head = map(self.bench.revision, (options.base, options.head or git.WORKING_TREE))
         subject = options.subject(self.bench, "regress", base.commit, head.commit)
+        if base.is_release or head.is_release:
+            self.bench.check(
+                {**options.run, codes.CODE: (base if base.is_release else head).commit}
+            )
+            # An archive can change while its path stays the same.
+            subject = replace(subject, build=codes.digest(base.image + head.image))
+        else:
+            self.bench.say(f"Both revisions are those of {head.repository}.")
         question = f"Is {options.head or 'the working tree'} worse than {options.base}?"
         if self._measures_noise(base.commit, head.commit):
             question = NOISE
@@ -94,8 +105,9 @@ class Regress(Search[Options]):
             changes.publish(case, answer, "Nothing was run.", (), (), self.bench.runs_dir)
             return answer
 
-        itself, repository = self._measures_noise(base, head), self.bench.code(head).repository
-        if not itself and not git.code_differs(Path(repository), base, head):
+        itself, repository = self._measures_noise(base, head), self.bench.revision(head).repository
+        in_git = not codes.is_release(base) and not codes.is_release(head)
+        if in_git and not itself and not git.code_differs(Path(repository), base, head):
             return without_runs(Answer("same", "The code is the same, so nothing was run."))
         fewest = (
             (self.options.repeats or noise.TRUSTED_DEGREES + 1) if itself else commits.FEWEST_PAIRS
@@ -111,6 +123,8 @@ class Regress(Search[Options]):
         if itself:
             return _with_noise(compared.result, case.document.series(compared.series).pairs)
         answer = replace(compared.result, details=compared.findings)
+        if answer.outcome == "worse" and not in_git:
+            return replace(answer, next=("Read WuKongIM's release notes for these versions.",))
         if answer.outcome == "worse" and len(git.commits(Path(repository), base, head)) <= 1:
             return replace(answer, next=("Read the diff, and test a fix with the same command.",))
         return answer

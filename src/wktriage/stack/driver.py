@@ -14,12 +14,10 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.redaction import Redactor, redact_text
 from wktriage.core.errors import TriageError, UsageError
 from wktriage.core.topology import Node, Sim, Topology, Worker
+from wktriage.core.versions import Detected
 from wktriage.request.code import Code
 from wktriage.request.request import MAX_PORT, Asked, Request
 from wktriage.stack.reports import HostReport
-
-PROGRAMS = ("wukongim", "wkbench")
-"""The binaries of every stack: server and simulator."""
 
 UNDECLARED = (
     "not declared as a benchmark host in the inventory, so no load is run and no data is deleted "
@@ -114,6 +112,7 @@ def write_topology(
     sim: Sim | None,
     data_root: str | None,
     workers: Iterable[Worker] = (),
+    detected: Detected | None = None,
 ) -> None:
     """Write topology.json; ``data_root`` is None if the harness doesn't manage the data."""
     Topology(
@@ -124,6 +123,9 @@ def write_topology(
         nodes=tuple(nodes),
         sim=sim,
         workers=tuple(workers),
+        version=detected.version if detected else None,
+        capabilities=detected.present if detected else (),
+        load_generator=detected.generator.command if detected and detected.generator else (),
     ).write(site.work_dir / "topology.json")
 
 
@@ -158,6 +160,9 @@ class Driver(ABC):
     remembers: tuple[str, ...] = ()
     """The variables that are remembered from run to run. With any, the inventory is, too."""
 
+    runs_releases = False
+    """Whether it can run the programs of a release."""
+
     keeps_snapshots = False
     """Whether :meth:`snapshot` can save the data, so that several runs can start from it."""
 
@@ -183,6 +188,8 @@ class Driver(ABC):
     def describe_code(self, request: Request) -> str | None:
         """Say which code the nodes will run; None if this driver starts none."""
         code = request.code
+        if request.release:
+            return f"release {request.release.name}"
         return f"a build of {code.name} from {code.repository}" if code else None
 
     def ports(self, request: Request) -> list[int]:
@@ -205,6 +212,14 @@ class Driver(ABC):
         ``probes`` has the result of module wk_host_probe for each host that answered. Raises
         InfraError if no check is possible.
         """
+
+    def inspection(self, request: Request, host: str) -> dict[str, Any] | None:
+        """Return the arguments of module wk_inspect for a host; None if it need not be asked."""
+        return None
+
+    def detect(self, request: Request, site: Site) -> Detected | None:
+        """Return which WuKongIM the stack runs, given wk_inspect's reports; None if unknown."""
+        return None
 
     def place(self, request: Request, site: Site) -> dict[str, Any]:
         """Return the variables for the driver's task file; empty if hosts have nothing to do."""

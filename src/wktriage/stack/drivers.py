@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from wktriage.core.errors import UsageError
+from wktriage.request.code import named_release
 from wktriage.request.request import Asked, Request, StackHost, given
 from wktriage.stack.driver import Driver
 
@@ -49,4 +50,9 @@ def check_request(
     inventory. Raises UsageError for the first invalid value.
     """
     asked = Asked(given(raw), root, benchmark_host, needs_stack, tuple(hosts), only_check)
+    if needs_stack and named_release(asked.values) and not named(driver).runs_releases:
+        raise UsageError(
+            f"A release runs as processes, but this inventory uses the driver {driver}. Add "
+            "-i processes, or use an inventory with stack_driver: processes."
+        )
     return named(driver).check_request(asked)

@@ -6,6 +6,7 @@ import msgspec
 
 from wktriage.core.declarations import Declared
 from wktriage.core.topology import Handle, Node, Sim, container_verbs
+from wktriage.core.versions import Binary
 
 GATEWAY_PORT = 5100
 """The port of WKProto over TCP in WuKongIM's containers."""
@@ -63,16 +64,22 @@ class DockerProbe(Declared, frozen=True):
 
 
 class HostReport(Declared, frozen=True):
-    """The combined reports of wk_compose or wk_processes on one host.
+    """The combined reports of wk_inspect, and of wk_compose or wk_processes, on one host.
 
-    ``programs`` has the sha256 of binaries by path, ``known_programs`` by image id and path.
+    ``programs`` describes binaries by path, ``known_programs`` by image id and path; None means
+    that there is no such file. ``data_formats`` has the format of each data directory, if known.
+    ``platform`` is the operating system and the processor, as ``uname`` names them.
+    ``entrypoints`` describes the binaries that the created containers really run.
     """
 
     data_bytes_at_start: int | None = None
-    programs: dict[str, str | None] = msgspec.field(default_factory=dict)
+    data_formats: dict[str, int | None] = msgspec.field(default_factory=dict)
+    platform: tuple[str, str] = ("", "")
+    programs: dict[str, Binary | None] = msgspec.field(default_factory=dict)
+    entrypoints: dict[str, Binary | None] = msgspec.field(default_factory=dict)
     python: str = ""
     image_id: str | None = None
     image_built: bool = False
     containers: tuple[Container, ...] = ()
-    known_programs: dict[str, str] = msgspec.field(default_factory=dict)
+    known_programs: dict[str, Binary | None] = msgspec.field(default_factory=dict)
     compose_config: str = ""

@@ -10,7 +10,7 @@ from typing import Annotated, Any, ClassVar, Generic, Literal, TypeVar
 import msgspec
 from msgspec import Meta
 
-from wktriage.bundle.redaction import HIDDEN, Redactor
+from wktriage.bundle.redaction import HIDDEN, Redactor, redact_text
 from wktriage.case.document import Answer, Run, Subject, Trial
 from wktriage.case.registration import FOREIGN_LOAD
 from wktriage.case.store import Case
@@ -48,6 +48,8 @@ class Options(RunOptions, frozen=True):
         run = dict(self.run)
         if codes.COMMAND in run:
             run[codes.COMMAND] = f"{HIDDEN}-{codes.digest(str(run[codes.COMMAND]))}"
+        if codes.RELEASE_URL in run:
+            run[codes.RELEASE_URL] = redact_text(str(run[codes.RELEASE_URL]))
         if "node_env" in run:
             run["node_env"] = Redactor().settings(run["node_env"])
         return run
@@ -70,7 +72,7 @@ class ComparisonOptions(Options, frozen=True):
         Raises UsageError for invalid variables of a run.
         """
         run = {name: value for name, value in self.public_run.items() if name in LOAD}
-        build = codes.digest(str(self.run[codes.COMMAND]))
+        build = codes.digest(str(self.run.get(codes.COMMAND)))
         subject = Subject(
             search, (base, head), build, self.schedule, run=run, inputs=bench.digest(self.run)
         )

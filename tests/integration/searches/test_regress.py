@@ -73,6 +73,17 @@ def regress(
     return str(lab.play("regress", base="base", **stack, **asked).get("outcome"))
 
 
+@pytest.mark.parametrize("prefix", ["", "v"])
+def test_two_releases_are_compared_without_checkout_or_build_command(lab: Lab, prefix: str) -> None:
+    base, head = "3.0.0-beta.24", "3.0.0-beta.25"
+    usual = {**dict.fromkeys(LIMITS, 1.0), "host_cpu_busy": 0.5, "containers_cpu_of_host": 0.25}
+    lab.shows = lambda run: {**usual, "cost_allocations": 2.0 if run["code"] == head else 1.0}
+    answer = lab.play("regress", base=prefix + base, head=prefix + head)
+    assert answer["outcome"] == "worse"
+    assert {run["code"] for run in lab.ran} == {base, head}
+    assert "bisect" not in str(answer["outcome_lines"]), "it needs commits"
+
+
 @pytest.mark.parametrize(
     ("factors", "outcome"),
     [

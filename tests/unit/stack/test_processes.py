@@ -17,6 +17,7 @@ from tests.support.processfakes import binaries as binaries
 from tests.support.processfakes import request_here as request_here
 
 from wktriage.core.errors import InfraError, UsageError
+from wktriage.core.versions import Binary
 from wktriage.request.request import Request, StackHost
 from wktriage.stack import drivers
 from wktriage.stack.driver import Findings, Site
@@ -95,7 +96,7 @@ def test_what_cannot_be_placed_is_said(hosts: list[StackHost], says: str) -> Non
 def test_both_binaries_are_needed(tmp_path: Path, binaries: dict[str, str]) -> None:
     with pytest.raises(UsageError, match="no wukongim binary: add --wukongim-binary FILE"):
         ask(tmp_path, here())
-    with pytest.raises(UsageError, match="no wkbench binary"):
+    with pytest.raises(UsageError, match="no wkbench or wkcli binary"):
         ask(tmp_path, here(), wukongim_binary=binaries["wukongim_binary"])
     Path(binaries["wkbench_binary"]).chmod(0o644)
     with pytest.raises(UsageError, match=r"wkbench_binary .* is not executable: chmod \+x"):
@@ -231,19 +232,22 @@ def test_the_identity_follows_binaries_and_cluster_and_not_the_place_of_data(
 def test_binaries_on_the_hosts_are_told_by_them(tmp_path: Path) -> None:
     on_hosts = {"wukongim_binary": "host:/opt/wukongim", "wkbench_binary": "host:/opt/wkbench"}
     request = ask(tmp_path, remote(2), **on_hosts)
-    plan = DRIVER.place(request, Site(tmp_path / "work"))
-    assert (plan["copies"], plan["on_hosts"]) == ({}, ["/opt/wukongim", "/opt/wkbench"])
+    assert DRIVER.inspection(request, "n1")["programs"] == ["/opt/wukongim", "/opt/wkbench"]
 
-    def identify(**by_host: dict[str, str | None]) -> dict[str, Any]:
-        reports = {host: HostReport(programs=programs) for host, programs in by_host.items()}
-        return DRIVER.identify(request, recorded(request, tmp_path / "work", reports=reports))
+    def identify(**by_host: dict[str, Binary | None]) -> dict[str, Any]:
+        reports = {
+            host: HostReport(programs=by_host.get(host, same)) for host in ("n1", "n2", "sim")
+        }
+        site = recorded(request, tmp_path / "work", reports=reports)
+        assert DRIVER.place(request, site)["copies"] == {}
+        return DRIVER.identify(request, site)
 
-    same = {"/opt/wukongim": "a" * 64, "/opt/wkbench": "b" * 64}
+    same = {"/opt/wukongim": Binary("a" * 64), "/opt/wkbench": Binary("b" * 64)}
     assert identify(n1=same, n2=same)["binaries"] == {"wukongim": "a" * 64, "wkbench": "b" * 64}
-    with pytest.raises(InfraError, match="n2: no wukongim at /opt/wukongim"):
+    with pytest.raises(InfraError, match="n2: no binary at /opt/wukongim"):
         identify(n1=same, n2=same | {"/opt/wukongim": None})
     with pytest.raises(InfraError, match="not the same file on all hosts"):
-        identify(n1=same, n2=same | {"/opt/wukongim": "c" * 64})
+        identify(n1=same, n2=same | {"/opt/wukongim": Binary("c" * 64)})
 
 
 def test_the_topology_names_every_process_and_its_verbs(

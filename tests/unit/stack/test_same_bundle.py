@@ -59,7 +59,8 @@ def made(tmp_path: Path, hosts: list[StackHost] | None, **asked: Any) -> Bundle:
         nodes = {f"wk-node{n}": str(run.config) for n in (1, 2, 3)}
         stack = COMPOSE | {"compose_config": str(config), "cannot_tell": []}
         stack |= {"node_configs": nodes, "sim_config": str(simulator)}
-        stack |= {"binaries": {n: p["sha256"] for n, p in request.own["programs"].items()}}
+        programs = Layout.from_request(request).programs.values()
+        stack |= {"binaries": {Path(each.file).name: each.binary.sha256 for each in programs}}
     run.run = planning.run_document(request, purpose="target", boot_id="b") | stack
     # Strictly: a run would take a field of another type as unknown.
     msgspec.json.decode(msgspec.json.encode(run.run), type=RunRecord)

@@ -151,6 +151,7 @@ def test_an_own_scenario_runs_as_it_is_with_its_limits_as_criteria(
     assert scenario["identity"].pop("client_msg_prefix") != written["identity"].pop(
         "client_msg_prefix", None
     )
+    written["identity"]["token"] = {"mode": "bench_api"}  # or current servers refuse its users
     assert (scenario, load["seconds"], load["rate"]) == (written, 60, 22)
     definition = planning.run_document(request, purpose="target", boot_id=None)["definition"]
     criteria = {each["signal"]: each["value"] for each in definition["success"]["all"]}

@@ -67,7 +67,8 @@
     image: "{{ stack_plan.image }}"
     data: "{{ stack_data }}"
     env: "{{ stack_plan.env }}"
-    known_programs: "{{ stack_plan.known_programs }}"
+    query: "{{ stack_plan.query }}"
+    known_programs: "{{ stack_inspected.report.known_programs }}"
   register: stack_containers
 
 - name: Export the topology
@@ -78,6 +79,7 @@
     hosts: "{{ ansible_play_hosts_all }}"
     templates: "{{ stack_own_templates }}"
     sources: "{{ stack_sources }}"
-    reports: "{{ {inventory_hostname: stack_image.report | combine(stack_containers.report)} }}"
+    reports: >-
+      {{ {inventory_hostname: stack_inspected.report | combine(stack_image.report, stack_containers.report)} }}
   register: stack_result
   run_once: true

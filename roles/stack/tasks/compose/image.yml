@@ -9,3 +9,11 @@
     build: "{{ stack_plan.build }}"
     source: "{{ stack_plan.source }}"
   register: stack_image
+
+- name: Inspect the stack
+  ansible.builtin.import_tasks: ../inspect.yml
+
+- name: Plan the stack for this version of WuKongIM
+  ansible.builtin.import_tasks: ../plan.yml
+  vars:
+    stack_reports: "{{ stack_inspections }}"

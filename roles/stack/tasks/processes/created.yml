@@ -1,6 +1,11 @@
 ---
-- name: Plan the stack
+- name: Inspect the stack
+  ansible.builtin.import_tasks: ../inspect.yml
+
+- name: Plan the stack for this version of WuKongIM
   ansible.builtin.import_tasks: ../plan.yml
+  vars:
+    stack_reports: "{{ stack_inspections }}"
 
 - name: Render the templates
   ansible.builtin.import_tasks: render.yml
@@ -13,7 +18,6 @@
     processes: "{{ stack_plan.processes[inventory_hostname] }}"
     configs: "{{ stack_rendered.results | items2dict(key_name='process', value_name='config') }}"
     data: "{{ stack_data }}"
-    programs: "{{ stack_plan.on_hosts }}"
   register: stack_processes
   when: inventory_hostname in stack_plan.processes
 
@@ -38,6 +42,7 @@
     sources: "{{ stack_sources }}"
     reports: >-
       {{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars)
-              | map(attribute='stack_processes.report', default={}))) }}
+              | map(attribute='stack_processes.report', default={})))
+         | combine(stack_inspections, recursive=true) }}
   register: stack_result
   run_once: true

@@ -5,7 +5,7 @@ from __future__ import annotations
 import click
 
 from wktriage.cli.output import say
-from wktriage.cli.playbooks import ATTACH, playbook_command, run_options, run_to_answer
+from wktriage.cli.playbooks import AS_JSON, ATTACH, playbook_command, run_options, run_to_answer
 from wktriage.core import settings
 from wktriage.request.request import KNOWN, PLACES
 
@@ -17,11 +17,15 @@ def triage(collect_only: bool, **options: list[str]) -> int:
     return run_to_answer("playbooks/collect.yml" if collect_only else "triage.yml", options)
 
 
-@playbook_command(ATTACH, *run_options(["scenario", "mode", "port_offset", *sorted(PLACES)]))
+@playbook_command(
+    ATTACH, AS_JSON, *run_options(["scenario", "mode", "port_offset", *sorted(PLACES)])
+)
 @click.option("--remember", is_flag=True, help="Replace remembered settings by those given here.")
 @click.option("--forget", is_flag=True, help="Only forget all remembered settings.")
 def check(remember: bool, forget: bool, **options: list[str]) -> int:
     """List what is missing for a run, and how to fix it.
+
+    Also shows the detected version of WuKongIM and its features.
 
     Inventory, checkout, binaries and build command are remembered from the first run that names
     them, in ~/.config/wktriage/settings.json. Another value counts for its own run only. To replace

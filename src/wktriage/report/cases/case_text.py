@@ -23,6 +23,7 @@ from wktriage.report import written_here
 from wktriage.report.cases.comment import COMMENT
 from wktriage.report.cases.growth import short
 from wktriage.report.text.screen import COMMAND, Row
+from wktriage.request import code as codes
 from wktriage.request.dimensions import DIMENSIONS
 
 MEANS = {
@@ -125,7 +126,7 @@ def answer_lines(case: Case, answer: Answer | None = None) -> list[Row]:
         lines.append(("tried", f"{test.size} {test.items}: {test.outcome or 'under way'}"))
     for compared in document.comparisons:
         outcome = compared.result.outcome.replace("_", " ")
-        brief = f"{compared.head[:12]} with {compared.base[:12]}: {outcome}"
+        brief = f"{codes.short(compared.head)} with {codes.short(compared.base)}: {outcome}"
         alone = len(document.comparisons) == 1
         lines.append(("compared", method(document, compared) if alone else brief))
     for title, result, run in () if figures else steps(document):
@@ -229,7 +230,7 @@ def method(document: CaseFile, comparison: Comparison) -> str:
     """Say what was compared, at which load, and what else the host did."""
     series = document.series(comparison.series)
     how = "side by side" if comparison.together else "in turn"
-    text = f"Base {comparison.base[:12]} and head {comparison.head[:12]}"
+    text = f"Base {codes.short(comparison.base)} and head {codes.short(comparison.head)}"
     if not series.trials:
         return f"{text} will run {how}."
     text += f" ran {how}, {counted(len(series.pairs), 'time')}"

@@ -15,17 +15,17 @@ import msgspec
 
 from wkcollect import http
 from wkhost import wk_docker
-from wktriage.bundle.files import CONFIG_CAP
+from wktriage.bundle.redaction import CONFIG_CAP
 from wktriage.core import private_files
 from wktriage.core.declarations import Declared, convert
 from wktriage.core.errors import UsageError
 from wktriage.core.topology import Node, api_node
+from wktriage.core.versions import CAPABILITIES, SIM_CONFIG_TARGET, Detected
 from wktriage.request.request import NODE_ENV, SIMULATOR_RATE, Asked, Request
 from wktriage.request.scenarios import CUSTOM
 from wktriage.request.workload import INTEGERS, KEYS, VARIABLES
 from wktriage.stack.compose.checkout import (
     NODE_CONFIG_TARGET,
-    SIM_CONFIG_TARGET,
     SIM_SERVICE,
     numbers,
 )
@@ -120,6 +120,22 @@ class AttachDriver(Driver):
             for number, url in host.settings["wk_api_urls"].items()
         }
         return msgspec.structs.replace(request, own={"project": project, "nodes": nodes})
+
+    def detect(self, request: Request, site: Site) -> Detected | None:
+        """Return what a node's metrics show; None if the controller reaches no node."""
+        cluster = Cluster.from_request(request)
+        # The URL of a node on another host may only be valid there.
+        urls = [url for host, url in cluster.nodes.values() if host == "localhost"]
+        if not cluster.nodes:
+            found = self._containers(cluster.project, request.scenario)
+            urls = [_url(found[name], API_PORT) for name in numbers(found)]
+        for url in urls:
+            with suppress(http.Unanswered):
+                scrape = http.get(url, "/metrics", PROBE_SECONDS)[1].decode(errors="replace")
+                families = set(re.findall(r"^\w+", scrape, re.MULTILINE))
+                present = {c.name: True for c in CAPABILITIES if c.is_present(families=families)}
+                return Detected("the metrics of the running cluster", None, None, present)
+        return None
 
     def identify(self, request: Request, site: Site) -> dict[str, Any]:
         """Return what is known about the cluster without access to its hosts."""

@@ -11,12 +11,12 @@ from typing import Any
 import yaml
 
 from wktriage.core.errors import UsageError
+from wktriage.core.versions import SIM_CONFIG_TARGET
 from wktriage.stack.driver import shifted
 
 COMPOSE_FILE = "docker-compose.yml"
 NODE_SERVICE = re.compile(r"wk-node(\d+)\Z")
 SIM_SERVICE = "wk-sim"
-SIM_CONFIG_TARGET = "/etc/wkbench"
 NODE_CONFIG_TARGET = "/etc/wukongim/wukongim.toml"
 
 

@@ -6,6 +6,7 @@ compose file, so the user's own stack is not affected.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from functools import partial
 from pathlib import Path
@@ -20,19 +21,21 @@ from wktriage.bundle.redaction import Redactor
 from wktriage.core import versions
 from wktriage.core.declarations import Declared, convert
 from wktriage.core.errors import InfraError, UsageError
-from wktriage.core.git import git_state
+from wktriage.core.git import git_state, strings_in_code
 from wktriage.core.json_files import read_object, write_object
 from wktriage.core.settings import CHECKOUT, COMMAND
 from wktriage.core.topology import Worker
-from wktriage.request.code import Code
+from wktriage.core.versions import IMAGE_PROGRAMS, Binary, Detected
+from wktriage.request.code import Code, digest
 from wktriage.request.request import Asked, Request
-from wktriage.stack import data_root, snapshots
+from wktriage.stack import data_root, snapshots, support
 from wktriage.stack.compose.checkout import (
     COMPOSE_FILE,
     SIM_SERVICE,
     NodeConfig,
     host_ports,
     image_of,
+    mounted_from,
     numbers,
     port_mappings,
     port_of,
@@ -41,7 +44,6 @@ from wktriage.stack.compose.checkout import (
     variable_of,
 )
 from wktriage.stack.driver import (
-    PROGRAMS,
     UNDECLARED,
     Driver,
     Findings,
@@ -51,17 +53,18 @@ from wktriage.stack.driver import (
     write_topology,
 )
 from wktriage.stack.host_code import as_our_errors
-from wktriage.stack.reports import Container, DockerProbe
+from wktriage.stack.reports import Container, DockerProbe, HostReport
 
 PROJECT = "wktriage"
 STATUS_PORT = 21000
 NO_CHECKOUT = (
     "no WuKongIM checkout: add --wukongim-checkout DIR once (to ansible-playbook: "
-    "-e wukongim_checkout=DIR), or show a recorded incident with -i inventory/replay"
+    "-e wukongim_checkout=DIR), run a release with --wukongim-release VERSION, or show a recorded "
+    "incident with -i inventory/replay"
 )
 NO_SNAPSHOTS = "snapshots of data only work with Docker on this machine: use mode=clean"
-KNOWN_PROGRAMS = ".image-binaries.json"
-"""File in the directory of runs with the hashes of the binaries in images."""
+KNOWN_PROGRAMS = f".image-binaries-{digest(str(versions.QUERY))}.json"
+"""File in the directory of runs that describes the binaries in images, for the current markers."""
 
 
 class Project(Declared, frozen=True):
@@ -154,8 +157,44 @@ class ComposeDriver(Driver):
                 findings.notes.append(f"{stale}: it will be replaced")
             _check_ports(probe["taken"], engine, request.project, findings)
 
+    def inspection(self, request: Request, host: str) -> dict[str, Any] | None:
+        """Ask the host about the image's binaries, and about the data that the run starts with."""
+        root = Path(request.data_root)
+        if request.data_snapshot is not None:
+            root = snapshots.directory(root) / request.data_snapshot
+        names = _data_names(request) if request.mode == "accumulated" else []
+        # The image says nothing about a binary that the compose file mounts over it.
+        services, checkout = _services(request).values(), Path(str(request.checkout))
+        paths = [
+            path
+            for path in IMAGE_PROGRAMS.values()
+            if not any(mounted_from(service, path, checkout) for service in services)
+        ]
+        return {
+            "image": _image(request),
+            "programs": paths,
+            "known_programs": read_object(Path(request.runs_dir) / KNOWN_PROGRAMS) or {},
+            "data_dirs": [str(root / name) for name in names],
+        }
+
+    def detect(self, request: Request, site: Site) -> Detected | None:
+        """Return what the image shows, or the checkout's source code if there is no image yet."""
+        if site.reports[site.hosts[0]].programs:
+            return _detect_in_image(request, site)
+        checkout = Path(str(request.checkout))
+        revision = git_state(checkout).revision
+        markers = strings_in_code(checkout, versions.SERVER_MARKERS)
+        server = Binary("", markers, revision and f"commit {revision[:12]}")
+        generator = versions.generator_in_source(checkout)
+        return Detected.from_binary(f"the source code in {checkout}", server, generator)
+
     def place(self, request: Request, site: Site) -> dict[str, Any]:
-        """Return the variables for tasks and templates, which docs/automation.md lists."""
+        """Return the variables for tasks and templates, which docs/automation.md lists.
+
+        Raises UsageError if the image's server can't use the existing data.
+        """
+        detected = _detect_in_image(request, site)
+        support.check_data(detected, site.reports)
         checkout, services = Path(str(request.checkout)), _services(request)
         top, remote = (
             _directory(request.host_dir, request.project),
@@ -188,7 +227,8 @@ class ComposeDriver(Driver):
             "image": _image(request),
             "build": build,
             "source": "" if build == "never" else git_state(checkout).mark or "",
-            "known_programs": read_object(Path(request.runs_dir) / KNOWN_PROGRAMS) or {},
+            "query": versions.QUERY,
+            "node_env": detected.node_env,
             # With a prefix, since Compose is a Go program and would obey GOMEMLIMIT itself.
             "env": {f"NODE_{name}": value for name, value in request.node_env.items()},
             "nodes": nodes,
@@ -196,6 +236,9 @@ class ComposeDriver(Driver):
                 "name": SIM_SERVICE,
                 "host": site.hosts[0],
                 "directory": str(top / SIM_SERVICE),
+                "entrypoint": _other_entrypoint(services[SIM_SERVICE], detected),
+                "config_target": versions.SIM_CONFIG_TARGET,
+                "data_target": versions.SIM_DATA_TARGET,
                 "env": dict(site.sim_env),
                 "ports": port_mappings(services[SIM_SERVICE], request.port_offset),
                 "settings": settings,
@@ -246,11 +289,12 @@ class ComposeDriver(Driver):
         config.write_text(report.compose_config)
         if report.known_programs:
             Path(request.runs_dir).mkdir(parents=True, exist_ok=True)
-            write_object(Path(request.runs_dir) / KNOWN_PROGRAMS, report.known_programs)
-        hashes = {Path(path).name: value for path, value in report.programs.items() if value}
+            known = msgspec.to_builtins(report.known_programs)
+            write_object(Path(request.runs_dir) / KNOWN_PROGRAMS, known)
+        hashes = {Path(path).name: each.sha256 for path, each in report.entrypoints.items() if each}
         return {
             **facts,
-            "binaries": hashes if set(hashes) == set(PROGRAMS) else {},
+            "binaries": hashes if versions.SERVER in hashes and len(hashes) > 1 else {},
             "compose_config": str(config),
             "data_bytes_at_start": measured,
             "mode_measured": data_root.measured_mode(measured),
@@ -295,6 +339,28 @@ def _configs(request: Request) -> dict[str, NodeConfig]:
 
 def _image(request: Request) -> str:
     return request.code.image if request.code else image_of(_services(request))
+
+
+def _detect_in_image(request: Request, site: Site) -> Detected:
+    """Return what the host has reported of the binaries so far."""
+    report = site.reports.get(site.hosts[0], HostReport())
+    by_path = {**report.programs, **report.entrypoints}
+    binaries = {Path(path).name: binary for path, binary in by_path.items() if binary}
+    generator = next((each for each in versions.LOAD_GENERATORS if each.program in binaries), None)
+    return Detected.from_binary(
+        f"the image {_image(request)}", binaries.get(versions.SERVER), generator
+    )
+
+
+def _other_entrypoint(simulator: Mapping[str, Any], detected: Detected) -> list[str]:
+    """Return the command of the image's load generator, if the compose file names another one."""
+    generator, written = detected.generator, str(simulator.get("entrypoint"))
+    named = [
+        each for each in versions.LOAD_GENERATORS if re.search(rf"{each.program}(?!/)", written)
+    ]
+    if generator is None or not named or generator in named:
+        return []
+    return [IMAGE_PROGRAMS[generator.program], *generator.prefix]
 
 
 def _directory(host_dir: str | Path, project: str) -> Path:
@@ -373,7 +439,11 @@ def _write_topology(request: Request, site: Site, containers: Mapping[str, Conta
     sim = containers[SIM_SERVICE].as_sim(host, status_at)
     # Its coordinator runs in the same container.
     worker = Worker(sim.name, host, url, sim.handle, f"http://127.0.0.1:{port}")
-    write_topology(request, site, nodes, sim, request.data_root, [worker] if request.load else [])
+    workers, detected = [worker] if request.load else [], _detect_in_image(request, site)
+    if detected.generator is None:  # it is mounted, or elsewhere in the image
+        in_source = versions.generator_in_source(Path(str(request.checkout)))
+        detected = replace(detected, generator=in_source or versions.WKBENCH)
+    write_topology(request, site, nodes, sim, request.data_root, workers, detected)
 
 
 def _status_port(request: Request) -> int:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import hashlib
 import json
-import os
 import re
 import tomllib
 from collections.abc import Mapping
@@ -14,17 +13,17 @@ from typing import Any
 from msgspec.structs import replace
 
 from wkhost import wk_supervisor
+from wktriage.core import versions
 from wktriage.core.declarations import Declared, convert
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.settings import BINARIES, CHECKOUT, COMMAND
-from wktriage.core.settings import load as remembered
 from wktriage.core.topology import Handle, Node, Sim, Worker
-from wktriage.request.code import CODE, Code
+from wktriage.core.versions import Detected
+from wktriage.request.code import CODE, RELEASE, Code
 from wktriage.request.load import check_split
 from wktriage.request.request import Asked, Request
-from wktriage.stack import data_root
+from wktriage.stack import data_root, support
 from wktriage.stack.driver import (
-    PROGRAMS,
     UNDECLARED,
     Driver,
     Findings,
@@ -33,24 +32,16 @@ from wktriage.stack.driver import (
     write_topology,
 )
 from wktriage.stack.host_code import as_our_errors
+from wktriage.stack.processes import programs
 from wktriage.stack.processes.placement import Place, layout, peers, workers
+from wktriage.stack.processes.programs import GENERATOR, SERVER, Programs
 from wktriage.stack.reports import HostReport
 
 PROJECT = "wktriage"
 """The same name as for the compose driver, so that the lock keeps both from running at once."""
 
-ON_HOSTS = "host:"
-"""Prefix for the path of a binary that is already on the hosts."""
-
 STOP_SECONDS = 10  # same as for containers
 NOT_APPLICABLE = "not_applicable"
-
-
-class Program(Declared, frozen=True):
-    """A binary: its path, and its sha256 if it is on the controller and not on the hosts."""
-
-    file: str
-    sha256: str | None
 
 
 class Layout(Declared, frozen=True):
@@ -64,7 +55,7 @@ class Layout(Declared, frozen=True):
     places: tuple[Place, ...]
     local: tuple[str, ...]
     undeclared: tuple[str, ...]
-    programs: dict[str, Program]
+    programs: Programs
     workers: tuple[Place, ...] = ()
 
     @classmethod
@@ -96,14 +87,16 @@ class ProcessesDriver(Driver):
 
     name = "processes"
     remembers = (CHECKOUT, *BINARIES, COMMAND)
+    runs_releases = True
     cannot_tell = ("compose-config.yml", "docker-stats.jsonl")
 
     def check_request(self, asked: Asked) -> Request:
         """Return the checked request, which needs both binaries and benchmark hosts."""
         request = asked.live(driver=self.name, project=PROJECT, checkout=None)
-        if CODE in asked.values and BINARIES[0] in asked.values:
+        chosen = asked.values.get(CODE) or asked.values.get(RELEASE)
+        if chosen and SERVER in asked.values:
             raise UsageError(
-                f"{BINARIES[0]} would run in place of the build of {asked.values[CODE]}: "
+                f"{SERVER} would run in place of the build of {chosen}: "
                 "leave it out, in the inventory, too"
             )
         if request.fault == "partition":
@@ -134,20 +127,16 @@ class ProcessesDriver(Driver):
         local = [host.name for host in needed if host.local]
         if local:
             data_root.check(request.data_root, wipe=request.mode == "clean")
-        programs = {
-            name: _program(asked, name, request.code)
-            for name in PROGRAMS
-            if not asked.only_check or f"{name}_binary" in asked.values
-        }
-        own = Layout(places, tuple(local), tuple(undeclared), programs, senders)
+        named = programs.requested(asked, request.code)
+        own = Layout(places, tuple(local), tuple(undeclared), named, senders)
         return replace(request, own=own.as_dict())
 
     def describe_code(self, request: Request) -> str | None:
         """Name the server's binary, unless it is built for the run."""
         if request.code:
             return super().describe_code(request)
-        server = Layout.from_request(request).programs["wukongim"]
-        where = "" if server.sha256 else " of their hosts"
+        server = Layout.from_request(request).programs[SERVER]
+        where = " of their hosts" if server.on_hosts else ""
         return f"the binary {server.file}{where} as it is; nothing is built"
 
     def ports(self, request: Request) -> list[int]:
@@ -179,13 +168,31 @@ class ProcessesDriver(Driver):
                 findings.add(host, InfraError(f"{line}: {remedy}"))
         _check_reachability(peers(own.listening(request)), probes, findings)
 
+    def inspection(self, request: Request, host: str) -> dict[str, Any] | None:
+        """Ask a host about its own binaries, about old data, and for a release its platform."""
+        own = Layout.from_request(request)
+        files = [program.file for program in own.programs.values() if program.on_hosts]
+        nodes = own.nodes if request.mode == "accumulated" else ()
+        data = [f"{request.data_root}/node{node.id}" for node in nodes if node.host == host]
+        if host in own.hosts and (files or data or request.release):
+            return {"programs": files, "data_dirs": data}
+        return None
+
+    def detect(self, request: Request, site: Site) -> Detected | None:
+        """Return what the binaries show; None for a check that names no server."""
+        main = _main_programs(request, site)
+        return _detect(request, main) if SERVER in main else None
+
     def identify(self, request: Request, site: Site) -> dict[str, Any]:
         """Return the facts of the stack, given the configuration that the role has recorded."""
         own = Layout.from_request(request)
         settings = {
             node.name: _settings(request, own, site.config(node.name)) for node in own.nodes
         }
-        hashes = {name: _hash(name, p, site.reports) for name, p in own.programs.items()}
+        main = _main_programs(request, site)
+        generator = versions.load_generator(main[GENERATOR].file, main[GENERATOR].binary)
+        named = {versions.SERVER: main[SERVER].binary, generator.program: main[GENERATOR].binary}
+        hashes = {name: binary.sha256 for name, binary in named.items() if binary}
         both = "".join(f"{name}\0{value}\n" for name, value in sorted(hashes.items()))
         return {
             "driver": request.driver,
@@ -212,31 +219,37 @@ class ProcessesDriver(Driver):
         """Return the variables for tasks and templates, which docs/automation.md lists.
 
         By host, ``processes`` has the arguments of wk_processes, and ``copies`` the binaries to
-        copy there (``src``, ``dest``). ``on_hosts`` has the binaries that are there already.
+        copy there (``src``, ``dest``). Raises UsageError if the server can't use the existing data.
         """
         own = Layout.from_request(request)
         top = _directory(request.host_dir, request.project)
         processes: dict[str, list[dict[str, Any]]] = {host: [] for host in own.hosts}
         copies: dict[str, list[dict[str, str]]] = {}
+        by_host, detected = (
+            _programs(request, site),
+            _detect(request, _main_programs(request, site)),
+        )
+        support.check_data(detected, site.reports)
+        generator = detected.generator or versions.WKBENCH
         for place in own.running(request):
             env: Mapping[str, str]
             if place in own.workers:
-                name, env, config = "wkbench", {}, None
-                arguments = ["worker", "--listen", place.bound("control")]
+                name, env, config = generator.program, {}, None
+                arguments = [*generator.prefix, "worker", "--listen", place.bound("control")]
             elif place.id is None:
-                name, env, config = "wkbench", site.sim_env, "dev-sim.yaml"
-                arguments = ["dev-sim", "--config", "dev-sim.yaml"]
+                name, env, config = generator.program, site.sim_env, "dev-sim.yaml"
+                arguments = [*generator.prefix, "dev-sim", "--config", "dev-sim.yaml"]
             else:
-                name, config = "wukongim", "wukongim.toml"
-                env = {**request.node_env, "GODEBUG": request.godebug()}
+                name, config = versions.SERVER, "wukongim.toml"
+                env = {**detected.node_env, **request.node_env, "GODEBUG": request.godebug()}
                 arguments = ["-config", config]
                 if request.counters:
                     env = {**env, "GOCOVERDIR": str(top / place.name)}
-            program = own.programs[name]
-            file = program.file
-            if program.sha256 is not None and place.host not in own.local:
+            program = by_host[place.host][SERVER if place.id else GENERATOR]
+            file, sha256 = program.file, program.binary.sha256 if program.binary else None
+            if sha256 and not program.on_hosts and place.host not in own.local:
                 # The copy is kept for the next run.
-                file = str(top.parent / ".binaries" / program.sha256 / name)
+                file = str(top.parent / ".binaries" / sha256 / name)
                 copy = {"src": program.file, "dest": file}
                 if copy not in copies.setdefault(place.host, []):
                     copies[place.host].append(copy)
@@ -245,7 +258,7 @@ class ProcessesDriver(Driver):
                     "name": place.name,
                     "argv": [file, *arguments],
                     "config_file": config,
-                    "sha256": program.sha256,
+                    "sha256": sha256,
                     "env": dict(env),
                     "stop_seconds": STOP_SECONDS,
                 }
@@ -268,7 +281,6 @@ class ProcessesDriver(Driver):
             "sim": sim,
             "processes": processes,
             "copies": copies,
-            "on_hosts": [p.file for p in own.programs.values() if p.sha256 is None],
         }
 
     def create(self, request: Request, site: Site) -> dict[str, Any]:
@@ -293,35 +305,10 @@ class ProcessesDriver(Driver):
 
     def unbuilt(self, code: Code) -> str | None:
         """Check that both binaries exist."""
-        for name in PROGRAMS:
-            file = Path(code.directory) / name
-            if not file.is_file() or not os.access(file, os.X_OK):
-                return f"no executable {name} in $WK_BUILD_DIRECTORY"
+        for variable, names in programs.FILE_NAMES.items():
+            if programs.find(Path(code.directory), variable) is None:
+                return f"no executable {' or '.join(names)} in $WK_BUILD_DIRECTORY"
         return None
-
-
-def _program(asked: Asked, name: str, code: Code | None) -> Program:
-    """Return the user's binary, or that of a build, or the remembered one. Raises UsageError."""
-    variable = f"{name}_binary"
-    built = "" if code is None else str(Path(code.directory) / name)
-    value = str(asked.values.get(variable) or built or remembered().get(variable, ""))
-    if not value:
-        raise UsageError(
-            f"no {name} binary: add --{name}-binary FILE once (to ansible-playbook: "
-            f"-e {variable}=FILE), or {ON_HOSTS}FILE if it is on the hosts"
-        )
-    if value.startswith(ON_HOSTS):
-        file = value.removeprefix(ON_HOSTS)
-        if not file.startswith("/"):
-            raise UsageError(f"{variable}={value}: must be an absolute path on the hosts")
-        return Program(file, None)
-    path = (Path.cwd() / Path(value).expanduser()).resolve()
-    if not path.is_file():
-        raise UsageError(f"{variable} {path} is not a file")
-    if not os.access(path, os.X_OK):
-        raise UsageError(f"{variable} {path} is not executable: chmod +x it")
-    with path.open("rb") as source:
-        return Program(str(path), hashlib.file_digest(source, "sha256").hexdigest())
 
 
 def _directory(host_dir: str | Path, project: str) -> Path:
@@ -329,18 +316,24 @@ def _directory(host_dir: str | Path, project: str) -> Path:
     return Path(host_dir) / ".processes" / project
 
 
-def _hash(name: str, program: Program, reports: Mapping[str, HostReport]) -> str:
-    if program.sha256 is not None:
-        return program.sha256
-    file = program.file
-    by_host = {h: r.programs[file] or "" for h, r in reports.items() if file in r.programs}
-    missing = sorted(host for host, value in by_host.items() if not value)
-    if missing or not by_host:
-        raise InfraError(f"{', '.join(missing) or 'the hosts'}: no {name} at {file}")
-    if len(set(by_host.values())) > 1:
-        texts = ", ".join(f"{host}: {value[:12]}" for host, value in sorted(by_host.items()))
-        raise InfraError(f"{file} is not the same file on all hosts ({texts})")
-    return str(next(iter(by_host.values())))
+def _programs(request: Request, site: Site) -> dict[str, Programs]:
+    own = Layout.from_request(request)
+    reports = {host: site.reports.get(host, HostReport()) for host in own.hosts}
+    return programs.by_host(own.programs, request.release, reports)
+
+
+def _main_programs(request: Request, site: Site) -> Programs:
+    """Return the first node's server and the simulator's load generator, which identify a stack."""
+    own, found = Layout.from_request(request), _programs(request, site)
+    hosts = {SERVER: own.places[0].host, GENERATOR: own.places[-1].host}
+    return {name: found[host][name] for name, host in hosts.items() if name in found[host]}
+
+
+def _detect(request: Request, main: Programs) -> Detected:
+    server, load = main[SERVER], main.get(GENERATOR)
+    source = f"release {request.release.name}" if request.release else f"the binary {server.file}"
+    generator = versions.load_generator(load.file, load.binary) if load else None
+    return Detected.from_binary(source, server.binary, generator)
 
 
 def _write_topology(request: Request, site: Site, own: Layout) -> None:
@@ -372,7 +365,8 @@ def _write_topology(request: Request, site: Site, own: Layout) -> None:
             logs = f"{data}/logs"
             process["counts_dir"] = directory if request.counters else None
             nodes.append(Node(id=place.id, api_url=url, data_dir=data, log_dir=logs, **process))
-    write_topology(request, site, nodes, sim, request.data_root, senders)
+    detected = _detect(request, _main_programs(request, site))
+    write_topology(request, site, nodes, sim, request.data_root, senders, detected)
 
 
 def _check_reachability(

@@ -202,8 +202,8 @@ def _plan(
     commits = {Side.CONTROL: current.base, Side.TREATMENT: current.head}
     sides = engine.next_sides(series, together=current.together)
     title = (
-        f"{current.base[:12]} against {current.head[:12]}: pair {len(series.pairs) + 1} at "
-        f"{workload.offered(load):.3g} messages/s"
+        f"{codes.short(current.base)} against {codes.short(current.head)}: "
+        f"pair {len(series.pairs) + 1} at {workload.offered(load):.3g} messages/s"
     )
     if current.learning:
         title += " (more are needed until this machine's noise is known)"

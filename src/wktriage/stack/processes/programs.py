@@ -1,0 +1,129 @@
+"""Finds the two binaries of each host: the user's, a build's, a release's or the host's own."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping
+from functools import cache
+from pathlib import Path
+
+from wkhost import wk_programs
+from wktriage.core import settings, versions
+from wktriage.core.commands import option
+from wktriage.core.declarations import Declared, convert
+from wktriage.core.errors import InfraError, UsageError
+from wktriage.core.versions import Binary
+from wktriage.request.code import RELEASE, Code
+from wktriage.request.request import Asked
+from wktriage.stack import releases
+from wktriage.stack.reports import HostReport
+
+ON_HOSTS = "host:"
+"""Prefix for the path of a binary that is already on the hosts."""
+
+SERVER, GENERATOR = settings.BINARIES
+"""The variables that name the two binaries. They are also the keys of :data:`Programs`."""
+
+FILE_NAMES = {
+    SERVER: (versions.SERVER,),
+    GENERATOR: tuple(generator.program for generator in versions.LOAD_GENERATORS),
+}
+"""The names that each binary may have in a build or a release, in the order of preference."""
+
+
+class Program(Declared, frozen=True):
+    """The path of a binary, on the controller or ``on_hosts``, and its description, if known."""
+
+    file: str
+    binary: Binary | None = None
+    on_hosts: bool = False
+
+
+Programs = dict[str, Program]
+
+
+def requested(asked: Asked, code: Code | None) -> Programs:
+    """Return the user's binaries, or those of a build, or the remembered ones.
+
+    Those of a release are left to :func:`by_host`. Raises UsageError if a run lacks a binary.
+    """
+    found = {}
+    for variable, names in FILE_NAMES.items():
+        value = asked.values.get(variable)
+        if not value and code and code.is_release:
+            continue
+        if not value:
+            value = find(Path(code.directory), variable) if code else settings.load().get(variable)
+        if value:
+            found[variable] = _named(variable, str(value))
+        elif not asked.only_check:
+            raise UsageError(
+                f"no {' or '.join(names)} binary: add {option(variable)} FILE once (to "
+                f"ansible-playbook: -e {variable}=FILE), or {ON_HOSTS}FILE if it is on the hosts. "
+                f"To download both programs instead, add {option(RELEASE)} VERSION"
+            )
+    if generator := found.get(GENERATOR):
+        versions.load_generator(generator.file, generator.binary)
+    return found
+
+
+def find(directory: Path, variable: str) -> Path | None:
+    """Return the executable for this variable in the directory of a build or a release, if any."""
+    files = (directory / name for name in FILE_NAMES[variable])
+    return next((file for file in files if file.is_file() and os.access(file, os.X_OK)), None)
+
+
+def by_host(
+    named: Programs, release: Code | None, reports: Mapping[str, HostReport]
+) -> dict[str, Programs]:
+    """Return the programs of each host, given the result of :func:`requested` and wk_inspect.
+
+    Raises InfraError if a binary on the hosts is missing or differs between them, and UsageError
+    if the release can't be used.
+    """
+    shared = {
+        variable: _on_hosts(program.file, reports) if program.on_hosts else program
+        for variable, program in named.items()
+    }
+    found = {host: dict(shared) for host in reports}
+    for host, report in reports.items():
+        for variable in FILE_NAMES:
+            if release and variable not in shared:
+                found[host][variable] = _of_release(release, report.platform, variable)
+    return found
+
+
+def _named(variable: str, value: str) -> Program:
+    if value.startswith(ON_HOSTS):
+        file = value.removeprefix(ON_HOSTS)
+        if not file.startswith("/"):
+            raise UsageError(f"{variable}={value}: must be an absolute path on the hosts")
+        return Program(file, on_hosts=True)
+    path = (Path.cwd() / Path(value).expanduser()).resolve()
+    if not path.is_file():
+        raise UsageError(f"{variable} {path} is not a file")
+    if not os.access(path, os.X_OK):
+        raise UsageError(f"{variable} {path} is not executable: chmod +x it")
+    description = wk_programs.describe(str(path), versions.QUERY)
+    return Program(str(path), convert(description, Binary, variable))
+
+
+def _on_hosts(file: str, reports: Mapping[str, HostReport]) -> Program:
+    found = {host: binary for host, each in reports.items() if (binary := each.programs.get(file))}
+    if missing := sorted(reports.keys() - found.keys()):
+        raise InfraError(f"{', '.join(missing)}: no binary at {file}")
+    if len({binary.sha256 for binary in found.values()}) > 1:
+        texts = ", ".join(f"{host}: {binary.sha256[:12]}" for host, binary in found.items())
+        raise InfraError(f"{file} is not the same file on all hosts ({texts})")
+    return Program(file, next(iter(found.values())), on_hosts=True)
+
+
+@cache  # Hosts of one platform share their binaries, which are large and never change.
+def _of_release(release: Code, system: tuple[str, str], variable: str) -> Program:
+    file = find(releases.unpacked(release, system), variable)
+    if file is None:
+        raise UsageError(
+            f"Release {release.name} contains no load generator. Use {versions.FIRST_WITH_LOAD} "
+            f"or newer, or add {option(variable)} FILE."
+        )
+    return _named(variable, str(file))

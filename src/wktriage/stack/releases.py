@@ -1,0 +1,122 @@
+"""Caches the programs of WuKongIM's releases on the controller, one directory per platform.
+
+Role stack downloads and verifies an archive with Ansible's ``get_url``. The programs then reach
+the hosts like any other binaries, so the hosts need no access to the internet.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import shutil
+import tarfile
+import tempfile
+import zlib
+from collections.abc import Mapping, Sequence
+from http import HTTPStatus
+from pathlib import Path, PurePosixPath
+from typing import Any
+
+from wktriage.bundle.redaction import redact_text
+from wktriage.core import private_files, versions
+from wktriage.core.commands import option
+from wktriage.core.errors import InfraError, UsageError
+from wktriage.request.code import RELEASE, RELEASE_URL, Code
+
+
+def download(release: Code, system: Sequence[str]) -> dict[str, str]:
+    """Return ``url``, ``checksums`` and ``dest`` of a host's archive; empty if we have it already.
+
+    ``system`` is the host's operating system and processor, as ``uname`` names them. Raises
+    UsageError if WuKongIM publishes no archive for it.
+    """
+    archive = _archive(release, system)
+    if archive.exists():
+        return {}
+    folder = versions.RELEASE_FOLDER.format(url=release.source, version=release.commit)
+    checksums = versions.RELEASE_CHECKSUMS.format(version=release.commit)
+    return {
+        "url": f"{folder}/{archive.name}",
+        "checksums": f"{folder}/{checksums}",
+        "dest": str(archive),
+    }
+
+
+def check_download(release: Code, result: Mapping[str, Any]) -> None:
+    """Raise UsageError or InfraError, with a remedy, if a call of ``get_url`` left no archive."""
+    asked = result[result["ansible_loop_var"]]
+    if Path(asked["dest"]).exists():
+        return
+    url, reason = redact_text(asked["url"]), redact_text(str(result.get("msg")))
+    if result.get("status_code") == HTTPStatus.NOT_FOUND:
+        raise UsageError(
+            f"Release {release.name} was not found: {url} or its checksums do not exist (HTTP "
+            "404). Check the version against WuKongIM's list of releases."
+        )
+    if "did not match" in reason:
+        raise InfraError(
+            f"{url} does not match its published checksum, so it was discarded. Try again, or use "
+            f"another mirror with {option(RELEASE_URL)} URL."
+        )
+    raise InfraError(
+        f"{url} could not be downloaded ({result.get('response') or reason}). Check the network, "
+        f"use a mirror with {option(RELEASE_URL)} URL, or give {option(RELEASE)} a local archive."
+    )
+
+
+def unpacked(release: Code, system: Sequence[str]) -> Path:
+    """Return the directory with a release's programs for a host; unpack them if necessary.
+
+    Raises UsageError if the archive is damaged, has no server, or is for another platform.
+    """
+    archive, platform = _archive(release, system), versions.release_platform(*system)
+    directory = Path(release.directory) / platform
+    if directory.is_dir():
+        return directory
+    private_files.directory(directory.parent)
+    with tempfile.TemporaryDirectory(dir=directory.parent) as staging:
+        # The directory is renamed once it is complete, so that nobody runs half a program.
+        fresh = Path(staging) / platform
+        fresh.mkdir()
+        try:
+            _extract_programs(archive, fresh, platform)
+        except (OSError, EOFError, tarfile.TarError, zlib.error) as exc:
+            raise UsageError(
+                f"{archive} cannot be unpacked ({exc}). Delete it and download it again."
+            ) from exc
+        if not (fresh / versions.SERVER).exists():
+            raise UsageError(
+                f"{archive} does not contain the program {versions.SERVER}. Use the archive of a "
+                "WuKongIM release, not that of its source code."
+            )
+        with contextlib.suppress(OSError):  # another process has unpacked it meanwhile
+            fresh.rename(directory)
+    return directory
+
+
+def _archive(release: Code, system: Sequence[str]) -> Path:
+    if release.is_local_archive:
+        return Path(release.source)
+    platform = versions.release_platform(*system)
+    name = versions.RELEASE_ARCHIVE.format(version=release.commit, platform=platform)
+    return Path(release.directory) / name
+
+
+def _extract_programs(archive: Path, directory: Path, platform: str) -> None:
+    """Copy only the programs, so that no path or link in the archive decides what is written.
+
+    Ansible's ``unarchive`` is not used because it needs GNU tar, which macOS lacks.
+    """
+    with tarfile.open(archive, "r:gz") as members:
+        for member in members:
+            path = PurePosixPath(member.name)
+            content = members.extractfile(member) if member.isfile() else None
+            if content is None or path.name not in versions.PROGRAMS:
+                continue
+            if path.parent.name.endswith(tuple(versions.RELEASE_PLATFORMS - {platform})):
+                raise UsageError(
+                    f"{archive} is for another platform. Use the archive for {platform}, or name "
+                    "the version, so that each host gets its own archive."
+                )
+            with (directory / path.name).open("wb") as program:
+                shutil.copyfileobj(content, program)
+            (directory / path.name).chmod(0o755)
