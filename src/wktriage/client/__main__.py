@@ -15,10 +15,11 @@ import msgspec
 from wkcollect.http import Unanswered
 from wktriage.bundle import client_events as events
 from wktriage.client import endpoints
-from wktriage.client.control import POLL_SECONDS, ClientProcess, Spec
+from wktriage.client.control import ClientProcess, Spec
 from wktriage.client.traffic import ROUND_SECONDS, Traffic
 from wktriage.client.users import History
 from wktriage.core.errors import InfraError
+from wktriage.core.garbage import collect_rarely
 from wktriage.core.topology import Node
 from wktriage.diagnosis.clients.recovery import is_stable
 from wktriage.request.verification import CONFIRMATION_SECONDS
@@ -70,29 +71,36 @@ async def _exchange_messages(files: ClientProcess, traffic: Traffic, history: Hi
         await traffic.replace_members()
     if plan.fault:
         await _await_any(files.fault_over, files.finishing)
-        await _await_recovery(files, plan, history)
+        recovered = await _await_recovery(files, plan, history)
         files.recovery_over.touch()
+    # While a replica is down, a duplicate can block its channel. Apps repeat far fewer messages
+    # than this client does, so repeating them during the fault would exaggerate its impact.
+    if not plan.fault or (recovered and plan.fault != "kill"):
+        traffic.may_repeat.set()
     await _await_any(files.finishing)
     # The cluster may have relapsed while the collectors took their profiles.
     await _await_recovery(files, plan, history)
     await traffic.finish(plan.deadline_seconds)
 
 
-async def _await_recovery(files: ClientProcess, plan: events.Plan, history: History) -> None:
-    """Wait until the traffic is stable after the fault, or has certainly missed the limit."""
+async def _await_recovery(files: ClientProcess, plan: events.Plan, history: History) -> bool:
+    """Return True when the traffic is stable after the fault, or False when the limit is over."""
     steps = files.fault_events()
     injections = [step.started for step in steps if step.action == "inject" and step.effective]
     if not (injections and files.fault_over.exists()):
-        return
+        return False
     since = files.fault_over.stat().st_mtime
     deadline = max(max(injections) + plan.recovery_limit_seconds, since) + CONFIRMATION_SECONDS
-    while history.now() < deadline and not is_stable(history.events, plan, since, history.now()):
-        await asyncio.sleep(2 * ROUND_SECONDS)
+    while (now := history.now()) < deadline:
+        if is_stable(history.events, plan, since, now):
+            return True
+        await asyncio.sleep(min(3 * ROUND_SECONDS, deadline - now))
+    return False
 
 
 async def _await_any(*files: Path) -> None:
     while not any(file.exists() for file in files):
-        await asyncio.sleep(POLL_SECONDS)
+        await asyncio.sleep(ROUND_SECONDS / 2)
 
 
 async def _watch_playbook(files: ClientProcess, pid: int) -> None:
@@ -102,9 +110,10 @@ async def _watch_playbook(files: ClientProcess, pid: int) -> None:
             os.kill(pid, 0)
         except OSError:
             break
-        await asyncio.sleep(5 * POLL_SECONDS)
+        await asyncio.sleep(ROUND_SECONDS)
     raise InfraError("the run ended before the client had read the channels")
 
 
 if __name__ == "__main__":
+    collect_rarely()
     sys.exit(asyncio.run(record(ClientProcess(Path(sys.argv[1])))))

@@ -33,8 +33,8 @@ PAIR_EVERY = 7
 """Every seventh turn sends two messages back to back, which gives them a chance to be reordered."""
 
 REPEAT_EVERY, REPEAT_DELAYS = 19, (0.1, 15.0)
-"""Every 19th message is sent again after its acknowledgement, as if that had been lost. The longer
-delay (in seconds) carries some of these retries across a restart or a change of leader."""
+"""Every 19th message is sent again after its acknowledgement, as if that had been lost. The delays
+are in seconds and alternate, because a server may remember only its most recent messages."""
 
 BARRIERS = 2
 """Some servers hide a channel's newest message from reads, so one barrier would be invisible."""
@@ -71,12 +71,16 @@ class _Page(msgspec.Struct):
 
 
 class Traffic:
-    """The users and channels of one run. Background work runs in ``tasks`` until :meth:`close`."""
+    """The users and channels of one run. Background work runs in ``tasks`` until :meth:`close`.
+
+    Repeats of acknowledged messages wait until ``may_repeat`` is set.
+    """
 
     def __init__(
         self, nodes: Sequence[Endpoint], history: History, tasks: asyncio.TaskGroup
     ) -> None:
         self._nodes, self._history, self._tasks = nodes, history, tasks
+        self.may_repeat = asyncio.Event()
         # New names keep this run apart from earlier runs on the same data.
         self._prefix = f"wktriage-{secrets.token_hex(3)}"
         self._users = [
@@ -192,7 +196,13 @@ class Traffic:
                 message = self._new_message(channel, sender)
                 self._spawn(self._outstanding, sender.send(message))
             if turn % REPEAT_EVERY == 0:
-                self._spawn(self._scheduled, _repeat(sender, message, next(delays)))
+                self._spawn(self._scheduled, self._repeat(sender, message, next(delays)))
+
+    async def _repeat(self, sender: User, message: Message, delay: float) -> None:
+        await asyncio.sleep(delay)
+        await self.may_repeat.wait()
+        if message.acknowledged:
+            await sender.attempt(message)
 
     def _new_message(self, channel: Channel, sender: User, *, barrier: bool = False) -> Message:
         number = next(self._message_numbers)
@@ -226,12 +236,6 @@ class Traffic:
         self._history.add(
             events.Read(now, started, channel.name, node.name, final, messages, problem)
         )
-
-
-async def _repeat(sender: User, message: Message, delay: float) -> None:
-    await asyncio.sleep(delay)
-    if message.acknowledged:
-        await sender.attempt(message)
 
 
 async def _stored_messages(channel: Channel, node: Endpoint) -> tuple[events.Stored, ...]:

@@ -111,6 +111,7 @@ def test_the_wait_ends_with_the_recovery_or_its_limit(
     files.add_fault_event(events.FaultEvent(now, now, "inject", ("wk-node1",), True))
     files.fault_over.touch()
     recording.run(files.recovery_over.exists, fault="kill", recovery_limit_seconds=limit)
+    assert len(recording.of(events.Attempt, message="m2")) == 1, "no repeats while a node is down"
     # The time of a file is a few milliseconds coarse.
     assert (files.observed_until() < now + limit - 0.05) == stable
 
