@@ -138,7 +138,7 @@ def test_the_lines_of_two_containers_are_kept_apart() -> None:
 def test_the_end_of_a_long_log_is_found_and_cited(ending: str) -> None:
     lines = traces.IN_FULL + 5000
     verdict = of_text(entries(9, "warn", msg="slow") + f"{INFO}\n" * (lines - 9) + ending)
-    assert verdict["code_locations"][0]["citations"][0]["line"] == lines + 1
+    assert lines + 1 in [place["citations"][0]["line"] for place in verdict["code_locations"]]
 
 
 @pytest.mark.parametrize(
@@ -180,8 +180,8 @@ def test_a_long_log_is_only_called_clean_as_far_as_it_was_read(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(traces, "IN_FULL", 23)
-    assert "23" not in of_text(f"{INFO}\n" * 23)["headline"]
-    assert "23" in of_text(f"{INFO}\n" * 24)["headline"]
+    assert "line 23" not in of_text(f"{INFO}\n" * 23)["headline"]
+    assert "line 23" in of_text(f"{INFO}\n" * 24)["headline"]
 
 
 def test_a_wrapped_panic_in_a_bundle_gets_its_line(tmp_path: Path) -> None:
@@ -214,8 +214,8 @@ def test_errors_say_what_all_of_them_share_and_nothing_else() -> None:
         6, msg="no vote", slot=41, peer="n2"
     )
     headline = of_text(log)["headline"]
-    assert all(text in headline for text in ("12", "peer n2", "09:10:00", "09:10:05"))
-    assert "slot" not in headline
+    assert all(text in headline for text in ("12", "peer=n2", "09:10:00", "09:10:05"))
+    assert ", slot" not in headline
 
 
 def test_a_line_in_two_files_counts_once() -> None:
@@ -437,7 +437,7 @@ def test_a_crash_only_gets_the_category_that_its_stack_shows(function: str, cate
             "find_holder",
         ),
         ("exec /home/app: exec format error\n", "exec format", "binary"),
-        (entries(1, msg="no a.yml") + entries(1, "info", msg="ready"), "a.yml", "survived"),
+        (entries(1, msg="no a.yml") + entries(1, "info", msg="ready"), "a.yml", "unknown_error"),
         (
             "goos: linux\nBenchmarkSend-2 \t 3000\t 2011 ns/op\t 0 errors\nPASS\n",
             "1 result",
@@ -447,7 +447,8 @@ def test_a_crash_only_gets_the_category_that_its_stack_shows(function: str, cate
         (entries(3, "debug", msg="handshake error: tls: bad record"), "bad record", "certificate"),
         (entries(1, msg="dial tcp 10.0.0.4:6379: i/o timeout"), "6379", "unreachable"),
         (
-            entries(1, msg="no config") + entries(1, msg="exiting", error="a.yml is empty"),
+            entries(1, msg="no config")
+            + entries(1, "fatal", msg="exiting", error="a.yml is empty"),
             "a.yml",
             "gave_up",
         ),
@@ -522,25 +523,57 @@ def test_profiles_are_only_advised_for_a_delay(message: str, profiles: bool) -> 
     assert ("pprof" in str(verdict["next_experiment"]["action"])) is profiles
 
 
-def test_an_error_long_before_a_restart_is_not_called_harmless() -> None:
-    restart = entries(1, "info", msg="ready", time="2026-03-04T11:00:00Z")
-    verdict = of_text(entries(1, msg="bad epoch") + restart)
-    assert verdict["next_experiment"]["action"] != say("survived")
+def test_the_most_severe_the_most_frequent_and_the_last_message_are_listed() -> None:
+    errors = "".join(entries(2, msg=f"bad {letter}") for letter in "uvwxyz")
+    log = errors + entries(300, "warn", msg="no leader") + entries(1, "warn", msg="lease lost")
+    verdict = of_text(log)
+    assert re.findall(r'"(.*?)"', verdict["headline"])[:3] == ["bad u", "no leader", "lease lost"]
+    assert not any(place["is_cause"] for place in verdict["code_locations"])
 
 
 @pytest.mark.parametrize(
-    "message",
-    ["waiting for cluster to become ready", "not yet ready", "ready=false", "election started"],
+    "line",
+    [
+        "2026/03/04 10:00:09 flush: the shelf is gone",
+        "2026/03/04 10:00:09 the shelf is gone",
+        "2026/03/04 10:00:09 INFO flush: the shelf is gone",
+        '{"level":"debug","msg":"flush","error":"the shelf is gone"}',
+        "2026-03-04 09:10:04.735\tERROR\tnode-7\t[t 1]\tstore\tthe shelf is gone\t{}",
+        "2026-03-04 09:10:04.735\tERROR\t[t:1]\t\tthe shelf is gone",
+        "2026-03-04 09:10:04.735\tERROR\tthe shelf is gone\ta/b.go:7",
+        "2026-03-04T09:10:04Z  ERROR  [pid:2]  wk  [a/b.go:7]  the shelf is gone",
+        "2026-03-04 09:10:04 | ERROR | 208 | a/b.go:7 | the shelf is gone",
+    ],
 )
-def test_only_a_finished_start_makes_an_error_harmless(message: str) -> None:
-    verdict = of_text(entries(1, msg="bad epoch") + entries(1, "info", msg=message))
-    assert verdict["next_experiment"]["action"] != say("survived")
+def test_a_failure_is_quoted_whatever_its_level_and_columns(line: str) -> None:
+    chatter = "".join(f"2026/03/04 10:00:00 step {letter} is done\n" for letter in "uvwxyz" * 3)
+    assert "the shelf is gone" in of_text(f"{chatter}{line}\n")["headline"]
 
 
-def test_a_harmless_error_is_listed_last() -> None:
-    start = entries(1, msg="bad epoch") + entries(1, "info", msg="server started")
-    places = of_text(start + entries(1, "warn", msg="odd header"))["code_locations"]
-    assert [place["error"] for place in places] == ["odd header", "bad epoch"]
+@pytest.mark.parametrize("message", ["SIGBUS: bus error", "fatal error: newosproc"])
+def test_a_goroutine_that_only_waits_is_not_blamed_for_a_crash(message: str) -> None:
+    crash = stack(f"{message}\n\ngoroutine 1 [select]:", "main.main")
+    verdict = of_text(f"ERROR the token has expired\n{crash}")
+    assert message in verdict["headline"]
+    assert not re.search("main.main|REDACTED", verdict["headline"])
+
+
+@pytest.mark.parametrize(("profile", "line"), [("mutex", "main.go:19"), ("block", "main.go:24")])
+def test_a_contention_profile_names_the_call_site_in_both_forms(profile: str, line: str) -> None:
+    files = (FIXTURES / "go-contention" / f"{profile}.{form}" for form in ("txt", "pb.gz"))
+    text, binary = map(of_files, files)
+    assert (first_line(binary), text["headline"]) == (line, binary["headline"])
+    schemas.validate("verdict", binary)
+
+
+def test_an_empty_contention_profile_says_how_to_enable_it() -> None:
+    verdict = of_files(FIXTURES / "go-contention/disabled.pb.gz")
+    assert verdict["next_experiment"]["action"] == say("enable_delays")
+
+
+def test_a_table_of_delays_names_the_function() -> None:
+    rows = "9s 90% 90% 9s 90% sync.(*Mutex).Unlock\n0 0% 90% 9s 90% main.rebuild\n"
+    assert "main.rebuild" in of_text(f"Type: delay\nflat flat%\n{rows}")["headline"]
 
 
 @pytest.mark.parametrize(

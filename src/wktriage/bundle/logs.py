@@ -4,28 +4,18 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Iterable
 from dataclasses import dataclass, field
 from functools import lru_cache
-from itertools import islice
 from typing import NamedTuple
 
-from wktriage.bundle import traces
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.files import EXCERPT_CAP, OMISSION, EvidenceFiles
 from wktriage.bundle.readers import log_entries
-from wktriage.bundle.readers.log_entries import ERROR, GUESSED, SEVERE, Entry
+from wktriage.bundle.readers.log_entries import ERROR, SEVERE, Entry
 from wktriage.core.times import parse_time
 from wktriage.core.unwrap import unwrap
 
 _SEVERE_TEXTS = (b"WARN", b"ERROR", b"PANIC", b"FATAL", b'"level')
-_PASTED_TEXTS = (
-    *log_entries.SEVERE_MARKS,
-    *(b"too many open files", b"no space left on", b"already in use", b"permission denied"),
-    *(b"code=killed", b"exited with code"),
-)
-"""What is searched for in the rest of a long text of any logger."""
-
 _EVENT_TEXTS = (b"internal.app.sta", b"internal.app.lifecycle_start_failed", b"raft.log")
 _STARTING = b"internal.app.starting"
 _EVENT = re.compile(rb'"event": ?"([^"]{1,120})"')
@@ -39,19 +29,6 @@ _COMPONENT = re.compile(rb'"component": ?"[^"]{1,30}"')
 _ASIDE = re.compile(rb" ?\([^()]*\)")
 _ZEROS = bytes.maketrans(b"123456789", b"0" * 9)
 _VARIES = re.compile(rb'(?<==)(?:"[^"]*"|\S+)|\b[0-9a-f-]{8,}\b|0[\w.:]*')
-_ADDRESS = re.compile(rb"(?<![\w.-])(?:\d+(?:\.\d+){3}|[a-z][\w.-]{0,80}+(?<!\.go)):\d{2,5}\b")
-_NAMES_A_PART = re.compile(
-    r"(?i)slot|group|shard|partition|region|peer|node|member|leader|remote|target|addr|host"
-    r"|channel|topic|stream|table|path|file|uid|user|^to$|^from$"
-)
-"""Fields whose value tells which part of a cluster an error is about."""
-_ABOUT_CREDENTIALS = re.compile(rb"(?i)sign|token|key|secret|passw|auth|credential|crypt")
-"""With such a message, a field of any name may hold a secret, such as "want" and "got"."""
-_QUOTABLE = re.compile(r"(?!.*[\w+/=-]{20}).{1,60}")
-"""A short value without a long run of characters that might be a key."""
-_FIELDS_KEPT = 10
-_LONGEST_START_S = 60
-"""An error longer before "ready" is of the process before a restart. A node starts in about 6 s."""
 
 _CRASHES = (b"panic: ", b"fatal error: ", b"SIGSEGV: ")
 _CANCELED = b"append waiter canceled"
@@ -75,62 +52,8 @@ _STDERR_TEXTS = tuple(dict.fromkeys(marks[0] for _, *marks in _PLAIN_KEYS))
 
 
 @dataclass
-class Repeats:
-    """What the entries of one error have in common, and when they were logged (as written).
-
-    ``shared`` has words such as "slot 4" by the text that all entries have. ``last_words``: the
-    text ends with it, and it is what a program prints when it exits. ``details`` has the other
-    fields that all entries share, as "name=value". ``survived``: the error only occurs before the
-    program says that it is ready.
-    """
-
-    entry: Entry
-    first: bytes
-    last: bytes
-    shared: dict[bytes, str]
-    details: dict[bytes, str]
-    last_words: bool = False
-    survived: bool = False
-
-    @classmethod
-    def starting_with(cls, entry: Entry, stamp: bytes) -> Repeats:
-        """Create the record of a repeated error from its first log entry."""
-        shared = {
-            written: f"{name} {value}"
-            for name, value, written in log_entries.fields(entry.fields)
-            if _NAMES_A_PART.search(name)
-            and not name.lower().endswith(("type", "kind"))
-            and 0 < len(value) <= 80
-        }
-        shared |= {a: _text(a) for a in _ADDRESS.findall(entry.message + b" " + entry.error)}
-        details = {
-            written: f"{name}={value}"
-            for name, value, written in log_entries.fields(entry.fields)
-            if name.lower() not in log_entries.STANDARD_FIELDS and _QUOTABLE.fullmatch(value)
-            if written not in shared and written not in entry.message + entry.error
-            if not _ABOUT_CREDENTIALS.search(entry.message + entry.error + written)
-        }
-        shared, details = (dict(islice(each.items(), _FIELDS_KEPT)) for each in (shared, details))
-        return cls(entry, stamp, stamp, shared, details)
-
-    def add(self, entry: Entry, stamp: bytes) -> None:
-        """Add another log entry of this error, keeping only the values that all entries share."""
-        if stamp:
-            self.first, self.last = min(self.first or stamp, stamp), max(self.last, stamp)
-        self.survived = False
-        for common in (self.shared, self.details):
-            for written in list(common):
-                _, found, after = (entry.fields + b" " + entry.message).partition(written)
-                if not found or after[:1].isalnum():
-                    del common[written]
-
-
-@dataclass
 class Template:
-    """One message template in a node's logs: its count and first occurrence.
-
-    Only the errors of pasted logs have ``repeats``.
-    """
+    """One message template in a node's logs: its count and first occurrence."""
 
     key: str
     level: str
@@ -143,7 +66,6 @@ class Template:
     first_in_window: float | None = None
     window_line: int = 0
     window_excerpt: str = ""
-    repeats: Repeats | None = None
 
 
 @dataclass
@@ -203,76 +125,6 @@ def scan(
     return logs
 
 
-def errors_in_texts(bundle: Bundle) -> list[Template]:
-    """Count the errors of any logger in loose texts: warnings and lines without a level, too."""
-    errors, earlier, number = dict[str, Template](), set[int](), 0
-
-    def wants_next() -> bool:
-        return number < traces.IN_FULL
-
-    for file in bundle.texts:
-        in_stacks, here, number = traces.read(bundle, file).lines, set[int](), 0
-        ending, starting = _last_words(bundle.tail(file) or b""), True
-        for number, line in bundle.grep(file, *_PASTED_TEXTS, *ending, wants_next=wants_next):
-            text, _, stamp = unwrap(line)
-            # What a server prints, it also writes into its files.
-            if number in in_stacks or hash(text) in earlier:
-                continue
-            entry = _pasted_entry(text)
-            if entry.level not in (*SEVERE, GUESSED):
-                if starting and log_entries.says_ready(entry.message):
-                    starting = False
-                    _mark_survived(errors.values(), file, entry.stamp)
-                continue
-            # Beyond the counted lines, one without a level may be a part of a stack.
-            if entry.level == GUESSED and not wants_next() and b"(0x" in text:
-                continue
-            if entry.stamp and len(earlier) + len(here) < _SEEN_CAP:
-                here.add(hash(text))
-            key, stamp = _error_of(entry), entry.stamp or stamp.replace(b"T", b" ")
-            if known := errors.get(key):
-                known.count += 1
-                if known.repeats:
-                    known.repeats.add(entry, stamp)
-            elif len(errors) < _TEMPLATE_CAP * (1 + (entry.level not in ("WARN", GUESSED))):
-                excerpt = _excerpt(bundle.shown(_text(line)))
-                errors[key] = Template(key, entry.level, file, number, None, excerpt, 1)
-                # Redact the whole line: only a field's name shows that its value is a secret.
-                shown = log_entries.parse(bundle.shown(_text(text)).encode(errors="replace"))
-                errors[key].repeats = Repeats.starting_with(shown, stamp)
-            if line in ending and key in errors and (repeats := errors[key].repeats):
-                repeats.last_words = True
-        earlier |= here
-    return list(errors.values())
-
-
-def _pasted_entry(text: bytes) -> Entry:
-    """Parse a line; an error inside its message counts even at a harmless level."""
-    entry = log_entries.parse(text)
-    hidden = entry.level in ("DEBUG", "INFO") and log_entries.WRAPPED.search(entry.message)
-    return entry._replace(level=GUESSED) if hidden else entry
-
-
-def _mark_survived(errors: Iterable[Template], file: str, ready_at: bytes) -> None:
-    """Mark the errors of a file that were logged during the start that ended at ``ready_at``."""
-    for repeats in (each.repeats for each in errors if each.file == file and each.repeats):
-        first, ready = _time(repeats.first), _time(ready_at)
-        repeats.survived = first is None or ready is None or ready - first <= _LONGEST_START_S
-
-
-def _last_words(tail: bytes) -> list[bytes]:
-    """Return the last line of a log if it looks like the error that ended the program."""
-    for line in reversed(tail.splitlines()[-10:]):
-        text = unwrap(line).text.strip(b" \t`")
-        if text and not log_entries.SUPERVISOR.match(text):
-            entry = log_entries.parse(text)
-            if entry.level == "ERROR" and log_entries.ENDS.search(entry.message):
-                return [line]
-            bare = entry.level == GUESSED or (entry.level == "ERROR" and not entry.stamp)
-            return [line] if bare and b": " in text and not entry.structured else []
-    return []
-
-
 def _scan_file(
     bundle: EvidenceFiles,
     rel: str,
@@ -308,19 +160,19 @@ def _scan_file(
             if name not in table and len(table) >= _TEMPLATE_CAP:
                 name = "other"
             if name not in table:
-                excerpt = _excerpt(bundle.shown(_text(line)))
+                excerpt = excerpt_of(bundle.shown(_text(line)))
                 table[name] = Template(name, record.level, rel, number, time, excerpt)
             entry = table[name]
             entry.count += 1
             entry.in_window += inside
             if time is not None and inside and time < (entry.first_in_window or math.inf):
                 entry.first_in_window, entry.window_line = time, number
-                entry.window_excerpt = _excerpt(bundle.shown(_text(line)))
+                entry.window_excerpt = excerpt_of(bundle.shown(_text(line)))
                 if rel != entry.file:
                     entry.file, entry.line, entry.excerpt = rel, number, entry.window_excerpt
 
 
-def _excerpt(line: str) -> str:
+def excerpt_of(line: str) -> str:
     """Shorten a line to its message and its error, which loggers put after many other fields."""
     if len(line) <= EXCERPT_CAP:
         return line
@@ -372,11 +224,11 @@ def _classify(line: bytes) -> _Record:
         _key(_NUMBER.sub(b"N", entry.message[:200]), entry.fields.translate(None, b"0123456789")),
         _text(target[1]) if target and target[1] != b"0" else "",
         text,
-        _error_of(entry) if entry.error or entry.level in SEVERE[1:] else "",
+        error_of(entry) if entry.error or entry.level in SEVERE[1:] else "",
     )
 
 
-def _error_of(entry: Entry) -> str:
+def error_of(entry: Entry) -> str:
     """Return the key of an entry's error; without such a field, its message is the error."""
     if entry.error:
         return _error_key(entry.site, entry.error.translate(_ZEROS), wrapped=True)

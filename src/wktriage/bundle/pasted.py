@@ -26,7 +26,7 @@ DECODED_CAP = 4 * pprof.CAP
 """Bytes of binary files that are tried as profiles: the largest one takes seconds."""
 
 KINDS = (
-    "a bundle, logs, goroutine dumps, CPU or heap profiles, execution traces, "
+    "a bundle, logs, goroutine dumps, pprof profiles, execution traces, "
     "scrapes of /metrics, or the text of pprof -top"
 )
 """What can be judged, for error messages."""
@@ -34,6 +34,7 @@ KINDS = (
 _PROFILES = {
     pprof.CPU: ["pprof/node1-cpu.pb.gz"],
     pprof.LIVE: ["pprof/node1-heap-before.pb.gz", "pprof/node1-heap.pb.gz"],
+    pprof.DELAY: [f"pprof/node1-delay-{n}.pb.gz" for n in range(8)],
     pprof.GOROUTINES: [f"pprof/series/node1/{n:02}.pb.gz" for n in range(40)],
 }
 """The names that a bundle has for each kind of profile; the latest gets the last."""
@@ -68,7 +69,7 @@ def to_bundle(given: Sequence[Path], target: Path) -> Path:
             elif execution_trace.HEADER.match(start := next(_blocks(file), b"")[:4096]):
                 limit = min(room, execution_trace.CAP_BYTES + 1)
                 room -= _copy(_blocks(file), _trace_path(target, file, files), limit)
-            elif _is_text(start) and not pprof.TEXT_HEAP.match(start):
+            elif _is_text(start) and not pprof.TEXT_HEADER.match(start):
                 name = _name(file.name, position if len(files) > 1 else None)
                 room -= _copy(_as_utf8(_blocks(file), start), target / layout.PASTED / name, room)
                 _separate_scrape(target, name)
@@ -123,7 +124,7 @@ def _separate_scrape(bundle: Path, name: str) -> None:
 
 
 def _profile(file: Path) -> bytes:
-    """Return a file's bytes, converted to binary pprof if it is a heap profile in text form.
+    """Return a file's bytes, converted to binary pprof if it is a profile in text form.
 
     Of an oversized file, just enough is read for the caller to refuse it.
     """

@@ -40,6 +40,14 @@ class NodeProfiles:
         return self._decoded(f"pprof/{self._key}-cpu.pb.gz", pprof.CPU).get(pprof.CPU)
 
     @cached_property
+    def delays(self) -> list[Source]:
+        """Standalone mutex and block profiles, in nanoseconds of waiting; the latest is last."""
+        files = (
+            file for file in self._bundle.files if file.startswith(f"pprof/{self._key}-delay-")
+        )
+        return [source for file in files for source in self._decoded(file, pprof.DELAY).values()]
+
+    @cached_property
     def idle(self) -> Source | None:
         """The goroutines before the load began."""
         return self._goroutines(f"pprof/series/{self._key}/idle.pb.gz")

@@ -52,7 +52,7 @@ _MANY = re.compile(rb"\s*+(\d{1,12}) @ 0x")
 _NEW_DUMP = re.compile(rb"goroutine profile: total \d|SIGQUIT: quit")
 _CRASH = re.compile(
     rb"[\s`$]*+(?:\S+\.exe : )?"  # PowerShell names the program in its first line of stderr
-    rb"((?:panic|fatal error|SIG(?:SEGV|BUS|ILL|FPE|ABRT)): .*)"
+    rb"((?:panic|fatal error|SIG(?:SEGV|BUS|ILL|FPE|ABRT|TRAP|SYS)): .*)"
 )
 _RACE = b"WARNING: DATA RACE"
 _GLUED = rb"panic: runtime error|fatal error: "
@@ -359,9 +359,7 @@ class _Stream:
         if entry is None or entry.ignored or not entry.frames:
             return
         frames, crashes = tuple(entry.frames), self._traces.crashes
-        blocked = entry.state and not entry.state.startswith("runn")
-        if self._crash and blocked and b"out of memory" in self._crash.heading:
-            # The runtime itself ran out of it, and only lists all goroutines.
+        if self._crash and _is_bystander(entry, self._crash.heading):
             crashes.append(self._crash)
             self._crash = None
         if self._crash and self._crash.origin == "race" and not self._crash.frames:
@@ -429,6 +427,17 @@ class _Stream:
             del self.dumps[1 : 1 + max(0, len(self.dumps) - DUMPS_CAP)]
         self._counts, self._first_lines, self._ids = Counter(), {}, set()
         self._minutes.clear()
+
+
+def _is_bystander(entry: _Entry, message: bytes) -> bool:
+    """Return whether the first goroutine below a crash did not cause it.
+
+    If the runtime or a C thread fails, Go just lists all goroutines. Only in a deadlock is a
+    blocked goroutine at fault.
+    """
+    of_runtime = message.startswith((b"SIG", b"fatal error")) and b"deadlock" not in message
+    in_c = entry.frames[0].function == "runtime.cgocall" or "_Cfunc_" in entry.frames[0].function
+    return of_runtime and not (in_c or entry.state.partition(" ")[0] in ("", "running"))
 
 
 def _alarms(text: bytes) -> bool:

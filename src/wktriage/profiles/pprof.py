@@ -18,6 +18,9 @@ CPU, GOROUTINES = "cpu", "goroutine"
 ALLOCATED, ALLOCATIONS, LIVE = "alloc_space", "alloc_objects", "inuse_space"
 """Sample types: nanoseconds, goroutines, bytes and objects since the start, and bytes in use."""
 
+DELAY = "delay"
+"""The sample type of mutex and block profiles: nanoseconds that goroutines have waited."""
+
 DEFAULT_PERIOD, CPU_PERIOD = 512 * 1024, 10**7
 """Go's defaults: bytes for one sample of the heap profiler, nanoseconds for one of the CPU's."""
 
@@ -32,8 +35,12 @@ _INLINED_CAP = 16
 _USUAL_LENGTH = 1000
 """Longer names of a function with its file are not cached, which bounds the memory."""
 
-TEXT_HEAP = re.compile(rb"\s*heap profile: [\d: \[\]]{1,100}@ heap/(\d{1,12})")
-"""How a heap profile in text begins."""
+TEXT_HEADER = re.compile(
+    rb"\s*(?:heap profile: [\d: \[\]]{1,100}@ heap/(?P<rate>\d{1,12})"
+    rb"|--- (?:mutex|contention):\s+cycles/second=(?P<hertz>[1-9]\d{0,14}))"
+)
+"""How a heap, mutex or block profile in text begins."""
+_TEXT_DELAY = re.compile(rb"(\d{1,20}) \d{1,20} @")
 _TEXT_SAMPLE = re.compile(rb"(\d{1,15}): (\d{1,15}) \[(\d{1,15}): (\d{1,15})\] @")
 _TEXT_FRAME = re.compile(rb"#\s+0x\w+\s+(\S{1,500})\+0x\w+\s+(\S.{0,500}):(\d{1,9})\s*$")
 
@@ -114,23 +121,26 @@ def varints(data: bytes) -> list[int]:
 
 
 def of_text(text: bytes) -> bytes | None:
-    """Return the binary form of a heap profile in text (``?debug=1``); None if it is none.
+    """Return the binary form of a profile in text (``?debug=1``); None if it is none.
 
     Text has the samples as they were counted. They are scaled as pprof does it.
     """
-    if not (head := TEXT_HEAP.match(text)):
+    if not (head := TEXT_HEADER.match(text)):
         return None
-    period = int(head[1]) // 2  # the text has twice the rate
+    hertz = int(head["hertz"] or 0)
+    period = int(head["rate"] or 0) // 2  # the text has twice the rate
     message, strings = _profile_class()(period=period), {b"": 0}
 
     def index(word: bytes) -> int:
         return strings.setdefault(word, len(strings))
 
-    for kind in ("inuse_objects", LIVE, ALLOCATIONS, ALLOCATED):
+    for kind in (DELAY,) if hertz else ("inuse_objects", LIVE, ALLOCATIONS, ALLOCATED):
         message.sample_type.add(type=index(kind.encode()))
     places: dict[tuple[bytes, ...], int] = {}
     for line in text.splitlines():
-        if counts := _TEXT_SAMPLE.match(line):
+        if hertz and (cycles := _TEXT_DELAY.match(line)):
+            message.sample.add(value=[min(int(cycles[1]) * 10**9 // hertz, 1 << 62)])
+        elif counts := _TEXT_SAMPLE.match(line):
             live, allocated = (_scaled(int(counts[n]), int(counts[n + 1]), period) for n in (1, 3))
             message.sample.add(value=[*live, *allocated])
         elif message.sample and (place := _TEXT_FRAME.match(line)):

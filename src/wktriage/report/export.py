@@ -148,7 +148,7 @@ def _content(root: Path, file: str) -> bytes:
     data = layout.content(root / file, redaction.FILE_CAP + 1)
     if data is None or len(data) > redaction.FILE_CAP:
         raise ValueError("too large, or damaged")
-    if b"\0" in data and not layout.is_evidence(file):
+    if b"\0" in data and not (layout.is_evidence(file) or file.endswith(".pb.gz")):
         raise ValueError("not text")
     return data
 

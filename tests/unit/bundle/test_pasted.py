@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from wktriage.bundle import archive, logs, pasted
+from wktriage.bundle import archive, log_messages, pasted
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.files import LINE_CAP
 from wktriage.bundle.readers import log_entries
@@ -116,6 +116,6 @@ def test_no_line_takes_long(piece: bytes) -> None:
     dumps.parse(enumerate(lines))
     top.parse(enumerate(lines))
     for line in lines:
-        logs.Repeats.starting_with(log_entries.parse(line), b"")
+        log_messages.quotable_fields(log_entries.parse(line))
     # It takes a tenth of this; a search that is quadratic takes ten times as long.
     assert time.process_time() - began < 2

@@ -131,3 +131,8 @@ def test_an_export_without_ids_has_no_logs_in_its_traces() -> None:
     exported = Pseudonyms(b"key", "").replace("traces/node1.trace", fixture())
     assert b"alice" not in exported
     assert read(exported) == read(fixture())
+
+
+def test_decoding_stops_when_the_memory_budget_is_used_up() -> None:
+    with pytest.raises(UnreadableTraceError, match="budget"):
+        read(fixture(), room=1000)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+import time
 from collections.abc import Callable
 
 import pytest
@@ -130,3 +131,11 @@ def test_a_function_of_a_renamed_package_is_compared_with_itself() -> None:
     now = costs(lambda _: [("timer", "pkg/transport.flush", 4), *USUAL])
     (longer,), shorter = changed(under_new_names(before, now), now)
     assert (longer.before, shorter) == (pytest.approx(0.001, rel=0.1), [])
+
+
+def test_long_repetitive_names_are_matched_quickly() -> None:
+    before = costs(lambda n: [("timer", f"{'ab' * 70}{n}.Call", 1)])
+    now = costs(lambda n: [("timer", f"{'a' * 70}{'b' * 70}{n}.Call", 1)])
+    began = time.process_time()
+    under_new_names(before, now)
+    assert time.process_time() - began < 1

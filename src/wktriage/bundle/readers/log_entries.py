@@ -28,6 +28,9 @@ OS_ERRORS = {
     "forbidden by its access permissions": "permission",
     "read-only file system": "read_only",
     "input/output error": "disk",
+    "pthread_create failed": "threads",
+    "failed to create new OS thread": "threads",
+    "thread exhaustion": "threads",
     "out of memory": "memory",
     "cannot allocate memory": "memory",
     "oom-kill": "memory",
@@ -50,9 +53,6 @@ _OUTSIDE_THE_CODE = {
 }
 """Errors of Go's libraries and of storage engines, by the name of their remedy."""
 
-ENDS = re.compile(rb"(?i)\b(?:exit(?:ed|ing)|abort(?:ed|ing)|(?:failed|unable) to start)\b")
-"""How a program says that it gives up, if it logs that as an ordinary error."""
-
 WRAPPED = re.compile(rb"\berror\b[^:]{0,40}(?::\d+)?: \w")
 """An error inside a message. Libraries such as net/http log theirs at any level."""
 
@@ -69,7 +69,7 @@ _OS_ERROR = re.compile("|".join(OS_ERRORS).lower().encode())
 _REMEDIES = {text.lower().encode(): name for text, name in OS_ERRORS.items()}
 _CONSOLE = re.compile(
     rb"(\d{4}-\d\d-\d\d[ T]\d\d:\d\d:\d\d[.,]\d{3})\t([A-Z]+)\t(?:\[[^\]\t]*\]\t)?"
-    rb"(?:([^\t]*\.go:\d+)\t)?([^\t]*)(?:\t(\{.*))?"
+    rb"(?:([^\t]*\.go:\d+)\t)?([^\t]*(?:\t(?!\{)[^\t]*){0,12})(?:\t(\{.*))?"
 )
 _VALUE = rb'"(?:[^"\\]++|\\.)*+"?|[^\s,{}\[\]"]++'
 _JSON_FIELD = re.compile(rb'"@?([\w.-]{1,40}+)": ?(%s)' % _VALUE)
@@ -122,7 +122,12 @@ SEVERE_MARKS: tuple[bytes | re.Pattern[bytes], ...] = (
 _LEVEL_WITHIN = 100
 """Bytes that time, process, name and source take before the level."""
 
-_SITE = re.compile(rb"\s*+(?:\[[^\]\s]{1,60}\]\s++)??[\[<]?([\w./@-]{1,200}\.go:\d{1,9})[\]>:]?")
+_SITE = re.compile(
+    rb"\s*+(?:\[[^\]\t]{1,60}\]\s++|\S{1,60}+(?: *+\t|  | \| )\s*+){0,6}?"
+    rb"[\[<]?([\w./@-]{1,200}\.go:\d{1,9})[\]>:]?(?=\s|$|(?<=[\]>:]))"
+)
+"""The call site of an entry, after any columns such as a process id or the logger's name."""
+_COLUMNS = re.compile(rb"\s*+(?:\[[^\]\t]{1,60}\] *+\t\s*+(?=[^{])){0,6}")
 _QUOTED = re.compile(rb'\s*+\[?"((?:[^"\\]++|\\.)++)"')
 _TROUBLE = re.compile(
     rb"(?i)\b(?:error|err[:=]|fail(?:s|ed|ure)?\b|fatal|cannot|can't|could ?n[o']t|unable to"
@@ -135,19 +140,6 @@ SUPERVISOR = re.compile(
     rb"\S+\.service: |(?:Failed to start|Stopped) .*\.$|exit status |\S+ exited with"
 )
 """systemd, Compose and go run say that a program has ended, but not why."""
-
-_READY = re.compile(
-    rb"(?i)\b(?:ready|listening (?:on|at)|serving|start-?up (?:is )?complete)\b"
-    rb"|(?:^\W*|\b(?:server|service|node|app|application|wukongim) (?:\S+ )?)started\b|"
-    + "启动成功|启动完成".encode()
-)
-"""How a server says that its start has succeeded. That some task has "started" does not say so."""
-_NOT_YET = re.compile(
-    rb"(?i)\b(?:not?|never|a?wait\w*|until|before|when|once|if|whether|check\w*|becom(?:e|ing)"
-    rb"|be|get(?:ting)?|stop\w*)\b|n't\b|\b0/\d|(?:ready|serving|started)\W{1,3}(?:false|0\b(?!\.))|"
-    + "等待|未|没有".encode()
-)
-"""Words that turn it into a wait, a condition or a denial."""
 
 _JSON_PART = re.compile(rb'[\s,{\[]*+"[^"]{1,80}": ?|[^{\t]{0,400}?["\d], ?"[\w.-]{1,40}": ?')
 """A line of a JSON document, or the rest of a JSON entry whose start was lost in the paste."""
@@ -203,6 +195,8 @@ def parse(text: bytes) -> Entry:
     if console := _CONSOLE.match(text):
         stamp, level, site, message, rest = console.groups(default=b"")
         rest = rest[:_FIELDS_CAP]
+        if b"\t" in message and not site:
+            site, message = _without_columns(message.strip())
         error = ERROR.search(rest)
         return Entry(stamp, level.decode(), site, message, error[1] if error else b"", rest, True)
     text = text[:_FIELDS_CAP].strip()
@@ -234,12 +228,7 @@ def remedy(text: str) -> str:
 
 def reads_like_an_error(text: str) -> bool:
     """Return whether a message has one of the words that errors usually have."""
-    return bool(_TROUBLE.search(text.encode(errors="replace")))
-
-
-def says_ready(message: bytes) -> bool:
-    """Return whether a message states that the program's start has succeeded."""
-    return bool(_READY.search(message)) and not (_NOT_YET.search(message) or _says_trouble(message))
+    return _says_trouble(text.encode(errors="replace"))
 
 
 def fields(text: bytes) -> list[tuple[str, str, bytes]]:
@@ -313,8 +302,7 @@ def _of_text(text: bytes) -> Entry:
         else:
             reads_so = not prose and _says_trouble(rest) and not SUPERVISOR.match(rest)
             level = GUESSED if reads_so or os_error(rest) or EXITED.search(rest) else ""
-    site = _SITE.match(rest)
-    rest = rest[site.end() :] if site else rest.removeprefix(b"]")
+    site, rest = _without_columns(rest.removeprefix(b"]"))
     tail = _of_fields(rest, _JSON_FIELD if b'{"' in rest else _TEXT_FIELD)
     # Values are a part of the message, unless the error is one of them.
     starts = rest.find(b'{"')
@@ -322,7 +310,20 @@ def _of_text(text: bytes) -> Entry:
         starts = first.start()
     quoted = _QUOTED.match(rest)
     message = quoted[1] if quoted else (rest[:starts] if starts > 0 else rest).strip(b" \t:,")
-    return Entry(stamp, level, site[1] if site else b"", message, tail.error, rest)
+    return Entry(stamp, level, site, message, tail.error, rest)
+
+
+def _without_columns(text: bytes) -> tuple[bytes, bytes]:
+    """Return the call site in the text after a level, and the rest, which has the message.
+
+    A column that could be the message is never dropped: quoting too much does less harm.
+    """
+    site = _SITE.match(text)
+    rest = text[site.end() :] if site else text
+    if site and rest.strip()[:1] in (b"", b"{"):  # Some loggers put the message first.
+        rest = text
+    columns = _COLUMNS.match(rest)
+    return site[1] if site else b"", rest[columns.end() if columns else 0 :]
 
 
 def _stamp(text: bytes) -> bytes:

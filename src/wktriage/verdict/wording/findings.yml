@@ -16,6 +16,17 @@ Grew: >-
   {%- if callee %}, in {{ callee.rpartition('/')[2].replace('[...]', '') }}{% endif %}.
   {{ 'In the reference, it was %s.' | format(before | show(unit)) if before else 'That is new.' }}
 
+# detectors/contention.py
+Contended: >-
+  {% if holds %}
+  The lock that {{ finding.frame | named }} holds made other goroutines wait for {{ seconds | show('s') }} in total,
+  which is {{ finding.share | show('share') }} of the delay in the mutex profile.
+  {% else %}
+  The block profile shows that goroutines waited {{ activities.get(finding.kind, activities.result).waiter }} in
+  {{ finding.frame | named }} for {{ seconds | show('s') }} in total.
+  {% endif %}
+DelayInTable: "{{ finding.frame | named }} accounts for {{ finding.share | show('share') }} of the delay in the table."
+
 # detectors/costs.py
 Consumes: >-
   {% set unit = {'cpu': 's', 'allocations': 'count'}.get(finding.kind, 'bytes') %}
@@ -42,7 +53,8 @@ Crashed: >-
   {%- else %}panicked{% endif %}
   {%- if finding.frames %} in {{ finding.frame | named }}{% endif %}
   {%- if finding.error %}: "{{ finding.error }}"{% endif %}.
-  {% if not finding.frames %}Its stack {{ 'has only code of Go' if has_stack else 'is missing' }}.
+  {% if not finding.frames %}
+  {{ 'Its stack has only code of Go' if has_stack else 'No stack trace shows where' }}.
   {% elif not finding.frame.own %}That is in a dependency: the program's own code is not on the stack.
   {% elif raised_in %}It was raised in the dependency {{ raised_in | named }}.{% endif %}
 Raced: >-
@@ -58,19 +70,7 @@ Logged: >-
   {%- if finding.frame.file %} at {{ finding.frame.file }}:{{ finding.frame.line }}{% endif %}
   {%- if failures %}, while {{ failures | counted('message') }} failed{% endif %}.
 Occurs: >-
-  {% set grouped = count > 1 and has_error and finding.error != words and finding.error in words %}
-  The {% if survived %}startup {% endif -%}
-  {{ {'WARN': 'warning', 'FATAL': 'fatal error', 'PANIC': 'fatal error'}.get(level, 'error') }}
-  "{{ finding.error if grouped else words }}" occurs {{ count | counted('time') if count > 1 else 'once' }}
-  {%- if finding.frame.file %} at {{ finding.frame.position }}{% endif %}
-  {%- if first != last %}, from {{ first }} to {{ last.removeprefix(first.rpartition(' ')[0] ~ ' ') }}
-  {%- elif first %}, on {{ first }}{% endif %}.
-  {% if count > 1 and shared %}All are about {{ shared[:3] | listing }}.{% endif %}
-  {% set fields = (shared | reject('in', words) | list if count == 1 else []) + details | list %}
-  {% if fields %}{{ 'Fields' if count == 1 else 'Fields of all' }}: {{ fields[:6] | join(', ') }}.{% endif %}
-  {% if survived %}The program got ready after that.{% endif %}
-  {% if grouped %}It began with "{{ words }}"{% if only_first %} ({{ only_first[:3] | listing }}){% endif %}.
-  {% endif %}
+  {% with message=message, detailed=true, known_day='' %}The log has {% include 'pasted_message' %}.{% endwith %}
 
 # detectors/leaks.py
 GoroutinesGrow: >-

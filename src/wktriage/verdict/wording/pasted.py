@@ -5,13 +5,14 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from wktriage.bundle import layout, profiles, traces
+from wktriage.bundle import log_messages, profiles, traces
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.message_paths import traced
+from wktriage.bundle.readers.log_entries import SEVERE
 from wktriage.core.model import Citation
 from wktriage.diagnosis.detectors import crashes
+from wktriage.diagnosis.detectors.contention import Contended, DelayInTable
 from wktriage.diagnosis.detectors.costs import SAMPLE_TYPES
-from wktriage.diagnosis.detectors.errors import Occurs
 from wktriage.diagnosis.detectors.leaks import CROWD_GOROUTINES
 from wktriage.diagnosis.detectors.waits import MayHoldItself
 from wktriage.diagnosis.document import NextExperiment, Reason
@@ -19,7 +20,6 @@ from wktriage.diagnosis.findings.finding import WAITS, Finding, named
 from wktriage.diagnosis.findings.ranking import LISTED_PER_KIND, stands_out
 from wktriage.diagnosis.pasted import (
     BENCHMARK,
-    LOG,
     TABLE,
     UNKNOWN,
     is_on_path,
@@ -30,7 +30,7 @@ from wktriage.diagnosis.pasted import (
 )
 from wktriage.diagnosis.reading import Reading
 from wktriage.diagnosis.scrapes import of_pasted
-from wktriage.diagnosis.text import clean, counted, show
+from wktriage.diagnosis.text import TEXT_CAP, clean, counted, show
 from wktriage.profiles import stacks, waiting
 from wktriage.profiles.stacks import Stack
 from wktriage.verdict.wording import critical_path, explanation, findings, scrapes
@@ -46,6 +46,9 @@ EXCERPT = 10
 
 JUST_BEFORE = 2
 """Most lines from an error to a crash that may follow from it: the next, or after a blank one."""
+
+MOST_QUOTES, QUOTES_CHARACTERS = 5, 300
+"""A headline quotes three messages, or up to five if they fit into three lines of the terminal."""
 
 _BLOCKED = {
     **dict.fromkeys(("lock", "stuck"), "find_holder"),
@@ -77,9 +80,9 @@ _NO_CONNECTION = re.compile(
 )
 _PEER_FIELD = re.compile(
     r"(?i)(?:to|(?:to|target|remote|leader|peer|dest)?[_-]?(?:node|peer|member|leader|target))"
-    r"[_-]?(?:id)? ([\w.:-]{1,60})"
+    r"[_-]?(?:id)?=([\w.:-]{1,60})"
 )
-"""A field that names another node, as "name value". The value is safe to show in a step."""
+"""A field that names another node, as "name=value". The value is safe to show in a step."""
 
 
 def answer(reading: Reading, proposed: NextExperiment) -> explanation.Wording:
@@ -137,6 +140,40 @@ def _how_read(bundle: Bundle) -> str:
 
 
 def _headline(bundle: Bundle, listed: Sequence[Finding]) -> str:
+    """Return what stacks and profiles show, and then the log's messages unless there is a crash."""
+    first, messages = next(iter(listed), None), log_messages.distinct(bundle)
+    if first and first.kind == "error":
+        return _quoted(bundle, messages, TEXT_CAP)
+    summary = _summary(bundle, listed)
+    if first:
+        messages = [each for each in messages if each.is_problem and first.kind != "panic"]
+    return f"{summary} {_quoted(bundle, messages, TEXT_CAP - len(summary) - 1)}".strip()
+
+
+def _quoted(bundle: Bundle, messages: Sequence[log_messages.Message], room: int) -> str:
+    """List the first messages with their counts and times, in at most ``room`` characters."""
+    text, quotes, lines = "", list[str](), lines_read(bundle)
+    read_until = traces.IN_FULL if messages and only_searched(bundle) else None
+    # Lines that were not read, or not understood, may have any level.
+    understood = lines[UNKNOWN] <= (1 - UNDERSTOOD) * lines.total()
+    all_read = understood and not (bundle.budget.left_out or bundle.topology.unread)
+    for message in messages[:MOST_QUOTES]:
+        day = f"{messages[0].first.rpartition(' ')[0]} " if quotes else ""
+        quotes.append(say("pasted_message", message=message, detailed=not quotes, known_day=day))
+        longer = say(
+            "pasted_messages",
+            quotes=quotes,
+            total=len(messages),
+            no_error_level=all_read and not any(m.entry.level in SEVERE[1:] for m in messages),
+            read_until=read_until,
+        )
+        if text and len(longer) > (room if len(quotes) <= LISTED_PER_KIND else QUOTES_CHARACTERS):
+            break
+        text = longer
+    return text
+
+
+def _summary(bundle: Bundle, listed: Sequence[Finding]) -> str:
     """Return what stands out most. It only says that nothing does if nearly all was understood."""
     lines, node = lines_read(bundle), profiles.read(bundle)[bundle.nodes[0]]
     seen = [stack for sample in node.samples[-1:] for stack in sample.profile.stacks]
@@ -149,7 +186,17 @@ def _headline(bundle: Bundle, listed: Sequence[Finding]) -> str:
             and (len(seen) > EXCERPT or goroutines > CROWD_GOROUTINES)
         )
         text, before = findings.text(first), _error_before(first, listed[1:])
-        return say("pasted_finding", minor=minor, goroutines=goroutines, text=text, before=before)
+        # The longest wait in a block profile is usually idle, but it may be an exhausted pool.
+        longest = max(listed, key=_blocked_seconds)
+        if (seconds := _blocked_seconds(longest)) > _blocked_seconds(first) > 0:
+            text += f" {say('pasted_longer_wait', frame=longest.frame, seconds=seconds)}"
+        return say(
+            "pasted_finding",
+            minor=minor,
+            goroutines=goroutines,
+            text=text,
+            before=before and before.error,
+        )
     logged = [
         frames for file in bundle.texts for frames in traces.read(bundle, file).logged.values()
     ]
@@ -167,6 +214,8 @@ def _headline(bundle: Bundle, listed: Sequence[Finding]) -> str:
     tables = (profiles.table(bundle, file) for file in bundle.texts)
     if other := [table.kind for table in tables if table.rows and table.kind not in SAMPLE_TYPES]:
         return say("pasted_table", kind=other[0])
+    if _has_only_empty_delays(bundle):
+        return say("pasted_no_delays")
     if bundle.budget.left_out or bundle.topology.unread:
         return say("pasted_unread")
     if lines[UNKNOWN] > (1 - UNDERSTOOD) * lines.total():
@@ -175,12 +224,14 @@ def _headline(bundle: Bundle, listed: Sequence[Finding]) -> str:
         return say("pasted_foreign")
     return say(
         "pasted_nothing",
-        log=lines[LOG],
-        # An error without a level is only recognised in the lines that are read one by one.
-        read_until=traces.IN_FULL if only_searched(bundle) else None,
+        log=log_messages.distinct(bundle),
         goroutines=goroutines if seen else None,
-        profile=lines[TABLE] or node.cpu or node.heaps,
+        profile=lines[TABLE] or node.cpu or node.heaps or node.delays,
     )
+
+
+def _blocked_seconds(finding: Finding) -> float:
+    return sum(f.seconds for f in finding.facts if isinstance(f, Contended) and not f.holds)
 
 
 def _reasons(bundle: Bundle, listed: Sequence[Finding], headline: str) -> list[Reason]:
@@ -190,7 +241,7 @@ def _reasons(bundle: Bundle, listed: Sequence[Finding], headline: str) -> list[R
         cited.setdefault(findings.text(finding), finding.citations)
     texts = list(cited)
     if not texts:
-        files = [file for file in bundle.files if layout.is_evidence(file) or file in bundle.texts]
+        files = [file for file in bundle.files if file.startswith("pprof/") or file in bundle.texts]
         files, texts = [*bundle.execution_traces, *bundle.scrapes, *files], [headline]
         cited[texts[0]] = tuple(
             bundle.cite(file) for file in files[:LISTED_PER_KIND] if bundle.sha256(file)
@@ -210,59 +261,75 @@ def _next_step(
 ) -> NextExperiment:
     """Return a step that this program allows: only WuKongIM's main branch can be attached to."""
     program, first = program_of(bundle, listed), next(iter(listed), None)
-    if first and first.remedy:
-        name = first.remedy
-    elif first and first.kind == "error" and (step := _step_without_profiles(first)):
-        return _by_hand(proposed, step)
-    elif first and first.kind == "panic":
-        name = "race" if first.error == crashes.RACE else "panic" if first.frames else "no_stack"
-        misuse = (step for step, words in _MISUSE.items() if words.search(first.error or ""))
-        name = next(misuse, name) if first.frames else name
-    elif first and first.kind in _CONSUMERS:
-        name = _CONSUMERS[first.kind]
-    elif first and any(isinstance(fact, MayHoldItself) for fact in first.facts):
-        name = "locks_twice"
-    elif first is None and _lone_running(bundle):
-        name = "no_message"
-    elif first is None and _longest_blocked(bundle):
-        name = "second_dump"
-    else:
-        name = f"profiles_{program}"
-    words = explanation.step_words(bundle, (), named(first.frame) if first else "", "")
-    # For the main branch, the hypothesis has the step and its command.
-    attach = name == "profiles_main"
-    action = (proposed["action"] or "") if attach else say(name, line=words["call_site"])
-    if first is None and lines_read(bundle)[LOG]:
-        action = f"{say('stderr')} {action}"
-    elif first and first.kind == "error" and name.startswith("profiles_"):
-        warns = any(isinstance(fact, Occurs) and fact.level == "WARN" for fact in first.facts)
-        action = f"{say('delay', warns=warns)} {action}"
-    elif first and first.kind in _BLOCKED and name.startswith("profiles_"):
-        action = f"{say(_BLOCKED[first.kind], line=words['call_site'])} {action}"
-    elif name == "panic" and program == "v2":
-        action += f" {say('report_v2')}"
-    if attach:
-        return {**proposed, "action": action}
-    return _by_hand(proposed, action)
+    line = explanation.step_words(bundle, (), named(first.frame) if first else "", "")["call_site"]
+    if name := _step_for(first, listed[1:]) if first else _step_without_finding(bundle):
+        old_release = name == "panic" and program == "v2"
+        return _by_hand(proposed, say(name, line=line) + f" {say('report_v2')}" * old_release)
+    steps = []
+    if first and first.kind in _BLOCKED:
+        steps.append(say(_BLOCKED[first.kind], line=line))
+    elif (first is None or first.kind == "error") and (messages := log_messages.distinct(bundle)):
+        message = messages[0]
+        stderr = [] if message.entry.level in SEVERE[1:] else [say("stderr")]
+        if step := _connection_step(message):
+            return _by_hand(proposed, step)
+        is_delay = message.is_problem and _DELAY.search(message.entry.words)
+        if any(message.severity) and message.entry.level not in ("DEBUG", "INFO") and not is_delay:
+            return _by_hand(proposed, " ".join([say("unknown_error"), *stderr]))
+        steps = [say("delay"), *stderr] if is_delay else stderr
+    if program == "main":  # Its hypothesis has the step and the command.
+        return {**proposed, "action": " ".join([*steps, proposed["action"] or ""])}
+    return _by_hand(proposed, " ".join([*steps, say(f"profiles_{program}")]))
+
+
+def _step_for(first: Finding, others: Sequence[Finding]) -> str:
+    """Name the step that a finding decides by itself; "" if more evidence is needed."""
+    if first.remedy:
+        return first.remedy
+    if first.error == crashes.RACE and first.kind == "panic":
+        return "race"
+    if first.kind == "panic" and first.frames:
+        return next(
+            (step for step, words in _MISUSE.items() if words.search(first.error or "")), "panic"
+        )
+    if first.kind == "panic":
+        before = _error_before(first, others)
+        return (before and before.remedy) or "no_stack"
+    for fact in first.facts:
+        if isinstance(fact, MayHoldItself):
+            return "locks_twice"
+        if isinstance(fact, Contended) and fact.holds:
+            return "shorten_lock"
+        if isinstance(fact, Contended | DelayInTable):
+            return _BLOCKED.get(first.kind, "check_wait")
+    return _CONSUMERS.get(first.kind, "")
+
+
+def _step_without_finding(bundle: Bundle) -> str:
+    if _lone_running(bundle):
+        return "no_message"
+    if _longest_blocked(bundle):
+        return "second_dump"
+    return "enable_delays" if _has_only_empty_delays(bundle) else ""
+
+
+def _has_only_empty_delays(bundle: Bundle) -> bool:
+    delays = profiles.read(bundle)[bundle.nodes[0]].delays
+    return bool(delays) and not any(source.profile.stacks for source in delays)
 
 
 def _by_hand(proposed: NextExperiment, action: str) -> NextExperiment:
     return {**proposed, "action": action, "command": None, "check": None, "experiment": None}
 
 
-def _step_without_profiles(error: Finding) -> str:
-    """Return what to do about a logged error; "" if it reports a delay, which profiles explain."""
-    logged = next(fact for fact in error.facts if isinstance(fact, Occurs))
-    fields = (_PEER_FIELD.fullmatch(field) for field in (*logged.shared, *logged.only_first))
+def _connection_step(message: log_messages.Message) -> str:
+    """Return what to do about a message that reports a failed connection; "" for any other."""
+    fields = map(_PEER_FIELD.fullmatch, (*message.shared.values(), *message.only_first))
     # A field that is just called "node" may be the one that wrote the log, so others come first.
     peers = sorted(filter(None, fields), key=lambda field: field[0].lower().startswith("node"))
-    if logged.survived:
-        return say("survived")
-    if peers and _NO_CONNECTION.search(logged.words):
+    if peers and message.is_problem and _NO_CONNECTION.search(message.entry.words):
         return say("peer_unreachable", peer=peers[0][1])
-    if crashes.UNREACHABLE.search(logged.words):
-        return say("unreachable")
-    return "" if _DELAY.search(logged.words) else say("unknown_error", warns=logged.level == "WARN")
+    return say("unreachable") if crashes.UNREACHABLE.search(message.entry.words) else ""
 
 
 def _longest_blocked(bundle: Bundle) -> Stack | None:
@@ -277,14 +344,14 @@ def _longest_blocked(bundle: Bundle) -> Stack | None:
     return largest if largest and largest.minutes else None
 
 
-def _error_before(crash: Finding, others: Sequence[Finding]) -> str | None:
+def _error_before(crash: Finding, others: Sequence[Finding]) -> Finding | None:
     """Return the error that was logged just before a crash: code often goes on after one."""
     at = crash.citations[0]
     for other in others if crash.kind == "panic" and not crash.remedy else ():
         cited = other.citations[0]
         near = cited.file == at.file and 0 < (at.line or 0) - (cited.line or 0) <= JUST_BEFORE
         if near and other.kind == "error":
-            return other.error
+            return other
     return None
 
 

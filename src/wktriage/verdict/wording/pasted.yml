@@ -1,132 +1,164 @@
 ---
-# What is said about loose logs, dumps and profiles, and what to do next (pasted.py). Jinja; `line` is the line of code.
+# The headline and the next step for standalone logs, dumps and profiles (pasted.py). The texts are Jinja templates.
+# In a next step, `line` is the function and the line of the first finding.
 
-# The headline.
+# Headlines.
 pasted_finding: >-
-  {% if minor %}No large group is blocked among {{ goroutines | counted('goroutine') }}.{% endif %} {{ text }}
-  {% if before %}Just before, it logged "{{ before }}".{% endif %}
+  {% if minor %}The dump has {{ goroutines | counted('goroutine') }}, and no large group of them is blocked.{% endif %}
+  {{ text }} {% if before %}Just before the crash, the process logged "{{ before }}".{% endif %}
+pasted_longer_wait: Others waited for {{ seconds | show('s') }} in {{ frame | named }}, but they may only be idle.
+pasted_message: >-
+  {% set words = message.entry.words | clean(2000) %}
+  {% set level = message.entry.level | lower | replace('guessed', '') | replace('warn', 'warning') %}
+  {% set fields = message.shared.values() | reject('in', words) | list %}
+  {% set day = message.first.rpartition(' ')[0] ~ ' ' %}
+  {# Go wraps errors from the left, so a long message keeps its end. #}
+  "{{ words if words | length <= 200 else words[:80] ~ ' … ' ~ words[-115:] }}"
+  ({{ level ~ ', ' if level }}{{ message.count | counted('similar line') if message.count > 1 else 'once' }}
+  {%- if message.first %}, {{ message.first.removeprefix(known_day) | clean }}{% endif %}
+  {%- if message.last != message.first %} to {{ message.last.removeprefix(day) | clean }}{% endif %}
+  {%- if detailed %}
+  {%- set site = message.entry.site.decode(errors='replace').rpartition('/')[2] %}
+  {%- if site %}, {{ site | clean(60) }}{% endif %}
+  {%- for field in fields[:4] %}, {{ field | clean }}{% endfor %}
+  {%- for field in message.only_first[:2] if field not in words %}, first with {{ field | clean }}{% endfor %}
+  {%- endif %})
+pasted_messages: >-
+  The log has {% if no_error_level %}no lines at error level. It has{% endif %}
+  {% if total > quotes | length %}{{ total | show }} distinct messages, including:
+  {% else %}{{ 'these messages' if quotes[1:] else 'this message' }}:{% endif %}
+  {{ quotes | join('; ') }}.
+  {% if read_until %}After line {{ read_until }}, a failure without a level may have been missed.{% endif %}
 pasted_stack: >-
   {% set count, frame, activity = groups[0] %}
   {% if count > 1 %}
   Of {{ goroutines | counted('goroutine') }}, {{ count | show }} are in {{ frame | named }}
-  {%- for more, other, _ in groups[1:] if more > 1 %}, and {{ more | show }} in {{ other | named }}{% endfor %}.
-  One dump can't tell whether they idle or pile up.
+  {%- for more, other, _ in groups[1:] if more > 1 %}, and {{ more | show }} are in {{ other | named }}{% endfor %}.
+  A single dump does not show whether these goroutines are idle or accumulating.
   {% else %}
-  There is a stack in {{ frame | named }}{{ ' that waits for a lock' if activity == 'lock' }}, but no message.
+  The input has a stack trace in {{ frame | named }}{{ ' that waits for a lock' if activity == 'lock' }}, but no
+  message that explains it.
   {% endif %}
 pasted_long_wait: >-
   {% if goroutines > stack.value %}Of {{ goroutines | counted('goroutine') }}, {{ stack.value | show }}
   {% else %}{{ stack.value | counted('goroutine') }}{% endif %} {{ 'has' if stack.value == 1 else 'have' }} been blocked
   ({{ stack.state | clean(60) }}) in {{ frame | named }} for {{ 'up to' if stack.value > 1 }}
-  {{ stack.minutes | counted('minute') }}: a suspected leak, unless that is a loop without work.
+  {{ stack.minutes | counted('minute') }}. This may be a goroutine leak, unless the function is an idle loop.
 pasted_benchmarks: >-
-  This is the output of "go test -bench", with {{ results | counted('result') }}, which we don't judge.
-  {{ error or '' }}
-pasted_table: A table of {{ kind or 'unknown' }} samples has no stacks, so it can't be judged.
-pasted_unread: Not all of it could be read, so a problem may have been missed.
+  The input is the output of "go test -bench", with {{ results | counted('result') }}. wktriage does not analyze
+  benchmark results. {{ error or '' }}
+pasted_table: >-
+  The input is a pprof table of {{ kind or 'unknown' }} samples, which cannot be analyzed without their stacks.
+pasted_no_delays: The mutex or block profile is valid, but it has no samples.
+pasted_unread: Part of the input could not be read, so a problem may have been missed.
 pasted_unknown: >-
   {{ unknown | show }} of {{ lines | counted('line') }} were not understood, so a problem may have been missed.
-pasted_foreign: No goroutine is in the program's own code, so where it waits is unknown.
+pasted_foreign: No goroutine is in the program's own code, so the dump does not show where the program waits.
 pasted_nothing: >-
-  {% set where = 'the first %d lines of the log, nor a later entry of such a level' | format(read_until)
-  if read_until else 'the log' %}
-  {% set absent = [
-  'no error or panic in ' ~ where if log else '',
-  'no waiting work among ' ~ goroutines | counted('goroutine') if goroutines is not none else '',
-  'no large function of the program in the profile' if profile else '',
-  ] | listing %}
-  {% if absent %}There is {{ absent }}.{% else %}Its stacks are cut off too early to say anything.{% endif %}
+  {% if goroutines is not none %}No blocked work was found among {{ goroutines | counted('goroutine') }}.{% endif %}
+  {% if profile %}No function of the program has a large share of the profile.{% endif %}
+  {% if goroutines is none and not profile and not log %}The stack traces are too incomplete to be analyzed.{% endif %}
 
-# For the errors of the operating system in bundle/readers/log_entries.py.
+# Next steps for the operating system errors in bundle/readers/log_entries.py.
 descriptors: >-
-  The process has used up its file descriptors. Compare "ls /proc/PID/fd | wc -l" with "Max open files" in
-  /proc/PID/limits. Raise the limit (ulimit -n, LimitNOFILE in systemd, --ulimit nofile in Docker). If their number
-  grows while that of the clients does not, they leak.
+  The process has run out of file descriptors. Compare "ls /proc/PID/fd | wc -l" with "Max open files" in
+  /proc/PID/limits, and raise the limit (ulimit -n, LimitNOFILE in systemd, --ulimit nofile in Docker). If the count
+  grows without more clients, the process leaks descriptors.
+threads: >-
+  The process could not create a thread. Check its limits (ulimit -u, TasksMax in systemd, --pids-limit in Docker), and
+  look for many goroutines in system calls. "Operation not permitted" usually comes from the seccomp profile of an old
+  container runtime.
 disk_space: >-
-  The disk is full. Check space and inodes of the data and log directories with "df -h" and "df -i". Free some or
-  enlarge the volume, then start it again. Don't delete files in the data directory.
+  The disk is full. Check the data and log directories with "df -h" and "df -i". Free some space or enlarge the volume,
+  then restart the process. Do not delete files in the data directory.
 port: >-
-  The port is in use. Find the process that has it with "ss -ltnp" ("netstat -ano" on Windows). Stop that one, which may
-  be an earlier instance, or configure another port.
+  The port is already in use, possibly by an earlier instance. Find its owner with "ss -ltnp" ("netstat -ano" on
+  Windows). Stop that process, or configure another port.
 address: >-
-  If it listens, this host or container does not have that address: listen on 0.0.0.0. If it dials, it has run out of
-  local ports: count its connections with "ss -s", and reuse them.
+  If the process failed to listen, its host or container does not have that address, so listen on 0.0.0.0. If it failed
+  to dial, it has run out of local ports. Count its connections with "ss -s", and reuse them.
 permission: >-
-  The process lacks a permission. Compare its user with owner and mode of that path ("ls -ld"); in a container, check
-  the volume and SELinux. A port below 1024 needs CAP_NET_BIND_SERVICE.
+  The process lacks a permission. Compare its user with the owner and mode of the path ("ls -ld"). In a container, also
+  check the volume and SELinux. A port below 1024 requires CAP_NET_BIND_SERVICE.
 read_only: >-
-  The file system is read-only. Check how the volume is mounted, and look in "dmesg" for a disk error after which the
-  kernel remounted it.
-disk: The disk or its volume fails. Look in "dmesg", and copy the data elsewhere before you start it again.
+  The file system is read-only. Check how the volume is mounted, and look in "dmesg" for a disk error that made the
+  kernel remount it.
+disk: The disk or volume is failing. Check "dmesg", and copy the data to another disk before you restart the process.
 memory: >-
-  It ran out of memory. Compare its limit (container, systemd, ulimit -v) with what it needs. The allocation that failed
-  may only be the last one: save /debug/pprof/heap while memory is high, and classify that.
+  The process ran out of memory. Compare its limit (container, systemd, ulimit -v) with its usage. The failed allocation
+  may not be the cause, so save /debug/pprof/heap while memory usage is high, and classify that profile.
 killed: >-
-  It was killed from outside, mostly for using too much memory, or for not stopping in time. Look for "out of memory" in
-  "journalctl -k", or for OOMKilled in "docker inspect" or "kubectl describe pod".
+  The process was killed, which usually means that it used too much memory or did not stop in time. Look for "out of
+  memory" in "journalctl -k", or for OOMKilled in "docker inspect" or "kubectl describe pod".
 binary: >-
-  The program never started: it was built for another system, or lacks a library. Compare "file BINARY" with
-  "uname -sm", and look at "ldd BINARY". Use the build or image for this platform, or build with CGO_ENABLED=0.
+  The program did not start, because it was built for another platform or a library is missing. Compare "file BINARY"
+  with "uname -sm", and check "ldd BINARY". Use a build for this platform, or build with CGO_ENABLED=0.
 
-# For other errors whose cause is outside the code.
+# Next steps for other known errors whose cause is outside the code.
 certificate: >-
-  A TLS connection or its certificate is refused; with "remote error", by the other side. Check chain, name and expiry
-  with "openssl s_client -connect HOST:PORT", and that the client trusts the issuer.
+  A TLS handshake or certificate was rejected ("remote error" means by the peer). Check the chain, name and expiry date
+  with "openssl s_client -connect HOST:PORT", and check that the client trusts the issuer.
 damaged_data: >-
-  That points to damaged data, as after a power loss or a full disk. Copy the data directory, and look in "dmesg". Then
-  restore it from a backup or a healthy replica.
+  This error indicates damaged data, which can follow a power loss or a full disk. Copy the data directory, and check
+  "dmesg". Then restore the data from a backup or a healthy replica.
 unreachable: >-
-  It can't reach something that it needs. Check that this runs, and that its address is right from where the
-  process is: in a container, localhost is the container itself.
+  The process cannot reach another service. Check that the service is running, and that its address is valid where the
+  process runs. In a container, localhost is the container itself.
 peer_unreachable: >-
-  It is about the connection to node {{ peer }}. Check that this node runs, that the cluster's configuration has its
-  right address, and that the network lets the other nodes reach that port.
-survived: That did not stop the start, so it is probably harmless. If something fails, classify the log of that time.
-gave_up: The process ended itself with this error. Correct the setting, file or peer that it names, and start it again.
+  The first message concerns the connection to node {{ peer }}. Check that this node is running, that its address in the
+  cluster configuration is correct, and that the network lets other nodes reach it.
+gave_up: The process exited with a fatal error. Correct the setting, file or peer that the error names, and restart it.
+
+# Next steps for crashes.
 panic: >-
-  Read {{ line }} in the version that ran. Write a test that repeats the crash, then fix it, or send this log and
-  the version to those who maintain the code.
+  Read {{ line }} in the version that crashed. Write a test that reproduces the crash and then fix it, or send this log
+  and the version to the maintainers.
 race: >-
-  Read {{ line }} and the other line in the version that ran. Guard both with the same lock, and repeat the run with
+  Read {{ line }} and the other access in the version that ran. Guard both with the same lock, and repeat the run with
   -race.
 unguarded: >-
-  Two goroutines used one map or connection at once. Guard every use of the one in {{ line }} with one lock; a run with
-  -race shows the other use.
+  Two goroutines used the map or connection in {{ line }} at the same time. Guard every access with the same lock. A run
+  with -race shows the other access.
 closed_channel: >-
-  Another goroutine had closed the channel of {{ line }}. Let only its sender close it, and only once; a run with -race
-  shows who else does.
-find_holder: Find out who holds the lock of {{ line }}, and why for so long.
-find_receiver: Find out why the receiver of the channel in {{ line }} is slow or gone.
+  The channel in {{ line }} was already closed. Only the sender should close a channel, and only once. A run with -race
+  shows which goroutine closed it.
+no_message: >-
+  This stack trace is probably a panic whose first line is missing. Classify it again together with the lines above it.
+no_stack: >-
+  Collect the complete stderr around this message, for example with "docker logs NAME 2>&1", and classify that output.
+report_v2: A later release may already contain a fix.
+
+# Next steps for goroutine dumps and profiles.
+find_holder: Find out which goroutine holds the lock in {{ line }}, and why it holds the lock for so long.
+find_receiver: Find out why the receiver of the channel in {{ line }} is slow or has exited.
 find_leak: Check what ends the wait in {{ line }}, such as a timeout or a cancelled context.
-locks_twice: Check whether the caller still holds the lock there. If so, release it first, or don't take it again.
-holder: Read {{ line }}, and find what keeps its memory. A second heap profile, minutes later, shows whether it grows.
-consumer: Read {{ line }}, and check whether it is called too often or does too much in one call.
-no_message: That is most likely a panic without its first line. Get the lines above it, and classify them with it.
-warning: >-
-  A warning ends no process. If it exited, get its stderr, and look for a kill in "journalctl -k".
-no_stack: Get the lines that follow this message on stderr, such as with "docker logs NAME 2>&1", and classify them.
-unknown_error: >-
-  We don't know this message. Search the source of the version that ran for it, and check what it names.
-  {% if warns %}{% include 'warning' %}{% endif %}
-delay: >-
-  {% if warns %}{% include 'warning' %}{% endif %}
-  Something was too slow. If the message names another service, check that one first. Otherwise profiles can show why.
+locks_twice: Check whether the caller still holds the lock. If it does, release the lock first, or do not lock it again.
+shorten_lock: Read {{ line }}, and move slow work out of its critical section, or split the lock.
+check_wait: Read {{ line }}, and check whether requests wait there or only idle workers do.
+enable_delays: >-
+  Go records these profiles only after the program calls runtime.SetMutexProfileFraction or runtime.SetBlockProfileRate.
+  Enable them, repeat the load, and save the profile again.
+holder: >-
+  Read {{ line }}, and find out what retains the memory that it allocates. A second heap profile, taken a few minutes
+  later, shows whether that memory grows.
+consumer: Read {{ line }}, and check whether the function is called too often or does too much work in each call.
 second_dump: >-
-  Check what ends that wait, such as a closed channel or a cancelled context. If a later dump has more goroutines there,
-  they leak.
+  Check what ends this wait, such as a closed channel or a cancelled context. If a later dump has more goroutines at the
+  same line, they are leaking.
 benchstat: >-
-  Run the old and the new code with -count=10, and compare them with "benchstat old.txt new.txt"
-  (golang.org/x/perf/cmd/benchstat). If one is slower, add -cpuprofile, and classify that profile.
-report_v2: A later release may have the fix already.
-stderr: >-
-  If it crashed or never started, check that this has its stderr, where Go prints panics ("docker logs NAME 2>&1").
-  Profiles only help if it runs, and is slow or hangs.
+  Run the old and the new code with -count=10, and compare the results with "benchstat old.txt new.txt"
+  (golang.org/x/perf/cmd/benchstat). If a benchmark is slower, add -cpuprofile, and classify that profile.
+
+# Next steps for logs that show no known cause.
+stderr: If the process exited, check its stderr for a panic and "journalctl -k" for a kill.
+unknown_error: >-
+  The log shows no cause that wktriage knows. Search the source code for the messages from the time of the problem.
+delay: The first message reports a delay. If it names another service, check that service first.
 profiles_v2: >-
-  On WuKongIM v2, which this seems to be, set "pprofOn: true" in wk.yaml (or WK_PPROFON=true) and restart the node.
-  While the problem lasts, save http://NODE:5001/debug/pprof/goroutine?debug=2 twice, a minute apart, and
-  /debug/pprof/profile (CPU) and /debug/pprof/heap once. Classify these files together. They need no password, so keep
-  that port private.
+  The program appears to be WuKongIM v2. If it is slow or hangs, set "pprofOn: true" in wk.yaml (or WK_PPROFON=true) and
+  restart the node. Save http://NODE:5001/debug/pprof/goroutine?debug=2 twice, a minute apart, and /debug/pprof/profile
+  and /debug/pprof/heap once. Classify these files together. Keep the port private, because it has no authentication.
 profiles_other: >-
-  While the problem lasts, save /debug/pprof/goroutine?debug=2 twice, a minute apart, and /debug/pprof/profile (CPU) and
-  /debug/pprof/heap once. Classify these files together. Without pprof, "kill -QUIT PID" prints the goroutines to
-  stderr, but ends the process.
+  While the program is slow or hangs, save /debug/pprof/goroutine?debug=2 twice, a minute apart, and
+  /debug/pprof/profile and /debug/pprof/heap once. Classify these files together. Without pprof, "kill -QUIT PID" prints
+  the goroutines and ends the process.

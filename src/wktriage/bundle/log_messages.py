@@ -1,0 +1,206 @@
+"""Groups the lines of standalone logs into distinct messages, and orders them for a short list.
+
+Nothing here decides which message is the cause. The list begins with the most severe message, the
+most frequent one and the last one, because any of them can be what the reader is looking for.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import dataclass
+from functools import cached_property
+from itertools import islice
+
+from wktriage.bundle import logs, traces
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.readers import log_entries
+from wktriage.bundle.readers.log_entries import GUESSED, SEVERE, Entry
+from wktriage.core.unwrap import unwrap
+
+MESSAGES_CAP, FIELDS_CAP, _SEEN_CAP = 500, 10, 100_000
+"""Most distinct messages of one level, fields of one message, and lines compared between files."""
+
+LAST_LINES = 5
+"""The final lines of a long file are always read, since a program prints why it exits there."""
+
+_MARKS = (
+    *log_entries.SEVERE_MARKS,
+    *(b"too many open files", b"no space left on", b"already in use", b"permission denied"),
+    *(b"code=killed", b"exited with code", b"pthread_create"),
+)
+"""What is searched for in the rest of a long text of any logger."""
+
+_RANKS = {"WARN": 1, "ERROR": 2, "DPANIC": 2}
+_WRAPPING = re.compile(r"\S: [^\W\d]")
+"""Go joins an error to its context with a colon, as in "loading members: database is closed"."""
+
+_NAMES_A_PART = re.compile(
+    r"(?i)(?:slot|group|shard|partition|region|peer|node|member|leader|remote|target|addr|host"
+    r"|channel|topic|stream|table|path|file|uid|user|^to$|^from$)(?!.*(?:type|kind)$)"
+)
+"""Fields whose value tells which part of a cluster an error is about."""
+_ABOUT_CREDENTIALS = re.compile(rb"(?i)sign|token|key|secret|passw|auth|credential|crypt")
+"""With such a message, a field of any name may hold a secret, such as "want" and "got"."""
+_QUOTABLE = re.compile(r"(?!.*[\w+/=-]{20}).{1,60}")
+"""A short value without a long run of characters that might be a key."""
+
+
+@dataclass(eq=False)
+class Message:
+    """Log lines of one level that differ only in their values, or that report the same error.
+
+    ``entry`` and ``excerpt`` are the first of them, redacted; it is at ``line`` of ``file``.
+    ``shared`` has the fields that all have (see :func:`quotable_fields`). ``first`` and ``last``
+    are times as the log wrote them. ``latest`` is the position of the last line among all entries.
+    """
+
+    entry: Entry
+    excerpt: str
+    file: str
+    line: int
+    shared: dict[bytes, str]
+    count: int = 0
+    first: str = ""
+    last: str = ""
+    latest: int = 0
+
+    def add(self, entry: Entry, position: int) -> None:
+        """Count a line, and keep only the fields that it shares."""
+        self.count, self.latest = self.count + 1, position
+        if time := entry.stamp[:19].decode(errors="replace"):
+            self.first, self.last = min(self.first or time, time), max(self.last, time)
+        for written in list(self.shared):
+            _, found, after = entry.fields.partition(written)
+            if not found or after[:1].isalnum():
+                del self.shared[written]
+
+    @property
+    def is_problem(self) -> bool:
+        """Whether its level or its words announce a problem."""
+        return self.entry.level in (*SEVERE, GUESSED)
+
+    @property
+    def is_fatal(self) -> bool:
+        """Whether loggers end the process after a line of its level."""
+        return self.entry.level in ("PANIC", "FATAL")
+
+    @cached_property
+    def remedy(self) -> str:
+        """The name of the next step if this is an error that we know, else ""."""
+        known = log_entries.remedy(self.entry.words) if self.is_problem else ""
+        return known or ("gave_up" if self.is_fatal else "")
+
+    @cached_property
+    def only_first(self) -> list[str]:
+        """The fields of the first line that name a part of the cluster, and that others lack."""
+        fields = quotable_fields(self.entry).values()
+        own = (field for field in fields if field not in self.shared.values())
+        return [field for field in own if _NAMES_A_PART.search(field.partition("=")[0])]
+
+    @cached_property
+    def severity(self) -> tuple[int, ...]:
+        """A sort key, all zero for an ordinary line. Below warnings, its wording counts."""
+        words, rank = self.entry.words, _RANKS.get(self.entry.level, 0)
+        signs = len(_WRAPPING.findall(words)[:2]) + log_entries.reads_like_an_error(words)
+        of_system = self.remedy in log_entries.OS_ERRORS.values()
+        form = 0 if rank else max(signs, self.is_problem)
+        return self.is_fatal, of_system, rank, bool(self.remedy), form
+
+
+def quotable_fields(entry: Entry) -> dict[bytes, str]:
+    """Return "name=value" by how the line writes it; fields that name a node or a slot first."""
+    words, parts, others = entry.message + entry.error, {}, {}
+    for name, value, written in log_entries.fields(entry.fields):
+        if name.lower() in log_entries.STANDARD_FIELDS:
+            continue
+        if _NAMES_A_PART.search(name) and 0 < len(value) <= 80:
+            parts[written] = f"{name}={value}"
+        elif _QUOTABLE.fullmatch(value) and not _ABOUT_CREDENTIALS.search(words + written):
+            others[written] = f"{name}={value}"
+    return dict(islice((parts | others).items(), FIELDS_CAP))
+
+
+def distinct(bundle: Bundle) -> list[Message]:
+    """Return the messages of standalone logs in the order of the list, without those of crashes."""
+    return bundle.once("log messages", lambda: _ordered(_grouped(bundle)))
+
+
+def _ordered(messages: list[Message]) -> list[Message]:
+    """Put the most severe, most frequent and last notable message first, then go by severity.
+
+    With one ERROR, two more of another text and 900 equal warnings, the order is: the two errors,
+    the warnings, the single error. Ordinary lines only fill the list if no line has such a level.
+    """
+    by_severity = sorted(messages, key=lambda m: (m.severity, m.count), reverse=True)
+    notable = [message for message in by_severity if any(message.severity)]
+    candidates = [m for m in notable if m.entry.level not in ("DEBUG", "INFO")] or by_severity
+    if not candidates:
+        return []
+    frequent, last = max(candidates, key=lambda m: m.count), max(candidates, key=lambda m: m.latest)
+    has_levels = any(message.entry.level in SEVERE for message in notable)
+    return [
+        *dict.fromkeys([by_severity[0], frequent, last, *(notable if has_levels else by_severity)])
+    ]
+
+
+def _grouped(bundle: Bundle) -> list[Message]:
+    nodes = bundle.nodes if bundle.texts else ()
+    crashes = [crash for node in nodes for crash in traces.crashes(bundle, node)]
+    announcements = {(crash.file, crash.line) for crash in crashes}
+    messages: dict[tuple[str, str], Message] = {}
+    levels: Counter[str] = Counter()
+    for position, (file, number, line, entry) in enumerate(_entries(bundle)):
+        if (file, number) in announcements:
+            continue
+        key = entry.level, logs.error_of(entry)
+        if key not in messages and levels[entry.level] < MESSAGES_CAP:
+            levels[entry.level] += 1
+            # Redact the whole line: only a field's name shows that its value is a secret.
+            text, whole = (
+                bundle.shown(t.decode(errors="replace")) for t in (unwrap(line).text, line)
+            )
+            shown = log_entries.parse(text.encode(errors="replace"))._replace(level=entry.level)
+            messages[key] = Message(
+                shown, logs.excerpt_of(whole), file, number, quotable_fields(shown)
+            )
+        if key in messages:
+            messages[key].add(entry, position)
+    of_crashes = " ".join({crash.message for crash in crashes})
+    return [m for m in messages.values() if not (crashes and m.entry.words in of_crashes)]
+
+
+def _entries(bundle: Bundle) -> Iterator[tuple[str, int, bytes, Entry]]:
+    """Yield file, number, text and entry of each line that has a time or a level."""
+    earlier, number = set[int](), 0
+
+    def wants_next() -> bool:
+        return number < traces.IN_FULL
+
+    for file in bundle.texts:
+        in_stacks, here, number = traces.read(bundle, file).lines, set[int](), 0
+        tail = (bundle.tail(file) or b"").splitlines()[-LAST_LINES:]
+        ending = [line for line in tail if _parsed(unwrap(line).text).level == GUESSED]
+        for number, line in bundle.grep(file, *_MARKS, *ending, wants_next=wants_next):
+            text, _, wrapped_at = unwrap(line)
+            # What a server prints, it also writes into its files.
+            if number in in_stacks or hash(text) in earlier:
+                continue
+            entry = _parsed(text)
+            if entry.stamp and len(earlier) + len(here) < _SEEN_CAP:
+                here.add(hash(text))
+            if wrapped_at and not entry.stamp:
+                entry = entry._replace(stamp=wrapped_at.replace(b"T", b" "))
+            # Beyond the counted lines, one without a level may be a part of a stack.
+            announced = entry.level in SEVERE or (entry.level == GUESSED and b"(0x" not in text)
+            if announced or (number <= traces.IN_FULL and (entry.level or entry.stamp)):
+                yield file, number, line, entry
+        earlier |= here
+
+
+def _parsed(text: bytes) -> Entry:
+    """Parse a line; an error inside its message counts even at a harmless level."""
+    entry = log_entries.parse(text)
+    hidden = entry.level in ("DEBUG", "INFO") and log_entries.WRAPPED.search(entry.message)
+    return entry._replace(level=GUESSED) if hidden else entry
