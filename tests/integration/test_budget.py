@@ -56,3 +56,14 @@ def test_a_log_is_redacted_in_less_memory_than_its_size(
     tracemalloc.stop()
     assert peak < len(harmless)
     assert (tmp_path / "a.log").read_bytes() == harmless + b"password=REDACTED\n"
+
+
+def test_readers_stop_before_the_command_has_to(monkeypatch: pytest.MonkeyPatch) -> None:
+    used = [0.0]
+    monkeypatch.setattr(budget, "_peak_bytes", lambda: used[0])
+    with budget.enforced(budget.Budget(megabytes=500)):
+        assert budget.current().keep("first", 1)
+        used[0] = 490e6
+        signal.raise_signal(signal.SIGPROF)
+        assert not budget.current().keep("second", 1)
+        assert budget.current().statements()

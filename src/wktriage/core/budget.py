@@ -22,12 +22,15 @@ from wktriage.core.errors import BudgetError
 SECONDS, MEGABYTES = 60.0, 500.0
 _MB = 1_000_000
 
-RESERVE_MB = 40
+RESERVE_MB = 25
 """Memory that counts as the program's own: modules that are loaded late, templates and caches."""
 
 GRACE_SECONDS, GRACE_SHARE = 3.0, 0.25
 """After the readers have stopped, the verdict and the reports get this much more CPU time: a fixed
 part, and a share of the budget."""
+
+HEADROOM_SHARE = 0.15
+"""Readers only estimate their memory. They are stopped if less than this share is really left."""
 
 _CHECK_EVERY_S, _CLEANUP_S = 0.01, 5.0
 _ENFORCED: ContextVar[Budget | None] = ContextVar("enforced_budget", default=None)
@@ -52,6 +55,7 @@ class Budget:
         self._until = clock() + seconds
         self._kept: dict[str, float] = {}
         self._total = 0.0
+        self.nearly_full = False
         self.left_out: dict[str, str] = {}
 
     def late(self, what: str) -> bool:
@@ -69,7 +73,7 @@ class Budget:
         A file that is read twice counts once, with its larger size.
         """
         grown = self._total + max(0.0, kept - self._kept.get(what, 0.0))
-        if grown > self.megabytes * _MB:
+        if grown - self._total > self.room:
             self.left_out.setdefault(
                 "memory",
                 f"reading the bundle hit its limit of {self.megabytes:g} MB at {what[:200]}",
@@ -82,7 +86,7 @@ class Budget:
     @property
     def room(self) -> float:
         """The bytes that readers may still keep."""
-        return self.megabytes * _MB - self._total
+        return 0.0 if self.nearly_full else self.megabytes * _MB - self._total
 
     def statements(self) -> list[str]:
         """Return a sentence for each limit that was hit."""
@@ -111,7 +115,9 @@ def enforced(budget: Budget) -> Iterator[None]:
 
     def check(*_: object) -> None:
         late = time.process_time() > deadline
-        if late or _peak_bytes() > ceiling:
+        left = ceiling - _peak_bytes()
+        budget.nearly_full = left < HEADROOM_SHARE * budget.megabytes * _MB
+        if late or left < 0:
             # The next check must not interrupt the removal of temporary files.
             signal.setitimer(signal.ITIMER_PROF, _CLEANUP_S)
             cpu = f"{budget.seconds:g} s of CPU time", "--budget-seconds"

@@ -36,6 +36,8 @@ from wktriage.core.text import HIDDEN
 from wktriage.profiles import execution_trace, pprof
 
 __all__ = [
+    "CONFIGS_CAP",
+    "CONFIG_CAP",
     "HIDDEN",
     "Redactor",
     "input_scope",
