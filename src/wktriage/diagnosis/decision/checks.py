@@ -75,14 +75,16 @@ class Gap:
 def gaps(bundle: Bundle, signal_set: SignalSet) -> list[Gap]:
     """Return the checks that did not pass; first those that "healthy" requires."""
     results = _run_checks(_Evidence(bundle, Metrics.from_bundle(bundle), signal_set))
-    found = [gap for result in results.values() for gap in result]
-    skipped = requirements.required(bundle) - results.keys()
-    found += [Gap(check, Lack("skipped")) for check in sorted(skipped)]
-    rated = (
+    found = [
         replace(gap, due=requirements.forbids_healthy(bundle, gap.check, gap.why.code))
-        for gap in found
-    )
-    return sorted(rated, key=lambda gap: not gap.due)
+        for result in results.values()
+        for gap in result
+    ]
+    # A check is usually skipped for lack of evidence that another gap already names.
+    if not any(gap.due for gap in found):
+        skipped = requirements.required(bundle) - results.keys()
+        found += [Gap(check, Lack("skipped"), due=True) for check in sorted(skipped)]
+    return sorted(found, key=lambda gap: not gap.due)
 
 
 def _run_checks(evidence: _Evidence) -> dict[Check, list[Gap]]:
@@ -154,6 +156,7 @@ def _unusable(run: gate.GateRun) -> list[Lack]:
 
 
 def _contradiction(periods: Sequence[consistency.Interval], node: str) -> Lack | None:
+    periods = [period for period in periods if period.is_ordered(node)]
     if decreased := {family for period in periods for family in period.decreased(node)}:
         return Lack("counter_decreased", sorted(decreased))
     frozen = {family for period in periods for family in period.frozen(node)}

@@ -59,11 +59,15 @@ _WITNESSES_ON_NODE = (
 
 @dataclass(frozen=True)
 class Interval:
-    """The period between two readings of all nodes."""
+    """The period between two readings of all nodes.
+
+    A ``resampled`` source, such as Prometheus, repeats a scrape until it has a newer one.
+    """
 
     scrapes: Metrics
     first: Cut
     last: Cut
+    resampled: bool = False
 
     @property
     def seconds(self) -> float:
@@ -90,6 +94,13 @@ class Interval:
         by_node = [self.changes(node, name) for node in nodes or self.last]
         return None if None in by_node else sum(sum(changes or ()) for changes in by_node)
 
+    def is_ordered(self, node: str) -> bool:
+        """Return whether the node certainly answered the first scrape well before the last."""
+        if self.resampled and _is_repeated(self.first[node], self.last[node]):
+            return False
+        requested = self.last[node].time - self.first[node].time
+        return requested >= MIN_INTERVAL_SECONDS or (self.growth("seconds", node) or 0) > 1
+
     def decreased(self, node: str) -> Iterator[str]:
         """Yield the metric families in which a series of the node fell or disappeared."""
         for name, counter in _COUNTERS.items():
@@ -101,10 +112,10 @@ class Interval:
         for witness, name in _WITNESSES_ON_NODE:
             if (self.growth(witness, node) or 0) >= MIN_WITNESSED and self.growth(name, node) == 0:
                 yield _COUNTERS[name].family
-        first, last = self.first[node], self.last[node]
-        # The witness of this counter is the time itself, which exposes a cached scrape.
-        if last.time - first.time >= MIN_INTERVAL_SECONDS and self.changes(node, "seconds") == [0]:
+        # Even an idle node counts the seconds. An overloaded one may not, but it counts messages.
+        if self.changes(node, "seconds") and not any(self.growth(n, node) for n in _COUNTERS):
             yield metrics.EXPIRY_PASSES
+        first, last = self.first[node], self.last[node]
         pushed_to_itself = last.pushed.get(last.node_id, 0) - first.pushed.get(last.node_id, 0)
         if pushed_to_itself >= MIN_WITNESSED and self.growth("bound", node) == 0:
             yield metrics.BOUND
@@ -115,20 +126,10 @@ def _values(counter: SeriesSum, scrape: Scrape | None) -> dict[str, float]:
 
 
 def intervals(scrapes: Metrics, cuts: Sequence[Cut], *, resampled: bool) -> list[Interval]:
-    """Return the whole window and then its parts, given at least two readings of all nodes.
-
-    A ``resampled`` source, such as Prometheus, repeats a scrape until it has a newer one. Parts in
-    which it did so are left out.
-    """
-    spaced = [cuts[0]]
-    for cut in cuts[1:-1]:
-        if _far_apart(spaced[-1], cut) and _far_apart(cut, cuts[-1]):
-            spaced.append(cut)
-    parts = [
-        Interval(scrapes, first, last)
-        for first, last in pairwise([*spaced, cuts[-1]])
-        if not (resampled and any(_is_repeated(first[node], last[node]) for node in last))
-    ]
+    """Return the whole window and then its parts, given at least two readings of all nodes."""
+    # At a low rate, only the whole rest of the window has enough events to show a freeze.
+    rests = ((cut, cuts[-1]) for cut in cuts[1:-2])
+    parts = [Interval(scrapes, first, last, resampled) for first, last in (*pairwise(cuts), *rests)]
     return [Interval(scrapes, cuts[0], cuts[-1]), *parts]
 
 
@@ -136,10 +137,6 @@ def _is_repeated(first: NodeCounts, last: NodeCounts) -> bool:
     """Return whether two readings are the same scrape: not even the node's CPU time has grown."""
     before, after = (_values(SeriesSum(metrics.CPU), each.scrape) for each in (first, last))
     return before == after and (bool(before) or first.values == last.values)
-
-
-def _far_apart(first: Cut, last: Cut) -> bool:
-    return all(last[node].time - first[node].time >= MIN_INTERVAL_SECONDS for node in last)
 
 
 def unconfirmed_sends(
@@ -160,8 +157,11 @@ def unconfirmed_sends(
     if acknowledged < MIN_CONFIRMED_SHARE * expected - MIN_WITNESSED:
         return acknowledged, sent
     steady = (signal_set.number("worst_achieved_rate_ratio") or 0.0) >= MIN_CONFIRMED_SHARE
-    for part in parts if steady else ():
+    # The clients' rate says nothing about a period in which they did not report.
+    observed = (signal_set.number("status_longest_gap") or 0.0) < MIN_INTERVAL_SECONDS
+    for part in parts if steady and observed else ():
         expected = (signal_set.number("sent_rate") or 0.0) * part.seconds
-        if expected >= MIN_WITNESSED and part.growth("acknowledged") == 0:
+        comparable = expected >= MIN_WITNESSED and all(map(part.is_ordered, part.last))
+        if comparable and part.seconds >= MIN_INTERVAL_SECONDS and part.growth("acknowledged") == 0:
             return 0.0, expected
     return None
