@@ -46,7 +46,7 @@ from wktriage.core.terminal import visible
 from wktriage.diagnosis import verdict_files
 from wktriage.incidents.run_names import name_of
 from wktriage.plugin_support import answers, console, headings, inventories
-from wktriage.report.text import screen
+from wktriage.report.text import changes, screen
 from wktriage.report.text.verdict_text import completed
 from wktriage.run.record import RunPaths, interrupt
 
@@ -358,7 +358,7 @@ class CallbackModule(DefaultCallback):
 
     def _show_verdict(self) -> None:
         verdict = verdict_files.read(Path(str(self._report["verdict_file"])))
-        healthy = verdict["category"] == "healthy"
+        healthy = verdict["category"] == "healthy" and not changes.regression(verdict)
         page = self._report.get("report_file") or self._report.get("summary_file")
         rows = screen.verdict_rows(
             verdict,

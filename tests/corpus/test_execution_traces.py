@@ -34,7 +34,7 @@ from wktriage.diagnosis.findings.traced import TracedPair, covers
 from wktriage.plugin_support.exit_codes import exit_code
 from wktriage.profiles import critical_path, execution_trace
 from wktriage.report.html import page, waterfall
-from wktriage.report.text import screen
+from wktriage.report.text import screen, verdict_text
 from wktriage.report.text.changes import heading
 from wktriage.verdict import changes
 from wktriage.verdict.judging import judge
@@ -192,6 +192,21 @@ def test_a_run_compares_its_path_with_the_one_that_it_carries(run_with: Opened) 
     assert len(waterfall.read(run, verdict, None)["send"]) == 4
     schemas.validate("verdict", verdict)
     screens.assert_as_read("traces-in-a-run", screen.verdict_rows(verdict, run="e5b5"))
+
+
+@pytest.mark.parametrize("latency_rose", [True, False])
+def test_a_regression_leads_the_report_of_a_healthy_run(
+    run_with: Opened, latency_rose: bool
+) -> None:
+    verdict = judge(run := run_with("commitlinger", "unchanged"))
+    for cost in verdict["changes"]["costs"]:
+        cost["rose"] &= latency_rose
+    subject = "delivery" if latency_rose else "collect"
+    html = page.render(run, verdict)
+    assert '<body class="is-regressed">' in html
+    assert subject in html.partition("<h1")[2].partition('class="rest"')[0]
+    assert subject in verdict_text.impact(verdict)
+    assert subject in screen.lines(screen.verdict_rows(verdict))[0]
 
 
 def test_what_the_newest_reference_had_too_is_only_drift(run_with: Opened) -> None:

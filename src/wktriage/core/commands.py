@@ -24,13 +24,13 @@ from wktriage.core.paths import PROJECT
 from wktriage.core.terminal import visible
 
 SECTIONS = {
-    "Find out what is wrong": ("triage", "watch", "classify"),
-    "Read and share a result": ("open", "explain", "export", "runs"),
-    "Prove the cause, and the fix": ("case",),
-    "Compare revisions": (),
+    "Main workflow": ("triage", "classify", "investigate", "verify-fix"),
+    "Read and share results": ("open", "explain", "export", "runs", "case"),
+    "Compare revisions or settings": ("regress", "bisect", "history", "experiment"),
+    "Monitor a cluster or find its limits": ("watch", "capacity", "scale"),
     "Prepare and clean up": ("check", "scenarios", "incidents", "teardown"),
 }
-"""The commands under their headings in ``wktriage --help``. A search names its own heading."""
+"""All commands under their headings, in the order of ``wktriage --help``."""
 
 SEARCHES = [
     module.name.replace("_", "-")
@@ -38,7 +38,7 @@ SEARCHES = [
 ]
 """The commands of the modules in ``searches``, which take too long to import at every start."""
 
-_NAMES = "|".join(name for names in (*SECTIONS.values(), SEARCHES) for name in names)
+_NAMES = "|".join(name for names in SECTIONS.values() for name in names)
 _CALL = re.compile(rf"(?<![\w/.=-])wktriage(?= (?:{_NAMES})\b)")
 _PLAY = re.compile(r"^ansible-playbook (playbooks/\w+\.yml)")
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]{0,127}")

@@ -53,7 +53,6 @@ class Bisect(Search[Options]):
 
     OPTIONS = Options
     PLAYBOOK = "bisect.yml"
-    SECTION = "Compare revisions"
     EXIT_CODES = {"named": 0, "like_good": 3}
 
     def begin(self, *, dry: bool) -> Case | None:

@@ -58,7 +58,6 @@ class FindCapacity(search.Search[Options]):
 
     OPTIONS = Options
     PLAYBOOK = "capacity.yml"
-    SECTION = "Find out what is wrong"
     EXIT_CODES = {"limit_found": 0, "maximum_carried": 0, "nothing_carried": 3}
 
     @cached_property

@@ -25,7 +25,6 @@ class ExperimentSearch(Search[Options]):
 
     OPTIONS = Options
     PLAYBOOK = "experiment.yml"
-    SECTION = "Prove the cause, and the fix"
     EXIT_CODES = {"supported": 0, "refuted": 3, "stopped": 5, "disturbed": 5}
 
     _number = 0

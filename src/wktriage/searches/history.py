@@ -58,7 +58,6 @@ class HistorySearch(Search[Options]):
 
     OPTIONS = Options
     PLAYBOOK = "history.yml"
-    SECTION = "Compare revisions"
     EXIT_CODES = {"same": 0, "changed": 0}
 
     def begin(self, *, dry: bool) -> Case | None:

@@ -121,7 +121,6 @@ class Investigate(Search[Options]):
 
     OPTIONS = Options
     PLAYBOOK = "investigate.yml"
-    SECTION = "Prove the cause, and the fix"
     EXIT_CODES = {"isolated": 0, "healthy": 0, "nothing_left": 3, "refuted": 3}
 
     def __init__(self, options: Options, *rest: Any) -> None:

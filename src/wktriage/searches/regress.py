@@ -53,7 +53,6 @@ class Regress(Search[Options]):
 
     OPTIONS = Options
     PLAYBOOK = "regress.yml"
-    SECTION = "Compare revisions"
     EXIT_CODES = {"same": 0, "better": 0, "worse": 3}
 
     def __init__(self, options: Options, *rest: Any) -> None:

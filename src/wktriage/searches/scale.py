@@ -83,7 +83,6 @@ class Scale(Search[Options]):
 
     OPTIONS = Options
     PLAYBOOK = "scale.yml"
-    SECTION = "Find out what is wrong"
     EXIT_CODES = {GROWS: 0, AS_EXPECTED: 0}
 
     def begin(self, *, dry: bool) -> Case | None:

@@ -66,7 +66,6 @@ class VerifyFix(Search[Options]):
 
     OPTIONS = Options
     PLAYBOOK = "verify.yml"
-    SECTION = "Prove the cause, and the fix"
     EXIT_CODES = {VERIFIED: 0, "not_verified": 3}
 
     def begin(self, *, dry: bool) -> Case | None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Mapping
 from pathlib import Path
-from typing import Annotated, Any, ClassVar, Generic, Literal, TypeVar
+from typing import Annotated, Any, ClassVar, Generic, TypeVar
 
 import msgspec
 from msgspec import Meta
@@ -23,7 +23,6 @@ from wktriage.run.bench import Bench
 from wktriage.trials.duet import Schedule
 from wktriage.trials.engine import Plan
 
-Section = Literal["Find out what is wrong", "Prove the cause, and the fix", "Compare revisions"]
 ForeignLoad = Annotated[
     float,
     Meta(gt=0, lt=1),
@@ -93,8 +92,6 @@ class Search(ABC, Generic[OptionsT]):
 
     OPTIONS: type[OptionsT]
     PLAYBOOK: ClassVar[str]
-    SECTION: ClassVar[Section]
-    """The command's heading in ``wktriage --help``."""
     EXIT_CODES: ClassVar[Mapping[str, int]]
     """By outcome. Any other is inconclusive (4)."""
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -74,10 +75,11 @@ def test_doctor_is_understood() -> None:
 
 
 def test_the_help_has_every_command_under_one_heading() -> None:
-    listed = [name for names in (*SECTIONS.values(), SEARCHES) for name in names]
+    listed = [name for names in SECTIONS.values() for name in names]
     assert sorted(listed) == sorted(main.group.commands)
-    lines = wktriage("--help")[1].splitlines()
-    assert set(listed) <= {line.split()[0] for line in lines if line}
+    shown = re.findall(r"^  (\w[\w-]+)  ", wktriage("--help")[1], re.MULTILINE)
+    assert shown == listed
+    assert shown[:4] == ["triage", "classify", "investigate", "verify-fix"]
 
 
 @pytest.fixture

@@ -45,11 +45,8 @@ class Sections(Commands):
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """Write the commands under their headings."""
-        from wktriage import searches
-
         width = max(map(len, self.commands))
-        for heading, others in SECTIONS.items():
-            names = [*(n for n in SEARCHES if heading == searches.named(n).SECTION), *others]
+        for heading, names in SECTIONS.items():
             rows = [
                 (name.ljust(width), command.get_short_help_str(formatter.width))
                 for name in names

@@ -69,6 +69,28 @@ def slower(changes: Changes) -> str:
     return say("slower", title=TITLES[first["name"]][0], before=first["before"], now=first["now"])
 
 
+def regression(verdict: Verdict) -> str:
+    """Return what got significantly worse in a healthy run, as part of a sentence; else "".
+
+    That is a latency that rose since the reference run, or else a function that grew enough to be
+    the run's first finding. A run that missed its criteria has a more important headline.
+    """
+    if verdict["category"] != HEALTHY or "changes" not in verdict:
+        return ""
+    if latency := slower(verdict["changes"]):
+        return latency
+    if verdict["hypothesis"]["id"] == "changed":
+        return say("costlier", function=short(verdict["findings"][0]["function"]))
+    return ""
+
+
+def headline(verdict: Verdict) -> str:
+    """Return the headline of a verdict, preceded by its significant regression if it has one."""
+    if worse := regression(verdict):
+        return f"{worse[0].upper()}{worse[1:]}. {verdict['headline']}"
+    return verdict["headline"]
+
+
 def drift(verdict: Verdict) -> str:
     """Return what grew since the oldest reference and not since the newest; "" if nothing did."""
     if "changes" not in verdict or "changes_since_oldest" not in verdict:

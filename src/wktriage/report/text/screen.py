@@ -179,7 +179,7 @@ def _answer(verdict: Verdict) -> list[Row]:
     category, place, headline = (
         verdict["category"],
         queries.cause(verdict),
-        verdict["headline"],
+        changes.headline(verdict),
     )
     state = (
         _STATES.get(category)
@@ -204,9 +204,8 @@ def _answer(verdict: Verdict) -> list[Row]:
     if category == HEALTHY:
         for finding in verdict["findings"]:
             headline = headline.removesuffix(finding["text"])
-        if slower := "changes" in verdict and changes.slower(verdict["changes"]):
-            return [(None, f"{state}  But {slower}. {headline}")]
-        return [(None, f"{state}  {_achieved(verdict)}{headline}")]
+        achieved = "" if changes.regression(verdict) else _achieved(verdict)
+        return [(None, f"{state}  {achieved}{headline}")]
     unexplained = verdict["decided_by"] == "unexplained"
     if not unexplained and (sure := verdict_text.how_sure(verdict)) != verdict_text.CERTAIN:
         headline += f" ({sure})"

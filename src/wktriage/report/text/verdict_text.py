@@ -12,6 +12,7 @@ from wktriage.core import commands
 from wktriage.diagnosis.document import NextExperiment, Verdict
 from wktriage.diagnosis.findings.finding import LEAKS
 from wktriage.diagnosis.text import LIKELY, confidence_word, counted
+from wktriage.report.text import changes
 from wktriage.verdict.queries import by_position, cause, is_pasted, signal
 from wktriage.verdict.wording.templates import say
 
@@ -91,6 +92,8 @@ def impact(verdict: Verdict) -> str:
         ]
     if (place := cause(verdict)) and place["kind"] in LEAKS:
         parts.append(say(f"impact_{place['kind']}"))
+    if regression := changes.regression(verdict):
+        parts.append(regression)
     if parts:
         return ", ".join(parts)
     simulated = signal(verdict, "workload_ran")
@@ -280,7 +283,7 @@ def details(verdict: Verdict) -> list[tuple[str | None, str]]:
         (None, f"REPLAY of {replay}" if replay else None),
         *(("TAMPERED", text) for text in tampered(verdict)),
         (None, verdict["gate"]["criteria"] if "gate" in verdict else None),
-        (None, verdict["headline"]),
+        (None, changes.headline(verdict)),
         *gate_rows(verdict),
         ("impact", impact(verdict)),
         ("where", where(verdict)),

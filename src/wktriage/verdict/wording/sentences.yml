@@ -75,7 +75,10 @@ changes: >-
   {% if 'paths_not_compared' in caveats %}Short waits are unknown: the execution traces can't be compared.{% endif %}
   {% if 'other_foreign_load' in caveats %}Other programs disturbed one of the runs.{% endif %}
   {% if others %}verdict.json has {{ others }} more.{% endif %}
-slower: the {{ title }} rose from {{ before | show('s') }} to {{ now | show('s') }}
+slower: >-
+  the {{ title }} rose from {{ before | show('s') }} to {{ now | show('s') }}
+  {% if before %}({{ '%+.0f' | format(100 * (now / before - 1)) }} %){% endif %}
+costlier: "the function {{ function }} costs more than in the reference run"
 drift: >-
   Since {{ commit[:7] if commit else 'run ' ~ reference }}, the oldest that fits,
   {% if functions %}{{ functions[0] }}
