@@ -36,6 +36,7 @@ from wktriage.profiles import critical_path, execution_trace
 from wktriage.report.html import page, waterfall
 from wktriage.report.text import screen, verdict_text
 from wktriage.report.text.changes import heading
+from wktriage.trials.decisions.waits import within_pair
 from wktriage.verdict import changes
 from wktriage.verdict.judging import judge
 
@@ -146,6 +147,12 @@ def test_another_program_has_no_messages(opened: Opened, tmp_path: Path) -> None
     data = lzma.decompress((FIXTURES / "go-trace/go1.25.trace.xz").read_bytes())
     (tmp_path / "trace.out").write_bytes(data)
     screens.assert_as_read("traces-foreign", screen.verdict_rows(judge(opened(tmp_path))))
+
+
+def test_a_real_pair_votes_for_the_planted_wait_only(opened: Opened) -> None:
+    base, equal, head = (traced(opened(name)) for name in ("unchanged", "equal", "commitlinger"))
+    assert [wait.position for wait in within_pair(base, head)] == ["coordinator.go:504"]
+    assert not within_pair(base, equal)
 
 
 def test_a_crash_beside_traces_comes_first_and_is_no_reference(

@@ -6,6 +6,11 @@ Each row is a machine with some multiple of our noise. It is new, has learned it
 earlier comparisons, or has learned ours and then got noisier or quieter. Its comparisons are of
 equal builds, or have one signal changed by exactly its limit, up or down, or have one up by
 its limit beside a gain in another. The exit code is 1 if an error rate is above its promise.
+
+The traces within a pair are simulated as the worst case that the test of waits allows: false votes
+come at the highest permitted rate, always name the same call site, and fall on the pairs in which
+head's latency is highest by chance. The last column has a real wait that adds 30 % to the mean
+latency or doubles the p99, and that the traces of a pair miss one time in ten.
 """
 
 from __future__ import annotations
@@ -16,14 +21,15 @@ import sys
 from collections import Counter
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
+from functools import cache
 from itertools import product
 from random import Random
 from statistics import fmean, median_high
 
-from wktriage.case.document import DELIVERY, LATENCY, LIMITS, MOVED, TAIL, Run
+from wktriage.case.document import DELIVERY, LATENCY, LIMITS, MOVED, TAIL, Run, WaitChange
 from wktriage.case.registration import BundleRef
 from wktriage.searches.regress import Regress
-from wktriage.trials.decisions import costs, noise
+from wktriage.trials.decisions import costs, noise, waits
 from wktriage.trials.designs.commits import FEWEST_PAIRS, MOST_PAIRS
 
 OURS = {
@@ -51,9 +57,19 @@ NOISES: Mapping[str, Callable[[Random], float]] = {
 NEW, LEARNED, OUTDATED = KNOWLEDGE = ("nothing", "its own", "ours, outdated")
 WARM_UP = 10
 """Comparisons that a machine has done before those that are counted."""
+PLANTED = {LATENCY: 0.3, TAIL: 1.0}
+TRUE_VOTE_RATE = 0.9
 
 Result = tuple[str, int]
 """The outcome of a comparison, and its number of pairs."""
+
+
+@cache
+def _false_vote_from(shape: str) -> float:
+    """Return the value that noise of this shape exceeds as often as a false vote may occur."""
+    random = Random(shape)
+    draws = sorted(NOISES[shape](random) for _ in range(20_000))
+    return draws[-round(waits.FALSE_VOTE_RATE * len(draws))]
 
 
 @dataclass(frozen=True)
@@ -87,19 +103,38 @@ class Machine:
             results.append(result)
         return results[WARM_UP:]
 
+    def found_early(self, count: int) -> float:
+        """Return the share of planted waits that three pairs find without stored noise."""
+        random, found = Random(f"{self.shape} {self.factor}"), 0
+        for name in random.choices(list(PLANTED), k=count):
+            change = {name: PLANTED[name]}
+            (outcome, pairs), _ = self._compare(random, self.factor, change, {}, wait_in=name)
+            found += outcome == "worse" and pairs <= 3
+        return found / count
+
     def _compare(
-        self, random: Random, factor: float, change: Mapping[str, float], learned: noise.Noise
+        self,
+        random: Random,
+        factor: float,
+        change: Mapping[str, float],
+        learned: noise.Noise,
+        wait_in: str | None = None,
     ) -> tuple[Result, noise.Noise]:
         base = Run(BundleRef("", ""), "healthy", values=dict.fromkeys(LIMITS, 1.0))
         pairs: list[tuple[Run, Run]] = []
         outcome: str = costs.UNCLEAR
         while len(pairs) < MOST_PAIRS and outcome == costs.UNCLEAR:
+            draws = {name: NOISES[self.shape](random) for name in OURS}
             values = {
-                name: (1 + change.get(name, 0))
-                * math.exp(factor * size * NOISES[self.shape](random))
+                name: (1 + change.get(name, 0)) * math.exp(factor * size * draws[name])
                 for name, size in OURS.items()
             }
-            pairs.append((base, Run(base.bundle, base.category, values=values)))
+            votes = []
+            if draws[LATENCY] >= _false_vote_from(self.shape):
+                votes.append(WaitChange(LATENCY, "unchanged", "", 1.0))
+            if wait_in and random.random() < TRUE_VOTE_RATE:
+                votes.append(WaitChange(wait_in, "planted", "", 1.0))
+            pairs.append((base, Run(base.bundle, base.category, values=values, waits=tuple(votes))))
             if len(pairs) >= FEWEST_PAIRS:
                 outcome = costs.answer(pairs, costs.rows(pairs, learned), LIMITS).outcome
         return (outcome, len(pairs)), costs.variances(pairs)
@@ -127,18 +162,21 @@ def main() -> int:
     count, kept = parser.parse_args().comparisons, True
     print(
         "| distribution | noise | knows | equal: false alarm | same | pairs "
-        "| at the limit: called same | found | pairs | beside a gain: exit 0 |"
+        "| at the limit: called same | found | pairs | beside a gain: exit 0 "
+        "| a wait: found in three pairs |"
     )
-    print("| --- " * 10 + "|")
+    print("| --- " * 11 + "|")
     for shape, knows, factor in product(NOISES, KNOWLEDGE, FACTORS):
         machine = Machine(shape, factor, knows)
         alarms, same, pairs = shares(machine.results(count, changed=False))
         found, missed, changed_pairs = shares(machine.results(count, changed=True))
         hidden = passed(machine.results(count, changed=True, gain=True))
         kept &= alarms <= FALSE_ALARMS and max(missed, hidden) <= MISSES
+        early = f"{machine.found_early(count):.0%}" if knows == NEW else ""
         print(
             f"| {shape} | {factor:g} times | {knows} | {alarms:.1%} | {same:.0%} | {pairs} "
-            f"| {missed:.1%} | {found:.0%} | {changed_pairs} | {hidden:.1%} |".replace("%", " %"),
+            f"| {missed:.1%} | {found:.0%} | {changed_pairs} | {hidden:.1%} "
+            f"| {early} |".replace("%", " %"),
             flush=True,
         )
     return 0 if kept else 1

@@ -58,13 +58,35 @@ class Flaw(msgspec.Struct, frozen=True):
     text: str
 
 
+class WaitChange(msgspec.Struct, frozen=True):
+    """A call site at which head waits ``seconds`` longer than base; negative if base waits longer.
+
+    ``signal`` is the latency that the wait is part of, and ``position`` its file and line.
+    """
+
+    signal: str
+    function: str
+    position: str
+    seconds: float
+
+
+class Suspect(msgspec.Struct, frozen=True):
+    """A wait that grew in ``seen_in`` of all ``pairs``. If ``confirmed``, that is beyond chance."""
+
+    wait: WaitChange
+    seen_in: int
+    pairs: int
+    confirmed: bool
+
+
 class Run(msgspec.Struct, frozen=True):
     """A finished run, with the category of its verdict.
 
     ``failure`` says why it didn't carry its load, or didn't meet its trial's expectation.
     ``measured`` is false if its evidence can't tell. ``values`` are signals, ``idle`` the costs per
     second without load, ``stops`` the texts of hard stops by their ids. A run with a ``flaw``
-    always has a failure, or is not measured.
+    always has a failure, or is not measured. In a comparison of commits, the head's run has the
+    ``waits`` that differ within its pair; None until the traces have been compared.
     """
 
     bundle: BundleRef
@@ -75,6 +97,7 @@ class Run(msgspec.Struct, frozen=True):
     idle: dict[str, float] = {}
     stops: dict[str, str] = {}
     flaw: Flaw | None = None
+    waits: tuple[WaitChange, ...] | None = None
 
     @property
     def lacks_evidence(self) -> bool:
@@ -176,12 +199,16 @@ MOVED: tuple[Direction, ...] = ("worse", "better")
 
 
 class SignalChange(msgspec.Struct, frozen=True):
-    """One signal of base and head, with its ``idle`` part and the functions behind a change."""
+    """One signal of base and head, with its ``idle`` part and the functions behind a change.
+
+    A latency can have a ``suspect``: the call site that the execution traces blame for a rise.
+    """
 
     effect: Effect = msgspec.field(name="comparison")
     change: Direction
     idle: tuple[float | None, float | None] = (None, None)
     functions: tuple[str, ...] = ()
+    suspect: Suspect | None = None
 
     @property
     def signal(self) -> str:

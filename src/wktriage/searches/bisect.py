@@ -157,10 +157,14 @@ def _like_bad(case: Case, compared: Comparison, whole: Comparison) -> bool | Non
     fails, clearest = _fails(case, compared, Side.TREATMENT), _clearest(case, whole)
     if clearest is None:
         return fails == _fails(case, whole, Side.TREATMENT)
-    own = next((row.effect for row in compared.rows if row.signal == clearest.signal), None)
-    if fails or own is None or own.low is None or own.high is None or not clearest.shift:
+    row = next((row for row in compared.rows if row.signal == clearest.signal), None)
+    if fails or row is None or not clearest.shift:
         return None
-    if all(own.low <= shift <= own.high for shift in (0.0, clearest.shift)):
+    own = row.effect
+    low, high = own.low, own.high
+    wide = low is None or high is None or all(low <= x <= high for x in (0.0, clearest.shift))
+    # A wait that several pairs confirm ends a comparison before its interval is narrow.
+    if wide and row.change not in MOVED:
         return None
     return (own.shift or 0.0) / clearest.shift > 0.5
 

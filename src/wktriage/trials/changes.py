@@ -8,6 +8,8 @@ from statistics import fmean
 
 from msgspec.structs import replace
 
+from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.message_paths import traced
 from wktriage.case.document import MOVED, Answer, Run, SignalChange
 from wktriage.case.results import known
 from wktriage.case.store import Case
@@ -17,6 +19,7 @@ from wktriage.diagnosis.text import clean, show
 from wktriage.profiles.changes import FunctionChange
 from wktriage.report.cases import comment
 from wktriage.run.verdicts import cached_verdict, judged_bundle
+from wktriage.trials.decisions import costs, waits
 from wktriage.trials.decisions.costs import Pairs
 from wktriage.verdict.changes import TITLES, short
 
@@ -38,16 +41,33 @@ def publish(
     TamperedError for an edited bundle.
     """
     last = None
-    if pairs and any(row.change in MOVED for row in rows):
+    explained = [row for row in rows if row.change in MOVED]
+    if answer.outcome == costs.UNCLEAR and (likeliest := costs.likeliest_regression(rows)):
+        explained.append(likeliest)
+    if pairs and explained:
         compared = _compared(pairs, runs_dir)
         rows = [
-            replace(row, functions=_functions(row, compared)) if row.change in MOVED else row
+            replace(row, functions=_functions(row, compared)) if row in explained else row
             for row in rows
         ]
     if opened := [run.bundle.unchanged(runs_dir) for pair in pairs for run in pair]:
-        last = opened[-2], opened[-1], cached_verdict(opened[-1].root)
+        base, head = (judged_bundle(bundle.root) for bundle in opened[-2:])
+        last = base, head, cached_verdict(head.root)
     comment.write(case, answer, method, rows, last)
     return tuple(rows)
+
+
+def record_waits(case: Case, series: str, runs_dir: Path) -> None:
+    """Compare the traces of each new pair of a series, and store the result with the head's run.
+
+    Raises TamperedError for an edited bundle.
+    """
+    for base, head in case.document.series(series).pairs:
+        if head.waits is None:
+            found = waits.within_pair(*(traced(_opened(run, runs_dir)) for run in (base, head)))
+            trial = next(trial for trial in case.document.trials if head in trial.runs)
+            runs = (replace(run, waits=found) if run == head else run for run in trial.runs)
+            case.amend(trial, runs=tuple(runs))
 
 
 def lead(pairs: Pairs, runs_dir: Path) -> tuple[str, ...]:
@@ -59,10 +79,16 @@ def lead(pairs: Pairs, runs_dir: Path) -> tuple[str, ...]:
     return tuple(f"lead, not yet proven: {text}" for text in _named(found, titled=True))
 
 
+def _opened(run: Run, runs_dir: Path) -> Bundle:
+    """Open a run, with the profiles and traces that this process has already read of it."""
+    return judged_bundle(run.bundle.unchanged(runs_dir).root)
+
+
 def _compared(pairs: Pairs, runs_dir: Path) -> Compared:
     def summarize(run: Run) -> summary.Summary:
-        # This process may have read its profiles already.
-        return summary.summarize(judged_bundle(run.bundle.unchanged(runs_dir).root), run.values.get)
+        # Only the last pair is still in memory, and opening the others must not evict it.
+        bundle = _opened(run, runs_dir) if run in pairs[-1] else run.bundle.unchanged(runs_dir)
+        return summary.summarize(bundle, run.values.get)
 
     return comparison.compare(
         [summarize(base) for base, _ in pairs], [summarize(head) for _, head in pairs]
@@ -75,7 +101,7 @@ def _functions(row: SignalChange, compared: Compared) -> tuple[str, ...]:
     No profile counts calls or commits. But code that makes them allocates or computes, too.
     """
     whole = abs((row.effect.shift or 0.0) * fmean(known(row.effect.control) or [0.0]))
-    whole *= 1 if row.change == "worse" else -1
+    whole *= -1 if row.change == "better" else 1
     alike = [(total, change) for total, change in compared.changes if change.amount * whole > 0]
     # The CPU time that a message needs is part of its latency.
     parts = (row.signal, "cost_cpu") if row.signal in summary.LATENCIES else (row.signal,)

@@ -20,9 +20,11 @@ from tests.support.searchfakes import (
 from tests.support.searchfakes import proposals as proposals
 from tests.support.searchfakes import repository as repository
 
+from wktriage.case.document import LATENCY, WaitChange
 from wktriage.core import git
 from wktriage.core.errors import UsageError
 from wktriage.stack.builds import BuildError
+from wktriage.trials.decisions import noise, waits
 from wktriage.trials.designs.commits import FEWEST_PAIRS
 
 
@@ -49,6 +51,19 @@ def test_the_culprit_is_named_past_a_commit_that_does_not_build(
     assert f"{repository.commits[6][:12]} commit6" in ended["ending"]["message"]
     assert "skipped" in str(ended["outcome_lines"])
     assert len(lab.ran) <= 6 * 5 + 1
+
+
+def test_a_wait_names_its_commit_before_the_latency_has_an_interval(
+    lab: Lab, repository: Repository
+) -> None:
+    good, *slow = repository.commits[:3]
+    nap = WaitChange(LATENCY, "main.nap", "main.go:7", 0.005)
+    lab.monkeypatch.setattr(waits, "within_pair", lambda *_: (nap,))
+    lab.monkeypatch.setattr(noise.Memory, "recall", lambda _: {})
+    lab.shows = lambda run: {**dict.fromkeys(COSTS, 1.0), LATENCY: 1.0 + (run["code"] in slow)}
+    ended = lab.play("bisect", **repository.asked(good=good, bad=slow[-1]))
+    assert (ended["outcome"], len(lab.ran)) == ("named", 8)
+    assert slow[0][:12] in ended["ending"]["message"]
 
 
 def test_a_search_ends_where_there_is_nothing_to_search(lab: Lab, repository: Repository) -> None:

@@ -16,7 +16,7 @@ from tests.support.processfakes import here
 from tests.support.repositories import commit, git
 from tests.support.screens import assert_answer_as_read
 
-from wktriage.case.document import DELIVERY, LATENCY, LIMITS, TAIL
+from wktriage.case.document import DELIVERY, LATENCY, LIMITS, TAIL, WaitChange
 from wktriage.case.registration import TamperedError
 from wktriage.case.store import Case
 from wktriage.core import git as checkouts
@@ -30,7 +30,7 @@ from wktriage.run.bench import Bench
 from wktriage.searches.regress import Regress
 from wktriage.stack.builds import BuildError
 from wktriage.trials import changes, duet
-from wktriage.trials.decisions import costs, noise
+from wktriage.trials.decisions import costs, noise, waits
 from wktriage.trials.decisions.sequential import Variance
 from wktriage.trials.designs import commits
 
@@ -133,6 +133,15 @@ def test_bisect_is_only_offered_for_several_commits(lab: Lab, tags: tuple[str, .
     answer = lab.case().document.answer
     assert answer is not None
     assert any("wktriage bisect" in step for step in next_steps(answer)) is ("between" in tags)
+
+
+@pytest.mark.parametrize("schedule", ["together", "in-turn"])
+def test_a_wait_that_two_pairs_show_decides_on_a_new_machine(lab: Lab, schedule: str) -> None:
+    nap = WaitChange(LATENCY, "main.nap", "main.go:7", 0.005)
+    lab.monkeypatch.setattr(waits, "within_pair", lambda *_: (nap,))
+    assert regress(lab, lambda run: {LATENCY: 1.4}, known=False, schedule=schedule) == "worse"
+    assert len(lab.ran) == 4
+    assert nap.position in lab.case().evidence(comment.COMMENT).read_text()
 
 
 def test_the_lead_is_shown_once_after_the_first_pair(lab: Lab) -> None:

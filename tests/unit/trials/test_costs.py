@@ -42,6 +42,10 @@ def test_a_gain_does_not_hide_a_regression(machine: Machine) -> None:
     assert error_rates.passed(machine.results(60, changed=True, gain=True)) <= error_rates.MISSES
 
 
+def test_a_new_machine_finds_five_of_six_waits_within_three_pairs() -> None:
+    assert Machine("normal", 1, NEW).found_early(60) >= 5 / 6
+
+
 def test_a_machine_that_knows_its_noise_decides_as_well_and_sooner() -> None:
     new, learned = (
         error_rates.shares(Machine("normal", 1, knows).results(60, changed=True))

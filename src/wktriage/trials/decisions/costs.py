@@ -7,6 +7,7 @@ the same or better in at most 10 %, with every look and every signal counted.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Collection, Sequence
 from statistics import fmean
 from typing import Final
@@ -19,17 +20,19 @@ from wktriage.case.document import (
     TAIL,
     WEAK,
     Answer,
+    Direction,
     Run,
     SignalChange,
 )
 from wktriage.case.results import Effect, known
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.signals.accounting import COARSE_SHARE
-from wktriage.diagnosis.text import join, show
+from wktriage.diagnosis.text import counted, join, show
 from wktriage.trials import flaws
-from wktriage.trials.decisions import noise, ranks, sequential
+from wktriage.trials.decisions import noise, ranks, sequential, waits
 from wktriage.trials.decisions.noise import Noise
 from wktriage.trials.decisions.sequential import Variance
+from wktriage.verdict.changes import short
 
 Pairs = Sequence[tuple[Run, Run]]
 """The runs of base and head."""
@@ -39,8 +42,8 @@ UNCLEAR: Final = "unclear"
 REQUIRED = ("cost_cpu", LATENCY)
 """Without these, the answer is never "same". Some versions of the servers lack the others."""
 
-CHANGE_ALPHA = 0.05 / len(LIMITS)
-"""Any signal can report a change, so they share the 5 % (Bonferroni)."""
+CHANGE_ALPHA = (0.05 - waits.ALPHA) / len(LIMITS)
+"""Any signal and the test of waits can report a change, so they share the 5 % (Bonferroni)."""
 SAME_ALPHA = 0.2
 """Two-sided, so 10 % at the end that matters. "Same" needs all signals at once, which takes no
 correction (Berger 1982)."""
@@ -155,10 +158,12 @@ def _row(name: str, pairs: Pairs, earlier: Variance) -> SignalChange:
     shift, low, high = sequential.interval(logs, SAME_ALPHA, earlier)
     effect = Effect(name, base, head, True, limit, shift=shift, low=low, high=high, paired=True)
     _, low, high = sequential.interval(logs, CHANGE_ALPHA, earlier)
-    if (low or 0.0) * (high or 0.0) > 0 and abs(shift) >= limit / 2:
-        worse = (shift > 0) != (name == "sent_rate")
-        return SignalChange(effect, "worse" if worse else "better", idle)
-    return SignalChange(effect, "same" if effect.change() == "same" else UNCLEAR, idle)
+    suspect = waits.leading(name, [run.waits or () for _, run in pairs]) if shift > 0 else None
+    significant = (low or 0.0) * (high or 0.0) > 0 or (suspect is not None and suspect.confirmed)
+    change: Direction = "same" if effect.change() == "same" else UNCLEAR
+    if significant and abs(shift) >= limit / 2:
+        change = "worse" if (shift > 0) != (name == "sent_rate") else "better"
+    return SignalChange(effect, change, idle, suspect=suspect)
 
 
 def _idle(name: str, runs: Sequence[Run]) -> float | None:
@@ -181,10 +186,47 @@ def _by_signals(deciding: Sequence[SignalChange]) -> Answer:
     undecided = [row.effect for row in deciding if row.change == UNCLEAR]
     if outcome == "better" and any(e.high is None or e.high >= e.min_effect for e in undecided):
         outcome = UNCLEAR  # the gain may be paid for elsewhere: rule that out as for "same"
-    listed = join([f"{row.title} {row.difference}" for row in deciding if row.change == outcome])
-    if outcome == UNCLEAR:
-        return Answer(outcome, f"These may or may not be noise: {listed}.")
-    return Answer(outcome, f"Head is {outcome}: {listed}.")
+    named = [row for row in deciding if row.change == outcome]
+    if outcome != UNCLEAR:
+        site = next(filter(None, map(_call_site, named)), "")
+        return Answer(outcome, f"Head is {outcome}: {_listed(named)}.{site}")
+    if (first := likeliest_regression(named)) is None:
+        return Answer(outcome, f"No rise was seen, but these are undecided: {_listed(named)}.")
+    why = f"The most likely regression is {_listed([first])}, which may still be noise."
+    return Answer(outcome, why + _call_site(first))
+
+
+def likeliest_regression(compared: Sequence[SignalChange]) -> SignalChange | None:
+    """Return the undecided signal that most likely got worse; None if none of them rose.
+
+    The signal whose call site was seen in the most pairs comes first. Otherwise rises are compared
+    in units of their signals' limits, which follow the usual noise. The variance of a few pairs is
+    too uncertain for that.
+    """
+
+    def evidence(row: SignalChange) -> tuple[int, float]:
+        rise = math.log1p(row.effect.shift or 0.0) / math.log1p(row.effect.min_effect)
+        return row.suspect.seen_in if row.suspect else 0, rise
+
+    undecided = (row for row in compared if row.decides and row.change == UNCLEAR)
+    risen = (row for row in undecided if (row.effect.shift or 0.0) > 0)
+    return max(risen, key=evidence, default=None)
+
+
+def _listed(compared: Sequence[SignalChange]) -> str:
+    return join([f"{row.title} {row.difference}" for row in compared])
+
+
+def _call_site(row: SignalChange) -> str:
+    """Return a space and a sentence about the wait that grew in a signal; "" if none did."""
+    if row.suspect is None:
+        return ""
+    wait = row.suspect.wait
+    messages = {LATENCY: "sends", TAIL: "the slowest sends", DELIVERY: "deliveries"}[row.signal]
+    return (
+        f" In {row.suspect.seen_in} of {counted(row.suspect.pairs, 'pair')}, {messages} waited "
+        f"{show(wait.seconds, 's')} longer in {short(wait.function)} ({wait.position})."
+    )
 
 
 def _by_failures(pairs: Pairs) -> Answer | None:

@@ -94,6 +94,8 @@ def step(
     if len(series.runs) % 2 == 0:
         if len(case.document.comparisons) == 1 and question.expect is None:
             current = _probed(case, current)
+        if question.expect is None:
+            changes.record_waits(case, current.series, bench.runs_dir)
         current = _decided(case, current, question, most, options, bench)
     return current if current.answer else _plan(case, current, question, most, options, bench)
 
