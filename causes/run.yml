@@ -183,3 +183,13 @@ causes:
       - {if: not seen(offered_rate < 0.1), say: "The simulator ran for {{ window_seconds }} and sent no message."}
     incidents: [tiny-rate]
     hypothesis: raise_rate
+
+  - element: fault_without_effect
+    title: a requested fault that did not take effect
+    component: none
+    when: seen(fault_took_effect == false)
+    category: {any: insufficient_evidence}
+    message:
+      - "The requested fault did not take effect: {{ fault_problem }}."
+    incidents: []
+    hypothesis: repeat_run

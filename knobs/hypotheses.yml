@@ -295,6 +295,158 @@ hypotheses:
     expected_result: A send takes less than 250 ms.
     stop_condition: Stop after one run without new channels.
 
+  # what the verifying client found
+  lost_messages:
+    statement: >-
+      The servers acknowledge a message before a quorum has stored it, or omit it when they read the history.
+    falsification_test: &anomaly_remains Correct only that code in a trial build. The client reports the same anomaly.
+    experiment:
+      kind: state
+      variable: code that stores and reads messages
+      from: as it is
+      to: corrected
+      person: Check that a quorum stores each message before its SENDACK, and that reads skip none.
+      check: lost_messages == 0
+    expected_result: &anomaly_gone The verifying client no longer reports this anomaly.
+    stop_condition: &other_anomaly Stop if the client reports another anomaly, and investigate that one.
+  messages_stored_twice:
+    statement: The servers do not recognize every retry by its client_msg_no.
+    falsification_test: *anomaly_remains
+    experiment:
+      kind: state
+      variable: code that detects retries
+      from: as it is
+      to: corrected
+      person: Check how the append path detects a retry by client_msg_no, also after a restart.
+      check: messages_stored_twice == 0
+    expected_result: *anomaly_gone
+    stop_condition: *other_anomaly
+  divergent_messages:
+    statement: The replicas of a channel differ, or a node changes the history when it serves a read.
+    falsification_test: *anomaly_remains
+    experiment:
+      kind: state
+      variable: code that replicates and reads messages
+      from: as it is
+      to: corrected
+      person: Compare the cited reads, and check how the deviating node replicates and reads.
+      check: divergent_messages == 0
+    expected_result: *anomaly_gone
+    stop_condition: *other_anomaly
+  sequence_conflicts:
+    statement: >-
+      The servers assign a sequence number twice, or report a number that differs from the stored one.
+    falsification_test: *anomaly_remains
+    experiment:
+      kind: state
+      variable: code that assigns sequence numbers
+      from: as it is
+      to: corrected
+      person: Check where the sequence number in the cited events is assigned and copied.
+      check: sequence_conflicts == 0
+    expected_result: *anomaly_gone
+    stop_condition: *other_anomaly
+  wrong_receivers:
+    statement: The servers map a message to the wrong user, session or channel.
+    falsification_test: *anomaly_remains
+    experiment:
+      kind: state
+      variable: code that selects receivers
+      from: as it is
+      to: corrected
+      person: Check how the delivery path maps the members of a channel to their sessions.
+      check: wrong_receivers == 0
+    expected_result: *anomaly_gone
+    stop_condition: *other_anomaly
+  wrong_payloads:
+    statement: The servers overwrite or mix up the content of messages.
+    falsification_test: *anomaly_remains
+    experiment:
+      kind: state
+      variable: code that copies payloads
+      from: as it is
+      to: corrected
+      person: Look for a buffer or batch entry that is shared between messages or reused too early.
+      check: wrong_payloads == 0
+    expected_result: *anomaly_gone
+    stop_condition: *other_anomaly
+  membership_violations:
+    statement: A node keeps using a cached list of a group's members after the list has changed.
+    falsification_test: *anomaly_remains
+    experiment:
+      kind: state
+      variable: code that caches members
+      from: as it is
+      to: corrected
+      person: Check that a membership change invalidates the cached subscribers on every node.
+      check: membership_violations == 0
+    expected_result: *anomaly_gone
+    stop_condition: *other_anomaly
+  reordered_messages:
+    statement: >-
+      The servers process the messages of one channel concurrently, so that one overtakes another.
+    falsification_test: *anomaly_remains
+    experiment:
+      kind: state
+      variable: code that orders messages
+      from: as it is
+      to: corrected
+      person: Look for a queue, retry or worker pool in which a channel's messages can change order.
+      check: reordered_messages == 0
+    expected_result: *anomaly_gone
+    stop_condition: *other_anomaly
+  duplicate_deliveries:
+    statement: The servers repeat deliveries that have succeeded.
+    falsification_test: *anomaly_remains
+    experiment:
+      kind: state
+      variable: code that retries deliveries
+      from: as it is
+      to: corrected
+      person: Look for a retry in the delivery path that also repeats successful pushes.
+      check: duplicate_deliveries == 0
+    expected_result: *anomaly_gone
+    stop_condition: *other_anomaly
+  missing_deliveries:
+    statement: The servers drop deliveries to connected users.
+    falsification_test: *anomaly_remains
+    experiment:
+      kind: state
+      variable: code that pushes deliveries
+      from: as it is
+      to: corrected
+      person: Look for a place in the delivery path that drops a message or skips a receiver.
+      check: missing_deliveries == 0
+    expected_result: *anomaly_gone
+    stop_condition: *other_anomaly
+
+  # the response to a requested fault
+  crash_after_fault:
+    statement: The requested fault triggers a defect that makes {{ nodes }} crash.
+    falsification_test: Repeat the run unchanged. No node crashes.
+    experiment: {kind: recur}
+    expected_result: A node crashes again, with the same last log lines.
+    stop_condition: Stop after the second crash, and write a test from its stack trace.
+  faster_failover:
+    statement: Channels keep their dead leader because the scan for failed leaders covers too few of them at a time.
+    falsification_test: Scan more often and change nothing else. The channels recover as slowly as before.
+    experiment: {kind: config, knob: failover_scan_interval, to: 100ms}
+    expected_result: All channels recover within the limit.
+    stop_condition: Stop if the client reports an anomaly.
+    expect: channels_over_recovery_limit == 0
+  restore_routes:
+    statement: A slot's new leader has no presence routes, and only learns each one from the user's next heartbeat.
+    falsification_test: Restore the routes when a leader changes. Deliveries recover as slowly as before.
+    experiment:
+      kind: state
+      variable: presence routes after a change of leader
+      from: restored by heartbeats
+      to: restored at once
+      person: In a trial build, register the presence routes again when a slot's leader changes.
+      check: users_without_route == 0
+    expected_result: Deliveries recover as fast as sends.
+    stop_condition: Stop if deliveries are missed although every user has a route.
+
   # what happened to a node
   unpause:
     statement: Messages fail or wait because {{ nodes }} {{ was }} paused.

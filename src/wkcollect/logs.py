@@ -34,6 +34,9 @@ RECORDED = (
     "config/dev-sim.yaml",
     "fingerprint.json",
     "load.json",
+    "client/plan.json",
+    "client/history.jsonl",
+    "client/faults.jsonl",
 )
 RECORDED_OF_NODE = ("config/node{}.toml", "counts/node{}.jsonl")
 

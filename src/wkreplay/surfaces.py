@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 
 from wkreplay.files import Event, Row, Timeline, read_object
 from wkreplay.recording import HANG, UNKNOWN, UP, Recording, classify_error
-from wkreplay.times import shift_log_line, shift_metrics, shift_time
+from wkreplay.times import shift_client_events, shift_log_line, shift_metrics, shift_time
 
 LOG_KINDS = ("compose", "app", "error", "warn", "debug")
 
@@ -140,10 +140,13 @@ class Surface:
             return NOT_RECORDED if lines is None else Answer(body=b"".join(lines), kind=TEXT)
         elif kind != "events":
             path = recording.root / name
-            plain = r"(?:[\w-]+\.(?:txt|yml|json)|(?:config|counts)/[\w-]+\.(?:jsonl?|toml|yaml))"
+            plain = r"[\w-]+\.(txt|yml|json)|(client|config|counts)/[\w-]+\.(jsonl?|toml|yaml)"
             if kind != "bundle" or not re.fullmatch(plain, name) or not path.is_file():
                 return UNKNOWN_PATH
-            return Answer(body=path.read_bytes(), kind=TEXT)
+            body = path.read_bytes()
+            if name.startswith("client/"):
+                body = shift_client_events(body, self.clock.shift_ms)
+            return Answer(body=body, kind=TEXT)
         if row is None:
             return NOT_RECORDED
         kept = {k: v for k, v in row.items() if k not in ("sample_time", "collector_cpu_seconds")}

@@ -74,3 +74,11 @@ def shift_metrics(text: bytes, shift_ms: int) -> bytes:
         return b"%s %.6f" % (match[1], moment + shift_ms / 1000)
 
     return _EPOCH_GAUGE.sub(move, text) if shift_ms else text
+
+
+_EVENT_TIME = re.compile(rb'([{,]"(?:time|started)":)(\d{1,11}(?:\.\d+)?)')
+
+
+def shift_client_events(text: bytes, shift_ms: int) -> bytes:
+    """Shift the times (Unix seconds) in the verifying client's history or in its fault events."""
+    return _EVENT_TIME.sub(lambda m: b"%s%.4f" % (m[1], float(m[2]) + shift_ms / 1000), text)

@@ -7,6 +7,7 @@ from msgspec import Meta
 
 from wktriage.core.categories import CategoryName, ComponentName
 from wktriage.core.model import Cited, Value
+from wktriage.diagnosis.client_document import ClientResult
 from wktriage.diagnosis.path_document import ChangedWait, CriticalPath
 
 Text = Annotated[str, Meta(min_length=1)]
@@ -61,6 +62,7 @@ StopName = Literal[
 Check = Literal[
     "run",
     "gate_files",
+    "client",
     "sends",
     "deliveries",
     "delivery_steps",
@@ -325,6 +327,8 @@ class Impact(TypedDict):
             "capacity",
             "deliveries",
             "miscounted_deliveries",
+            "anomaly",
+            "recovery",
             "unknown",
         ),
     ]
@@ -496,6 +500,7 @@ class Verdict(TypedDict):
     fix_eligibility: Eligibility
     symptom: Impact
     deliveries: NotRequired[DeliveryAccount]
+    client: NotRequired[ClientResult]
     breakdown: Times
     walk: list[WalkStep]
     decided_by: Text

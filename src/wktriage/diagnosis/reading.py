@@ -54,6 +54,10 @@ def read(bundle: Bundle, reference: Bundle | None = None) -> Reading:
     paths = summary.paths_beside_reference(bundle, reference)
     compared, since_oldest = comparison.with_references(bundle, reference)
     found = detectors.find(bundle, signal_set, compared, paths)
+    if signal_set.value("fault_took_effect"):
+        # The costs, waits and errors of such a run are those of the fault.
+        found = [finding for finding in found if finding.kind == "panic"]
+        paths = compared = since_oldest = None
     observed = _observe(bundle, signal_set, found)
     decision = decide(bundle, observed, paths)
     if isinstance(bundle, PastedFiles):

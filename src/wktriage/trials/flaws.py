@@ -15,8 +15,11 @@ from wktriage.case.document import Answer, Flaw, Run, Trial
 from wktriage.core.categories import ABSTAIN
 from wktriage.diagnosis.decision.symptom import CAPACITY, MISCOUNTS
 from wktriage.diagnosis.document import Verdict
+from wktriage.diagnosis.signals import title
 from wktriage.diagnosis.signals.deliveries import LOST, REPEATED
+from wktriage.diagnosis.signals.verification import ANOMALIES
 from wktriage.diagnosis.text import counted, rough_percent
+from wktriage.verdict import queries
 
 NEVER_RAN = "baseline_health"
 UNUSABLE = "unusable_run"
@@ -50,6 +53,8 @@ def worst_flaw(verdict: Verdict) -> Flaw | None:
     category, signals = verdict["category"], verdict["signals"]
     if category == NEVER_RAN:
         return Flaw("crash", "did not start")
+    if queries.signal(verdict, "fault_took_effect"):
+        return _flaw_after_fault(verdict)
     crashes = (signals[name] for name in _CRASHES if name in signals)
     if any(each["value"] or any(each.get("nodes", {}).values()) for each in crashes):
         return Flaw("crash", "had a node that panicked, exited or restarted")
@@ -58,6 +63,8 @@ def worst_flaw(verdict: Verdict) -> Flaw | None:
     )
     if errors := round(max(sends, answers) + receives):
         return Flaw("errors", f"had {counted(errors, 'error')}")
+    if anomaly := _anomaly(verdict):
+        return anomaly
     if category in _FAILING:
         return Flaw("errors", "lost messages or connections")
     for verb, signal in (("lost", LOST), ("repeated", REPEATED)):
@@ -66,6 +73,19 @@ def worst_flaw(verdict: Verdict) -> Flaw | None:
     if category == "delivery_path" or _LOST.intersection(verdict["symptom"]["signs"]):
         return Flaw("lost_deliveries", "did not deliver all messages")
     return Flaw("missing_evidence", "lacks evidence") if _lacks_evidence(verdict) else None
+
+
+def _anomaly(verdict: Verdict) -> Flaw | None:
+    found = (name for name in ANOMALIES if value(verdict, name))
+    return next((Flaw("lost_deliveries", f"had {title(name)}") for name in found), None)
+
+
+def _flaw_after_fault(verdict: Verdict) -> Flaw | None:
+    """Return the flaw of a run with a requested fault. Errors and a slow recovery are none."""
+    if verdict["component"] == "node_process":
+        return Flaw("crash", "had a node that crashed apart from the requested fault")
+    lacking = verdict["category"] == ABSTAIN
+    return _anomaly(verdict) or (Flaw("missing_evidence", "lacks evidence") if lacking else None)
 
 
 def _lacks_evidence(verdict: Verdict) -> bool:

@@ -45,7 +45,7 @@ def judge(bundle: Bundle, reference: Bundle | None = None) -> Verdict:
     began = bundle.window[0] + 1 if bundle.window else 0.0
     if run.mode == inputs.ATTACHED and (parse_time(not_before) or 0.0) <= began:
         not_before = None
-    success = {"all": [inputs.scenario_of(bundle).success, symptom.delivery_criteria(signal_set)]}
+    success = symptom.all_criteria(signal_set, inputs.scenario_of(bundle).success)
     locations = explanation.code_locations(decision)
     if isinstance(bundle, PastedFiles):
         asked, unknown, answer = [], [], pasted.answer(reading, proposed)
@@ -101,7 +101,9 @@ def judge(bundle: Bundle, reference: Bundle | None = None) -> Verdict:
         "inferred": [*bundle.inferred, *bundle.problems, *bundle.budget.statements()],
         "signals": _signal_table(signal_set),
     }
-    if not isinstance(bundle, PastedFiles):
+    if client := explanation.client_result(decision):
+        verdict["client"] = client
+    if not isinstance(bundle, PastedFiles) and not signal_set.value("fault_took_effect"):
         verdict["deliveries"] = deliveries.document(bundle)
     verdict = gate.with_answer(verdict, diagnosis, bundle, reference)
     plain: Verdict = _plain(verdict)

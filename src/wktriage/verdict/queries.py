@@ -5,7 +5,13 @@ from __future__ import annotations
 from operator import itemgetter
 
 from wktriage.core.model import Value
-from wktriage.diagnosis.document import CodeLocation, PastedHypothesis, Verdict, WorthFixing
+from wktriage.diagnosis.document import (
+    CheckedCause,
+    CodeLocation,
+    PastedHypothesis,
+    Verdict,
+    WorthFixing,
+)
 from wktriage.diagnosis.path_document import JourneyPath
 
 
@@ -27,6 +33,17 @@ def pasted_crash(verdict: Verdict) -> bool:
 def cause(verdict: Verdict) -> CodeLocation | None:
     """Return the line of code that is the cause, if one is."""
     return next((p for p in verdict["code_locations"] if p["is_cause"]), None)
+
+
+def known_cause(verdict: Verdict) -> CheckedCause | None:
+    """Return the entry of ``causes/`` that decided the verdict, if one did."""
+    return next((each for each in verdict["causes"] if each["result"] == "cause"), None)
+
+
+def decided_by_client(verdict: Verdict) -> bool:
+    """Return whether the verdict is about a requested fault or an anomaly, and not the load."""
+    cause = known_cause(verdict)
+    return bool(signal(verdict, "fault_took_effect") or (cause and cause["kind"] == "anomaly"))
 
 
 def by_position(verdict: Verdict) -> dict[int, WorthFixing]:

@@ -33,6 +33,8 @@ def applicable(
     ``client_limited``: the simulator was at a limit, even if the verdict names another cause.
     ``isolate``: the isolated scenarios are the next thing to run.
     """
+    if signals.value("fault_took_effect"):
+        return []  # Errors are expected, and such a run is neither a baseline nor a load test.
     failed = category != HEALTHY
     stops = []
     if category == "baseline_health" or (failed and scenario == "smoke-default"):

@@ -113,7 +113,9 @@ def _suspect_settings(
         s for s in breakdown.STAGES if (observed.breakdown.cluster.share(s) or 0) >= MIN_STAGE_SHARE
     ]
     reach = {diagnosis.component, *(breakdown.COMPONENTS[stage] for stage in stages)}
-    if observed.symptom.kind == symptom.MISCOUNTED:
+    if diagnosis.kind in ("anomaly", "recovery"):
+        reach = {diagnosis.component}  # The latency of the stages has nothing to do with these.
+    elif observed.symptom.kind == symptom.MISCOUNTED:
         reach = {"delivery", "presence"}  # Sends are fine, wherever their time goes.
     if observed.symptom.missed[symptom.FAILED_RECEIVES] is Tri.YES:
         reach |= {"delivery", "presence", "connections"}

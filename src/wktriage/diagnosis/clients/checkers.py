@@ -275,7 +275,7 @@ def _delivered_out_of_order(history: History) -> Iterator[Violation]:
     for delivery in history.deliveries:
         message = history.messages.get(delivery.message)
         user = history.connections[delivery.connection].user
-        if message is None or message.received[user] is not delivery:
+        if message is None or message.received.get(user) is not delivery:
             continue
         send = message.send
         earlier = newest.get((delivery.connection, send.channel))

@@ -78,6 +78,13 @@ class Recovery:
         """The times at which nodes began to fail, in order. A rolling restart has several."""
         return sorted(step.started for step in self.steps if step.action == "inject")
 
+    @property
+    def observed_seconds(self) -> float:
+        """The time from the first injection to the last scheduled message."""
+        if not (self.injections and self.history.scheduled):
+            return 0.0
+        return max(0.0, self.history.scheduled[-1].send.time - self.injections[0])
+
     @cached_property
     def affected(self) -> list[Message]:
         """The messages whose acknowledgement or delivery was late or missing during the fault."""

@@ -74,6 +74,11 @@ class Verification:
             for node in sorted(running - {read.node for read in channel.final_reads})
         ]
 
+    def time_of(self, violation: Violation) -> float:
+        """Return when the message of a violation was sent, or else when it was observed."""
+        message = self.history.messages.get(violation.message)
+        return message.send.time if message else violation.events[-1].time
+
     def cite(self, bundle: Bundle, *events: Event) -> list[Citation]:
         """Cite events of the history. Without any, cite its last line."""
         lines = list(map(self.history.line_of, events)) or [len(self.history.events)]

@@ -27,14 +27,15 @@ from wktriage.diagnosis import predicates, signals, typed_predicates
 from wktriage.diagnosis.decision.breakdown import StageName
 from wktriage.diagnosis.decision.symptom import ANY, SymptomKind
 from wktriage.diagnosis.predicates import Predicate, PredicateResult
+from wktriage.diagnosis.signals.verification import has_history
 from wktriage.request import knobs, scenarios
 
 DIRECTORY = PROJECT / "causes"
 
-KINDS = ("run", "client", "event", "limit", "link", "start", "wait")
-"""Reasons why the run can't be judged come first, then limits of the simulator, as servers are not
-blamed when the simulator is the bottleneck. Recorded events come before conclusions from
-measurements, and causes of slow stages come last."""
+KINDS = ("run", "anomaly", "recovery", "client", "event", "limit", "link", "start", "wait")
+"""Reasons why the run can't be judged come first, then what the verifying client proved. Limits of
+the simulator follow, as servers are not blamed when the simulator is the bottleneck. Recorded
+events come before conclusions from measurements, and causes of slow stages come last."""
 
 
 class Clause(Declared, frozen=True):
@@ -139,6 +140,11 @@ class State:
         return entry.everywhere.component if elsewhere and entry.everywhere else entry.component
 
     @property
+    def disrupts_clients(self) -> bool:
+        """Whether the cause can make sends fail, or lose or repeat live deliveries."""
+        return self.cause.kind in ("event", "link") or self.component == "presence"
+
+    @property
     def citations(self) -> tuple[Citation, ...]:
         """The evidence of the comparisons that hold, on the nodes at fault."""
         holding = [leaf for leaf in self.evaluation.leaves if leaf.result is Tri.YES]
@@ -186,8 +192,17 @@ def load(directory: Path = DIRECTORY) -> Mapping[str, Cause]:
 
 
 def states(signal_set: SignalSet) -> list[State]:
-    """Check all causes, in their order."""
-    return [cause.state(signal_set) for cause in load().values()]
+    """Check the causes that apply to a run, in their order.
+
+    A requested fault is an input of the run, so its direct effects are not checked as causes.
+    """
+    if signal_set.value("fault_took_effect"):
+        kinds = {"recovery"}
+    else:
+        kinds = set(KINDS) - {"anomaly", "recovery"}
+    if has_history(signal_set):
+        kinds.add("anomaly")
+    return [cause.state(signal_set) for cause in load().values() if cause.kind in kinds]
 
 
 def condition(text: str, where: str, *, of_node: bool = False) -> Predicate:

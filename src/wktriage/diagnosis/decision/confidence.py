@@ -20,8 +20,8 @@ from wktriage.diagnosis.findings.finding import Finding
 from wktriage.diagnosis.signals.hosts import FULL_CPU_SHARE
 from wktriage.diagnosis.text import POSSIBLE
 
-CONFIDENCE = dict.fromkeys((HEALTHY, "run", "client", "event", "limit"), 0.95)
-CONFIDENCE |= {"code": 0.9, "link": 0.9, "start": 0.85, "wait": 0.85}
+CONFIDENCE = dict.fromkeys((HEALTHY, "run", "anomaly", "client", "event", "limit"), 0.95)
+CONFIDENCE |= {"code": 0.9, "link": 0.9, "start": 0.85, "wait": 0.85, "recovery": 0.85}
 """How often a verdict is right if no evidence is missing, by the kind of its cause."""
 CONFIDENCE_UNEXPLAINED, CONFIDENCE_ON_FULL_HOST, MIN_CONFIDENCE = 0.4, 0.8, 0.05
 CONFIDENCE_OF_STEP = 0.9
@@ -39,6 +39,8 @@ def estimate(
     kind = diagnosis.kind
     if not kind and diagnosis.category == ABSTAIN:
         return MIN_CONFIDENCE
+    if kind == "anomaly":
+        return CONFIDENCE[kind]  # The history proves it, whatever else is missing.
     # Without a known cause, most of the time must pass in the part that is named.
     where = diagnosis.stage if diagnosis.cause is None else ""
     unexplained = POSSIBLE if observed.breakdown.holds_most(where) else CONFIDENCE_UNEXPLAINED

@@ -19,12 +19,14 @@ from wktriage.diagnosis.decision.breakdown import COMPONENTS, STAGES, Breakdown,
 from wktriage.diagnosis.decision.causes import State
 from wktriage.diagnosis.decision.checks import Gap
 from wktriage.diagnosis.decision.symptom import (
+    ANOMALY,
     CAPACITY,
     DELIVERIES,
     FAILED_RECEIVES,
     FAILED_SENDS,
     MISCOUNTED,
     NO_IMPACT,
+    RECOVERY,
     SLOW,
     Symptom,
     SymptomKind,
@@ -40,6 +42,8 @@ UNEXPLAINED = {
     CAPACITY: "server_hot_path",
     DELIVERIES: "delivery_path",
     MISCOUNTED: "delivery_path",
+    ANOMALY: "delivery_path",
+    RECOVERY: "delivery_path",
 }
 """The category for each symptom if no rule names another."""
 
@@ -201,7 +205,7 @@ class Observations:
     @property
     def stages(self) -> list[str]:
         """The stages that can explain the symptom, slowest first."""
-        if self.symptom.kind in (DELIVERIES, MISCOUNTED):
+        if self.symptom.kind in (DELIVERIES, MISCOUNTED, ANOMALY, RECOVERY):
             return [DELIVERY] * ("delivery_delay" in self.symptom.deliveries)
         return [] if self.fast or self.symptom.kind == FAILED_RECEIVES else self.breakdown.slowest()
 
@@ -218,7 +222,10 @@ class Observations:
 
         The simulator's counters must cover ``MIN_COVERED_SHARE`` of the window; without a
         simulator, each node's failed sends must be known. A last error or a panic rules it out.
+        After a requested fault, the simulator does not matter.
         """
+        if self.signals.value("fault_took_effect"):
+            return True
         covered = self.signals.value("publication_coverage")
         # None means that there was no simulator. Then only each node knows about its own users.
         if covered is None:
@@ -243,6 +250,8 @@ class Observations:
             crossed = self.signals.value("step_of_loss") in ("bound", "received")
             loses = state.cause.kind == "event" or (state.cause.kind == "link" and crossed)
             kinds = {FAILED_RECEIVES if loses else NO_IMPACT}
+        if self.symptom.kind == ANOMALY:
+            kinds = {FAILED_RECEIVES if state.disrupts_clients else NO_IMPACT}
         if self.symptom.kind == "unknown":
             kinds = {k for k, tri in self.symptom.dominant.items() if tri is not Tri.NO} or kinds
         answers = {state.category(kind) for kind in kinds}
@@ -283,7 +292,7 @@ class Observations:
             return kind in ("none", MISCOUNTED)
         if finding.kind == "error":
             return kind in (FAILED_SENDS, FAILED_RECEIVES)
-        if kind not in UNEXPLAINED or kind == MISCOUNTED:
+        if kind not in UNEXPLAINED or kind in (MISCOUNTED, ANOMALY, RECOVERY):
             return False
         if finding.kind == "stuck" or self.slow or self._fills_host(finding):
             return True
@@ -354,7 +363,7 @@ class Observations:
             known = filter(None, map(self.signals.get, names))
             return tuple(citation for signal in known for citation in signal.citations[:2])[:4]
 
-        account, signs = self.breakdown.cluster, (*self.symptom.signs, *self.symptom.deliveries)
+        account, signs = self.breakdown.cluster, self.symptom.as_dict()["signs"]
         if stage == DELIVERY:
             whole = seconds = self.signals.number("delivery_delay")
             sources: tuple[str, ...] = ("delivery_delay",)

@@ -132,6 +132,9 @@ def _since(observed: Observations, diagnosis: Diagnosis) -> tuple[str | None, st
     """
     if diagnosis.category == HEALTHY:
         return None, None
+    if diagnosis.kind in ("anomaly", "recovery") and observed.symptom.client:
+        began = sign.since if (sign := observed.signals.get(observed.symptom.client[0])) else None
+        return began, began
     # A mean has no start, and the worst interval need not be the first that fell short.
     signs = [
         observed.signals.get("intervals_below_offer_ratio" if "achieved_rate" in name else name)

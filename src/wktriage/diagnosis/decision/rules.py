@@ -14,6 +14,7 @@ from dataclasses import replace
 from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.diagnosis.decision.causes import State
 from wktriage.diagnosis.decision.drilldown import UNEXPLAINED, Diagnosis, Observations
+from wktriage.diagnosis.decision.symptom import CAPACITY, DELIVERIES, FAILED_SENDS
 from wktriage.diagnosis.findings.finding import Finding, Proof
 
 Exclusion = Callable[[Observations, State], bool]
@@ -38,15 +39,30 @@ def consequence_of_code(observed: Observations, cause: State) -> bool:
     return cause.cause.entry.consequence and bool(observed.suspects)
 
 
-EXCLUSIONS: Sequence[Exclusion] = (other_symptom, began_late, consequence_of_code)
+def consequence_of_outage(observed: Observations, cause: State) -> bool:
+    """The verifying client missed messages, but an overload or a known failure explains that."""
+    if cause.cause.kind != "anomaly" or not cause.cause.entry.consequence:
+        return False
+    others = (other for other in observed.holding if other.disrupts_clients)
+    overloaded = observed.symptom.kind in (CAPACITY, DELIVERIES, FAILED_SENDS)
+    return overloaded or any(map(observed.category, others))
+
+
+EXCLUSIONS: Sequence[Exclusion] = (
+    other_symptom,
+    began_late,
+    consequence_of_code,
+    consequence_of_outage,
+)
 
 
 def recorded_cause(observed: Observations, causes: Sequence[State]) -> Diagnosis | None:
-    """An invalid run, a limit or an event was recorded, which counts more than any measurement.
+    """An invalid run, anomaly, limit or event was recorded, which outweighs any measurement.
 
     If a node crashed, the line that panicked is named, too.
     """
-    cause = next((c for c in causes if c.cause.kind in ("run", "client", "event", "limit")), None)
+    recorded = ("run", "anomaly", "recovery", "client", "event", "limit")
+    cause = next((c for c in causes if c.cause.kind in recorded), None)
     if cause is None:
         return None
     crashed = cause.component in ("node_process", "stack")

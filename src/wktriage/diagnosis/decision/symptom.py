@@ -23,6 +23,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, Final, Literal
 
+from wktriage.bundle.client_events import HISTORY
 from wktriage.bundle.readers.gate import LATENCY_CRITERIA
 from wktriage.bundle.readers.jsonl import exact_sum
 from wktriage.core.model import SignalSet, Tri
@@ -32,6 +33,7 @@ from wktriage.diagnosis.predicates import kleene_and, kleene_or
 from wktriage.diagnosis.signals.accounting import LATE_SECONDS
 from wktriage.diagnosis.signals.deliveries import LOST, REPEATED, UNROUTED
 from wktriage.diagnosis.signals.presence import STRAY_SHARE
+from wktriage.diagnosis.signals.verification import ANOMALIES, OVER_LIMIT, has_history
 
 SENDACK_TIMEOUT_S = 5.0
 """How long a failed message counts as in flight, in seconds: the simulator's timeout for a sendack
@@ -48,6 +50,8 @@ SymptomKind = Literal[
     "capacity",
     "deliveries",
     "miscounted_deliveries",
+    "anomaly",
+    "recovery",
     "none",
     "unknown",
     "no_impact",
@@ -59,6 +63,10 @@ DELIVERIES: Final = "deliveries"
 """Sends meet their criteria, but the servers deliver them late."""
 MISCOUNTED: Final = "miscounted_deliveries"
 """Sends meet their criteria and deliveries are in time, but some are lost or repeated."""
+ANOMALY: Final = "anomaly"
+"""The load meets its criteria, but the verifying client found an anomaly."""
+RECOVERY: Final = "recovery"
+"""The cluster did not recover from a requested fault within the limit."""
 NO_IMPACT: Final = "no_impact"
 """The criteria are met, so a cause that holds had no effect on them (yet)."""
 ANY: Final = "any"
@@ -113,6 +121,7 @@ class Symptom:
     failed_receives or capacity accounts for most of the symptom. ``signs`` are the signals with a
     missed criterion. ``at_gateways`` means that there is no simulator: only the gateways' view of
     the clients is known. ``deliveries`` are the signals that miss :func:`delivery_criteria`.
+    ``client`` are the signals that miss :func:`client_criteria`.
     """
 
     criteria: Tri
@@ -124,26 +133,30 @@ class Symptom:
     since_not_before: str | None = None
     at_gateways: bool = False
     deliveries: tuple[str, ...] = ()
+    client: tuple[str, ...] = ()
 
     @property
     def kind(self) -> SymptomKind:
         """The main kind of symptom; ``unknown`` if none is known to dominate.
 
-        If the scenario's criteria are met, it is that of late or miscounted deliveries, or
-        ``none``.
+        If the scenario's criteria are met, it is that of late or miscounted deliveries, that of
+        the verifying client, or ``none``.
         """
         if self.criteria is Tri.YES:
             if MISCOUNTS.intersection(self.deliveries) and "delivery_delay" not in self.deliveries:
                 return MISCOUNTED
+            if self.client and not self.deliveries:
+                return ANOMALY if set(self.client).intersection(ANOMALIES) else RECOVERY
             return DELIVERIES if self.deliveries else "none"
-        return next((name for name, tri in self.dominant.items() if tri is Tri.YES), "unknown")
+        otherwise: SymptomKind = ANOMALY if any(map(_is_of_client, self.signs)) else "unknown"
+        return next((name for name, tri in self.dominant.items() if tri is Tri.YES), otherwise)
 
     def as_dict(self) -> Impact:
         """Return the ``symptom`` part of verdict.json."""
         return {
             "kind": self.kind,
             "missed": [kind for kind, tri in self.missed.items() if tri is Tri.YES],
-            "signs": [*self.signs, *self.deliveries],
+            "signs": [*self.signs, *self.deliveries, *self.client],
             "shares": dict(self.shares),
             "since": self.since,
             "since_not_before": self.since_not_before,
@@ -151,7 +164,14 @@ class Symptom:
 
 
 def find_symptom(signal_set: SignalSet, success: Mapping[str, Any]) -> Symptom:
-    """Return the symptom of a run, according to a scenario's success criteria."""
+    """Return the symptom of a run, according to a scenario's success criteria.
+
+    A requested fault is expected to disturb the load, so only :func:`client_criteria` apply then.
+    """
+    client = _signs(client_criteria(signal_set, success), signal_set)
+    if signal_set.value("fault_took_effect"):
+        unaffected = dict.fromkeys((FAILED_SENDS, FAILED_RECEIVES, NOT_SENT, SLOW), Tri.NO)
+        return Symptom(Tri.YES, unaffected, {}, {}, client=client)
     missed = {
         kind: _missed(kind, success, signal_set)
         for kind in (FAILED_SENDS, FAILED_RECEIVES, NOT_SENT, SLOW)
@@ -176,7 +196,32 @@ def find_symptom(signal_set: SignalSet, success: Mapping[str, Any]) -> Symptom:
         dated.since_not_before if dated else None,
         at_gateways,
         _signs(delivery_criteria(signal_set), signal_set),
+        client,
     )
+
+
+def all_criteria(signal_set: SignalSet, success: Mapping[str, Any]) -> dict[str, Any]:
+    """Return all criteria that apply to a run, given those of its scenario."""
+    of_client = client_criteria(signal_set, success)
+    if signal_set.value("fault_took_effect"):
+        return of_client
+    return {"all": [success, delivery_criteria(signal_set), of_client]}
+
+
+def client_criteria(signal_set: SignalSet, success: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the criteria for the verifying client's history; there are none without a history.
+
+    After a fault, they include the scenario's own criteria on signals of the client.
+    """
+    if not has_history(signal_set):
+        return {"all": []}
+    criteria: list[Mapping[str, Any]] = [
+        {"signal": name, "op": "==", "value": 0} for name in ANOMALIES
+    ]
+    if signal_set.value("fault_took_effect"):
+        criteria.append({"signal": OVER_LIMIT, "op": "==", "value": 0})
+        criteria += (leaf for leaf in _leaves(success) if _is_of_client(leaf["signal"]))
+    return {"all": criteria}
 
 
 def delivery_criteria(signal_set: SignalSet) -> dict[str, Any]:
@@ -188,6 +233,10 @@ def delivery_criteria(signal_set: SignalSet) -> dict[str, Any]:
         return {"all": [*_DELIVERY_CRITERIA]}
     simulated = signal_set.value("verify_recv_on") is not None and signal_set.value("workload_ran")
     return {"all": [*_DELIVERY_CRITERIA, _ALL_ROUTED, *([_ANY_RECEIVER] if simulated else [])]}
+
+
+def _is_of_client(signal: str) -> bool:
+    return bool(signals.catalogue()[signal]["source"] == HISTORY)
 
 
 def _leaves(tree: Mapping[str, Any]) -> Iterator[Mapping[str, Any]]:

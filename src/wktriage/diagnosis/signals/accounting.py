@@ -75,7 +75,8 @@ class Traffic(NamedTuple):
 
     A group has ``members``, of whom ``online`` are connected. ``seats`` is the number of receivers
     of all channels together. ``sent_rate`` is what the load generator measured; it is only given if
-    the times of the scrapes are unknown.
+    the times of the scrapes are unknown. If groups differ in size, ``members`` and ``online`` are
+    means over the messages, and ``largest_group`` has the most members that are online.
     """
 
     users: float
@@ -85,6 +86,7 @@ class Traffic(NamedTuple):
     online: float
     seats: float = inf
     sent_rate: float | None = None
+    largest_group: float = 0.0
 
     @property
     def rate(self) -> float:
@@ -283,7 +285,8 @@ class Balance:
 
     @property
     def _largest_fanout(self) -> float:
-        groups = self.traffic.online - 1 if self.traffic and self.traffic.group_rate else 0.0
+        load = self.traffic
+        groups = max(load.online, load.largest_group) - 1 if load and load.group_rate else 0.0
         return max(self._fanout, groups)
 
     @cached_property

@@ -1171,6 +1171,189 @@ signals:
     source: logs/
     lines: [delivery.plan_incomplete]
 
+  # the verifying client
+  - name: lost_messages
+    title: lost acknowledged messages
+    unit: "count"
+    scope: cluster
+    meaning: >-
+      Acknowledged messages that no node returns, although a later message of the channel can be read
+    source: client/history.jsonl
+  - name: messages_stored_twice
+    title: messages stored twice
+    unit: "count"
+    scope: cluster
+    meaning: >-
+      Messages that one read of a channel returns more than once
+    source: client/history.jsonl
+  - name: divergent_messages
+    title: messages on which the nodes disagree
+    unit: "count"
+    scope: cluster
+    meaning: >-
+      Messages that differ between the final reads of a channel from two nodes
+    source: client/history.jsonl
+  - name: sequence_conflicts
+    title: conflicting sequence numbers
+    unit: "count"
+    scope: cluster
+    meaning: >-
+      Messages that share a sequence number with another message, or that were reported with two numbers
+    source: client/history.jsonl
+  - name: wrong_receivers
+    title: deliveries to the wrong receiver
+    unit: "count"
+    scope: cluster
+    meaning: >-
+      Deliveries to users who never were members of the channel, and messages stored in another channel
+    source: client/history.jsonl
+  - name: wrong_payloads
+    title: wrong payloads
+    unit: "count"
+    scope: cluster
+    meaning: >-
+      Deliveries and stored messages whose payload, sender or channel is not what was sent
+    source: client/history.jsonl
+  - name: membership_violations
+    title: deliveries that ignore a membership change
+    unit: "count"
+    scope: cluster
+    meaning: >-
+      Deliveries to removed members, and deliveries that new members did not get, after the change had completed
+    source: client/history.jsonl
+  - name: reordered_messages
+    title: messages out of order
+    unit: "count"
+    scope: cluster
+    meaning: >-
+      Deliveries, stored messages and acknowledgements that are not in the order of their channel, except for live
+      deliveries during a fault
+    source: client/history.jsonl
+  - name: duplicate_deliveries
+    title: duplicate deliveries at the client
+    unit: "count"
+    scope: cluster
+    meaning: >-
+      Deliveries of a message that the connection had received already, except during a fault
+    source: client/history.jsonl
+  - name: missing_deliveries
+    title: missing deliveries at the client
+    unit: "count"
+    scope: cluster
+    meaning: >-
+      Acknowledged messages that never reached a member who stayed connected, except during a fault
+    source: client/history.jsonl
+  - name: unacknowledged_sends
+    title: unacknowledged sends of the client
+    unit: "count"
+    scope: cluster
+    meaning: >-
+      Messages of the verifying client that were not acknowledged despite retries, except during a fault
+    source: client/history.jsonl
+  - name: stale_reads
+    title: stale reads
+    unit: "count"
+    scope: cluster
+    meaning: >-
+      Acknowledged messages that a read of the history missed, but that appeared later
+    source: client/history.jsonl
+
+  # a requested fault
+  - name: fault_took_effect
+    title: a fault that took effect
+    unit: "bool"
+    scope: cluster
+    meaning: >-
+      Every injection of the requested fault was observed to work
+    source: client/faults.jsonl
+  - name: fault_problem
+    title: problem with the fault
+    unit: "string"
+    scope: cluster
+    meaning: >-
+      Why the requested fault could not be injected or healed, or none
+    source: client/faults.jsonl
+  - name: node_stopped_by_fault
+    title: a node that the fault stopped
+    unit: "bool"
+    scope: node
+    meaning: >-
+      The requested fault ended the process of this node
+    source: client/faults.jsonl
+  - name: send_recovery_seconds
+    title: recovery time of sends
+    unit: "s"
+    scope: cluster
+    meaning: >-
+      Time from the start of the fault until the slowest channel's sends were acknowledged in time again; unknown if a
+      channel did not recover
+    source: client/history.jsonl
+  - name: delivery_recovery_seconds
+    title: recovery time of deliveries
+    unit: "s"
+    scope: cluster
+    meaning: >-
+      Time from the start of the fault until the slowest channel's messages reached all connected members in time
+      again; unknown if a channel did not recover
+    source: client/history.jsonl
+  - name: send_share_of_recovery
+    title: share of the outage in which sends failed
+    unit: "share"
+    scope: cluster
+    meaning: >-
+      The longest outage of sends, divided by the longest outage of sends or deliveries
+    source: client/history.jsonl
+  - name: unrecovered_channels
+    title: channels that did not recover
+    unit: "count"
+    scope: cluster
+    meaning: >-
+      Channels whose sends and deliveries were not stable at the end of the run
+    source: client/history.jsonl
+  - name: channels_over_recovery_limit
+    title: channels over the recovery limit
+    unit: "count"
+    scope: cluster
+    meaning: >-
+      Channels whose sends or deliveries had not recovered within the limit
+    source: client/history.jsonl
+  - name: affected_channels
+    title: channels affected by the fault
+    unit: "count"
+    scope: cluster
+    meaning: >-
+      Channels with a late or failed send or delivery between the fault and the recovery
+    source: client/history.jsonl
+  - name: affected_users
+    title: users affected by the fault
+    unit: "count"
+    scope: cluster
+    meaning: >-
+      Users with a late or failed send or delivery between the fault and the recovery
+    source: client/history.jsonl
+  - name: sends_late_in_fault
+    title: late or failed sends during the fault
+    unit: "count"
+    scope: cluster
+    meaning: >-
+      Sends that were not acknowledged in time between the fault and the recovery
+    source: client/history.jsonl
+  - name: deliveries_missed_in_fault
+    title: deliveries missed during the fault
+    unit: "count"
+    scope: cluster
+    meaning: >-
+      Live deliveries that connected users never received between the fault and the recovery
+    source: client/history.jsonl
+  - name: leader_unreachable_logged
+    title: logged sends to an unreachable leader
+    unit: "count"
+    scope: both
+    meaning: >-
+      Log lines in the window about a request that was routed to a leader which could not be dialed; cluster: sum
+    source: logs/
+    lines: [leader unreachable]
+
   # cold start
   - name: channel_metadata_created
     title: channels created in the window

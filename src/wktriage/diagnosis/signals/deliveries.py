@@ -16,7 +16,7 @@ from wktriage.core.durations import parse_rate
 from wktriage.core.model import Citation
 from wktriage.core.times import parse_time
 from wktriage.diagnosis.document import DeliveryStep
-from wktriage.diagnosis.signals import presence
+from wktriage.diagnosis.signals import client_load, presence
 from wktriage.diagnosis.signals.accounting import (
     UNEVEN_USERS_FACTOR,
     Delays,
@@ -127,7 +127,7 @@ def _counts_of_node(ctx: Context, node: str) -> list[NodeCounts]:
     counts = [read_counts(t, scrape, scrapes.missing(node)) for t, scrape in timed if scrape]
     if ctx.bundle.scraped_once and counts:
         return [NodeCounts(start, {**counts[0].values, **dict.fromkeys(COUNTERS, 0.0)}), *counts]
-    return counts
+    return client_load.without_retries(counts, node, ctx.bundle)
 
 
 def _traffic(ctx: Context) -> Traffic | None:
@@ -150,7 +150,9 @@ def _traffic(ctx: Context) -> Traffic | None:
     traffic = Traffic(users, person_rate, group_rate, members, online, seats, sent_rate)
     plausible = users > 0 and 0 < traffic.rate < 1e9 and 2 <= online <= members < 1e9
     # How wkbench rounds a fraction of a member is its own affair.
-    return traffic if plausible and round(online, 6).is_integer() else None
+    if not (plausible and round(online, 6).is_integer()):
+        return None
+    return client_load.added_to(traffic, ctx.bundle)
 
 
 def cite_counts(bundle: Bundle, cut: Cut, name: str, node: str | None = None) -> list[Citation]:

@@ -15,6 +15,7 @@ from wktriage.bundle.readers.usage import SIM, UsageSample
 from wktriage.core.model import Citation
 from wktriage.core.times import parse_time
 from wktriage.core.yaml_files import parse_evidence
+from wktriage.diagnosis.signals import client_load
 from wktriage.diagnosis.signals.context import (
     MISSING,
     Context,
@@ -195,7 +196,9 @@ def _written(ctx: Context, node: str) -> Found:
     """Return the bytes that a node wrote to disk per sent message."""
     inside = _samples(ctx, node, "io_write_bytes")
     grown = sum(max(0.0, b - a) for a, b in pairwise(s.counters["io_write_bytes"] for s in inside))
-    written = ratio(grown, ctx.number("messages_sent")) if len(inside) > 1 else None
+    sent = ctx.number("messages_sent")
+    messages = sent and sent + len(client_load.messages_in_window(ctx.bundle))
+    written = ratio(grown, messages) if len(inside) > 1 else None
     return Seen(written, [*ctx.cite_usage(node, inside), *ctx.cites("messages_sent")])
 
 

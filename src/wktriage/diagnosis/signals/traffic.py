@@ -15,6 +15,7 @@ from wktriage.core.model import Citation
 from wktriage.diagnosis.signals import client
 from wktriage.diagnosis.signals.context import Context, Found, Seen, of_run, ratio, within
 from wktriage.diagnosis.signals.deliveries import LOST, REPEATED
+from wktriage.diagnosis.signals.verification import ANOMALIES, OVER_LIMIT
 from wktriage.diagnosis.text import clean
 from wktriage.request.workload import STATUS_NAMES
 
@@ -352,7 +353,15 @@ def _timing(ctx: Context) -> Found:
 
 @of_run("run_failed", why="the errors or the rates are unknown")
 def _run_failed(ctx: Context) -> Found:
-    """A run failed if there was an error or a miscount, or under 90 % of the offer was sent."""
+    """A run failed if there was an error or a miscount, or under 90 % of the offer was sent.
+
+    It also failed with an anomaly. After a requested fault, only the verifying client decides.
+    """
+    of_client = {name: ctx.number(name) for name in (*ANOMALIES, OVER_LIMIT)}
+    if missed := [name for name, count in of_client.items() if count]:
+        return Seen(True, ctx.cites(missed[0]))
+    if ctx.value("fault_took_effect"):
+        return Seen(None if None in of_client.values() else False, ctx.cites(OVER_LIMIT))
     if ctx.value("workload_ran") is False:
         return Seen(True, ctx.cites("workload_ran"))
     for name in (*ERRORS, "errors_before_window", LOST, REPEATED):

@@ -19,7 +19,7 @@ from wktriage.core import categories
 from wktriage.core.times import iso
 from wktriage.diagnosis.document import Verdict
 from wktriage.report import rendering
-from wktriage.report.html import evidence, flames, node_timeline, plots, waterfall
+from wktriage.report.html import evidence, flames, node_timeline, plots, send_chart, waterfall
 from wktriage.report.html.cited_lines import CitedLines
 from wktriage.report.source import NO_SOURCE, SourceCode
 from wktriage.report.text import breakdown, changes, critical_path, screen, verdict_text
@@ -94,6 +94,8 @@ def render(
         changes=changes,
         critical_path=critical_path,
         waterfalls=lambda: waterfall.read(bundle, verdict, reference),
+        send_chart=lambda: send_chart.read(bundle),
+        send_outcomes=send_chart.OUTCOMES,
         screen=screen,
         meaning=categories.MEANINGS.get(verdict["category"], ""),
         cases=cases,

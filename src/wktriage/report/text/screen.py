@@ -37,6 +37,7 @@ changing the answer, make it longer."""
 _STATES = {HEALTHY: "HEALTHY", ABSTAIN: "INCONCLUSIVE", "baseline_health": "NOT READY"}
 _SYMPTOMS = {
     **dict.fromkeys(("failed_sends", "failed_receives", "miscounted_deliveries"), "FAILING"),
+    **dict.fromkeys(("anomaly", "recovery"), "FAILING"),
     **dict.fromkeys(("capacity", "deliveries"), "SLOW"),
 }
 _IN_CODE = {"panic": "CRASH", "heap_leak": "LEAK", "goroutine_leak": "LEAK"}
@@ -109,6 +110,7 @@ def verdict_rows(
     ranked: list[tuple[int, Sequence[Row]]] = [
         (0, [("TAMPERED", "; ".join(verdict_text.tampered(verdict)))]),
         (0, _answer(verdict)),
+        *_client(verdict),
         (2, [("changed", verdict["findings"][0]["text"])] if changed else []),
         (0 if "gate" in verdict else 2, _source(source)),
         (0, verdict_text.gate_rows(verdict)),
@@ -148,6 +150,33 @@ def verdict_rows(
     return rows(kept)
 
 
+def _client(verdict: Verdict) -> list[tuple[int, Sequence[Row]]]:
+    """Return the rows about the verifying client, each with its rank."""
+    if (client := verdict.get("client")) is None:
+        return []
+    cause = queries.known_cause(verdict)
+    main = [a for a in client["anomalies"] if cause and a["kind"] == cause["element"]]
+    others = [a["text"] for a in client["anomalies"] if a["fails_run"] and a not in main]
+    findings = [a["text"] for a in client["anomalies"] if not a["fails_run"]]
+    ranked: list[tuple[int, Sequence[Row]]] = [
+        (1, [("example", anomaly["example"]) for anomaly in main]),
+        (2 if main else 0, _first("also", others)),
+    ]
+    is_loss = any(anomaly["kind"] == "lost_messages" for anomaly in main)
+    durability: Row = ("data", "" if is_loss else client["durability"])
+    if fault := client["fault"]:
+        recovery = "" if fault["recovery"] == verdict["headline"] else fault["recovery"]
+        ranked += [
+            (2, [("fault", recovery)]),
+            (0, [durability]),
+            (3 if recovery else 0, [("impact", fault["impact"])]),
+            (5 if recovery else 1, [("cause", fault["explanation"])]),
+        ]
+    elif verdict["category"] == HEALTHY:
+        ranked.append((2, [durability]))
+    return [*ranked, (1 if verdict["category"] == HEALTHY else 5, _first("finding", findings))]
+
+
 def _asks_where(verdict: Verdict) -> bool:
     """Return whether a run is slow for no known cause, and has no reference that says more."""
     slow = _SYMPTOMS.get(verdict["symptom"]["kind"]) == "SLOW"
@@ -184,6 +213,7 @@ def _answer(verdict: Verdict) -> list[Row]:
     state = (
         _STATES.get(category)
         or _IN_CODE.get(place["kind"] if place else "")
+        or ("FAILING" if queries.decided_by_client(verdict) else "")
         or _SYMPTOMS.get(verdict["symptom"]["kind"], "PROBLEM")
     )
     if replay := verdict["replay_of"]:
@@ -199,7 +229,7 @@ def _answer(verdict: Verdict) -> list[Row]:
         failed = any(kind.startswith("failed") for kind in verdict["symptom"]["missed"])
         state = "FAILING" if failed and state == "SLOW" else state
         return [(None, f"{state}  {verdict['gate']['criteria']}"), _gate_cause(verdict, headline)]
-    if category == ABSTAIN:
+    if category == ABSTAIN or queries.decided_by_client(verdict):
         return [(None, f"{state}  {headline}")]
     if category == HEALTHY:
         for finding in verdict["findings"]:

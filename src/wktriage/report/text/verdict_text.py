@@ -13,7 +13,7 @@ from wktriage.diagnosis.document import NextExperiment, Verdict
 from wktriage.diagnosis.findings.finding import LEAKS
 from wktriage.diagnosis.text import LIKELY, confidence_word, counted
 from wktriage.report.text import changes
-from wktriage.verdict.queries import by_position, cause, is_pasted, signal
+from wktriage.verdict.queries import by_position, cause, decided_by_client, is_pasted, signal
 from wktriage.verdict.wording.templates import say
 
 FAMILIES_SHOWN = 4
@@ -70,6 +70,10 @@ def percent(share: float | None) -> str:
 
 def impact(verdict: Verdict) -> str:
     """Return the impact on users as shares of the messages; "none" only if that was measured."""
+    if (client := verdict.get("client")) and decided_by_client(verdict):
+        if client["fault"]:
+            return client["fault"]["impact"]
+        return next((a["text"] for a in client["anomalies"] if a["fails_run"]), "failed sends")
     symptom = verdict["symptom"]
     shares = {kind: share for kind, share in symptom["shares"].items() if share is not None}
     parts = []
@@ -168,10 +172,12 @@ def since(verdict: Verdict) -> str:
 
 
 def how_sure(verdict: Verdict) -> str:
-    """Return the word for a verdict's confidence. An event that was recorded is certain."""
+    """Return the word for a verdict's confidence. A recorded event or anomaly is certain."""
     kinds = [each["kind"] for each in verdict["causes"] if each["result"] == "cause"]
     word = confidence_word(verdict["confidence"])
-    return CERTAIN if kinds == ["event"] and verdict["confidence"] >= LIKELY else word
+    return (
+        CERTAIN if kinds in (["event"], ["anomaly"]) and verdict["confidence"] >= LIKELY else word
+    )
 
 
 def next_step(

@@ -16,6 +16,7 @@ from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.core.model import Citation, SignalSet, Tri
 from wktriage.core.unwrap import unwrap
 from wktriage.diagnosis import signals
+from wktriage.diagnosis.client_document import ClientResult
 from wktriage.diagnosis.decision import causes
 from wktriage.diagnosis.decision.breakdown import Breakdown
 from wktriage.diagnosis.decision.causes import Clause, State
@@ -23,6 +24,7 @@ from wktriage.diagnosis.decision.checks import Gap
 from wktriage.diagnosis.decision.drilldown import DELIVERY, TITLES, Diagnosis, Hop
 from wktriage.diagnosis.decision.result import BASELINE, Decision
 from wktriage.diagnosis.decision.symptom import (
+    RECOVERY,
     Symptom,
 )
 from wktriage.diagnosis.document import (
@@ -40,7 +42,7 @@ from wktriage.diagnosis.findings.finding import WAITS, named
 from wktriage.diagnosis.findings.ranking import first_of, is_worth_fixing, stands_out
 from wktriage.diagnosis.text import clean
 from wktriage.request import knobs
-from wktriage.verdict.wording import deliveries, findings
+from wktriage.verdict.wording import client, deliveries, findings
 from wktriage.verdict.wording.evidence_summary import evidence_lines
 from wktriage.verdict.wording.sentences import Sentence, SentenceContext, explanations, stated_value
 from wktriage.verdict.wording.templates import lacking, say, variable_names
@@ -88,17 +90,54 @@ class Wording(NamedTuple):
 def answer(decision: Decision, proposed: NextExperiment, criteria: Sequence[Criterion]) -> Wording:
     """Return what is said about a run with these success criteria."""
     missed = [row for row in criteria if row["met"] is False]
+    result, headline = client_result(decision), _headline(decision)
+    fault, diagnosis = result and result["fault"], decision.diagnosis
+    recovered = fault and diagnosis.category == HEALTHY
+    reasons = [] if recovered else _reasons(decision, missed)
+    reasons += _client_reasons(decision, result)
+    if not fault:
+        reasons += _delivery_reasons(decision)
+        reasons += _worth_a_look(decision)
+        reasons += _growing(decision.observed.signals)
+    elif recovered or (diagnosis.cause and diagnosis.cause is _cause_of_delay(decision)):
+        headline = fault["recovery"]
     return Wording(
-        _headline(decision),
-        [
-            *_reasons(decision, missed),
-            *_delivery_reasons(decision),
-            *_worth_a_look(decision),
-            *_growing(decision.observed.signals),
-        ],
+        headline,
+        reasons,
         {**proposed, "action": _step_of_baseline(decision) or proposed["action"]},
         evidence_lines(decision.bundle, decision.observed.signals, decision.listed),
     )
+
+
+def client_result(decision: Decision) -> ClientResult | None:
+    """Return what the verifying client observed, or None without a usable history."""
+    signal_set = decision.observed.signals
+    delay = _cause_of_delay(decision)
+    why = _message(delay, signal_set)[0].text if delay else ""
+    return client.document(decision.bundle, signal_set, why)
+
+
+def _cause_of_delay(decision: Decision) -> State | None:
+    """Return what explains the recovery time after a fault, even if that is within its limit."""
+    return next((s for s in decision.observed.holding if RECOVERY in s.cause.entry.category), None)
+
+
+def _client_reasons(decision: Decision, result: ClientResult | None) -> list[Reason]:
+    """Return the anomalies with their examples, and the response to a requested fault."""
+    if result is None:
+        return []
+    signal_set = decision.observed.signals
+    stated = [
+        Reason(rule="anomaly", text=f"{a['text']} {a['example']}", citations=a["citations"])
+        for a in result["anomalies"]
+        if a["fails_run"]
+    ]
+    if (fault := result["fault"]) and (affected := signal_set.get("affected_channels")):
+        texts = (result["durability"], fault["impact"])
+        stated.append(_reason("fault", [Sentence(text, affected.citations) for text in texts]))
+    if (delay := _cause_of_delay(decision)) and delay is not decision.diagnosis.cause:
+        stated.append(_reason(delay.element, _message(delay, signal_set), delay.citations))
+    return stated
 
 
 def step_context(decision: Decision) -> SentenceContext:

@@ -54,6 +54,8 @@ problems:
   too_few: Messages are late or fewer than offered, although the servers answer in time.
   deliveries: Sends succeed, but their deliveries are late or unacknowledged.
   miscounted_deliveries: Sends succeed, but deliveries are lost or repeated.
+  anomaly: The verifying client found an anomaly.
+  recovery: The cluster did not recover from the fault in time.
   unknown: A success criterion is missed.
 
 # What serves each slow stage.

@@ -27,6 +27,7 @@ FILES = (
     "gate.yml",
     "scrapes.yml",
     "deliveries.yml",
+    "client.yml",
     "advice.yml",
     "evidence.yml",
     "verdict_text.yml",
