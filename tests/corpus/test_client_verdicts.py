@@ -91,7 +91,10 @@ def judged(root: Path) -> Verdict:
 def test_the_recovery_decides_a_run_with_a_fault(
     tmp_path: Path, outage_end: int, limit: int, category: str, flaw: str | None
 ) -> None:
-    root, cluster = incidents.copied("paused-node", tmp_path / "run"), Cluster(outage=(9, outage_end))
+    root, cluster = (
+        incidents.copied("paused-node", tmp_path / "run"),
+        Cluster(outage=(9, outage_end)),
+    )
     write(root, cluster.events(), ev.Plan("pause", limit), cluster.steps())
     verdict = judged(root)
     found = flaws.worst_flaw(verdict)
@@ -124,4 +127,7 @@ def test_an_anomaly_cites_its_events_and_the_report_escapes_them(tmp_path: Path)
     assert "{{ 6 * 7 }}" in anomaly["example"]
     html = page.render(Bundle.open(root), verdict)
     assert "<marquee>" not in html
-    assert (html.count('<rect class="send-anomaly"'), html.count('<rect class="send-ok"')) == (1, 59)
+    assert (html.count('<rect class="send-anomaly"'), html.count('<rect class="send-ok"')) == (
+        1,
+        59,
+    )

@@ -64,6 +64,7 @@ _EVIDENCE = re.compile(
     r"|traces/node\d+\.trace"
     r"|gate/(?:(?:report|logs|evidence|metrics)/)?[a-z][a-z0-9.-]*"
     r"|counts/node\d+\.jsonl"
+    r"|client/(?:plan\.json|history\.jsonl|faults\.jsonl)"
     r"|logs/(?:compose|app|error|warn|debug)/[A-Za-z0-9][A-Za-z0-9._-]*\.log"
     r")(?:\.err)?"
 )

@@ -39,7 +39,7 @@ _CRASHES = (
 )
 _FAILING = ("send_path", "cold_start", "online_churn")
 _LOST = MISCOUNTS | {"deliveries_unacknowledged_ratio"}
-_CHECKS = ("run", "sends", "deliveries", "connections", "counters", "logs")
+_CHECKS = ("run", "client", "sends", "deliveries", "connections", "counters", "logs")
 """Without one of these checks, a crash, an error or a lost delivery may have gone unseen."""
 
 

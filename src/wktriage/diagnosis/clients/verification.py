@@ -74,6 +74,16 @@ class Verification:
             for node in sorted(running - {read.node for read in channel.final_reads})
         ]
 
+    @property
+    def exercised_membership_change(self) -> bool:
+        """Whether a delivery was expected for a user who had been added to a group."""
+        return any(
+            receiver.user not in channel.first_members
+            for channel in self.history.channels.values()
+            for message in channel.messages
+            for receiver, _ in message.expected
+        )
+
     def time_of(self, violation: Violation) -> float:
         """Return when the message of a violation was sent, or else when it was observed."""
         message = self.history.messages.get(violation.message)

@@ -15,16 +15,18 @@ from typing import Any, NamedTuple
 from wktriage.bundle import fingerprint, profiles
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.profiles import Source
-from wktriage.bundle.readers import gate, status
+from wktriage.bundle.readers import client_history, gate, status
 from wktriage.core.json_files import parse_object
 from wktriage.core.model import SignalSet
 from wktriage.core.times import parse_time
+from wktriage.diagnosis.clients.verification import verify
 from wktriage.diagnosis.decision import consistency, requirements
 from wktriage.diagnosis.detectors import leaks
 from wktriage.diagnosis.document import Check
 from wktriage.diagnosis.signals import families, metrics
 from wktriage.diagnosis.signals.deliveries import read_deliveries
 from wktriage.diagnosis.signals.metrics import Metrics
+from wktriage.diagnosis.signals.verification import OVER_LIMIT
 
 SENDS = (metrics.SENDACKS, metrics.SEND, metrics.DISPATCH_WAIT)
 DELIVERIES = (metrics.DELIVERY, metrics.DELIVERY_QUEUE, metrics.DELIVERED, metrics.UNACKNOWLEDGED)
@@ -105,6 +107,11 @@ def _run_checks(evidence: _Evidence) -> dict[Check, list[Gap]]:
 
     if run := gate.read(bundle):
         results["gate_files"] = [Gap("gate_files", why, may_hide=True) for why in _unusable(run)]
+    of_run("client", _unverified(bundle, evidence.signal_set))
+    if requirements.kind_of(bundle) == "fault":
+        of_run("run", evidence.record(), may_hide=True)
+        of_nodes("logs", evidence.node_log, may_hide=False)
+        return results
     of_run("run", evidence.failed_by_own_account())
     of_run("run", evidence.record(), may_hide=True)
     of_run("sends", evidence.clients(), may_hide=True)
@@ -138,6 +145,28 @@ def _run_checks(evidence: _Evidence) -> dict[Check, list[Gap]]:
     of_run("logs", evidence.logs(), may_hide=True)
     of_nodes("logs", evidence.node_log, may_hide=False)
     return results
+
+
+def _unverified(bundle: Bundle, signal_set: SignalSet) -> Lack | None:
+    """Return why the verifying client's history does not allow all of its checks."""
+    if not client_history.was_requested(bundle):
+        return None
+    if isinstance(result := verify(bundle), str):
+        return Lack("history_unusable", detail=result)
+    channels = result.history.channels
+    if unread := result.unread(bundle.nodes):
+        name, node = unread[0]
+        errors = (read.error for read in reversed(channels[name].reads) if read.node == node)
+        return Lack("history_unread", [node], len(unread), detail=next(errors, None) or "")
+    if result.unverified:
+        return Lack("messages_unverified", have=len(result.unverified))
+    if not channels or not all(any(m.expected for m in c.messages) for c in channels.values()):
+        return Lack("no_expected_delivery")
+    if result.plan.membership_changes and not result.exercised_membership_change:
+        return Lack("no_membership_change")
+    if signal_set.value("fault_took_effect") and signal_set.value(OVER_LIMIT) is None:
+        return Lack("recovery_unfinished")
+    return None
 
 
 def _unusable(run: gate.GateRun) -> list[Lack]:

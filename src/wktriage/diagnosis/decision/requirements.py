@@ -12,10 +12,13 @@ from typing import Literal
 
 from wktriage.bundle import foreign, layout
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.readers import gate
+from wktriage.bundle.readers import client_history, gate
+from wktriage.diagnosis.clients.verification import requested_fault
 from wktriage.diagnosis.document import Check
 
-InputKind = Literal["own_stack", "replay", "attached", "script", "benchmark", "gate", "prometheus"]
+InputKind = Literal[
+    "own_stack", "replay", "attached", "script", "benchmark", "gate", "prometheus", "fault"
+]
 """Where the evidence of a run comes from. Standalone files are no run, and are never healthy."""
 
 _ALWAYS: Set[Check] = {"run", "sends", "deliveries", "connections", "counters"}
@@ -33,6 +36,8 @@ REQUIRED: Mapping[InputKind, Set[Check]] = {
     "benchmark": _ALWAYS,
     "gate": {*_ALWAYS, *_LOGS, "gate_files"},
     "prometheus": _ALWAYS,
+    # A requested fault resets counters and interrupts scrapes. The logs show any other crash.
+    "fault": {"run", "client", *_LOGS},
 }
 """The checks that must pass. Any other check is optional: the verdict only lists it as unknown."""
 
@@ -66,6 +71,8 @@ _ONLY_OURS = (*RECORD, "clocks.json", "redaction.json")
 def kind_of(bundle: Bundle) -> InputKind:
     """Return where a run's evidence comes from. A bundle that does not say is our own stack's."""
     hosts = {node.host for node in bundle.topology.nodes}
+    if (fault := requested_fault(bundle)) and fault.took_effect:
+        return "fault"
     if gate.read(bundle):
         return "gate"
     if not any(map(bundle.exists, _ONLY_OURS)):
@@ -81,7 +88,8 @@ def kind_of(bundle: Bundle) -> InputKind:
 
 def required(bundle: Bundle) -> Set[Check]:
     """Return the checks that must pass before this run can be called healthy."""
-    return REQUIRED[kind_of(bundle)]
+    of_client: Set[Check] = {"client"} if client_history.was_requested(bundle) else set()
+    return REQUIRED[kind_of(bundle)] | of_client
 
 
 def forbids_healthy(bundle: Bundle, check: Check, reason: str) -> bool:

@@ -36,6 +36,14 @@ load_unknown: the members of the channels, and who is online, are not known
 users_offline: not all users were connected
 mix_unknown: the number of messages that went to groups is not known exactly enough
 counts_too_coarse: over 5 % of them can be in flight in a window this short, or a counter is missing
+history_unusable: "{{ detail }}"
+history_unread: >-
+  {{ have | counted('final read') }} of the channels failed, the first on {{ names[0] }}
+  {%- if detail %} ({{ detail | clean(100) }}){% endif %}
+messages_unverified: "{{ have | counted('acknowledged message') }} could not be read back"
+no_expected_delivery: in at least one channel, no message was acknowledged while a receiver was connected
+no_membership_change: no message was acknowledged after a successful change of a group's members
+recovery_unfinished: the run ended before the recovery was stable or had missed its limit
 not_profiled: no profiles were requested
 replayed: a replay has only the profiles that were recorded
 no_pprof: the nodes do not serve /debug/pprof to us
@@ -64,6 +72,7 @@ words:
   checks:
     run: how the run was set up and how it ended
     gate_files: all that the gate recorded
+    client: what the clients received
     sends: errors and latency of sends
     deliveries: deliveries
     delivery_steps: whether all deliveries were
