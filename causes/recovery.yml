@@ -9,7 +9,7 @@ causes:
     component: node_process
     node: true
     when: >-
-      node_panics > 0 or node_oom_killed == true
+      node_panics > 0 or seen(node_oom_killed == true)
       or node_stopped_by_fault == false and (node_exited == true or node_exited_after == true or node_restarted == true)
     category: {any: send_path}
     message:

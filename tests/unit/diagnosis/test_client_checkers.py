@@ -17,7 +17,7 @@ from tests.support.recorded import NODES
 
 from wktriage.bundle import client_events as ev
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.readers.client_history import UnusableHistoryError
+from wktriage.bundle.client_history import UnusableHistoryError
 from wktriage.diagnosis.client_document import AnomalyKind
 from wktriage.diagnosis.clients.checkers import CHECKERS
 from wktriage.diagnosis.clients.recovery import is_stable

@@ -9,7 +9,7 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator, Mapping
-from itertools import accumulate, pairwise, permutations
+from itertools import pairwise, permutations
 from math import inf
 from typing import NamedTuple
 
@@ -143,7 +143,7 @@ def wrong_payloads(history: History) -> Iterator[Violation]:
 
 
 def membership_violations(history: History) -> Iterator[Violation]:
-    """Yield the deliveries to removed members, and those that new members never began to get."""
+    """Yield the deliveries to removed members, and those that new members did not get."""
     for delivery in history.deliveries:
         if message := history.messages.get(delivery.message):
             send, receiver = message.send, history.connections[delivery.connection]
@@ -290,7 +290,9 @@ def _numbered_out_of_order(channel: ChannelHistory) -> Iterator[Violation]:
     """Yield the messages with a lower number than one that was acknowledged before their send."""
     acknowledged = [message for message in channel.messages if message.acks]
     acks = sorted((message.acks[0] for message in acknowledged), key=lambda ack: ack.time)
-    highest = list(accumulate(acks, lambda best, ack: ack if ack.seq > best.seq else best))
+    highest: list[Ack] = []
+    for ack in acks:
+        highest.append(highest[-1] if highest and highest[-1].seq > ack.seq else ack)
     for message in acknowledged:
         send, ack = message.send, message.acks[0]
         earlier = bisect_left(acks, send.time, key=lambda each: each.time)
@@ -299,11 +301,17 @@ def _numbered_out_of_order(channel: ChannelHistory) -> Iterator[Violation]:
 
 
 def _undelivered(history: History) -> Iterator[Violation]:
-    """Yield the expected deliveries that never arrived, and tell those of new members apart."""
+    """Yield the expected deliveries that never arrived.
+
+    A miss is blamed on a membership change if the receiver is a new member, and either has received
+    nothing since joining or the message went to a former member.
+    """
     last_served: dict[tuple[str, str], float] = {}
     delay = 0.0
     for message in history.scheduled:
-        send = message.send
+        send, channel = message.send, history.channels[message.send.channel]
+        changed = (user for user in message.received if user in channel.changes)
+        used_old_members = any(not channel.is_member(u, send.time, send.time) for u in changed)
         if arrivals := [delivery.time for _, delivery in message.expected if delivery]:
             delay = max(arrivals) - message.acknowledged_at
         for receiver, delivery in message.expected:
@@ -313,8 +321,9 @@ def _undelivered(history: History) -> Iterator[Violation]:
             # On an overloaded cluster, the last deliveries are still queued when the client ends.
             if message.acknowledged_at + 2 * delay > history.end:
                 continue
-            change = history.channels[send.channel].last_change(receiver.user, send.time)
-            is_new = change and last_served.get((send.channel, receiver.user), 0.0) < change.time
-            example = "new_member" if is_new else "missing"
-            events = (*([change] if change and is_new else []), message.acks[0], receiver)
+            example, change = "missing", channel.last_change(receiver.user, send.time)
+            events: tuple[Event, ...] = (message.acks[0], receiver)
+            served = last_served.get((send.channel, receiver.user), 0.0)
+            if change and (served < change.time or used_old_members):
+                example, events = "new_member", (change, *events)
             yield Violation(example, send.channel, send.message, events, (message,))

@@ -23,7 +23,7 @@ from wktriage.bundle.client_events import (
     Reject,
     Send,
 )
-from wktriage.bundle.readers.client_history import UnusableHistoryError
+from wktriage.bundle.client_history import UnusableHistoryError
 
 MAX_COMPARISONS = 5_000_000
 """Limits the work on a hostile history, in which a few lines can imply millions of deliveries.

@@ -7,10 +7,10 @@ from contextlib import suppress
 from dataclasses import dataclass
 from functools import cached_property
 
+from wktriage.bundle import client_history
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.client_events import HISTORY, Event, FaultEvent, Plan
-from wktriage.bundle.readers import client_history
-from wktriage.bundle.readers.client_history import UnusableHistoryError
+from wktriage.bundle.client_history import UnusableHistoryError
 from wktriage.core.model import Citation
 from wktriage.diagnosis.client_document import AnomalyKind
 from wktriage.diagnosis.clients.checkers import CHECKERS, Violation, unverified_messages

@@ -12,10 +12,10 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, NamedTuple
 
-from wktriage.bundle import fingerprint, profiles
+from wktriage.bundle import client_history, fingerprint, profiles
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.profiles import Source
-from wktriage.bundle.readers import client_history, gate, status
+from wktriage.bundle.readers import gate, status
 from wktriage.core.json_files import parse_object
 from wktriage.core.model import SignalSet
 from wktriage.core.times import parse_time

@@ -10,9 +10,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Set
 from typing import Literal
 
-from wktriage.bundle import foreign, layout
+from wktriage.bundle import client_history, foreign, layout
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.readers import client_history, gate
+from wktriage.bundle.readers import gate
 from wktriage.diagnosis.clients.verification import requested_fault
 from wktriage.diagnosis.document import Check
 

@@ -21,7 +21,7 @@ OUTCOMES = {
 }
 """The legend by CSS class. If several sends share a position, the later entry is drawn."""
 
-POSITIONS = 400
+POSITIONS = 1000
 """The resolution of the time axis, which limits the size of the report for long runs."""
 
 MAX_TICKS = 10

@@ -66,8 +66,8 @@ example_delivered_origin: >-
 example_stored_payload: >-
   {{ node }} returns message {{ message }} of {{ channel }} with a payload that was not sent with it.
 example_removed_member: >-
-  User {{ user }} received message {{ message }} of {{ channel }} {{ (last.time - first.time) | show('s') }} after being
-  removed from the group.
+  User {{ user }} was removed from {{ channel }}, but {{ (last.time - first.time) | show('s') }} later
+  still received message {{ message }}.
 example_new_member: >-
   User {{ user }} had been added to {{ channel }}, but did not receive message {{ message }}.
 example_delivery_order: >-
@@ -82,8 +82,8 @@ example_duplicate: >-
 example_missing: >-
   User {{ user }} stayed connected to {{ node }}, but never received message {{ message }} of {{ channel }}.
 example_stale: >-
-  {{ node }} did not return message {{ message }} of {{ channel }} {{ (last.started - first.time) | show('s') }} after
-  its acknowledgement.
+  {{ node }} did not return message {{ message }} of {{ channel }}, which had been acknowledged
+  {{ (last.started - first.time) | show('s') }} earlier.
 
 words:
   fault_names:
