@@ -28,26 +28,25 @@ causes:
     hypothesis: repeat_run
 
   - element: dead_leader
-    title: channels whose leader is unreachable
+    title: channels whose leader is down
     component: replication
-    # Sends must account for most of the outage. Otherwise it continued after the leader had returned.
-    when: leader_unreachable_logged > 0 and send_share_of_recovery >= 0.8
+    when: channels_with_dead_leader > 0
     category: {recovery: send_path}
     message:
-      - >-
-        Sends were still routed to a leader that was down ({{ leader_unreachable_logged | counted('logged error') }}).
+      - "The leader of {{ channels_with_dead_leader | counted('channel') }} is down, and no other node has taken over."
     incidents: []
     hypothesis: faster_failover
 
-  - element: routes_after_fault
-    title: presence routes that were lost in a fault
-    component: presence
-    when: users_without_route > 0 and deliveries_missed_in_fault > 0 and send_share_of_recovery < 1
-    category: {recovery: delivery_path}
+  - element: stuck_channel
+    title: channels that keep refusing sends
+    component: channel_append
+    # Sends must account for most of the outage. Otherwise it continued after the refusals had ended.
+    when: backpressure_logged > 0 and unrecovered_channels > 0 and send_share_of_recovery >= 0.8
+    category: {recovery: send_path}
     message:
-      - "The servers had no presence route for {{ users_without_route | counted('connected user') }}."
+      - The servers refused {{ backpressure_logged | counted('send') }} with the error "backpressured".
     incidents: []
-    hypothesis: restore_routes
+    hypothesis: stuck_append
 
   - element: slow_send_recovery
     title: sends that recover too slowly
@@ -58,6 +57,16 @@ causes:
       - The servers' evidence does not show why the sends kept failing.
     incidents: []
     hypothesis: unexplained
+
+  - element: routes_after_fault
+    title: presence routes that were lost in a fault
+    component: presence
+    when: users_without_route > 0 and deliveries_missed_in_fault > 0 and send_share_of_recovery < 1
+    category: {recovery: delivery_path}
+    message:
+      - "The servers had no presence route for {{ users_without_route | counted('connected user') }}."
+    incidents: []
+    hypothesis: restore_routes
 
   - element: slow_delivery_recovery
     title: deliveries that recover too slowly

@@ -429,11 +429,28 @@ hypotheses:
     stop_condition: Stop after the second crash, and write a test from its stack trace.
   faster_failover:
     statement: Channels keep their dead leader because the scan for failed leaders covers too few of them at a time.
-    falsification_test: Scan more often and change nothing else. The channels recover as slowly as before.
-    experiment: {kind: config, knob: failover_scan_interval, to: 100ms}
-    expected_result: All channels recover within the limit.
+    falsification_test: Let the scan cover all slots every second. The channels still keep their dead leader.
+    experiment:
+      kind: state
+      variable: scan for failed leaders
+      from: slow or partial
+      to: all slots every second
+      person: Scan for dead leaders more often and further (WK_CHANNEL_MIGRATION_* settings).
+      check: channels_with_dead_leader == 0
+    expected_result: Every channel gets a new leader.
     stop_condition: Stop if the client reports an anomaly.
-    expect: channels_over_recovery_limit == 0
+  stuck_append:
+    statement: An append that failed during the fault stays pending, so its channel refuses all later sends.
+    falsification_test: Release failed appends in a trial build. The channels still refuse sends.
+    experiment:
+      kind: state
+      variable: appends that failed during the fault
+      from: pending
+      to: released
+      person: Check whether an append that failed in the fault still blocks its channel.
+      check: unrecovered_channels == 0
+    expected_result: All channels accept sends again.
+    stop_condition: Stop if the sends fail with another error.
   restore_routes:
     statement: A slot's new leader has no presence routes, and only learns each one from the user's next heartbeat.
     falsification_test: Restore the routes when a leader changes. Deliveries recover as slowly as before.

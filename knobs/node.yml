@@ -41,6 +41,8 @@ knobs:
      min: 100, max: 1000000, affects: Slot log growth, components: [slot_raft, history]}
   - {name: failover_scan_interval, env: WK_CHANNEL_MIGRATION_SCAN_INTERVAL, type: duration, default: 30s, min: 0.01,
      max: 3600, affects: How often a node looks for channels whose leader is down, components: [replication]}
+  - {name: failover_scan_pages, env: WK_CHANNEL_MIGRATION_MAX_PAGES_PER_TICK, type: integer, default: 1, min: 1,
+     max: 100000, affects: How many pages of channels each of these scans reads, components: [replication]}
   - {name: max_channels, env: WK_CLUSTER_MAX_CHANNELS, type: integer, default: 0, min: 0, max: 10000000,
      affects: Limit on channel runtimes; 0 is none, components: [channel_append]}
   - {name: effect_pool, env: WK_CHANNEL_APPEND_EFFECT_POOL_SIZE, type: integer, default: 0, min: 0, max: 4096,

@@ -47,10 +47,11 @@ def test_an_unrequested_restart_explains_missed_deliveries_but_no_loss(
 @pytest.mark.parametrize(
     ("signals", "answer"),
     [
-        ({"leader_unreachable_logged": 9, "send_share_of_recovery": 1}, "healthy"),
+        (SLOW_DELIVERIES | {"users_without_route": 9, OVER_LIMIT: 0}, "healthy"),
         (SLOW_SENDS, "slow_send_recovery"),
-        (SLOW_SENDS | {"leader_unreachable_logged": 9}, "dead_leader"),
-        (SLOW_DELIVERIES | {"leader_unreachable_logged": 9}, "slow_delivery_recovery"),
+        (SLOW_SENDS | {"channels_with_dead_leader": 3}, "dead_leader"),
+        (SLOW_SENDS | {"backpressure_logged": 9, "unrecovered_channels": 3}, "stuck_channel"),
+        (SLOW_DELIVERIES | {"backpressure_logged": 9}, "slow_delivery_recovery"),
         (SLOW_DELIVERIES | {"users_without_route": 9}, "routes_after_fault"),
         ({"fault_took_effect": False}, "fault_without_effect"),
         ({"fault_problem": "it did not start"}, "fault_not_healed"),

@@ -276,8 +276,8 @@ def _key(message: bytes, rest: bytes) -> str:
         parts.append("disk failure")
     if b"dial tcp: lookup " in rest:
         parts.append("name lookup failed")
-    if b"route not ready: transport: dial failed" in rest:
-        parts.append("leader unreachable")
+    if b"message: backpressured" in rest:
+        parts.append("backpressured")
     return " ".join(parts)
 
 

@@ -1345,14 +1345,21 @@ signals:
     meaning: >-
       Live deliveries that connected users never received between the fault and the recovery
     source: client/history.jsonl
-  - name: leader_unreachable_logged
-    title: logged sends to an unreachable leader
+  - name: channels_with_dead_leader
+    title: channels whose leader is down
+    unit: "count"
+    scope: cluster
+    meaning: >-
+      Channels that a running node could not read at the end of the run, because it could not connect to their leader
+    source: client/history.jsonl
+  - name: backpressure_logged
+    title: logged sends that a channel refused
     unit: "count"
     scope: both
     meaning: >-
-      Log lines in the window about a request that was routed to a leader which could not be dialed; cluster: sum
+      Log lines in the window about a send that its channel refused as backpressured; cluster: sum
     source: logs/
-    lines: [leader unreachable]
+    lines: [backpressured]
 
   # cold start
   - name: channel_metadata_created

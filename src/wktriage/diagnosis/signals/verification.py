@@ -17,6 +17,9 @@ ANOMALIES = (*(name for name in CHECKERS if name != "stale_reads"), "unacknowled
 OVER_LIMIT = "channels_over_recovery_limit"
 NO_FAULT = "no fault was injected"
 
+DIAL_FAILED = "transport: dial failed"
+"""The error of a node that cannot connect to another node (WuKongIM, pkg/transport)."""
+
 _NEED_READS = ("lost_messages", "messages_stored_twice", "divergent_messages", "stale_reads")
 
 
@@ -117,6 +120,23 @@ def _recovery(ctx: Context) -> Found:
     )
     found["send_share_of_recovery"] = Seen(ratio(send_outage, whole_outage) or 0.0, cites)
     return found
+
+
+@of_run("channels_with_dead_leader")
+def _dead_leaders(ctx: Context) -> Found:
+    """Count channels by the error of their final reads, which a node forwards to the leader."""
+    if isinstance(result := verify(ctx.bundle), str):
+        return result
+    unreadable = [each for each in result.history.channels.values() if not each.final_reads]
+    failed = {
+        read.channel: read
+        for channel in unreadable
+        for read in channel.reads
+        if read.final and DIAL_FAILED in (read.error or "")
+    }
+    if unreadable and not failed:
+        return "channels could not be read for another reason"
+    return Seen(len(failed), result.cite(ctx.bundle, *list(failed.values())[:2]))
 
 
 def _slowest(ctx: Context, result: Verification, channels: Iterable[RecoveryTime]) -> Seen | str:
