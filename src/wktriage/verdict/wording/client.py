@@ -15,6 +15,7 @@ from wktriage.diagnosis.clients.history import MAX_CHANNELS, History
 from wktriage.diagnosis.clients.recovery import RecoveryTime
 from wktriage.diagnosis.clients.verification import Fault, Verification, verify
 from wktriage.diagnosis.signals.verification import ANOMALIES
+from wktriage.diagnosis.text import clean
 from wktriage.verdict.wording.templates import say
 
 MAX_NODES = 50
@@ -91,7 +92,7 @@ def _anomaly(
         "since": iso(min(times)),
         "until": iso(max(times)),
         "text": say("anomaly", kind=kind, count=len(violations), channels=channels),
-        "example": describe(history, violations[0]),
+        "example": clean(describe(history, violations[0])),
         "citations": [each.as_dict() for each in result.cite(bundle, *violations[0].events)],
     }
 
@@ -117,7 +118,7 @@ def _fault_response(
         "recovery": say(
             "fault_recovery",
             kind=fault.kind,
-            nodes=fault.nodes,
+            nodes=list(map(clean, fault.nodes)),
             everywhere=len(fault.nodes) == len(signal_set.nodes) > 1,
             sends=signal_set.value("send_recovery_seconds"),
             deliveries=signal_set.value("delivery_recovery_seconds"),
