@@ -70,6 +70,19 @@ causes:
     incidents: [channel-limit]
     hypothesis: more_channels
 
+  - element: send_queue
+    title: a full send queue in the gateway
+    component: gateway
+    # The queue also fills up when a later stage is slow.
+    consequence: true
+    when: seen(sends_refused > 0)
+    category: {failed_sends: send_path, capacity: server_hot_path}
+    message:
+      - "The gateways refused {{ sends_refused | counted('send') }} because their send queue was full."
+      - Clients get reason 30 (system busy), or are disconnected by older servers.
+    incidents: []
+    hypothesis: larger_send_queue
+
   - element: delivery_queues
     title: a full delivery queue
     component: delivery

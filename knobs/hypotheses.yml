@@ -627,6 +627,14 @@ hypotheses:
       check: node_descriptors_used <= 0.7
     expected_result: No send and no receive fails.
     stop_condition: Stop when the number of open files keeps growing at a steady load. That is a leak.
+  larger_send_queue:
+    statement: The gateway's send queue is too small for the bursts of this load.
+    falsification_test: Raise only the capacity of the send queue. Sends still fail.
+    experiment: {kind: config, knob: gateway_queue, to: 1048576}
+    expected_result: No send is refused.
+    stop_condition: Stop when a node reaches its memory limit.
+    expect: send_error_ratio <= 0.001
+
   more_channels:
     statement: The nodes refuse to load more channels than their limit allows.
     falsification_test: Remove only the limit. Channels are still refused.

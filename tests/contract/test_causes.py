@@ -42,8 +42,16 @@ def test_every_cause_is_shown_by_a_recorded_run() -> None:
     alone = {name for name in alone if causes.load()[name].kind not in ("anomaly", "recovery")}
     alone.remove("fault_without_effect")
     # A run that is refused after its baseline leaves nothing to replay.
-    assert alone == {"baseline_failed", "failing_store", "exited_after", *NEVER_RECORDED}
+    assert alone == {
+        "baseline_failed",
+        "failing_store",
+        "exited_after",
+        "send_queue",
+        *NEVER_RECORDED,
+    }
     assert element(diagnose(run({"wk-node2": {"disk_full_logged": 500}}))) == "failing_store"
+    refused = {"sends_refused": 90, "send_errors": 90, "send_error_ratio": 0.1}
+    assert element(diagnose(run(**refused))) == "send_queue"
     assert element(diagnose(run(baseline_passed=False))) == "baseline_failed"
     for name, signs in NEVER_RECORDED.items():
         assert element(diagnose(run({"wk-node2": signs}, sim_ever_running=None))) == name

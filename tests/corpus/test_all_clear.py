@@ -326,3 +326,13 @@ def test_each_kind_of_input_and_each_required_check_is_stressed() -> None:
     assert requirements.REQUIRED.keys() <= all_clear.INPUTS.keys()
     stressed = {check for check, _, _ in all_clear.EVIDENCE}
     assert all(required <= stressed for required in requirements.REQUIRED.values())
+
+
+def test_sends_that_a_full_queue_refuses_are_failed_sends(tmp_path: Path) -> None:
+    def refuse(bundle: Path) -> None:
+        file = bundle / "metrics" / "node2.prom"
+        admitted = r'(?m)^(\w+_admission_total.*pool="async_send".*result=)"ok".*$'
+        file.write_text(re.sub(admitted, r'\1"full"} 90\n\g<0>', file.read_text()))
+
+    signals = verdict_of(damaged("baseline", refuse, tmp_path))["signals"]
+    assert signals["sendack_errors"]["value"] == 90

@@ -128,6 +128,22 @@ def test_a_renamed_metric_is_unknown_and_named_once(
     assert sum(P + named in text for text in cluster.news()) == 1
 
 
+def test_sends_that_a_full_queue_refuses_are_failed_sends(
+    tmp_path: Path, nodes: list[StandIn], request: pytest.FixtureRequest
+) -> None:
+    cluster, now = watch.Watch(request_for(nodes, tmp_path), 10 << 20, 1), int(time.time())
+    request.addfinalizer(cluster.__exit__)
+    for n in range(2):
+        series = {
+            f'{P}gateway_sendacks_total{{class="none"}}': 10.0 * n,
+            f'{P}runtime_pool_admission_total{{pool="async_send",result="ok"}}': 10.0 * n,
+            f'{P}runtime_pool_admission_total{{pool="async_send",result="full"}}': 3.0 * n,
+        }
+        text = exposition(series).encode()
+        cluster._take(f"metrics/series/node1/{now + n}000.prom.gz", gzip.compress(text))
+    assert cluster._seen[watch.ERRORS] == 3
+
+
 def test_a_node_that_stays_down_hides_no_later_problem() -> None:
     problems = watch.Problems()
     assert problems.new(["wk-node1", watch.ERRORS], 0) == ["wk-node1"]

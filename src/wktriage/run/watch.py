@@ -49,7 +49,15 @@ from wktriage.diagnosis.signals import (
 )
 from wktriage.diagnosis.signals.catalogue import sources
 from wktriage.diagnosis.signals.message_counts import Cut, NodeCounts
-from wktriage.diagnosis.signals.metrics import ACTIVE, MOST_FILES, NEEDLES, SEND, SENDACKS
+from wktriage.diagnosis.signals.metrics import (
+    ACTIVE,
+    ADMISSIONS,
+    MOST_FILES,
+    NEEDLES,
+    SEND,
+    SENDACKS,
+    is_refused_send,
+)
 from wktriage.diagnosis.signals.plain import figure
 from wktriage.diagnosis.signals.servers import SENDS
 from wktriage.diagnosis.text import join, show
@@ -432,7 +440,7 @@ class Watch:
         node, file = name.split("/")[2:]
         moment, text = int(file.split(".")[0]) / 1000, gzip.decompress(packed)
         scrape = prom.parse(
-            text, (*FAMILIES, *PRESENCE_RECOVERY.families), name, NEEDLES, self._series
+            text, (*FAMILIES, ADMISSIONS, *PRESENCE_RECOVERY.families), name, NEEDLES, self._series
         )
         then, before = self._scrapes.get(node, (moment, scrape))
         missing = families.missing(FAMILIES, scrape, text, before)
@@ -451,12 +459,13 @@ class Watch:
             return
         seconds = moment - then
         sends, errors = (prom.increase(before, scrape, SENDACKS, where) for where in (None, FAILED))
+        refused, _ = prom.increase(before, scrape, ADMISSIONS, is_refused_send) or (0.0, [])
         took = prom.histogram(before, scrape, SEND, SENDS)
         waited = prom.histogram(before, scrape, SEND_WAIT, {})
         step = Step(
             moment,
             sends[0] / seconds if sends else None,
-            errors[0] if errors else None,
+            errors[0] + refused if errors else None,
             # Without the wait, a send would look fast.
             took if took and waited else prom.EMPTY,
             waited or prom.EMPTY,

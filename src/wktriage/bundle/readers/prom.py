@@ -102,8 +102,8 @@ def parse(
 ) -> Scrape:
     """Parse the given families of a scrape; damaged ones are listed in ``damaged``.
 
-    ``needles`` restricts a family to the lines with that text. ``known`` has a point of each series
-    from earlier scrapes, to share their names and labels in memory.
+    ``needles`` restricts a family to the lines that match a pattern. ``known`` has a point of each
+    series from earlier scrapes, to share their names and labels in memory.
     """
     series = {} if known is None else known
     scrape = Scrape(file, cut=not data.endswith(b"\n"))
@@ -169,12 +169,12 @@ def _ends(name: bytes, part: bytes) -> bool:
 def _parse_block(
     name: bytes, part: bytes, needle: bytes, known: dict[str, Point]
 ) -> list[Point] | None:
-    """Return the series of a family whose line contains the needle, None if it is damaged."""
+    """Return the series of a family whose line matches the needle, None if it is damaged."""
     every = [line for line in part.split(b"\n")[1:] if line and line[:1] != b"#"]
     if not every or part.count(b"\n" + name) != len(every):
         return None
     # Duplicate lines count once.
-    lines = [line for line in dict.fromkeys(every) if needle in line]
+    lines = list(filter(re.compile(needle).search if needle else None, dict.fromkeys(every)))
     if len(lines) > _SAMPLE_CAP:
         return None
     points: dict[str, Point] = {}

@@ -645,7 +645,7 @@ def _level(cut: Cut, gauge: str) -> float:
 
 
 def _unanswered(cut: Cut) -> float:
-    return max(0.0, _level(cut, "submitted") - _level(cut, "answered"))
+    return max(0.0, _level(cut, "submitted") - _level(cut, "answered") - _level(cut, "refused"))
 
 
 def _spread(cut: Cut) -> float:

@@ -43,7 +43,8 @@ class MetricSource(Declared, frozen=True):
     ``behind`` is the histogram of a wait before the measured time, which is added. ``over`` is a
     gauge with the capacity, by which the value is divided. ``summed`` adds up all series of a
     gauge. ``cluster`` says how to combine the nodes' values. ``per_message`` divides the growth by
-    the number of sends that all nodes acknowledged.
+    the number of sends that all nodes acknowledged. ``plus`` is a signal that is added to the
+    growth, for events that the family does not count.
     """
 
     value: Literal["mean", "p99", "slow", "growth", "counted", "highest", "last"]
@@ -52,6 +53,7 @@ class MetricSource(Declared, frozen=True):
     without: Choice = msgspec.field(default_factory=dict)
     behind: str = ""
     over: str = ""
+    plus: str = ""
     summed: bool = False
     per_message: bool = False
     cluster: Literal["sum", "max"] = "sum"

@@ -692,9 +692,17 @@ signals:
     unit: "count"
     scope: both
     meaning: >-
-      Sendacks with class other than none in the window; cluster: sum
+      Sendacks with class other than none in the window, plus sends_refused; cluster: sum
     source: metrics/
-    from: {value: growth, family: wukongim_gateway_sendacks_total, without: {class: none}}
+    from: {value: growth, family: wukongim_gateway_sendacks_total, without: {class: none}, plus: sends_refused}
+  - name: sends_refused
+    title: sends refused because the gateway's queue was full
+    unit: "count"
+    scope: both
+    meaning: >-
+      Sends that the gateway did not admit to its send queue in the window. Current servers answer them with reason 30
+      (ReasonSystemBusy), and older ones close the connection; cluster: sum
+    source: metrics/
   - name: sendack_error_ratio
     title: share of the sends that the servers answered with an error
     unit: "share"
@@ -1020,7 +1028,7 @@ signals:
     meaning: >-
       Sends that a gateway answered in the window, with or without an error; cluster: sum
     source: metrics/
-    from: {value: growth, family: wukongim_gateway_sendacks_total}
+    from: {value: growth, family: wukongim_gateway_sendacks_total, plus: sends_refused}
   - name: sendack_rate
     title: rate of answered sends
     unit: "1/s"

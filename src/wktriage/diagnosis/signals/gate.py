@@ -11,7 +11,7 @@ from wktriage.bundle.readers.prom import EMPTY, Histogram
 from wktriage.core.model import Citation
 from wktriage.diagnosis.signals.context import Context, Found, Seen, of_gate, ratio
 from wktriage.diagnosis.signals.hosts import FULL_CPU_SHARE
-from wktriage.diagnosis.signals.metrics import ADMISSIONS, APPEND_STAGE, CREATION, SEND
+from wktriage.diagnosis.signals.metrics import ADMISSIONS, APPEND_STAGE, CREATION, SEND, is_tick
 from wktriage.diagnosis.signals.servers import SENDS
 from wktriage.diagnosis.text import join
 
@@ -189,7 +189,7 @@ def _standstill(ctx: Context, _run: GateRun, node: str) -> Found:
     """
     ticks, cites = {}, []
     for name in sorted(ctx.nodes, key=lambda name: name != node):
-        grown = ctx.metrics.increase(name, ADMISSIONS)
+        grown = ctx.metrics.increase(name, ADMISSIONS, is_tick)
         if isinstance(grown, str) or not grown[0]:
             return {}
         ticks[name] = grown[0]

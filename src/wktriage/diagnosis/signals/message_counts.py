@@ -61,6 +61,7 @@ class NodeCounts:
     """A node's ``values`` of :data:`SERIES` at a ``time`` (epoch s), without the unknown ones.
 
     ``pushed`` has the deliveries that it pushed without an error, by the id of the receiver's node.
+    The additional value ``refused`` counts submitted sends that the gateway's queue did not admit.
     """
 
     time: float
@@ -84,6 +85,8 @@ def read_counts(time: float, scrape: Scrape, missing: Container[str] = ()) -> No
     pushes = SERIES["pushed_ok"].points(scrape)
     pushed = {point.labels.get("target_node", ""): point.value for point in pushes}
     node_id = next((point.labels.get("node_id", "") for point in pushes), "")
+    admissions = scrape.points(metrics.ADMISSIONS)
+    values["refused"] = exact_sum(p.value for p in admissions if metrics.is_refused_send(p.labels))
     # A float counts exactly up to 2**53. Any other value is damage.
     sound = {name: value for name, value in values.items() if 0 <= value < 2**53}
     return NodeCounts(time, sound, node_id, pushed, scrape)

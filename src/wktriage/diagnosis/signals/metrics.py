@@ -87,12 +87,13 @@ FAMILIES = (
 """Families that are read from the scrapes before and after the window. Never use the channel_
 copies of the channelv2_ families: one of them is exported, but always empty."""
 
+_IN_SERIES = (*SERIES_FAMILIES, ADMISSIONS)
 _AT_ENDS = (*FAMILIES, ADMISSIONS, *versions.PRESENCE_RECOVERY.families)
 """All families that are parsed there, including those that a server need not have."""
 
 NEEDLES = {
-    ADMISSIONS: b'pool="reactor_0",priority="low"',  # Only the timer's ticks have this priority.
-    EFFECT_ITEMS: b"_sum{",
+    ADMISSIONS: b'pool="(reactor_0",priority="low|async_send)"',
+    EFFECT_ITEMS: rb"_sum\{",
     WRITER_ITEMS: b'kind="post_commit_backlog"',
     P + "runtime_pool_wait_duration_seconds": b'result="ok"',
 }
@@ -103,6 +104,20 @@ _SERIES = re.compile(r"^metrics/series/([^/]+)/(\d{10,16})\.prom(?:\.gz)?$")
 
 Labels = Mapping[str, str | Sequence[str]]
 Where = Callable[[Mapping[str, str]], bool]
+
+
+def is_tick(labels: Mapping[str, str]) -> bool:
+    """Return whether a series of ADMISSIONS counts a reactor's timer, which has low priority."""
+    return labels.get("priority") == "low"
+
+
+def is_refused_send(labels: Mapping[str, str]) -> bool:
+    """Return whether a series of ADMISSIONS counts sends that found the gateway's queue full.
+
+    Current servers answer such a send with reason 30 (ReasonSystemBusy), and older ones close the
+    connection. The send never reaches the handler, so SENDACKS does not count it.
+    """
+    return labels.get("pool") == "async_send" and labels.get("result") == "full"
 
 
 class Metrics:
@@ -186,7 +201,7 @@ class Metrics:
         chosen = files[::step]
         if files and chosen[-1] != files[-1]:
             chosen.append(files[-1])
-        loaded = ((t, self._own(node, self._load(rel, SERIES_FAMILIES))) for t, rel in chosen)
+        loaded = ((t, self._own(node, self._load(rel, _IN_SERIES))) for t, rel in chosen)
         return [(time, scrape) for time, scrape in loaded if scrape is not None]
 
     def _missing(self, node: str) -> Mapping[str, str]:

@@ -67,7 +67,10 @@ def _growth(source: MetricSource, ctx: Context, node: str) -> Found:
     grown = ctx.metrics.increase(node, source.family, source.takes)
     if isinstance(grown, str):
         return grown
-    return Seen(grown[0], ctx.metrics.cite_counter(node, source.family, grown[1]))
+    cites = ctx.metrics.cite_counter(node, source.family, grown[1])
+    if source.plus and (added := ctx.number(source.plus, node)):
+        return Seen(grown[0] + added, [*ctx.cites(source.plus, node), *cites])
+    return Seen(grown[0], cites)
 
 
 def _counted(source: MetricSource, ctx: Context, node: str) -> Found:

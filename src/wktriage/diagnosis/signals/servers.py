@@ -12,6 +12,7 @@ from wktriage.core.model import Citation
 from wktriage.diagnosis.signals.context import Context, Found, Seen, of_nodes, of_run, ratio
 from wktriage.diagnosis.signals.deliveries import read_deliveries
 from wktriage.diagnosis.signals.metrics import (
+    ADMISSIONS,
     ALLOCATED,
     ANTS_CAPACITY,
     APPEND_STAGE,
@@ -31,6 +32,7 @@ from wktriage.diagnosis.signals.metrics import (
     UNACKNOWLEDGED,
     WRITER_ITEMS,
     Labels,
+    is_refused_send,
 )
 from wktriage.profiles import consumers, path_costs
 
@@ -53,9 +55,20 @@ def _observed(ctx: Context, node: str, family: str, labels: Labels) -> Histogram
     return prom.EMPTY if isinstance(observed, str) else observed
 
 
+@of_nodes("sends_refused", cluster="sum", why=NOT_SCRAPED)
+def _refused(ctx: Context, node: str) -> Found:
+    grown = ctx.metrics.increase(node, ADMISSIONS, is_refused_send)
+    if isinstance(grown, str):
+        return grown
+    if not grown[0]:
+        return Seen(0, [ctx.bundle.cite(ctx.metrics.file(node))])
+    return Seen(grown[0], ctx.metrics.cite_counter(node, ADMISSIONS, grown[1]))
+
+
 @of_nodes("sendack_error_class", why=NOT_SCRAPED)
 def _error_class(ctx: Context, node: str) -> Found:
     answers = ctx.metrics.growth_by(node, SENDACKS, "class")
+    answers["queue full"] = ctx.number("sends_refused", node) or 0.0
     failed = sorted((-count, kind) for kind, count in answers.items() if count and kind != "none")
     return Seen(failed[0][1] if failed else "none", ctx.cites("sendack_errors", node))
 
