@@ -73,9 +73,8 @@ class Regress(Search[Options]):
                 "give the revision to compare with: --base <ref>. The other one is --head <ref>, "
                 "or else the working tree"
             )
-        if codes.RELEASE in options.run and options.head is None:
-            raise UsageError("name the release to check with --head, such as --head 3.0.0-beta.25")
-        base, head = map(self.bench.revision, (options.base, options.head or git.WORKING_TREE))
+        named_head = options.head or codes.named_release(options.run)
+        base, head = map(self.bench.revision, (options.base, named_head or git.WORKING_TREE))
         subject = options.subject(self.bench, "regress", base.commit, head.commit)
         if base.is_release or head.is_release:
             self.bench.check(
@@ -85,7 +84,7 @@ class Regress(Search[Options]):
             subject = replace(subject, build=codes.digest(base.image + head.image))
         else:
             self.bench.say(f"Both revisions are those of {head.repository}.")
-        question = f"Is {options.head or 'the working tree'} worse than {options.base}?"
+        question = f"Is {named_head or 'the working tree'} worse than {options.base}?"
         if self._measures_noise(base.commit, head.commit):
             question = NOISE
             earlier = find(options.cases, None, subject)
