@@ -1,7 +1,7 @@
 ---
 name: attached
 purpose: >-
-  A running cluster under its own users, judged by what its gateways see. It has no load of its own.
+  Observes a running cluster and checks its gateway metrics, without generating load.
 isolates: []
 duration: 60
 mode: accumulated

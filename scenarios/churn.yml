@@ -1,7 +1,7 @@
 ---
 name: churn
 purpose: >-
-  Mixed traffic while a twentieth of the users reconnects every ten seconds.
+  Sends mixed traffic while 5 % of the users reconnect every ten seconds.
 isolates: []
 duration: 30
 mode: clean

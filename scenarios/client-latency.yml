@@ -1,7 +1,7 @@
 ---
 name: client-latency
 purpose: >-
-  Mixed traffic with the latency that clients see; the default load of a capacity search.
+  Measures client latency under mixed traffic. This is the default for a capacity search.
 isolates: []
 duration: 30
 mode: clean

@@ -1,7 +1,7 @@
 ---
 name: hot-channel
 purpose: >-
-  All messages go to one group, whose members take turns to send.
+  Sends all messages to one group, whose members take turns as the sender.
 isolates: []
 duration: 30
 mode: clean

@@ -1,7 +1,7 @@
 ---
 name: huge-group
 purpose: >-
-  One group of 1000 members, all of them online.
+  Sends to one group with 1000 online members.
 isolates: []
 duration: 30
 mode: clean

@@ -1,7 +1,7 @@
 ---
 name: large-payloads
 purpose: >-
-  The channels of client-latency, with messages of 16 KiB; the protocol's limit is 32 KiB after encryption.
+  Sends mixed traffic with 16 KiB messages. The protocol allows 32 KiB after encryption.
 isolates: []
 duration: 30
 mode: clean

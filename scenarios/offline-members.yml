@@ -1,7 +1,7 @@
 ---
 name: offline-members
 purpose: >-
-  Groups in which nine of ten members are offline.
+  Sends to groups in which 90 % of the members are offline.
 isolates: []
 duration: 30
 mode: clean

@@ -1,7 +1,7 @@
 ---
 name: own-file
 purpose: >-
-  Your own scenario file of wkbench (--wkbench-scenario FILE), which replaces this workload and these limits.
+  Runs the workload and limits from your wkbench file (--wkbench-scenario FILE).
 isolates: []
 duration: 30
 mode: clean
@@ -22,7 +22,7 @@ success:
     - {signal: connect_error_ratio, op: "<=", value: 0}
     - {signal: send_error_ratio, op: "<=", value: 0}
     - {signal: recv_error_ratio, op: "<=", value: 0}
-    # For a file without such limits, those of the other scenarios: wkbench would pass any run.
+    # Defaults for a file that sets no such limits, because wkbench alone would pass any run.
     - {signal: client_unsent_ratio, op: "<=", value: 0.048}
     - {signal: client_latency_p99, op: "<=", value: 1.0}
     - {signal: client_receive_p99, op: "<=", value: 2.0}

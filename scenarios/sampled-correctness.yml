@@ -1,7 +1,7 @@
 ---
 name: sampled-correctness
 purpose: >-
-  Whether users on all nodes receive the right messages in order, and can read them later.
+  Checks that users on all nodes receive the right messages in order and can read them later.
 isolates: []
 duration: 60
 mode: clean
@@ -22,8 +22,8 @@ success:
     - {signal: send_errors, op: "==", value: 0}
     - {signal: recv_errors, op: "==", value: 0}
     - {signal: achieved_rate_ratio, op: ">=", value: $offer_met}
-    # A stall that is made up for later is still a stall.
+    # Detects a temporary stall, even if the average rate recovers afterwards.
     - {signal: worst_achieved_rate_ratio, op: ">=", value: 0.8}
-    # Generous on purpose: shared disks and small machines reach 0.15 s when healthy (seconds).
+    # In seconds. The limits are high because healthy clusters on small machines reach 0.15 s.
     - {signal: send_server_latency_p99, op: "<=", value: 1.0}
     - {signal: send_server_latency_mean, op: "<=", value: 0.25}

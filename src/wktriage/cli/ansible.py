@@ -28,7 +28,11 @@ GRACE_SECONDS = 60.0
 """How long Ansible may take to end after an interruption. It normally needs one or two seconds."""
 
 _LAUNCH = 'echo $$ > "$0/pid" && test ! -e "$0/stop" && exec "$@"'
-"""Runner does not tell Ansible's pid, which signals need. An early one leaves the file ``stop``."""
+"""A shell wrapper that records Ansible's process id, which ansible-runner does not expose.
+
+We need the id to forward signals. A signal that arrives before Ansible starts creates the file
+``stop``, and the wrapper then exits without starting Ansible.
+"""
 
 NOT_STARTED = frozenset({126, 127, 254})  # the shell's codes, and runner's
 
@@ -40,8 +44,10 @@ _VARIABLES = {"local_tmp": "ANSIBLE_LOCAL_TEMP", "interpreter_python": "ANSIBLE_
 class PlaybookOutcome:
     """The outcome of a playbook: Ansible's exit code, and what its tasks have published.
 
-    ``exit_code`` comes from our last error or answer, ``bundle`` is the directory of the run's
-    bundle, ``request`` that for an attached cluster, ``answer`` a verdict or that of a search.
+    ``rc`` is the exit code of ansible-playbook. ``exit_code`` is the wktriage exit code that a task
+    published last. ``bundle`` is the directory of the run's bundle, ``request`` is the validated
+    request for an attached cluster, and ``answer`` is a verdict or the result of a search. A field
+    is None if no task published it.
     """
 
     rc: int
@@ -56,13 +62,14 @@ def run_playbook(
 ) -> PlaybookOutcome:
     """Run ``ansible-playbook`` with a playbook of the project and these options, and wait for it.
 
-    Ansible uses the terminal directly; ``aside``, it prints to standard error. Ctrl-C and SIGTERM
-    interrupt it. Raises InfraError when it can't be started.
+    Ansible writes directly to the terminal. If ``aside`` is true, its output goes to standard
+    error. Ctrl-C and SIGTERM interrupt it. Raises InfraError if Ansible cannot be started.
     """
     from ansible_runner.interface import init_command_config  # only these commands need it
 
     def forget_secrets(status: dict[str, Any], **_: object) -> None:
-        # Runner has just written options and environment there, and Ansible is not started yet.
+        # ansible-runner saves the options and the environment, which may contain secrets, in this
+        # file. Delete it before Ansible starts.
         if status["status"] == "running":
             (artifacts / "command").unlink()
 
@@ -78,15 +85,16 @@ def run_playbook(
             status_handler=forget_secrets,
         )
         artifacts = Path(runner.config.artifact_dir)
-        # In place of runner's, which switches the check of host keys off over the user's
-        # ansible.cfg, and whose callback writes control codes and the result of every task.
+        # Replace the environment that ansible-runner prepared. That environment disables host key
+        # checking regardless of the user's ansible.cfg, and enables a callback that writes control
+        # codes and the result of every task.
         env = {**environment(private), answers.ARTIFACTS: str(artifacts)}
         runner.config.env = user_environment.noted(env)
         sys.stdout.flush()
         rc = _run_interruptibly(lambda: runner.run()[1], Path(private))
         stats = read_object(artifacts / answers.FILE) or {}
     if rc in NOT_STARTED:
-        raise InfraError(f"{program} can't be started: install wktriage again")
+        raise InfraError(f"{program} can't be started. Install wktriage again.")
     facts = {name.removeprefix(answers.PREFIX): value for name, value in stats.items()}
     bundle = Path(facts["bundle"]) if "bundle" in facts else None
     return PlaybookOutcome(
@@ -95,7 +103,7 @@ def run_playbook(
 
 
 def _run_interruptibly(run: Callable[[], int], private: Path) -> int:
-    """Run Ansible as _LAUNCH does; return its exit code, or 130 if an interruption ended it."""
+    """Call ``run`` and forward signals to Ansible. Return its exit code, or 130 if interrupted."""
     interrupted, pid_file = False, private / "pid"
 
     def send(number: int) -> None:
@@ -141,38 +149,39 @@ def _in_foreground() -> bool:
 def environment(temporary: str) -> dict[str, str]:
     """Return the environment for Ansible, which merges the user's settings with the project's.
 
-    Ansible reads only one ansible.cfg, the user's. Settings that it lacks are passed as variables
-    from the project's. The project's collection comes first in the search path, and its output
-    callback is always used. ``temporary`` is a directory for Ansible's temporary files.
+    Ansible reads only one ansible.cfg, so we let it read the user's file. Project settings that
+    this file does not set are passed as environment variables. The project's collection comes first
+    in the search path, and its output callback is always used. ``temporary`` is the directory for
+    Ansible's temporary files.
     """
     env = dict(os.environ)
     own = PROJECT / "ansible.cfg"
     found = _users_config() or own
     env["ANSIBLE_CONFIG"] = str(found)
-    theirs = {} if own.samefile(found) else _settings(found)
+    user_settings = {} if own.samefile(found) else _settings(found)
     for key, value in {**_settings(own), "local_tmp": temporary}.items():
         name = _VARIABLES.get(key, f"ANSIBLE_{key.upper()}")
         if key == "collections_path":
             ours, _, default = value.partition(":")
-            env[name] = f"{ours}:{env.get(name) or theirs.get(key) or default}"
+            env[name] = f"{ours}:{env.get(name) or user_settings.get(key) or default}"
         elif key == "stdout_callback":
             env[name] = value
-        elif key not in theirs:
+        elif key not in user_settings:
             env.setdefault(name, value)
     if not os.access(Path.home(), os.W_OK):
         env.setdefault("ANSIBLE_HOME", str(cache_dir() / "ansible"))
     # Hide a warning of ansible-core with newer releases of cryptography.
     env.setdefault("PYTHONWARNINGS", "ignore:DSA is deprecated")
-    if not _speaks_utf8():
+    if not _locale_is_utf8():
         env["LC_ALL"] = "C.UTF-8"
     return env
 
 
 def _users_config() -> Path | None:
-    """Return the ansible.cfg that Ansible would read, but none from the current directory.
+    """Return the user's ansible.cfg, ignoring a file in the current directory.
 
-    That may be a stranger's, and its settings start programs. In the project's own directory, the
-    project's file counts, as it does for ``ansible-playbook``.
+    The current directory may be untrusted, and Ansible settings can start programs. In the project
+    directory, return None unless ANSIBLE_CONFIG is set, so that the project's file is used.
     """
     places = [Path.home() / ".ansible.cfg", Path("/etc/ansible/ansible.cfg")]
     if Path.cwd() == PROJECT:
@@ -195,7 +204,7 @@ def _settings(file: Path) -> dict[str, str]:
     return found
 
 
-def _speaks_utf8() -> bool:
+def _locale_is_utf8() -> bool:
     """Return whether the user's locale is UTF-8, which Ansible requires."""
     try:
         locale.setlocale(locale.LC_ALL, "")

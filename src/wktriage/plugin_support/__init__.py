@@ -1,1 +1,1 @@
-"""What the Ansible plugins share with each other and with the command."""
+"""Code shared by the Ansible plugins and the command line."""

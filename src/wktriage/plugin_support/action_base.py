@@ -68,14 +68,14 @@ PLAIN = console.is_plain(sys.stdout.isatty())
 WIDTH = shutil.get_terminal_size().columns
 
 REQUEST: dict[str, Any] = {"type": "dict", "required": True}
-"""Argument of plugins that work on a run: the request that role preflight checked."""
+"""The argument spec of ``request``, which holds the options that the preflight role validated."""
 
 
 def enter_task() -> None:
-    """Set up the process that Ansible has forked for one of our tasks, and no other.
+    """Set up the worker process that Ansible forked for a task. Do nothing in other processes.
 
-    It ends with the playbook's process: otherwise it would go on using a stack that the guard of
-    the run is removing.
+    The worker is terminated when the playbook's process exits. Otherwise it would keep using a
+    cluster that is already being cleaned up.
     """
     if playbook := multiprocessing.parent_process():
         cleanup.signal_after_parent(playbook.pid or 0, signal.SIGTERM)
@@ -88,21 +88,24 @@ class HostAction(ActionBase):  # type: ignore[misc]
     def call_module(
         self, name: str, arguments: Mapping[str, Any], task_vars: dict[str, Any]
     ) -> dict[str, Any]:
-        """Return the result of a module that has ``SPEC`` and ``run``, on the task's host.
+        """Run one of our modules on the task's host and return its result.
 
-        If Ansible would only start this same Python again, ``run`` is called right here: packing a
-        module and starting it takes about a second, and a run has five.
+        The module must define ``SPEC`` and ``run``. If it would run locally with the same user and
+        Python interpreter, ``run`` is called directly. This saves the time that Ansible needs to
+        package and start a module, which is about one second.
         """
         if not self._is_this_process(task_vars):
             full_name = f"wukongim.triage.{name}"
             return dict(self._execute_module(full_name, dict(arguments), task_vars=task_vars))
         module = import_module(f"ansible_collections.wukongim.triage.plugins.modules.{name}")
-        # As JSON, like on the way to a host: the result must not inherit the trust of a template.
+        # Pass the arguments through JSON, as for a remote host. This removes the tags with which
+        # Ansible marks strings as trusted templates.
         plain = json.loads(json.dumps(arguments, default=str))
         checked = ArgumentSpecValidator(**module.SPEC).validate(plain)
         if checked.error_messages:
             return {"failed": True, "msg": f"{name}: {'; '.join(checked.error_messages)}"}
-        # Where Ansible starts a local module. This process ends with the task.
+        # Use the same working directory as Ansible does for local modules. It need not be restored,
+        # because this process exits after the task.
         os.chdir(self._loader.get_basedir())
         return dict(module.run(checked.validated_parameters, bool(self._task.check_mode)))
 
@@ -173,20 +176,20 @@ class TriageAction(HostAction):
     def with_remembered(
         self, values: Mapping[str, Any], driver: str, *, announce: bool = True
     ) -> dict[str, Any]:
-        """Return a run's variables with the remembered ones, and print the notes on them."""
+        """Add the saved settings to a run's variables, and print which ones are used."""
         found, lines = remembered.completed(values, drivers.named(driver))
         for line in lines if announce else ():
             self.say(line)
         return found
 
     def claim_runs_dir(self, values: Mapping[str, Any]) -> None:
-        """Raise UsageError if these variables lead to what may be a stranger's runs."""
+        """Raise UsageError if the run would use a default runs directory that is not trusted."""
         default, named = runs_dir(), values.get("runs_dir")
         if not named or runs_dir(str(named)).resolve() == default.resolve():
             claim(default, named=bool(named))
 
     def remember(self, typed: Mapping[str, Any], *, only_check: bool) -> None:
-        """Remember the user's settings for this run. A check only does so if it is asked to."""
+        """Save the user's settings. ``wktriage check`` saves them only with --remember."""
         replace = boolean(typed.get(remembered.REPLACE, False), strict=False)
         if not self.dry and (replace or not only_check):
             values, driver = known_variables(self._templar, {}, typed), self.request.driver
@@ -251,7 +254,7 @@ def finishing_command(typed: Mapping[str, Any], request: Request, variables: Pat
 def stack_options(typed: Mapping[str, Any]) -> dict[str, str]:
     """Return the options of this playbook that a later command needs for the same cluster.
 
-    They are keyed by variable, quoted for a shell, and without secrets or what is remembered.
+    The result maps variable names to shell-quoted options. Secrets and saved settings are omitted.
     """
     options, usual = {}, list(constants.DEFAULT_HOST_LIST)
     if inventories.is_default(usual):

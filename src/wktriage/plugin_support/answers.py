@@ -1,18 +1,19 @@
-"""A playbook's answer: what its tasks publish as ``set_stats`` does. See docs/automation.md."""
+"""Publishes the result of a playbook as Ansible custom stats, like ``set_stats``."""
 
 from __future__ import annotations
 
 from typing import Any
 
 PREFIX = "wktriage_"
-"""AWX makes variables of these for the next job of a workflow."""
+"""The prefix of published names. AWX passes them as variables to the next job in a workflow."""
 
 ARTIFACTS, FILE = "AWX_ISOLATED_DATA_DIR", "answer.json"
-"""The variable with ansible-runner's directory of artifacts, and our callback's file there."""
+"""The environment variable for ansible-runner's artifact directory, and our result file in it."""
 
 MISSING = (
-    "the playbook ended without an answer, since its tasks were skipped. Select no tags or tasks: "
-    "look at ANSIBLE_RUN_TAGS, ANSIBLE_SKIP_TAGS and [tags] in your ansible.cfg, too"
+    "The playbook ended without an answer because its tasks were skipped. Remove any tag or task "
+    "selection, including ANSIBLE_RUN_TAGS, ANSIBLE_SKIP_TAGS and the [tags] section of your "
+    "ansible.cfg."
 )
 """The error for a playbook that has neither failed nor published an exit code."""
 

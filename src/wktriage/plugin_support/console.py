@@ -33,7 +33,7 @@ CAUSE_KEYS = (
 def is_plain(stream_is_tty: bool, env: Mapping[str, str] = os.environ) -> bool:
     """Return whether to print plain lines: without a terminal, in CI, or with WKTRIAGE_PLAIN=1.
 
-    ``WKTRIAGE_PLAIN=1`` is for callers that run us in a pseudo-terminal but don't have one.
+    Set ``WKTRIAGE_PLAIN=1`` when another program captures the output through a pseudo-terminal.
     """
     asked = env.get("WKTRIAGE_PLAIN") == "1" or env.get("TERM") == "dumb"
     return asked or bool(env.get("CI")) or not stream_is_tty
@@ -48,9 +48,9 @@ def elapsed(seconds: float) -> str:
 
 
 def cause_lines(result: Mapping[str, Any]) -> list[str]:
-    """Return all that a task's result says about a failure, without secrets.
+    """Return the lines of a task result that explain its failure.
 
-    Many people may be able to read the output of a CI job.
+    Secrets are redacted, because CI logs are often widely readable.
     """
     lines: list[str] = []
     for key in CAUSE_KEYS:
@@ -63,7 +63,7 @@ def cause_lines(result: Mapping[str, Any]) -> list[str]:
             lines += [f"{key}:", *(f"  {line}" for line in (first, *rest))]
         else:
             lines.append(f"{key}: {first}")
-    return lines or ["the task gave no reason: run it again with -vvv"]
+    return lines or ["The task gave no reason. Run the command again with -vvv."]
 
 
 def variable_options(**variables: object) -> dict[str, str]:

@@ -26,9 +26,10 @@ _HEADINGS = {
 
 
 def heading(roles: Sequence[str], step: str, *, nodes: int | None, attached: bool) -> str | None:
-    """Return the heading for a step of the first of ``roles``; None keeps the previous one.
+    """Return the progress heading for a step, or None to keep the previous heading.
 
-    The other roles are those that called it. An ``attached`` cluster is never started or stopped.
+    ``roles`` contains the current role, followed by the roles that included it. An ``attached``
+    cluster is never started or stopped, so the stack role has no headings for it.
     """
     if not roles or (attached and roles[0] == "stack"):
         return None

@@ -1,7 +1,7 @@
-"""Decides which of the node settings in a bundle a new run takes over.
+"""Decides which node settings from a bundle are safe to reuse in a new run.
 
-A setting can name a program that the server starts, or an address that it calls. So only knobs and
-variables of the Go runtime are taken, with a number, duration or flag as their value.
+A setting can make the server start a program or connect to an address. We therefore reuse only
+known knobs and Go runtime variables whose value is a number, a duration or a boolean.
 """
 
 from __future__ import annotations
@@ -15,39 +15,41 @@ from wktriage.core.errors import UsageError
 from wktriage.request import knobs
 from wktriage.request.request import NODE_ENV
 
-_OF_TYPE = {
+_PATTERN_BY_TYPE = {
     "integer": r"\d{1,12}",
     "boolean": r"true|false",
     "duration": r"0|(\d{1,12}(\.\d{1,9})?(h|m|s|ms|us|µs|ns)){1,4}",
 }
-_OF_GO = {
+_GO_PATTERNS = {
     "GOGC": r"\d{1,12}|off",
     "GOMAXPROCS": r"\d{1,12}",
     "GOMEMLIMIT": r"\d{1,19}(B|[KMGT]iB)?|off",
     "GODEBUG": r"[a-z0-9]{1,40}=\d{1,12}(,[a-z0-9]{1,40}=\d{1,12}){0,20}",
 }
 UNSET = "unset"
-"""The value in ``node_env`` that leaves out a setting of the run that is repeated."""
+"""The ``node_env`` value that removes a setting when a run is repeated."""
 _SHOWN, _LONGEST = 20, 200
-"""Settings that an error lists, and characters of each."""
+"""The maximum number of settings in an error message, and the maximum length of each."""
 
 
 def is_known(name: str, value: object) -> bool:
-    """Return whether a setting is a knob or a variable of Go, with a value of its type.
+    """Return whether a setting is a known knob or Go runtime variable with a well-formed value.
 
-    A knob's range does not count: a value outside it is often the very cause to reproduce.
+    The knob's range is not checked, because an out-of-range value is often the cause of the problem
+    that the user wants to reproduce.
     """
     types = {knob.env: knob.type for knob in knobs.load().values() if knob.kind == "config"}
-    pattern = _OF_GO.get(name) or _OF_TYPE.get(types.get(name, ""))
+    pattern = _GO_PATTERNS.get(name) or _PATTERN_BY_TYPE.get(types.get(name, ""))
     return pattern is not None and re.fullmatch(pattern, str(value), re.ASCII) is not None
 
 
 def for_run(recorded: object, wanted: object, given: object) -> dict[str, Any]:
     """Return ``node_env`` for a run that repeats or varies the run of a bundle.
 
-    ``recorded`` are the bundle's settings, ``wanted`` the same after an experiment's change.
-    ``given`` is the user's ``node_env``: a value for each recorded setting that is not known, or
-    UNSET to leave it out. Raises UsageError if one is missing, or if it would change another.
+    ``recorded`` contains the bundle's settings, and ``wanted`` contains them after the experiment's
+    change. ``given`` is the user's ``node_env``, which must have a value or UNSET for each unknown
+    recorded setting. Raises UsageError if such a value is missing, or if ``given`` would change any
+    other setting.
     """
     if not isinstance(given := given or {}, Mapping):
         example = commands.options(node_env={"WK_LOG_LEVEL": "debug"})
@@ -59,7 +61,9 @@ def for_run(recorded: object, wanted: object, given: object) -> dict[str, Any]:
         raise UsageError(_ask_for(missing))
     for name, value in given.items():
         if name not in unknown and str(value).lower() != str(before.get(name)):
-            raise UsageError(f"node_env {name}: the original run decides this, so leave it out")
+            raise UsageError(
+                f"node_env {name}: this setting is taken from the original run, so leave it out"
+            )
     after |= {name: given[name] for name in unknown if after.get(name) == unknown[name]}
     return {name: value for name, value in after.items() if value not in (None, UNSET)}
 
@@ -70,8 +74,9 @@ def require_trusted(settings: Mapping[str, Any], given: object) -> None:
     unknown = {n: v for n, v in settings.items() if not is_known(n, v) and own.get(n) != v}
     if unknown:
         raise UsageError(
-            f"somebody else's case sets {min(unknown)[:_LONGEST]!a}, which is not a known knob. If "
-            "you trust that, start an experiment of your own with --variable and --value"
+            f"This case was created elsewhere and sets {min(unknown)[:_LONGEST]!a}, which is not "
+            "a known knob. If you trust the setting, start your own experiment with --variable "
+            "and --value."
         )
 
 
@@ -81,8 +86,9 @@ def _ask_for(settings: Mapping[str, object]) -> str:
     option = commands.options(node_env={name: "VALUE" for name in names if NODE_ENV.match(name)})
     return "\n".join(
         [
-            "the run had node settings that are hidden or not known knobs, so they are not taken "
-            "from its bundle. A setting can make the server start a program or call an address.",
+            "These node settings of the original run are redacted or unknown. They are not "
+            "reused automatically, because a setting can make the server start a program or "
+            "connect to an address.",
             *(f"  {name!a} is {settings[name]!a}"[:_LONGEST] for name in names),
             f"Give the values that you trust, or {UNSET} to leave a setting out: {option}",
         ]

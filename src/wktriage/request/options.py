@@ -1,4 +1,4 @@
-"""Reads the extra vars of a command that starts runs: those of a run, and its own options."""
+"""Parses extra vars into the options of a command and the variables for the runs that it starts."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ LOAD = (
 """Extra vars that define the run itself. The others describe the stack."""
 
 RECORDED = frozenset(LOAD) - {"node_env"}
-"""What a command takes from a run that it repeats. Some node settings must come from the user."""
+"""Variables that are copied from a repeated run. See ``node_settings`` for ``node_env``."""
 
 _TYPES = {"int": "a whole number", "float": "a number", "bool": "true or false"}
 
@@ -46,7 +46,11 @@ def described(text: str) -> msgspec.Meta:
 
 
 class RunOptions(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """``run`` has the extra vars of a run. A subclass declares further options as its fields."""
+    """Base class for the options of a command that starts runs.
+
+    A subclass declares the command's options as fields. ``run`` contains the extra vars that are
+    passed on to the runs.
+    """
 
     FIXED: ClassVar[frozenset[str]] = frozenset()
     """Variables of a run that the command sets itself."""
@@ -55,7 +59,7 @@ class RunOptions(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_d
 
     @classmethod
     def names(cls) -> list[str]:
-        """Return its own options, those of the subclass first."""
+        """Return the names of the command's options, starting with those of the subclass."""
         return [
             name
             for kind in cls.__mro__
@@ -93,8 +97,8 @@ class RunOptions(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_d
         """Raise UsageError if the user has set one of these variables of a run."""
         if name := next((name for name in self.run if name in fixed), None):
             raise UsageError(
-                f"this command chooses {name} itself, or takes it from the original run: "
-                "leave it out"
+                f"this command chooses {name} itself or takes it from the original run, so leave "
+                "it out"
             )
 
     @property

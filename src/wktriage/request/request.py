@@ -42,8 +42,11 @@ MAX_PORT = 65535
 MAX_PROFILE_SECONDS = 300
 DEFAULT_PROFILE_SECONDS = 6  # enough to find the planted defects of the blind tests
 DEFAULT_CONNECT_RATE = 1000
-"""Users per second, at most: the simulator connects one after the other, so a slower cluster sets
-the pace. Three nodes on two cores take this without an error."""
+"""The maximum number of users that connect per second.
+
+The simulator connects users sequentially, so a slow cluster lowers the actual rate. Three nodes on
+two cores handle this rate without errors.
+"""
 SIMULATOR_RATE = "simulator"
 """The connect_rate that keeps the simulator's own setting, as older runs did by default."""
 TEXTS = frozenset(
@@ -60,7 +63,7 @@ TEXTS = frozenset(
         "semantics",
     }
 )
-"""Extra vars that may contain spaces, at which Ansible would split them."""
+"""Extra vars that contain free text, and must not be split at spaces as Ansible would do."""
 
 OTHER = (
     "scenario",
@@ -132,8 +135,8 @@ PLACES = frozenset(
 )
 """Options that have the same name in an inventory as with ``-e``.
 
-All others need the prefix ``wk_`` there, because inventories use names such as ``users`` and
-``mode`` for other things.
+All other options need the prefix ``wk_`` in an inventory, where names such as ``users`` and
+``mode`` often have another meaning.
 """
 # Variables of Ansible, roles and playbooks, which are not checked here.
 FOREIGN_PREFIXES = (
@@ -147,8 +150,7 @@ GO_ENV = ("GOGC", "GOMAXPROCS", "GOMEMLIMIT", "GODEBUG")
 NODE_ENV = re.compile(rf"(?:WK_[A-Z0-9_]{{1,80}}|{'|'.join(GO_ENV)})\Z")
 """Names of the environment variables that can be set for nodes."""
 MEMPROFILERATE = 64 * 1024
-"""Mean bytes between two samples of a node's heap profiler; Go's default is 512 KiB.
-docs/measurements.md has what that costs."""
+"""The heap profiler's mean sampling interval in bytes. Go's default is 512 KiB."""
 _MEMPROFILERATE = re.compile(r"(?:^|,)memprofilerate=([^,]*)")
 ProjectName = Annotated[
     str,
@@ -167,7 +169,11 @@ BundleId = Annotated[
 
 
 class Request(Declared, frozen=True):
-    """A valid request. Durations are in seconds, connect_rate in users/s (None: not set by us)."""
+    """The validated options of one run.
+
+    Durations are in seconds. ``connect_rate`` is in users per second, or None to use the
+    simulator's default.
+    """
 
     scenario: str
     duration: int
@@ -190,7 +196,7 @@ class Request(Declared, frozen=True):
     incident: str | None
     bundle_id: str
     own: dict[str, Any] = msgspec.field(default_factory=dict)
-    """The driver's own data."""
+    """Additional data that only the stack driver uses."""
 
     profile: str = "after"
     """When profiles are taken: after the window, during it, or never."""
@@ -202,7 +208,7 @@ class Request(Declared, frozen=True):
     """How long the nodes are measured before the load starts."""
 
     quiet_window: bool = False
-    """Whether the nodes are hardly asked anything in the window, for exact costs per message."""
+    """Whether to minimize requests to the nodes in the window, for accurate per-message costs."""
 
     counters: bool = False
     """Whether the nodes are stopped after the window, to collect Go's coverage counters."""
@@ -220,7 +226,7 @@ class Request(Declared, frozen=True):
     """Added to every host port of the stack, so that several stacks can run side by side."""
 
     load: Load | None = None
-    """What ``wkbench run`` does; None if ``dev-sim`` makes the load."""
+    """The settings for ``wkbench run``, or None if ``dev-sim`` generates the load."""
 
     verification: Verification | None = None
     """What the verifying client does; None if it does not run."""
@@ -237,14 +243,15 @@ class Request(Declared, frozen=True):
 
     @property
     def memprofilerate(self) -> int:
-        """The rate of the nodes' heap profiler in bytes: the one in ``node_env``, or ours."""
+        """The heap sampling interval in bytes, from ``node_env`` or else MEMPROFILERATE."""
         given = _MEMPROFILERATE.findall(self.node_env.get("GODEBUG", ""))
         return int(given[-1]) if given else MEMPROFILERATE
 
     def godebug(self, otherwise: str = "") -> str:
-        """Return the nodes' GODEBUG: the one in ``node_env`` or ``otherwise``, and the rate.
+        """Return the GODEBUG value for the nodes, with ``memprofilerate`` appended.
 
-        Of two values for one setting, Go takes the last.
+        ``otherwise`` is used if ``node_env`` does not set GODEBUG. If a setting appears twice, Go
+        uses the last value.
         """
         given = self.node_env.get("GODEBUG", otherwise)
         return f"{given},memprofilerate={self.memprofilerate}".lstrip(",")
@@ -310,11 +317,13 @@ HOST_SETTINGS = (
 class Asked:
     """The user's options and the inventory, from which a driver makes a Request.
 
-    ``values`` are the extra vars that are not empty. Relative default paths start at ``root``.
-    ``benchmark_host`` allows emptying data directories. ``needs_stack`` is false for a teardown,
-    which needs no checkout or data. ``hosts`` are the stack's, in inventory order. ``only_check``
-    means that nothing will run, so that ``wk_benchmark_host`` and binaries are not required. Every
-    method raises UsageError for an invalid value.
+    ``values`` contains the non-empty extra vars, and ``hosts`` lists the stack's hosts in inventory
+    order. Default paths are relative to ``root``. ``benchmark_host`` permits deleting the cluster's
+    data. ``needs_stack`` is false for a teardown, which needs no checkout or data. If
+    ``only_check`` is true, nothing will run, so ``wk_benchmark_host`` and binaries are not
+    required.
+
+    Every method raises UsageError for an invalid value.
     """
 
     values: Mapping[str, Any]
@@ -357,8 +366,8 @@ class Asked:
             return str(Path.cwd() / Path(value).expanduser())
         if len(homes) > 1:
             raise UsageError(
-                f"{name}={value}: ~ differs between hosts ({', '.join(sorted(homes))}): "
-                "use an absolute path"
+                f"{name}={value}: ~ differs between hosts ({', '.join(sorted(homes))}). Use an "
+                "absolute path."
             )
         return homes.pop() + value[1:]
 
@@ -434,8 +443,9 @@ class Asked:
         loads = self.needs_stack and not self.only_check
         if mode == "clean" and loads and not self.benchmark_host:
             raise UsageError(
-                "mode=clean deletes the cluster's data, and the inventory does not declare these "
-                "as benchmark hosts: if they are, set wk_benchmark_host: true there"
+                "mode=clean deletes the cluster's data, so it is only allowed on benchmark "
+                "hosts. If the data on these hosts can be deleted, set wk_benchmark_host: true "
+                "in the inventory."
             )
         limits = {**(own.limits if own else {}), **self.limits()}
         chosen = own.workload(self.workload()) if own else self.workload()
@@ -455,7 +465,9 @@ class Asked:
         if snapshot is not None and mode != "accumulated":
             raise UsageError("data_snapshot needs mode=accumulated: a clean run has no old data")
         if self.boolean("counters") and self.boolean("keep_stack"):
-            raise UsageError("counters=true stops the nodes to get their counts: omit keep_stack")
+            raise UsageError(
+                "counters=true stops the nodes to read their execution counts, so omit keep_stack."
+            )
         return Request(
             data_snapshot=None if snapshot is None else str(snapshot),
             scenario=scenario.name,
@@ -483,22 +495,27 @@ class Asked:
         implied = scenario.verifying_client or membership or "fault" in self.values
         wanted = self.boolean("verifying_client")
         if implied and not wanted and "verifying_client" in self.values:
-            raise UsageError("this scenario or fault needs the client: leave verifying_client out")
+            raise UsageError(
+                "This scenario or fault needs the client, so you cannot set verifying_client=false."
+            )
         if (implied or wanted) and "steps_up_to" in self.values:
             raise UsageError("a capacity search cannot include the verifying client or a fault")
         client = Verification(verifying_client=True, membership_changes=membership)
         if "fault" in self.values:
             return self._with_fault(client)
         if unused := [name for name in verification.FAULT_OPTIONS if name in self.values]:
-            raise UsageError(f"{unused[0]} needs a fault: add one, such as --fault restart")
+            raise UsageError(f"{unused[0]} needs a fault. Add an option such as --fault restart.")
         return client if implied or wanted else None
 
     def _with_fault(self, client: Verification) -> Verification:
         fault, longest = self.choice("fault", verification.FAULTS, ""), verification.MAX_SECONDS
         if fault in verification.OF_ALL_NODES and "fault_node" in self.values:
-            raise UsageError(f"fault={fault} affects all nodes: leave fault_node out")
+            raise UsageError(f"fault={fault} affects all nodes. Remove the fault_node option.")
         if fault == "kill" and "fault_seconds" in self.values:
-            raise UsageError("with fault=kill the node stays down: use fault=crash to start it")
+            raise UsageError(
+                "With fault=kill the node stays down, so fault_seconds does not apply. To "
+                "restart the node after a delay, use fault=crash."
+            )
         default = verification.DEFAULT_SECONDS.get(fault, 0)
         seconds = self.integer("fault_seconds", default, 0, longest)
         return msgspec.structs.replace(
@@ -514,23 +531,27 @@ class Asked:
     def _load(
         self, scenario: scenarios.Scenario, own: ScenarioFile | None, offer: float, seconds: int
     ) -> Load | None:
-        most = self.values.get("steps_up_to")
+        max_rate = self.values.get("steps_up_to")
         if not scenario.wkbench:
-            if most is not None:
+            if max_rate is not None:
                 raise UsageError("steps_up_to needs a scenario of wkbench, such as client-latency")
             return None
         steps = None
         churn = own.churn_seconds if own else CHURN_SECONDS * bool(scenario.wkbench.churn)
-        if churn and (most is not None or seconds < churn):
+        if churn and (max_rate is not None or seconds < churn):
             raise UsageError(
-                f"users reconnect every {churn:g} s in {scenario.name}, so it has no short steps "
-                "or windows: choose another scenario, or a longer duration"
+                f"In {scenario.name}, users reconnect every {churn:g} s, so the window must be at "
+                "least that long and a capacity search is not possible. Choose another scenario "
+                "or a longer duration."
             )
-        if most is not None:
+        if max_rate is not None:
             p99 = next(leaf["value"] for leaf in scenario.success["all"] if leaf["signal"] == P99)
-            steps = Steps(_as_number("steps_up_to", most), p99, self.boolean("steps_confirm"))
+            steps = Steps(_as_number("steps_up_to", max_rate), p99, self.boolean("steps_confirm"))
             if steps.max_rate < round(offer, 4):
-                raise UsageError(f"steps_up_to={most}: the load has {offer:g} messages/s already")
+                raise UsageError(
+                    f"steps_up_to={max_rate} is below the starting load of {offer:g} messages/s. Use "
+                    "a higher value."
+                )
         file, connect_rate = (own.text, own.connect_rate) if own else (None, None)
         return Load(**scenario.wkbench.as_dict(), steps=steps, file=file, connect_rate=connect_rate)
 
@@ -544,7 +565,7 @@ def given(raw: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _as_int(name: str, value: Any) -> int:
-    # A bool is an int, too. Ansible's integers have a type of their own.
+    # Exclude bool, which is a subclass of int. Convert Ansible's int subclass to a plain int.
     if isinstance(value, int) and not isinstance(value, bool):
         return int(value)
     if isinstance(value, str) and re.fullmatch(r"-?\d{1,18}", value):
@@ -565,16 +586,17 @@ def _node_variable(name: str, value: Any) -> str:
     """Return the value of a node's variable as text. Raises UsageError."""
     if name.startswith(("WK_SIM_", "WK_BENCH_")):
         raise UsageError(
-            f"node_env contains {name}, which is for the simulator: a node would not start with "
-            "it. To change the workload, use scenario=custom with users, rate, concurrency, …"
+            f"node_env contains {name}, which is for the simulator and would prevent the nodes "
+            "from starting. To change the workload, use scenario=custom with options such as "
+            "users, rate and concurrency."
         )
     if not NODE_ENV.match(name):
         raise UsageError(
-            f"node_env contains {name!r}: use a variable named WK_…, or one of the Go runtime "
-            f"({', '.join(GO_ENV)})"
+            f"node_env contains {name!r}, which is not supported. Use a variable named WK_… or a "
+            f"Go runtime variable ({', '.join(GO_ENV)})."
         )
     if name in HARNESS_ENV:
-        raise UsageError(f"node_env contains {name}, which the harness sets itself: leave it out")
+        raise UsageError(f"node_env contains {name}, which wktriage sets itself. Remove it.")
     if not isinstance(value, str | int | float):
         raise UsageError(f"node_env {name}: must be text or a number")
     text = str(value).lower() if isinstance(value, bool) else str(value)

@@ -1,4 +1,4 @@
-"""Reads a user's own scenario of ``wkbench run``: its load, and its limits as criteria."""
+"""Reads a user's ``wkbench run`` scenario file and converts its limits to success criteria."""
 
 from __future__ import annotations
 
@@ -100,7 +100,7 @@ class _File(Struct, frozen=True):
 
 @dataclass(frozen=True)
 class ScenarioFile:
-    """A scenario of wkbench; ``text`` is all of it, as JSON."""
+    """A validated wkbench scenario. ``text`` contains the complete file as JSON."""
 
     text: str
     _file: _File
@@ -109,41 +109,49 @@ class ScenarioFile:
     def checked(cls, document: Mapping[str, Any], where: str) -> ScenarioFile:
         """Return the scenario of a parsed file. Raises UsageError."""
         text = json.dumps(document, sort_keys=True, default=str)
-        # wkbench would put variables of the coordinator there, which has the workers' token.
+        # wkbench expands variables from the coordinator's environment, which contains the workers'
+        # secret token.
         if "$" in text:
-            raise UsageError(f"{where}: write values in place of its variables ($NAME)")
+            raise UsageError(
+                f"{where}: variables ($NAME) are not supported. Replace them with their values."
+            )
         file = convert(document, _File, where)
         profiles = {profile.name for profile in file.channels.profiles}
-        if strange := {each.channel_ref for each in file.messages.traffic} - profiles:
-            raise UsageError(f"{where}: channel_ref {min(strange)!r} is no profile of its channels")
+        if unknown := {each.channel_ref for each in file.messages.traffic} - profiles:
+            raise UsageError(
+                f"{where}: channel_ref {min(unknown)!r} is not defined in channels.profiles"
+            )
         return cls(text, file)
 
     @property
     def seconds(self) -> float:
-        """The length of its run; 0 if it has none."""
+        """The duration of the run in seconds, or 0 if the file does not set it."""
         return parse_duration(self._file.run.duration) or 0.0
 
     @property
     def churn_seconds(self) -> float:
-        """How often its users reconnect; 0 if they don't."""
+        """The seconds between rounds of reconnects, or 0 if churn is disabled."""
         churn = self._file.online.churn
         return (parse_duration(churn.interval) or 0.0) * churn.enabled
 
     @property
     def connect_rate(self) -> float | None:
-        """Users per second; None if they connect without a pause."""
+        """The connection rate in users per second, or None if it is unlimited."""
         return parse_rate(self._file.online.connect_rate)
 
     @property
     def offered(self) -> float:
-        """Messages per second of all its traffic."""
+        """The total offered load in messages per second."""
         counts = {profile.name: profile.count for profile in self._file.channels.profiles}
         traffic = self._file.messages.traffic
         return sum(counts[t.channel_ref] * (parse_rate(t.rate_per_channel) or 0.0) for t in traffic)
 
     @property
     def limits(self) -> dict[str, float]:
-        """Its limits by signal. As in wkbench, 0 means no errors, but any latency."""
+        """The file's limits, keyed by signal name.
+
+        As in wkbench, an error limit of 0 allows no errors, and a latency limit of 0 is ignored.
+        """
         hard, soft, goals = self._file.limits.hard, self._file.limits.soft, self._file.objectives
         limits = {
             "connect_error_ratio": hard.max_connect_error_rate,
@@ -159,9 +167,10 @@ class ScenarioFile:
         return limits
 
     def workload(self, chosen: Mapping[str, Any]) -> dict[str, Any]:
-        """Return its load in our terms, with the user's values; ``rate`` is the channels' mean.
+        """Return the file's load as workload values, with the overrides in ``chosen`` applied.
 
-        Raises UsageError for a value that only the file can set.
+        ``rate`` is the mean rate per channel. Raises UsageError if ``chosen`` changes a value other
+        than ``rate`` or ``warmup``.
         """
         traffic, users = self._file.messages.traffic, self._file.online.total_users
         loaded = {each.channel_ref for each in traffic}
@@ -180,7 +189,9 @@ class ScenarioFile:
         own["rate"] = workloads.rate_for(own, self.offered)
         for name, value in chosen.items():
             if name not in ADJUSTABLE and value != own[name]:
-                raise UsageError(f"{name}={value}: {VARIABLE} has {own[name]}; change it there")
+                raise UsageError(
+                    f"{name}={value}: {VARIABLE} has {own[name]}. Change the value in that file."
+                )
         return {**own, **chosen}
 
 
@@ -192,7 +203,7 @@ def requested(values: Mapping[str, Any]) -> ScenarioFile | None:
             raise UsageError(f"scenario {SCENARIO} needs --wkbench-scenario FILE")
         return None
     if name not in (None, SCENARIO):
-        raise UsageError(f"{VARIABLE} is a scenario itself: leave out scenario={name}")
+        raise UsageError(f"{VARIABLE} already defines the scenario, so leave out scenario={name}")
     if str(given).startswith("{"):
         return ScenarioFile.checked(parse_object(str(given)) or {}, VARIABLE)
     path = Path(str(given)).expanduser()

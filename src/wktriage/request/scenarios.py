@@ -23,7 +23,7 @@ from wktriage.request.workload import Workload
 DIRECTORY = PROJECT / "scenarios"
 CUSTOM = "custom"
 OFFER_MET = "$offer_met"
-"""In a criterion: the share of the offered messages from which a run has kept up."""
+"""A placeholder in criteria for the minimum fraction of the offered load that must be achieved."""
 
 Name = Annotated[str, Meta(pattern=r"^[a-z0-9][a-z0-9-]{0,40}$")]
 
@@ -31,10 +31,10 @@ Name = Annotated[str, Meta(pattern=r"^[a-z0-9][a-z0-9-]{0,40}$")]
 class Scenario(Declared, frozen=True):
     """A scenario: a workload, its purpose and its success criteria.
 
-    ``duration`` is the default length of the window in seconds, ``mode`` the default mode.
-    ``success`` is a predicate over signals. ``isolates`` are the simpler scenarios to try when this
-    one mixes traffic and fails. With ``wkbench``, ``wkbench run`` makes the load, not ``dev-sim``.
-    ``verifying_client`` and ``membership_changes`` turn on the options with these names.
+    ``duration`` (in seconds) and ``mode`` are defaults that the user can override. ``success`` is a
+    predicate over signals. ``isolates`` lists simpler scenarios to try when a mixed scenario fails.
+    If ``wkbench`` is set, ``wkbench run`` generates the load instead of ``dev-sim``.
+    ``verifying_client`` and ``membership_changes`` enable the options of the same name.
     """
 
     name: Name
@@ -87,9 +87,9 @@ def limited(scenario: Scenario, limits: Mapping[str, float]) -> Scenario:
     if not limits:
         return scenario
     criteria = {str(leaf.get("signal")): leaf for leaf in scenario.success.get("all", ())}
-    if strange := sorted(limits.keys() - criteria.keys()):
+    if unknown := sorted(limits.keys() - criteria.keys()):
         raise UsageError(
-            f"{', '.join(strange)}: not a criterion of scenario {scenario.name}, which has "
+            f"{', '.join(unknown)}: not a criterion of scenario {scenario.name}, which has "
             f"{', '.join(sorted(criteria))}"
         )
     for name, value in limits.items():
@@ -111,8 +111,9 @@ def as_run(name: str, limits: Mapping[str, float], workload: Mapping[str, Any]) 
 def effective_workload(name: str, overrides: Mapping[str, Any]) -> dict[str, Any]:
     """Return the eight workload values of a run.
 
-    Only ``custom``, which needs ``users`` and a kind of channel, and scenarios of ``wkbench run``
-    accept overrides. Raises UsageError for those of another, and for values that would be refused.
+    Only the ``custom`` scenario and scenarios that use ``wkbench run`` accept overrides. ``custom``
+    requires ``users`` and at least one channel. Raises UsageError if the scenario does not accept
+    overrides, or if a value is invalid.
     """
     scenario = load(name)
     if overrides and name != CUSTOM and not scenario.wkbench:

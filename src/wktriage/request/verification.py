@@ -17,8 +17,11 @@ ALL_NODES = "all"
 OF_ALL_NODES = ("rolling-restart", "crash-all")
 
 DEFAULT_SECONDS = {"crash": 2, "crash-all": 2, "pause": 10, "partition": 10}
-"""How long a fault lasts; a restart has no delay. With the 2 s, nodes on several hosts are down
-together. The 10 s are several times as long as the election timeout of a slot."""
+"""The default duration of each fault in seconds. Restarts have no delay.
+
+Two seconds ensure that nodes on different hosts are down at the same time. Ten seconds are several
+times the election timeout of a slot.
+"""
 
 FAULT_DURATION = 20
 """The default for the minimum length of a window with a fault, in seconds."""
@@ -71,7 +74,9 @@ FAULT_OPTIONS = OPTIONS[OPTIONS.index("fault") + 1 :]
 
 
 def recorded_options(inputs: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the options in the inputs of a fingerprint, which may come from a stranger."""
+    """Return the known verification options from a run's fingerprint inputs, which are
+    untrusted.
+    """
     recorded = inputs.get("verification")
     return {k: v for k, v in recorded.items() if k in OPTIONS} if isinstance(recorded, dict) else {}
 

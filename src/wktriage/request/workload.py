@@ -16,11 +16,12 @@ from wktriage.core.errors import UsageError
 
 
 class Key(NamedTuple):
-    """One row of the table.
+    """The definition of one workload setting.
 
-    ``variable`` is the simulator's environment variable, None if it can only be set in its
-    configuration file; ``status`` is the name in ``config`` of /status, ``unit`` is for display.
-    ``kind`` is integer, rate, duration or text. ``minimum`` is for integers, ``choices`` for texts.
+    ``variable`` is the simulator's environment variable, or None if the setting exists only in its
+    configuration file. ``status`` is the field name under ``config`` in the /status response.
+    ``unit`` is shown to users. ``kind`` is integer, rate, duration or text. ``minimum`` restricts
+    integers, and ``choices`` restricts text values.
     """
 
     name: str
@@ -32,17 +33,19 @@ class Key(NamedTuple):
     choices: tuple[str, ...] = ()
 
 
-_CHOSEN = (
+_USER_KEYS = (
     Key("users", "WK_SIM_USERS", "total_users", "users", "integer", 1),
     Key("person_channels", "WK_SIM_PERSON_CHANNELS", "person_channels", "channels", "integer", 0),
     Key("group_channels", "WK_SIM_GROUP_CHANNELS", "group_channels", "channels", "integer", 0),
-    Key("group_members", "WK_SIM_GROUP_MEMBERS", "group_members", "users a channel", "integer", 0),
-    Key("rate", "WK_SIM_RATE", "person_rate_per_channel", "messages a second a channel", "rate"),
+    Key(
+        "group_members", "WK_SIM_GROUP_MEMBERS", "group_members", "users per channel", "integer", 0
+    ),
+    Key("rate", "WK_SIM_RATE", "person_rate_per_channel", "messages/s per channel", "rate"),
     Key(
         "concurrency",
         "WK_SIM_TRAFFIC_CONCURRENCY",
         "concurrency",
-        "messages in flight a stream",
+        "messages in flight per stream",
         "integer",
         0,
     ),
@@ -51,29 +54,29 @@ _CHOSEN = (
         "verify_recv",
         "WK_SIM_VERIFY_RECV",
         "verify_recv",
-        "part of the receives that is checked",
+        "which received messages are checked",
         "text",
         choices=("none", "sampled", "full"),
     ),
 )
 """Keys that the user may set."""
 
-_OWN = (
-    Key("uid_prefix", "WK_SIM_UID_PREFIX", "uid_prefix", "begins every user id", "text"),
-    Key("connect_rate", None, "connect_rate", "users a second", "integer"),
+_INTERNAL_KEYS = (
+    Key("uid_prefix", "WK_SIM_UID_PREFIX", "uid_prefix", "prefix of every user id", "text"),
+    Key("connect_rate", None, "connect_rate", "users per second", "integer"),
 )
 """Keys that the harness sets."""
 
-TABLE: Mapping[str, Key] = {key.name: key for key in (*_CHOSEN, *_OWN)}
+TABLE: Mapping[str, Key] = {key.name: key for key in (*_USER_KEYS, *_INTERNAL_KEYS)}
 
-KEYS = tuple(key.name for key in _CHOSEN)
+KEYS = tuple(key.name for key in _USER_KEYS)
 """Names of the keys that the user may set."""
 
 VARIABLES: Mapping[str, str] = {k.variable: k.name for k in TABLE.values() if k.variable}
-"""Our names by the simulator's environment variables."""
+"""Maps the simulator's environment variables to workload keys."""
 
 STATUS_NAMES: Mapping[str, str] = {key.status: key.name for key in TABLE.values()}
-"""Our names by the fields of ``config`` in the simulator's /status."""
+"""Maps the fields under ``config`` in the simulator's /status response to workload keys."""
 
 INTEGERS = frozenset(name for name in KEYS if TABLE[name].kind == "integer")
 
@@ -91,7 +94,7 @@ if TYPE_CHECKING:
 else:
     Workload = msgspec.defstruct(
         "Workload",
-        [(key.name, _type(key)) for key in _CHOSEN],
+        [(key.name, _type(key)) for key in _USER_KEYS],
         bases=(Declared,),
         namespace={"__doc__": "The workload values that the user may set."},
         frozen=True,
@@ -130,14 +133,14 @@ def check(workload: Mapping[str, Any]) -> None:
     if group > 0 and members > users:
         raise UsageError(f"group_members={members}: must not exceed users={users}")
     if person + group == 0:
-        raise UsageError("no channels: set person_channels or group_channels")
+        raise UsageError("The workload has no channels. Set person_channels or group_channels.")
     # A group needs a sender and a recipient.
     if group > 0 and members < 2:
-        raise UsageError(f"group_members={members}: a group needs at least 2")
+        raise UsageError(f"group_members={members}: a group needs at least 2 members")
 
 
 def valid(recorded: Mapping[str, Any]) -> dict[str, Any]:
-    """Return those values of a bundle's workload that the user may set and that have their type."""
+    """Return the user-settable values of a recorded workload, omitting invalid ones."""
     values = {}
     for name in KEYS:
         with suppress(msgspec.ValidationError):
@@ -152,15 +155,16 @@ def offered(workload: Mapping[str, Any]) -> float:
 
 
 def rate_for(workload: Mapping[str, Any], messages: float) -> str:
-    """Return the ``rate`` at which all channels together get at most so many messages a second."""
+    """Return the per-channel ``rate`` for a total of at most ``messages`` per second."""
     channels = int(workload["person_channels"]) + int(workload["group_channels"])
     return f"{math.floor(messages / channels * 1e9 + 1e-3) / 1e9:.15g}/s"
 
 
 def scaled(workload: Mapping[str, Any], share: float) -> dict[str, Any]:
-    """Return the same traffic for a share of the users and channels.
+    """Return the workload with its users and channels multiplied by ``share``.
 
-    The warm-up keeps its length: one of 3 s left 13 % of the channels to be created in the window.
+    The warm-up is not shortened, because some channels would then be created during the window (13
+    % of them with a warm-up of 3 s).
     """
     person, group = (
         math.ceil(share * workload[f"{kind}_channels"]) for kind in ("person", "group")
@@ -171,7 +175,10 @@ def scaled(workload: Mapping[str, Any], share: float) -> dict[str, Any]:
 
 
 def spread(workload: Mapping[str, Any], times: int) -> dict[str, Any]:
-    """Return the values that change if so many times the channels share the same load."""
+    """Multiply the channel counts by ``times`` at the same total load.
+
+    Return the changed values.
+    """
     wider = {kind: times * workload[kind] for kind in ("person_channels", "group_channels")}
     wider["users"] = max(workload["users"], 2 * wider["person_channels"])
     wider["rate"] = rate_for(wider, offered(workload))
