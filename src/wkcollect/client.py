@@ -1,4 +1,7 @@
-"""Fetches what the clients of ``wkbench run`` measured. Their status has the key ``measuring``."""
+"""Fetches the client-side results of ``wkbench run``.
+
+This load generator is recognized by the key ``measuring`` in its status.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +17,7 @@ END_SECONDS = 60.0
 """Longest wait for the end of the measured run: its last seconds, and 30 s of cool-down."""
 
 RESTART_SECONDS = 30.0
-"""Longest wait for the load that follows it, under which the profiles are taken."""
+"""The timeout for the load to restart for profiling after the measured run."""
 
 
 def over(status: dict[str, Any]) -> bool:
@@ -23,7 +26,7 @@ def over(status: dict[str, Any]) -> bool:
 
 
 def measuring(run: Run) -> bool:
-    """Return whether the measured run is known to go on at this moment."""
+    """Return whether the load generator reports that the measured run is still in progress."""
     try:
         url = run.spec["status_url"]
         return _has_clients(run) and not over(get_object(url, "", limits.STATUS_TIMEOUT))

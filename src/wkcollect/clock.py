@@ -60,9 +60,9 @@ class Clock:
 def first_slot(agreed: float | None, interval: float, now: float) -> float:
     """Return when to take the first sample (all times are monotonic, in seconds).
 
-    That is the agreed time. If it has passed, it is the next slot of a cadence that started then.
-    Without an agreed time it is now, and also if that time is so far ahead that a clock must have
-    been set.
+    Sampling starts at the time ``agreed`` between the hosts. If that time has passed, it starts at
+    the next whole interval after it. It starts immediately if there is no agreed time, or if that
+    time is implausibly far in the future.
     """
     if agreed is None or agreed - now > limits.BEGIN_WITHIN:
         return now
@@ -70,7 +70,7 @@ def first_slot(agreed: float | None, interval: float, now: float) -> float:
 
 
 class Slot(NamedTuple):
-    """A slot of a cadence: when it was due (monotonic), and how many seconds late it started."""
+    """One scheduled sample, with its due time (monotonic) and its delay in seconds."""
 
     number: int
     due: float
@@ -78,7 +78,7 @@ class Slot(NamedTuple):
 
 
 class Cadence:
-    """Slots at start + n * interval seconds; missed ones are skipped and counted."""
+    """A fixed schedule at start + n * interval seconds. Missed slots are skipped and counted."""
 
     def __init__(self, start: float, interval: float, over: threading.Event) -> None:
         self.start = start

@@ -18,7 +18,7 @@ from wkcollect.profiles import DUMPS, Profiles
 from wkcollect.run import Run
 from wkcollect.window import RELEASE, number, one_line
 
-#: Threads that only have a tally if they crash: their work is counted under other names.
+# Helper threads that are left out of collectors.json. Their work is counted under other names.
 _HELPERS = ("nodes", "logs")
 
 
@@ -73,7 +73,8 @@ class Collector:
 
     def publish(self) -> None:
         """Write state.json, which the controller reads. Raises OSError."""
-        # Read and written in one turn, or an older state could replace the final one.
+        # Hold the lock while reading and writing, so that an older state cannot overwrite the final
+        # one.
         with self._publishing:
             state = compact_json(self._state()).encode()
             write_atomic(os.path.join(self.run.out, "state.json"), state)
@@ -208,8 +209,8 @@ class Collector:
                     )
             window.end = end
             # Wait for the sample at the end of the window, which completes the last interval.
-            patience = time.monotonic() + run.interval + 0.5
-            while time.monotonic() < patience and window.latest_at < end - 0.001:
+            deadline = time.monotonic() + run.interval + 0.5
+            while time.monotonic() < deadline and window.latest_at < end - 0.001:
                 if run.stop_reason is not None:
                     break
                 window.changed.wait(0.1)
@@ -231,8 +232,8 @@ class Collector:
         samplers.scrape_all(run, "metrics", "")
         if run.quiet and run.window.opened and run.stop_reason is None:
             run.for_all("nodes", run.nodes, self._profiles.close_quiet_window)
-        # The measured run of wkbench outlasts the window. Profiles would be in its latency, so they
-        # wait for the load that follows, unless the window was profiled anyway.
+        # The measured run of wkbench lasts longer than the window, and profiling would distort its
+        # latency. So profile during the following run, unless the window was profiled anyway.
         profiled = False
         if "during" in run.window.profile and client.measuring(run):
             self._profile()

@@ -1,7 +1,7 @@
 """The commands of the collector: start, stop and pack.
 
-A collector keeps its directory locked while it lives, and whatever is in ``evidence`` gets packed.
-So no other file in that directory decides whether evidence is delivered.
+A running collector holds a lock on its directory, and ``pack`` archives everything in ``evidence``.
+A damaged pid or state file therefore cannot prevent the evidence from being delivered.
 """
 
 from __future__ import annotations
@@ -181,7 +181,7 @@ def pack(out: str, tar_file: str, reason: str | None = None) -> str:
 
 
 def _add_counts(out: str) -> None:
-    """Add the nodes' counts, which they only write when they are stopped, after the collector."""
+    """Add the execution counts, which the nodes write only when they exit."""
     spec = read_json(os.path.join(out, "spec.json")) or {}
     evidence = Evidence(os.path.join(out, "evidence"))
     counts.collect(evidence, spec.get("nodes") or [])

@@ -1,9 +1,9 @@
-"""Turns the files of Go's coverage counters into evidence: how often each block of code ran.
+"""Decodes Go coverage counters, which record how often each block of code ran.
 
-A binary that was built with ``-cover`` writes its functions and blocks to $GOCOVERDIR when it
-starts, and their counts when it exits. ``go tool covdata`` reads those, too, but hosts have no Go,
-and its text has no names of functions. The format is that of Go's internal/coverage/defs.go,
-version 1, which has not changed since Go 1.20.
+A binary built with ``-cover`` writes metadata to $GOCOVERDIR when it starts, and the counts when it
+exits. We do not use ``go tool covdata``, because hosts may not have Go and its text output omits
+function names. The format is version 1 from Go's internal/coverage/defs.go, which has not changed
+since Go 1.20.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ _ULEB128 = 2
 
 
 class _Reader:
-    """Reads from a position on. Raises IndexError or struct.error at the end of the data."""
+    """A cursor over binary data. Raises IndexError or struct.error at the end of the data."""
 
     def __init__(self, data: bytes, position: int = 0) -> None:
         self.data, self.position = data, position
@@ -66,7 +66,7 @@ class _Package:
         self._module = self._texts[module]
 
     def row(self, index: int, counts: list[int]) -> dict[str, Any]:
-        """Return a function with its blocks that ran: first and last line, statements, count."""
+        """Return a function and its executed blocks: [first, last line, statements, count]."""
         reader = _Reader(self._data, self._start + self._offsets[index])
         size, name, file = reader.number(), reader.number(), reader.number()
         if size != len(counts):
@@ -86,7 +86,7 @@ class _Package:
 
 
 def _counts(data: bytes) -> Iterator[tuple[int, int, list[int]]]:
-    """Yield the number of the package, that of the function, and its counts."""
+    """Yield (package index, function index, block counts) for each function."""
     reader = _Reader(data)
     magic, version, flavour, functions, texts, arguments = reader.fields("<4sI16xB7xQII")
     if (magic, version, flavour) != (b"\0cwm", 1, _ULEB128):
@@ -98,7 +98,7 @@ def _counts(data: bytes) -> Iterator[tuple[int, int, list[int]]]:
 
 
 def decode(meta: bytes, counters: bytes) -> bytes:
-    """Return counts/nodeN.jsonl, given both files of a process.
+    """Convert the metadata and counter files of a process to the content of counts/nodeN.jsonl.
 
     Raises OSError for files that are damaged, or have another format.
     """
@@ -124,7 +124,10 @@ def _read(path: str) -> bytes:
 
 
 def of_directory(directory: str) -> bytes:
-    """Return the counts of the process that had this $GOCOVERDIR. Raises OSError without any."""
+    """Decode the counters in a $GOCOVERDIR.
+
+    Raises OSError unless exactly one process wrote them.
+    """
     names = os.listdir(directory)
     written = [match for match in map(_COUNTERS.match, names) if match]
     if not any(name.startswith("covmeta.") for name in names):
@@ -132,7 +135,7 @@ def of_directory(directory: str) -> bytes:
     if not written:
         raise OSError("the node wrote no counts: it was killed, or the run ended early")
     if len(written) > 1:
-        raise OSError("the node restarted, so its counts are not those of one run")
+        raise OSError("the node restarted, so its counts do not cover a single run")
     meta, counters = "covmeta." + written[0][1], written[0][0]
     return decode(*(_read(os.path.join(directory, name)) for name in (meta, counters)))
 

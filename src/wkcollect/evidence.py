@@ -99,7 +99,7 @@ class Tally:
             self.error = self.error or describe(error)
 
     def settle(self, status: str, error: str | None = None) -> None:
-        """Set the status (skipped, not_applicable, ...), whatever the attempts say."""
+        """Set the final status, such as "skipped", overriding the result of the attempts."""
         self._settled, self.error = status, error or self.error
 
     def status(self) -> str:

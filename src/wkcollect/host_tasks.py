@@ -1,8 +1,9 @@
-"""What the controller does on a host besides running the collector: install, fetch and remove it.
+"""Tasks that install the collector on a host, fetch its evidence and remove it.
 
-This file is sent to the host's Python as its standard input, followed by one call of :func:`main`.
-So it works before the collector is there and after it was damaged, each task takes one
-connection, and no argument passes a shell. It must import nothing of this package.
+The controller sends this file to Python's standard input on the host, followed by one call to
+:func:`main`. The tasks therefore work even if the collector is missing or damaged. Each task needs
+one connection, and no argument passes through a shell. This file must not import other modules of
+the package.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ PROGRAM = "collector.pyz"
 """The collector's file in its directory."""
 
 NOTHING = "nothing"
-"""What a host without evidence prints."""
+"""The output of :func:`pack` on a host that has no evidence."""
 
 
 def make(out: str) -> None:
@@ -38,7 +39,7 @@ def start(out: str, program: bytes, spec: str) -> None:
 
 
 def await_end(out: str, seconds: int) -> None:
-    """Print the collector's state when it is done, or after so many seconds."""
+    """Wait up to ``seconds`` for the collector to finish, and then print its state."""
     end = time.monotonic() + seconds
     while b'"done":true' not in (state := _read(f"{out}/state.json")) and time.monotonic() < end:
         time.sleep(0.1)
@@ -46,7 +47,7 @@ def await_end(out: str, seconds: int) -> None:
 
 
 def pack(out: str, program: bytes, reason: str) -> None:
-    """Have the evidence packed. A collector that still runs is stopped with this reason."""
+    """Pack the evidence. If the collector is still running, stop it first with ``reason``."""
     if os.path.isdir(f"{out}/evidence"):
         _run(out, program, "pack", out, f"{out}/evidence.tar.gz", "--stop", reason)
     sys.stdout.write(NOTHING)
@@ -93,7 +94,7 @@ def _write(file: str, data: bytes) -> None:
 
 
 def main(task: str, *arguments: object) -> None:
-    """Do the host task with this name. An error of the system, such as a full disk, is one line."""
+    """Run the named task. On an OSError, such as a full disk, exit with a one-line message."""
     os.umask(0o077)
     try:
         globals()[task](*arguments)

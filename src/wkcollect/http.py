@@ -20,7 +20,7 @@ from wkcollect.limits import SMALL_BODY
 
 NOT_RECORDED = "not recorded"
 TOKEN_VARIABLE = "WK_BENCH_API_TOKEN"
-"""A node that was started with this variable serves /debug/ only to those who send its value."""
+"""If this variable is set on a node, its /debug/ endpoints require the value as a bearer token."""
 _PIECE = 1 << 16
 
 
@@ -44,14 +44,15 @@ def get(
 ) -> tuple[int, bytes]:
     """GET a path, or POST the JSON in ``post`` to it; return (status, body). Raises Unanswered.
 
-    ``server`` is http[s]://[user:password@]host:port[/prefix of the path], or unix:/path/of/socket.
-    ``timeout`` is for the whole request, in seconds; ``limit`` is the largest body, in bytes. With
-    a ``sink``, that gets the body in pieces if the status is 200, and the returned body is empty.
-    ``authorization`` is the value of that header, unless ``server`` has a user. For /debug/, its
-    default is the token in TOKEN_VARIABLE.
+    ``server`` is http[s]://[user:password@]host:port[/prefix] or unix:/path/to/socket. ``timeout``
+    covers the whole request, in seconds. ``limit`` is the maximum body size in bytes. If ``sink``
+    is given and the status is 200, the body is passed to it in chunks and is not returned.
 
-    After ``enough`` bytes of the body, our half of the connection is closed. Go then cancels the
-    request, so that an execution trace ends early, and still sends the rest of it.
+    ``authorization`` sets the Authorization header, unless ``server`` contains credentials. For
+    /debug/ paths, it defaults to the token in TOKEN_VARIABLE.
+
+    If ``enough`` is set, the sending side of the connection is closed after that many body bytes.
+    Go then cancels the request, which ends an execution trace early but still sends a valid file.
     """
     token = os.environ.get(TOKEN_VARIABLE, "").strip()
     if token and token.isprintable() and path.startswith("/debug/"):

@@ -38,7 +38,7 @@ _SOCKETS = {"inuse": "tcp_sockets", "tw": "tcp_time_wait"}
 #: Columns of /proc/net/dev after the interface: eight for receiving, then eight for sending.
 _LINK = {0: "link_rx_bytes", 8: "link_tx_bytes"}
 _IO = dict.fromkeys(("Write", "wbytes"), "io_write_bytes")
-#: All counters of a process. Each is one that a signal reads.
+# The names of all per-process counters. Only counters that a signal uses are collected.
 NAMES = (
     *(name for table in (_TCP, _SOCKETS, _LINK, _IO) for name in table.values()),
     *("descriptor_limit", "open_descriptors", "cpu_wait_us"),

@@ -4,7 +4,7 @@
 BEGIN_WITHIN = 300.0
 
 STATUS_TIMEOUT = 2.0
-# Slightly less than two slots: so a hanging node is probed in every second slot, not every third.
+# Just under two intervals, so that a hanging node is probed in every second slot, not every third.
 HEALTHZ_TIMEOUT = 1.95
 # /readyz writes a probe to every slot and may take 5 s with the default 10 slots.
 SLOW_PROBE_TIMEOUT = 6.0

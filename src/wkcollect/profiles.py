@@ -1,12 +1,12 @@
-"""Fetches pprof profiles: CPU and an execution trace under load, heap, and goroutines.
+"""Fetches CPU, heap and goroutine profiles and execution traces from the nodes.
 
-A profile taken after a stall shows an idle server; only one taken during the stall shows the cause.
-So goroutines are sampled all through the window, and a watch profiles at the onset of a problem.
-Two runs side by side can be profiled during their whole windows, since that disturbs both alike.
+A stall can only be explained by a profile that was taken while it happened. Goroutines are
+therefore sampled throughout the window, and ``watch`` profiles as soon as it detects a problem. Two
+parallel runs can be CPU-profiled for their whole window, because the overhead affects both equally.
 
-A sample of goroutines costs a node about as many allocations as ten messages.
-So a quiet window has only a few. Where messages wait shows in the execution trace, which always
-comes after the window: at the same time as the CPU profile, if that does, too.
+One goroutine sample causes about as many allocations as ten messages, so only a few are taken when
+per-message costs are measured (a "quiet" window). The execution trace is always taken after the
+window, by default in parallel with the CPU profile.
 """
 
 from __future__ import annotations
@@ -26,29 +26,37 @@ MAX_PROFILE_SECONDS = 5.0
 """Longest CPU profile in the window, in seconds: profiling disturbs the measurement."""
 
 STACKS_EVERY, STACK_SAMPLES = 1.0, 30
-"""Mean seconds between two samples of a node's goroutines; more in a long window, so that there are
-about STACK_SAMPLES. One takes 7 to 20 ms on a host with free CPU. At 100 messages/s, 30 samples
-see a wait of 5 ms 15 times."""
+"""The mean seconds between goroutine samples, and the target number of samples in a long window.
+
+One sample takes 7 to 20 ms on a host with spare CPU. At 100 messages/s, 30 samples observe a 5 ms
+wait about 15 times.
+"""
 
 TRACE_SECONDS, TRACE_ENOUGH_BYTES = 4, 1_200_000
-"""A node's execution trace ends after so many seconds, or soon after it has so many bytes. At 100
-messages/s, the two are about the same. So at any higher rate, it still has at least 400 messages,
-and takes as long to read."""
+"""The time and size limits of an execution trace. The trace ends when it reaches either one.
+
+At 100 messages/s, both limits are reached at about the same time. At higher rates, the size limit
+keeps the analysis time constant, and the trace still covers at least 400 messages.
+"""
 
 QUIET_PARTS = 3
-"""A quiet window has samples around so many equal parts: four are the fewest that show a leak."""
+"""The number of intervals in a quiet window.
+
+Three give four samples, the minimum to show a leak.
+"""
 
 BACK_OFF, LONGEST_PAUSE = 15, 15.0
-"""The pause after a sample is at least so many times what it took, up to so many seconds."""
+"""After a slow sample, pause for BACK_OFF times its duration, up to LONGEST_PAUSE seconds."""
 
 # A heap profile shows the state at the last garbage collection, which may be minutes ago.
 HEAP = "/debug/pprof/heap?gc=1"
-# Unlike the text forms, this one is small and still tells a send on a channel from a receive.
+# Unlike the text formats, the binary format is small and still distinguishes channel sends from
+# receives.
 STACKS = "/debug/pprof/goroutine"
 
 HEAP_BEFORE = (("pprof-heap", "heap-before.pb.gz", HEAP),)
 HEAP_AFTER = (("pprof-heap", "heap-after.pb.gz", HEAP),)
-"""The heap at both ends of the window. The later one in DUMPS shows whether growth goes on."""
+"""Heap profiles at both ends of the window. A third one in DUMPS shows whether growth continues."""
 
 DUMPS = (
     ("pprof-heap", "heap.pb.gz", HEAP),
@@ -67,7 +75,7 @@ def stacks_pause(every: float, took: float) -> float:
 
 
 class Profiles:
-    """Takes the profiles of all nodes; that of the CPU once, in the window or after it."""
+    """Collects the profiles of all nodes. The CPU is profiled once, during or after the window."""
 
     def __init__(self, run: Run) -> None:
         self._run = run
@@ -87,7 +95,7 @@ class Profiles:
         run.for_all("nodes", run.nodes, lambda node: self._stacks(node, "idle"))
 
     def open_quiet_window(self, node: Target) -> None:
-        """Take a node's heap and goroutines, which must come before its first scrape."""
+        """Fetch a node's heap and goroutine profiles. Call this before the first metrics scrape."""
         if self._seconds > 0:
             self._dump(node, HEAP_BEFORE)
             self._stacks(node, self._now())
@@ -166,7 +174,7 @@ class Profiles:
         self._fenced(take)
 
     def after_window(self) -> None:
-        """Trace all nodes at once, and take their CPU profiles unless the window has them."""
+        """Trace all nodes in parallel, and take CPU profiles if none were taken in the window."""
         run, profile = self._run, self._run.window.profile
         if self._watcher is not None:
             self._finish_during(self._watcher)
@@ -212,11 +220,11 @@ class Profiles:
             return
         seconds = max(1, round(min(self._seconds, TRACE_SECONDS)))
         page = f"/debug/pprof/trace?seconds={seconds}"
-        patience = seconds + run.patience(node, limits.PROFILE_SLACK)
+        timeout = seconds + run.patience(node, limits.PROFILE_SLACK)
         run.evidence.store(
             "execution-trace",
             f"traces/node{node['id']}.trace",
-            lambda: run.ask(node, page, patience, limits.TRACE_BYTES, TRACE_ENOUGH_BYTES),
+            lambda: run.ask(node, page, timeout, limits.TRACE_BYTES, TRACE_ENOUGH_BYTES),
         )
 
     def _fenced(self, take: Callable[[Target], None]) -> None:
@@ -231,11 +239,11 @@ class Profiles:
         profile.update(fenced=why is None, fence_reason=why)
 
     def _cpu(self, node: Target, seconds: int) -> None:
-        # Never with the short timeout for silent nodes: the profile of a node that is too busy for
-        # health checks matters most.
-        patience = seconds + limits.PROFILE_SLACK
+        # Always use the full timeout. The profile is most valuable when the node is too busy to
+        # answer health checks.
+        timeout = seconds + limits.PROFILE_SLACK
         page = f"/debug/pprof/profile?seconds={seconds}"
-        self._store(node, "pprof-cpu", "cpu.pb.gz", page, patience)
+        self._store(node, "pprof-cpu", "cpu.pb.gz", page, timeout)
 
     def fetch(self, pages: tuple[tuple[str, str, str], ...]) -> None:
         """Fetch profiles (such as DUMPS) of all nodes at once."""
@@ -243,15 +251,15 @@ class Profiles:
 
     def _dump(self, node: Target, pages: tuple[tuple[str, str, str], ...]) -> None:
         # One deadline for all, so that a node that does not answer costs the timeout only once.
-        patience = self._run.patience(node, limits.PPROF_TIMEOUT * len(pages))
-        deadline = time.monotonic() + patience
+        timeout = self._run.patience(node, limits.PPROF_TIMEOUT * len(pages))
+        deadline = time.monotonic() + timeout
         for collector, name, page in pages:
             left = max(0.1, deadline - time.monotonic())
             self._store(node, collector, name, page, left)
 
-    def _store(self, node: Target, collector: str, name: str, page: str, patience: float) -> None:
+    def _store(self, node: Target, collector: str, name: str, page: str, timeout: float) -> None:
         run, file = self._run, f"pprof/node{node['id']}-{name}"
-        if run.evidence.store(collector, file, lambda: run.ask(node, page, patience)):
+        if run.evidence.store(collector, file, lambda: run.ask(node, page, timeout)):
             run.heard(node, True)
 
 

@@ -25,10 +25,11 @@ Target = Dict[str, Any]
 class Run:
     """One run of the collector on one host.
 
-    ``sampling_over`` ends the samplers, ``over`` ends everything. ``connections`` has the number of
-    connections of each gateway, ``owners`` the target of each process (by pid) or control group,
-    and ``states`` the last known state of each target. ``quiet`` means that the nodes get as few
-    requests as possible in the window, since serving them would count as cost per message.
+    Setting ``sampling_over`` stops the samplers, and setting ``over`` stops all threads.
+    ``connections`` maps each gateway to its connection count. ``owners`` maps a pid or control
+    group to its target, and ``states`` contains the last known state of each target. If ``quiet``
+    is true, requests to the nodes are minimized during the window, because they would inflate the
+    cost per message.
     """
 
     def __init__(self, spec: dict[str, Any]) -> None:
@@ -81,7 +82,7 @@ class Run:
         return self._silent.get(target["name"], 0) > 1
 
     def patience(self, target: Target, seconds: float) -> float:
-        """Return the timeout for a target: a short one if it is silent."""
+        """Return ``seconds``, or a short timeout if the target has stopped responding."""
         return limits.SILENT_NODE_TIMEOUT if self.silent(target) else seconds
 
     def ask(
@@ -92,9 +93,9 @@ class Run:
         limit: int = limits.FILE_BYTES,
         enough: int = 0,
     ) -> bytes:
-        """GET a path of a node's API, with the sizes of :func:`http.get`.
+        """GET a path from a node's API. See :func:`http.get` for ``limit`` and ``enough``.
 
-        Raises Unanswered, for a paused node immediately.
+        Raises Unanswered if the request fails. A paused node fails immediately, without a request.
         """
         if self.states.get(node["name"]) == "paused":
             raise Unanswered("not asked: the node is paused")
@@ -120,7 +121,7 @@ class Run:
     def add_sample(
         self, collector: str, row: Row, began: float, error: Exception | None = None
     ) -> None:
-        """Write a sample; its error counts only from the start of the window on."""
+        """Write a sample. Errors before the window starts are not counted as failures."""
         self.evidence.add_row(collector, row)
         if collector == "resources":
             self.states[row["name"]] = row["state"]

@@ -44,7 +44,7 @@ def start(run: Run) -> None:
                 "health", slow, offset, _costly, sample_health, run, node, probe, path, patience
             )
         run.sample("cluster", slow, turn + 2.4, sample_cluster, run, node)
-        # All nodes at once: a message that one has counted is due in the counters of another.
+        # Scrape all nodes at the same time, so that their message counters can be compared.
         run.sample("metrics-series", series, 3.45, _costly, sample_metrics, run, node)
         if run.spec.get("idle_seconds"):
             run.spawn("metrics-series", sample_idle_metrics, run, node)
@@ -92,7 +92,7 @@ def sample_status(run: Run, slot: Slot) -> None:
         run.add_sample("status", row, began, error)
     ended = run.window.latest.get("steps_ended", 0)
     if status is not None and status.get("steps_ended", 0) != ended:
-        # Nothing is sent between two steps of a capacity search, so these scrapes divide them.
+        # No messages are sent between capacity steps, so these scrapes mark the step boundaries.
         for node in run.nodes:
             run.spawn("metrics-series", _scrape_step, run, node, int(status["steps_ended"]))
     unrouted = 0
@@ -102,9 +102,9 @@ def sample_status(run: Run, slot: Slot) -> None:
 
 
 def users_without_route(urls: list[str]) -> int:
-    """Return how many users of these nodes have no presence route; 0 if a node doesn't tell.
+    """Return the number of connected users without a presence route, or 0 if it is unknown.
 
-    The verdict does not rely on this: it counts the routes in the scrapes.
+    The result is only used to delay the window. The analysis counts routes from the metrics.
     """
     page, timeout = "/bench/v1/presence/snapshot", limits.STATUS_TIMEOUT
     try:

@@ -1,4 +1,4 @@
-"""Notices a node or simulator that keeps exiting at the start, so that nobody waits for it."""
+"""Detects a crash loop of a node or simulator during startup, so that the run fails early."""
 
 from __future__ import annotations
 
@@ -6,16 +6,22 @@ import os
 from contextlib import suppress
 
 FAILED_START = "failed-start"
-"""File in the collector's directory that says that the stack won't start. The collector creates it,
-or the controller if that was seen on another host."""
+"""A marker file in the collector's directory that means that the cluster failed to start.
+
+The collector creates it for a local failure, and the controller for a failure on another host.
+"""
 
 RECENT_EXIT_SECONDS = 25.0
-"""Exits count for so many seconds. A node that waits for slow peers exits every 30 s
-(lifecycle.go), and may well start in the end."""
+"""Exits older than this are ignored.
+
+A node that waits for slow peers exits every 30 s (lifecycle.go), and may still start eventually.
+"""
 
 MIN_LOOP_SECONDS = 3.0
-"""Seconds from the first to the last exit of a loop. What passes sooner, such as a port that the
-last run still holds, does not end a run."""
+"""The minimum duration of a crash loop.
+
+Shorter problems, such as a port that the previous run still holds, do not abort the run.
+"""
 
 
 class Start:
@@ -29,8 +35,8 @@ class Start:
         self.failure: str | None = None
 
     def follow(self, name: str, restarts: int | None, now: float) -> None:
-        """Take the next sample of how often a process was restarted; ``now`` is monotonic."""
-        # Sampling may begin after the start. When earlier exits were is unknown.
+        """Record a process's current restart count. ``now`` is a monotonic time."""
+        # Ignore restarts from before the first sample, because their times are unknown.
         before = self._restarts.setdefault(name, restarts or 0)
         if restarts is None or restarts <= before:
             return
@@ -46,7 +52,7 @@ class Start:
         """Return whether a process keeps exiting, here or on another host."""
         if self._looping:
             self.failure = f"{self._looping} keeps exiting at the start"
-            # A full disk may be the very reason.
+            # Writing may fail, because a full disk can be the cause of the crash loop.
             with suppress(OSError):
                 open(self._file, "w").close()
         elif os.path.exists(self._file):

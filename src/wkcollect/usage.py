@@ -86,7 +86,7 @@ class ProcessUsage:
         proc, pid = self._run.proc, self._pid
         if proc.root is None:
             raise OSError("this host has no /proc")
-        # A process that exits at once is hardly ever seen running, so its supervisor counts.
+        # Sampling would miss a process that exits immediately, so use the supervisor's count.
         with suppress(OSError, KeyError):
             row["restart_count"] = os.path.getsize(self._target["handle"]["restarts_file"])
         stat = proc.stat(pid)
@@ -132,10 +132,10 @@ class CpuUsers:
         self._total: dict[str, float] = {}
 
     def sample(self) -> dict[str, float] | None:
-        """Return the CPU seconds of the processes with the most; None without /proc.
+        """Return the CPU seconds of the busiest processes by name, or None without /proc.
 
-        Processes of the stack have their target's name, others that of their command without
-        arguments. Processes that start and end between two samples are missing.
+        Processes of the stack use their target's name, and other processes use their command name.
+        A process that starts and exits between two samples is missed.
         """
         proc, owners = self._run.proc, self._run.owners
         now: dict[str, float] = {}

@@ -19,8 +19,11 @@ RELEASE = "release"
 """The file in which the controller writes when a held window ends, in epoch seconds."""
 
 ROUTES_SECONDS = 25.0
-"""For so long, users without a presence route put off the window. It then opens with the next
-counters, after 30 s, when every user has sent the heartbeat that brings a route back."""
+"""How long users without a presence route can delay the window.
+
+The window then opens at the next counter update, 30 s after the load started. By then, every user
+has sent a heartbeat, which restores its route.
+"""
 
 
 def number(value: Any) -> float | None:
@@ -53,15 +56,19 @@ class Rate:
 
 
 class Window:
-    """The phases of a run and the window. Hold ``changed`` to read more than one attribute.
+    """Tracks the phases of a run and its measurement window.
 
-    It opens ``at_once`` when the load runs, or else when the counters next change, which also
-    suits a load that began long ago. Either way it begins with a publication of the counters.
-    ``start``, ``end`` and ``running_at`` (when the load was first seen running) are monotonic.
-    ``opening`` has the counters at the start; it is empty without a simulator. ``changed`` is
-    notified of each status sample. ``profile`` says when CPU profiles were taken, and whether the
-    load was running before and after (``fenced``).
-    A ``held`` window lasts longer than was asked for, until the controller releases it.
+    The window always starts when the simulator publishes its counters. If ``at_once`` is true, it
+    starts as soon as the load is running. Otherwise it starts at the next counter change. A
+    ``held`` window stays open until the controller releases it.
+
+    ``start``, ``end`` and ``running_at`` (when the load was first seen running) are monotonic
+    times. ``opening`` contains the counters at the start, and is empty without a simulator.
+    ``profile`` records when CPU profiles were taken, and whether the load was running both before
+    and after them (``fenced``).
+
+    The condition ``changed`` is notified after each status sample. Hold it to read several
+    attributes consistently.
     """
 
     def __init__(
@@ -132,7 +139,7 @@ class Window:
         self.invalid = self.invalid or reason
 
     def may_wait(self, status: dict[str, Any]) -> bool:
-        """Return whether the window may still be put off until all users have routes."""
+        """Return whether the window can still be delayed until all users have presence routes."""
         overdue = (
             self.running_at is not None and time.monotonic() > self.running_at + ROUTES_SECONDS
         )
@@ -148,7 +155,8 @@ class Window:
     ) -> None:
         """Process the next status sample (None: no answer). Times are monotonic.
 
-        While users are ``unrouted``, without a presence route, the window does not open.
+        ``unrouted`` is the number of users without a presence route. The window does not open until
+        it is 0.
         """
         with self.changed:
             if status is not None:

@@ -1,11 +1,11 @@
-"""Leads ``wkbench run`` on the first load host, and answers ``/status`` as ``dev-sim`` does.
+"""Drives ``wkbench run`` from the first load host, and serves ``/status`` like ``dev-sim``.
 
-It runs the warm-up, any steps of a capacity search, the measured run, and the same load once more
-for the profiles. A worker tells its latencies only after its run, and profiles disturb them.
-``/result`` becomes load.json.
+The program runs a warm-up, the steps of a capacity search (if any), and the measured run. It then
+repeats the load for profiling. This extra run is needed because workers report latencies only for a
+whole run, and profiling would distort them. The response of ``/result`` is stored as load.json.
 
-Each worker has a coordinator, users and channels of its own. Under one coordinator, workers log in
-as the same users as soon as a scenario has two profiles, and throw each other out.
+Each worker gets its own coordinator, users and channels. With a shared coordinator and more than
+one channel profile, workers would log in as the same users and disconnect each other.
 
-It is copied to the host as one zipapp, and uses only the standard library of Python 3.8 or newer.
+The package is copied to the host as a zipapp, and uses only the standard library of Python 3.8.
 """

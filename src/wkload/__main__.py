@@ -1,4 +1,4 @@
-"""Lead the load of wkbench run, and answer until the stack is removed."""
+"""Generate load with wkbench run, and serve its status until the stack is removed."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from wkload.leader import Load, serve
 
 
 def main() -> None:
-    """Run the load that the file in the command line describes."""
+    """Run the load described by the spec file, and exit when that file is deleted."""
     parser = argparse.ArgumentParser(prog="wkload.pyz", description=__doc__)
     parser.add_argument("spec_file", help="JSON: workers, scenarios and times")
     spec_file = parser.parse_args().spec_file

@@ -1,4 +1,4 @@
-"""Runs a coordinator for each worker, run after run, and serves status and result."""
+"""Runs one wkbench coordinator per worker, and serves the combined status and result over HTTP."""
 
 from __future__ import annotations
 
@@ -23,36 +23,37 @@ from urllib.parse import urlencode, urlsplit
 from wkload.steps import Document, counted, judged, next_rate, outcome, recovered, window_rate
 
 TOKEN = "WK_BENCH_WORKER_TOKEN"
-#: Counters are published at the start, which opens the window, and then as by dev-sim.
+# Counters are published at the start, which opens the window, and then at dev-sim's interval.
 PUBLICATION_SECONDS = 10.0
-#: The measured run outlasts the window by the time until that opens, and by one more sample.
+# Extra run time that covers the delay until the window opens, and one final sample.
 MARGIN_SECONDS = 3
-#: More for several workers, whose runs don't begin at the same moment.
+# Extra run time with several workers, because they do not start at exactly the same moment.
 SKEW_SECONDS = 3
 #: How long the load goes on after the measured run: longer than the longest profile.
 TAIL_SECONDS = 360
-#: It ends as soon as all is acknowledged and delivered. Four attempts at a send take 23 s.
+# The cool-down ends early once all messages are delivered. Four send attempts take 23 s.
 COOLDOWN = "30s"
 STEP_SECONDS, CONFIRM_SECONDS = 6, 10
-#: Between two runs, so that every collector sees the end of a step, and scrapes its nodes.
+# The pause between runs, in which every collector notices the end of a step and scrapes its nodes.
 PAUSE_SECONDS = 1.5
-#: In its place, after a run whose sends or deliveries did not end within its cool-down.
+# A longer pause, used if a run still had pending messages at the end of its cool-down.
 BACKLOG_SECONDS = 15.0
-#: A coordinator asks for the status every 25 ms, and its worker sorts all latencies each time: that
-#: took 0.07 cores at 20 messages/s. So answers are held back, well below its timeout of 1 s.
+# A coordinator polls its worker every 25 ms, and the worker sorts all latencies for each poll. That
+# costs 0.07 cores even at 20 messages/s. We delay responses to reduce the polling rate, but stay
+# well below the coordinator's timeout of 1 s.
 HOLD_SECONDS = 0.3
 ATTEMPTS = 3
 INVALID_SCENARIO = 1  # an exit code of wkbench
 
 
 def streams(scenario: Document) -> list[tuple[Document, Document]]:
-    """Return each traffic of a scenario with its channel profile."""
+    """Return a (traffic entry, channel profile) pair for each traffic entry of a scenario."""
     profiles = {profile["name"]: profile for profile in scenario["channels"]["profiles"]}
     return [(each, profiles[each["channel_ref"]]) for each in scenario["messages"]["traffic"]]
 
 
 def channel_rate(traffic: Document) -> float:
-    """Return a traffic's messages per second and channel."""
+    """Return the rate of a traffic entry, in messages per second per channel."""
     return float(traffic["rate_per_channel"].partition("/")[0])
 
 
@@ -84,7 +85,7 @@ class Worker:
     def request(
         self, method: str, path: str, body: bytes, authorization: str, timeout: float
     ) -> tuple[int, bytes]:
-        """Return status and body of an answer of its control API; 502 if there is none."""
+        """Call the worker's control API and return (status, body). Connection errors give 502."""
         connection = HTTPConnection(urlsplit(self._part["url"]).netloc, timeout=timeout)
         try:
             connection.request(method, path, body, {"Authorization": authorization})
@@ -96,7 +97,10 @@ class Worker:
             connection.close()
 
     def ask(self, path: str, timeout: float = 2.0) -> Document | None:
-        """Return a document of its control API, None if there is none."""
+        """GET a JSON object from the worker's control API.
+
+        Returns None unless the status is 200.
+        """
         code, body = self.request("GET", path, b"", "Bearer " + os.environ[TOKEN], timeout)
         return dict(json.loads(body)) if code == 200 else None
 
@@ -109,15 +113,16 @@ class Worker:
         )
         if not warm:
             scenario["online"].pop("churn", None)  # the run is shorter than its interval
-        # The same users and channels in every run, but no message number twice.
+        # Every run reuses the same users and channels, but message numbers must be unique.
         identity = scenario.setdefault("identity", {})
         identity["client_msg_prefix"] = identity.get("client_msg_prefix", "msg") + str(number)
         for traffic in scenario["messages"]["traffic"]:
             traffic["rate_per_channel"] = "%.9f/s" % (factor * channel_rate(traffic))
-            # Only then does a worker count its sends while it runs.
+            # A worker reports live send counts only if retries are enabled.
             traffic["retry"] = {"enabled": True}
             if not warm:
-                # A new cluster may lose deliveries (see lead), and each would be awaited for 5 s.
+                # A new cluster may lose deliveries (see Load.lead), and wkbench would wait 5 s for
+                # each one.
                 traffic["verify"] = {"recv": {"mode": "none"}}
         files = {"target": self._spec["target"], "workers": self._part["workers"]}
         files["scenario"] = scenario
@@ -125,7 +130,7 @@ class Worker:
         for kind, document in files.items():
             name = f"{self.name}-{kind}.yaml"
             with open(os.path.join(self._spec["files"], name), "w", encoding="utf-8") as out:
-                # For a container's user. The files have no secret, and the stack is private.
+                # The container's user must be able to read the file. It contains no secrets.
                 os.fchmod(out.fileno(), 0o644)
                 json.dump(document, out, indent=1)
             seen_in = self._spec.get("files_mounted_at") or self._spec["files"]
@@ -135,8 +140,8 @@ class Worker:
         with open(self.name + ".err", "wb") as errors:
             self.coordinator = subprocess.Popen(argv, stdin=subprocess.DEVNULL, stderr=errors)
 
-    def look(self) -> None:
-        """Update ``status``, unless the worker is silent, not in this run yet, or a new process."""
+    def poll_status(self) -> None:
+        """Poll the worker, and update ``status`` if the response belongs to the current run."""
         status = self.ask("/v1/status") or {}
         assignment = status.get("assignment", {}).get("assignment_id")
         if assignment and assignment != self._earlier:
@@ -163,7 +168,7 @@ class Worker:
         return f"{self.name}: {text or f'wkbench run ended with status {code}'}"
 
     def metrics(self) -> Document | None:
-        """Return the metrics of its finished run, None if it was lost."""
+        """Return the metrics of the finished run, or None if the worker no longer provides them."""
         assignment = self.status.get("assignment")
         return self.ask("/v1/metrics?" + urlencode(assignment), 10.0) if assignment else None
 
@@ -173,7 +178,11 @@ class NotStarted(Exception):
 
 
 class Load:
-    """The runs of all workers. ``status`` and ``result`` are replaced, never changed in place."""
+    """Coordinates the runs of all workers.
+
+    The HTTP server reads ``status`` and ``result`` from other threads, so they are always replaced
+    and never modified in place.
+    """
 
     def __init__(self, spec: Document) -> None:
         self._spec, self._runs = spec, 0
@@ -199,14 +208,15 @@ class Load:
         self._enter("waiting")
 
     def lead(self) -> None:
-        """Do all runs."""
+        """Run the warm-up, any capacity steps, the measured run, and the load for profiling."""
         spec = self._spec
         end = time.monotonic() + 20
         while time.monotonic() < end and not all(w.ask("/v1/info") for w in self.workers):
             time.sleep(0.2)
         try:
-            # A run of its own, after which the users connect again. A new cluster moves the leaders
-            # of slots meanwhile, and users who connected before that may get no deliveries.
+            # The warm-up is a separate run so that users reconnect afterwards. A new cluster moves
+            # its slot leaders during this time, and users who connected earlier may receive no
+            # messages.
             self._start(self.offered, 1, warm=False)
             drained = self._finish(self.offered, 1)["drained"]
             if spec["steps"]:
@@ -223,7 +233,8 @@ class Load:
             self._enter("running")
             self._await_end()
         except Exception as failure:
-            # Only the status reaches the bundle, and an exit would start the load all over again.
+            # Report the error in the status, which is stored in the bundle. If this process exited,
+            # it would be restarted and repeat the load.
             self._update(last_error=str(failure) if type(failure) is NotStarted else repr(failure))
         self._enter("stopped", measuring=False)
 
@@ -260,12 +271,12 @@ class Load:
                 if all(worker.began for worker in self.workers):
                     return
                 time.sleep(0.2)
-                self._look()
+                self._poll_workers()
             error = self._errors() or "wkbench run ended before its load began"
             print(error, flush=True)  # noqa: T201
             coordinators = [worker.coordinator for worker in self.workers if worker.coordinator]
             invalid = any(each.poll() == INVALID_SCENARIO for each in coordinators)
-            # The others would go on sending, and only their end frees their workers.
+            # Retry only if all coordinators have exited. Until then, their workers are busy.
             if invalid or attempt == attempts or not all(w.ended for w in self.workers):
                 raise NotStarted(error)
             self._enter("retrying")
@@ -275,7 +286,7 @@ class Load:
         """Publish the counters until the run ends."""
         due = time.monotonic()
         while not self._await_end(due):
-            self._look()
+            self._poll_workers()
             lifecycles = [worker.status.get("lifecycle") or {} for worker in self.workers]
             traffic = [each.get("traffic") or {} for each in lifecycles]
             sent = sum(each.get("sendacks", 0) for each in traffic)
@@ -300,16 +311,19 @@ class Load:
         return dict(outcome(snapshots, rate, seconds), drained=not errors)
 
     def _await_end(self, until: float = math.inf) -> bool:
-        """Return whether all coordinators have ended by a monotonic time."""
+        """Wait for all coordinators to exit.
+
+        Return False if the monotonic deadline passes first.
+        """
         while not all(worker.ended for worker in self.workers):
             if (left := until - time.monotonic()) <= 0:
                 return False
             time.sleep(min(0.1, left))
         return True
 
-    def _look(self) -> None:
+    def _poll_workers(self) -> None:
         with ThreadPoolExecutor(len(self.workers)) as pool:
-            list(pool.map(Worker.look, self.workers))
+            list(pool.map(Worker.poll_status, self.workers))
 
     def _errors(self) -> str:
         return "; ".join(filter(None, (worker.error() for worker in self.workers)))
@@ -323,10 +337,10 @@ class Load:
 
 
 def serve(load: Load, url: str) -> ThreadingTCPServer:
-    """Answer ``/status`` and ``/result`` at the address of a URL, in a thread.
+    """Serve ``/status`` and ``/result`` at ``url`` in a background thread.
 
-    They need no token, so they have figures and errors, but never a scenario.
-    Requests for ``/NAME/v1/…`` are passed on to that worker, with the caller's own token.
+    These endpoints need no authentication, so they expose only figures and errors. Requests for
+    ``/NAME/v1/…`` are proxied to the worker NAME with the caller's token.
     """
     workers = {worker.name: worker for worker in load.workers}
 

@@ -26,13 +26,14 @@ from typing import Any, Dict
 Document = Dict[str, Any]
 
 MOST_STEPS = 16
-#: So many confirming steps expect the limit to be near.
+# A confirming run uses small rate changes for this many steps, because the limit should be near.
 NEAR_STEPS = 4
-#: Steps end when the rates that passed and failed are this close: their latencies tell the rest.
+# Bisection stops at this ratio between the failed and the passed rate. The limit is then
+# interpolated from their latencies.
 FINAL_GAP_RATIO = 1.45
-#: The ratio of a bracket's ends: at most 1.25 after rounding.
+# The target ratio between the upper and lower bound, chosen to stay within 1.25 after rounding.
 BRACKET_RATIO = 1.237
-#: The offer counts as met from this share on. Scenarios, causes and faults write $offer_met.
+# The fraction of the offered messages that must be sent. Data files refer to it as $offer_met.
 OFFER_MET_SHARE = 0.952
 ERRORS_KEPT = 3
 
@@ -58,11 +59,13 @@ def after_overload(steps: list[Document]) -> list[Document]:
 def next_rate(steps: list[Document], first: float, plan: Document) -> float | None:
     """Return the next step's messages per second, None after the last step.
 
-    The rate moves until one step has passed and one has failed; then the gap is halved. Steps that
-    ``confirm`` start at the expected lower end, so they move by the width of a bracket at first. A
-    first, doubtful failure may be repeated, and a search that does not confirm ends with an easy
-    rate unless it has seen the cluster recover. A lost worker or a step that did not drain ends it
-    at once.
+    The rate is raised or lowered until one step has passed and one has failed, and the gap is then
+    bisected. A confirming run starts at the expected lower bound, so it first moves by only
+    BRACKET_RATIO. The first failure may be repeated if it looks like a single stall.
+
+    If no step has passed since the overload, the initial search ends with a low rate to check that
+    the cluster has recovered. Any search stops immediately if a worker is lost or a step leaves a
+    backlog.
     """
     if not steps:
         return first
@@ -85,7 +88,7 @@ def next_rate(steps: list[Document], first: float, plan: Document) -> float | No
         return _rounded(rate_of(high) / stride) if rate_of(high) > first / 8 else None
     if rate_of(high) / rate_of(low) > (1.01 * BRACKET_RATIO if confirm else FINAL_GAP_RATIO):
         return _rounded(math.sqrt(rate_of(low) * rate_of(high)))
-    # Only a step that passes shows that the failures were not due to the overload before them.
+    # A step must pass after the overload. Otherwise later failures could be its after-effects.
     easiest = min(rate_of(step) for step in steps if step["passed"])
     shown = any(step["passed"] or rate_of(step) == easiest for step in after_overload(steps))
     return None if confirm or shown else easiest
@@ -100,9 +103,10 @@ def recovered(steps: list[Document], plan: Document) -> bool | None:
 
 
 def counted(steps: list[Document], plan: Document) -> list[Document]:
-    """Return the steps with a key ``counts``, which is false for failures that prove nothing.
+    """Add the key ``counts`` to each step. It is false for failures that should be ignored.
 
-    Those are at a rate that passed another time, or follow an overload without a recovery.
+    A failure is ignored if the same rate passed in another step, or if it followed an overload from
+    which the cluster did not recover.
     """
     passed = {rate_of(step) for step in steps if step["passed"]}
     damaged = after_overload(steps) if recovered(steps, plan) is False else []
@@ -135,10 +139,11 @@ def _rounded(rate: float) -> float:
 
 
 def judged(step: Document, p99: float) -> Document:
-    """Return a step with ``passed``: it met offer and ``p99`` (s), and drained without errors.
+    """Return the step with the keys ``passed`` and ``doubtful`` added.
 
-    The offer is met from ``OFFER_MET_SHARE`` on. The step also gets ``doubtful``: only its p99
-    failed, and its median was fast, as after a single stall.
+    A step passes if it sent at least ``OFFER_MET_SHARE`` of its messages, met the ``p99`` limit (in
+    seconds), and finished without errors or a backlog. A failure is doubtful if only the p99 was
+    too high while the median was low, which suggests a single stall.
     """
     carried = step["sent"] >= OFFER_MET_SHARE * (step["sent"] + step["unsent"])
     clean = carried and not (step["send_errors"] or step["recv_errors"] or step["lost"])
@@ -154,7 +159,7 @@ def measured(series: Document, *names: str) -> list[Any]:
 
 
 def latency(parts: list[Document]) -> Document | None:
-    """Join summaries of latencies, in seconds. A percentile is the largest of any part."""
+    """Merge latency summaries (in seconds). Each percentile is the maximum over all parts."""
     count = sum(part["count"] for part in parts)
     if not count:
         return None
@@ -163,7 +168,7 @@ def latency(parts: list[Document]) -> Document | None:
 
 
 def summary(snapshots: list[Document]) -> Document:
-    """Return the client's view, given ``/v1/metrics`` of workers. Each retry is a failed send."""
+    """Combine the ``/v1/metrics`` responses of workers. Each retry counts as a failed send."""
 
     def total(*names: str) -> int:
         return sum(sum(measured(each.get("counters") or {}, *names)) for each in snapshots)

@@ -43,15 +43,15 @@ def _parser() -> argparse.ArgumentParser:
         added.set_defaults(run=run)
         return added.add_argument
 
-    add = command("serve", "replay processes", serve)
+    add = command("serve", "serve the recorded responses of nodes and the simulator", serve)
     add("--bundle", required=True, type=Path, help="unpacked bundle directory")
-    add("--incident", required=True, help="its name, sent in a header of each response")
+    add("--incident", required=True, help="the incident's name, which is sent in a response header")
     add("--listen", action="append", required=True, metavar="NAME=ADDRESS:PORT")
     add("--control", metavar="ADDRESS:PORT", help="serve /_replay/NAME/... here")
     add("--pidfile", type=Path, help="run in the background, and wait for `begin`")
     add("--log-dir", type=Path, help="write app.log, error.log, ... here as recorded")
     add("--log-stdout", action="store_true", help="write the console log to stdout")
-    add("--from-window", action="store_true", help="begin where the recorded window does")
+    add("--from-window", action="store_true", help="skip to the start of the recorded window")
     add("--any-port", action="store_true", help="use a free port if the given one is in use")
     add = command("begin", "start a waiting replay", lambda o: process.begin(o.pidfile, o.start_at))
     add("--pidfile", required=True, type=Path)

@@ -31,11 +31,13 @@ BUNDLE_LIMITS = Limits(members=20_000, member_bytes=1 << 30, total_bytes=2 << 30
 """Far above any recorded bundle, but too small to fill a disk."""
 
 DEPTH_CAP = 16
-"""Deepest directory level that is read of a bundle."""
+"""The maximum directory depth in a bundle."""
 
 MAX_RATIO, SMALL_BYTES = 1000, 64 << 20
-"""Largest compression ratio, for content above ``SMALL_BYTES`` bytes. Evidence has about 50, a file
-of zeros 7000."""
+"""The maximum compression ratio for archives that unpack to more than ``SMALL_BYTES``.
+
+Real evidence has a ratio of about 50, whereas a file of zeros has about 7000.
+"""
 
 MAX_DICTIONARY_BYTES = 128 << 20
 """Memory limit for unpacking xz, in bytes; ``xz -9`` needs 65 MiB."""
@@ -69,9 +71,9 @@ def unpack(
 ) -> list[str]:
     """Unpack the regular files of a tar archive into ``target``; return what was refused, and why.
 
-    Links, devices, absolute paths and ``..`` are refused, as well as files beyond the limits, and
-    names for which ``problem`` returns a reason. Of a damaged archive, the files before the damage
-    are unpacked. Raises ReplayError when there are none.
+    Links, devices, absolute paths, ``..`` and files that exceed the limits are refused. So is any
+    name for which ``problem`` returns a reason. If the archive is damaged, the files before the
+    damage are still unpacked. Raises ReplayError if the damage leaves no files.
     """
     refused = []
     directories: set[PurePosixPath] = set()
@@ -142,7 +144,7 @@ class _Xz:
 
 
 class _Bounded:
-    """Limits how much is read from an uncompressed archive, in all and for each header."""
+    """A reader that limits the total uncompressed size and the size of each tar header."""
 
     def __init__(self, source: Any, most: int) -> None:
         self._source, self._left = source, float(most)

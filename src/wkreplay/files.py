@@ -68,7 +68,7 @@ def read_object(path: Path) -> Row:
 
 
 def write_object(path: Path, content: Row) -> None:
-    """Write a JSON object atomically, even if another process writes it, too."""
+    """Write a JSON object atomically. Concurrent writers are safe."""
     temporary = path.with_suffix(f".{os.urandom(8).hex()}.new")
     temporary.write_text(json.dumps(content))
     temporary.replace(path)

@@ -50,7 +50,7 @@ def remove(directory: Path) -> str:
 
 
 def detach(pidfile: Path) -> None:
-    """Continue in a background process; this returns only there.
+    """Fork into the background. The function returns only in the child process.
 
     The calling process waits for the pidfile, prints it and exits, or fails after a timeout.
     """
@@ -110,7 +110,7 @@ def begin(pidfile: Path, start_at: float) -> None:
 
 
 def stop(pidfile: Path) -> str:
-    """Stop the replay of a pidfile; return whether one was running, as text."""
+    """Stop the replay with this pidfile. Return "stopped" or "not running"."""
     pid = running(pidfile)
     for number in (signal.SIGTERM, signal.SIGKILL) if pid else ():
         deadline = time.monotonic() + 5

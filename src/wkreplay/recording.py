@@ -18,14 +18,15 @@ STALE_S = 15.0
 half scrape intervals of 10 s."""
 
 UP, UNKNOWN, REFUSED, RESET, CLOSED, HANG = "up", "unknown", "refused", "reset", "closed", "hang"
-"""States of a process: what happens to a request."""
+"""The states of a replayed process, which determine how it responds to a request."""
 
 # Parts of error messages of HTTP clients: Python, Go, curl and the collector.
 _ERRORS = {
     HANG: ("timed out", "timeout", "deadline", "no answer within"),
     RESET: ("reset", "errno 104", "broken pipe"),
     CLOSED: ("closed connection", "empty reply", "eof", "incomplete"),
-    # A replay can't be unreachable; a refused connection is closest, as it fails at once, too.
+    # A replay cannot simulate an unreachable host. A refused connection is the closest match,
+    # because it also fails immediately.
     REFUSED: ("refused", "errno 111", "errno 61", "unreachable", "no route", "no such host"),
 }
 
@@ -75,7 +76,7 @@ class Recording:
         self.reach = {node: self._reach(node) for node in self.numbers}
 
     def _numbers(self) -> dict[str, str]:
-        """Return the number in the names of each node's files, by node."""
+        """Map each node's name to the number that is used in its file names."""
         numbers = {}
         for node in self.topology.get("nodes") or ():
             if isinstance(node, dict):

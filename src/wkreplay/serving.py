@@ -57,7 +57,7 @@ class Port:
                 with self._bind(socket.SOCK_STREAM, (match[1], number)) as sock:
                     self.address = (match[1], int(sock.getsockname()[1]))
                     self._claim = self._bind(socket.SOCK_DGRAM, self.address)
-                    # Kept, or the kernel may give the port to another before the replay begins.
+                    # Keep the socket open, so that the kernel cannot reassign the port.
                     self._bound = [sock.dup()]
                 return
             except OSError as caught:
@@ -126,7 +126,7 @@ class Listener(threading.Thread):
 
 
 class Handler(BaseHTTPRequestHandler):
-    """One request."""
+    """Handles one HTTP request to a replayed process."""
 
     protocol_version = "HTTP/1.1"
     server_version = "wktriage-replay"
@@ -218,7 +218,7 @@ def serve(options: argparse.Namespace) -> None:
         signal.signal(number, lambda *_: done.set())
     state: Row = {"pid": os.getpid(), "ports": {n: p.address[1] for n, p in ports.items()}}
 
-    def goes_on(seconds: float) -> bool:
+    def keep_running(seconds: float) -> bool:
         """Wait; return False if the replay was stopped or has lost its pidfile."""
         stopped = done.wait(seconds)
         return not stopped and (not pidfile or read_object(pidfile).get("pid") == os.getpid())
@@ -228,7 +228,7 @@ def serve(options: argparse.Namespace) -> None:
         write_object(pidfile, state)
         begin_file = process.begin_file(pidfile)
         while not begin_file.exists():
-            if not goes_on(0.05):
+            if not keep_running(0.05):
                 return
         start_at = read_object(begin_file)["start_at"]
     clock = Clock(recording, start_at)
@@ -247,7 +247,7 @@ def serve(options: argparse.Namespace) -> None:
         threading.Thread(target=write_logs, args=logs, daemon=True).start()
     if pidfile:
         write_object(pidfile, {**state, "shift_ms": clock.shift_ms})
-    while goes_on(1.0):
+    while keep_running(1.0):
         pass
     # Does not wait for threads, which may still be in a request.
     os._exit(0)

@@ -110,7 +110,7 @@ class Surface:
         return UP
 
     def mute(self, since: int, moment: int) -> bool:
-        """Return whether a request from ``since`` still hangs."""
+        """Return whether a request that was sent at ``since`` is still hanging at ``moment``."""
         return self.reachable(moment) == HANG
 
     def own(self, path: str, query: str, moment: int) -> Answer:
@@ -200,9 +200,9 @@ class ControlSurface(Surface):
 class SimSurface(Surface):
     """The simulator: /healthz and /status.
 
-    Without enough CPU, it answers some requests late and others not at all. A replayed request then
-    gets the result of the nearest recorded one. If it hung until the next row instead, and then
-    took that row's response time, too, many more requests would fail than in the recording.
+    A CPU-starved simulator answers some requests late and others not at all. In such a period, a
+    replayed request gets the result of the nearest recorded request. Waiting for the next recorded
+    response instead would cause many more timeouts than the recording had.
     """
 
     def _event(self, moment: int) -> Event:
@@ -266,7 +266,7 @@ class NodeSurface(Surface):
         return UNKNOWN_PATH
 
     def _failure(self, event: Event | None) -> Answer:
-        """Fail like the recorded request; if the whole node was down then, it is not recorded."""
+        """Return the recorded failure, or NOT_RECORDED if the whole node was down at that time."""
         if event and self.reachable(event.at) in (UP, UNKNOWN):
             return failure(event.row.get("error"))
         return NOT_RECORDED

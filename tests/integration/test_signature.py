@@ -66,8 +66,8 @@ def test_what_does_not_hold_is_said(
         signature = signed(bundle, own, "git")
     code, text = verify(bundle, signature, allowed)
     assert code == 3
-    assert "the signature does not hold" in text
-    assert "Signature: does not hold" in text
+    assert "The signature is not valid" in text
+    assert "Signature: not valid" in text
 
 
 @pytest.mark.parametrize("name", ["report.html", in_full("summary.md"), "verdict.json"])

@@ -10,7 +10,7 @@ hard_stops:
   trials.designs.validation: [refusals, without_baseline, other_inputs, _isolated_first, _has_run]
   bundle.comparability: [other_class, measured_mode, differing]
   trials.engine: [check_inputs]
-  case.eligibility: [semantics_problem, _unnamed]
+  case.eligibility: [semantics_problem, _why_no_server_cause]
 
 others:
   trials.decisions.evaluation: ["*"]

@@ -1,1 +1,1 @@
-"""A case: one question with its trials and its answer, as types and on disk."""
+"""Data types and storage for cases. A case records one question, its trials and its answer."""

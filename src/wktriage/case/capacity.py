@@ -1,4 +1,4 @@
-"""The types of capacity.json, and the bracket that follows from its measurements."""
+"""The data types of capacity.json, and the capacity bounds derived from its measurements."""
 
 from __future__ import annotations
 
@@ -10,14 +10,15 @@ NAME = "capacity.json"
 
 
 class RatePoint(msgspec.Struct, frozen=True):
-    """One measurement of a capacity search: whether an offered ``rate`` (messages/s) passed.
+    """One measurement in a capacity search: whether the offered ``rate`` (messages/s) passed.
 
-    ``step`` numbers the short steps of a run from 1; 0 is its full-length window. ``clean`` is
-    false on the first cluster, which the search overloads. ``p99`` and ``mean`` are the clients'
-    send latency, and ``stages`` its parts, in seconds.
+    ``step`` numbers the short steps of a run from 1, and is 0 for the full-length window. ``clean``
+    is false on the first cluster, which the search deliberately overloads. ``p99`` and ``mean`` are
+    the client-side send latency in seconds, and ``stages`` is its breakdown.
 
-    ``counts`` is false for a failure that a single stall, an earlier overload or the profilers
-    explain, and for a passed step at whose rate a window had errors or a crash.
+    If ``counts`` is false, the point is ignored for the bounds. This applies to a failure caused by
+    a single stall, an earlier overload or profiling. It also applies to a passed step if a full
+    window at the same rate had errors or a crash.
     """
 
     rate: float
@@ -34,9 +35,11 @@ class RatePoint(msgspec.Struct, frozen=True):
 
 
 class Capacity(msgspec.Struct, frozen=True):
-    """What a search has measured, under a limit for the ``p99`` (s) and up to ``max_rate`` (1/s).
+    """All measurements of a capacity search.
 
-    ``recovered`` says whether a step passed after the highest overload; None if none was due.
+    ``p99`` is the latency limit in seconds, and ``max_rate`` is the highest rate to try in
+    messages/s. ``recovered`` is whether a step passed after the highest overload, or None if that
+    was not tested.
     """
 
     p99: float
@@ -44,16 +47,16 @@ class Capacity(msgspec.Struct, frozen=True):
     points: tuple[RatePoint, ...] = ()
     recovered: bool | None = None
 
-    def _those(self, *, passed: bool) -> list[RatePoint]:
+    def _valid_points(self, *, passed: bool) -> list[RatePoint]:
         return [point for point in self.points if point.passed is passed and point.counts]
 
     @property
     def _highest_pass(self) -> float:
-        return max((point.rate for point in self._those(passed=True)), default=0.0)
+        return max((point.rate for point in self._valid_points(passed=True)), default=0.0)
 
     @property
     def _lowest_failure(self) -> float:
-        return min((point.rate for point in self._those(passed=False)), default=math.inf)
+        return min((point.rate for point in self._valid_points(passed=False)), default=math.inf)
 
     @property
     def contradiction(self) -> tuple[float, float] | None:
@@ -71,7 +74,7 @@ class Capacity(msgspec.Struct, frozen=True):
         It must be below every rate that failed, and a freshly started cluster must have passed this
         rate or a higher one.
         """
-        passes = self._those(passed=True)
+        passes = self._valid_points(passed=True)
         confirmed = max((point.rate for point in passes if point.clean), default=0.0)
         safe = [p for p in passes if p.rate < self._lowest_failure and p.rate <= confirmed]
         return max(safe, key=lambda point: (point.rate, point.clean), default=None)
@@ -83,7 +86,7 @@ class Capacity(msgspec.Struct, frozen=True):
         It must be above every rate that passed, and a freshly started cluster must have failed at
         this rate or a lower one.
         """
-        failures = self._those(passed=False)
+        failures = self._valid_points(passed=False)
         confirmed = min((point.rate for point in failures if point.clean), default=math.inf)
         over = [p for p in failures if p.rate > self._highest_pass and p.rate >= confirmed]
         return min(over, key=lambda point: (point.rate, not point.clean), default=None)

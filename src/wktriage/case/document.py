@@ -1,7 +1,7 @@
-"""The types of case.json.
+"""The data types of case.json.
 
-Every run of a case is in one of its ``trials``. Experiments, comparisons and call site tests
-hold what was planned and what was decided, and find their trials by the id of their series.
+Every run of a case belongs to one of its ``trials``. Experiments, comparisons and call site tests
+store only their plan and result. They refer to their trials by a series id.
 """
 
 from __future__ import annotations
@@ -40,12 +40,18 @@ LIMITS = {
     TAIL: 0.8,
     DELIVERY: 0.4,
 }
-"""The signals that decide a comparison, each with the change that "same" rules out: what a few
-pairs of runs can resolve (docs/measurements.md). A change counts from half of that on."""
+"""The signals that decide a comparison, each with its tolerance as a fraction (0.05 is 5 %).
+
+The result "same" means that a change of this size was ruled out. A change is reported if it is at
+least half this size. The values are what a few pairs of runs can resolve.
+"""
 WEAK = ("delivery_delay", "cost_written", "cost_commits", "cost_collections", "sent_rate")
-"""Shown, but they don't decide: the delay that sampled queues suggest differs by half between equal
-builds, batches grow on a busy machine, and the rate is the offered one. A side whose deliveries are
-late counts as failed."""
+"""Signals that are shown in a comparison but do not affect its result.
+
+The delivery delay is estimated from queue samples, and varies by 50 % between identical builds.
+Batch sizes depend on the host's load, and the send rate simply follows the offered rate. A side
+with late deliveries is treated as failed instead.
+"""
 
 
 class Flaw(msgspec.Struct, frozen=True):
@@ -106,17 +112,17 @@ class Run(msgspec.Struct, frozen=True):
 
     @property
     def passed(self) -> bool:
-        """Whether it is known to have carried its load, or to have met its expectation."""
+        """Whether the evidence shows that the run sustained its load or met its expectation."""
         return self.measured and self.failure is None
 
 
 class Rules(msgspec.Struct, frozen=True, omit_defaults=True):
-    """What a trial declares before it runs, and the engine checks afterwards.
+    """Conditions that a trial declares in advance and that are checked after its runs.
 
-    A control has the inputs of ``reference``; a treatment differs from them in ``variable`` alone.
-    Without a reference, the trial's own control is one. A size is several inputs, and any of the
-    ``varied`` ones may differ. Every run starts with the data of ``snapshot``. ``disturbed_if`` and
-    ``expect`` are predicates over signals.
+    A control run must have the same inputs as ``reference``, and a treatment run may differ only in
+    ``variable``. If there is no reference, the trial's own control is used. The inputs in
+    ``varied`` may also differ, because a change of size affects several inputs. Every run starts
+    with the data in ``snapshot``. ``disturbed_if`` and ``expect`` are predicates over signals.
     """
 
     reference: BundleRef | None = None
@@ -128,9 +134,11 @@ class Rules(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Trial(msgspec.Struct, frozen=True, omit_defaults=True):
-    """One run, or two side by side. Its id is its ``series`` with its ``number`` in that, from 1.
+    """A single run, or two runs in parallel.
 
-    ``title`` is only for people. ``excluded`` says why it doesn't count; None if it does.
+    A trial is identified by its ``series`` and its ``number`` in that series, starting at 1.
+    ``title`` is for display. ``excluded`` is the reason why the trial is ignored, or None if it is
+    valid.
     """
 
     series: str
@@ -156,7 +164,7 @@ class Series:
 
     @property
     def counted(self) -> list[Trial]:
-        """The trials that were not excluded, for example as disturbed."""
+        """The valid trials, without those that were excluded."""
         return [trial for trial in self.trials if trial.excluded is None]
 
     @property
@@ -182,9 +190,11 @@ class Series:
 
 
 class Answer(msgspec.Struct, frozen=True):
-    """The result of a search: a code, the reason, possible next steps, and what else it found.
+    """The result of a search.
 
-    ``command`` does the last of the next steps. It lacks the options for the user's stack.
+    ``outcome`` is a short code and ``why`` explains it. ``next`` lists suggested next steps, and
+    ``details`` lists additional findings. ``command`` performs the last suggested step, and does
+    not yet include the options that select the user's cluster.
     """
 
     outcome: str
@@ -217,12 +227,12 @@ class SignalChange(msgspec.Struct, frozen=True):
 
     @property
     def title(self) -> str:
-        """The signal's name in a sentence."""
+        """The display name of the signal."""
         return signals.title(self.signal)
 
     @property
     def decides(self) -> bool:
-        """Whether this signal counts for the answer."""
+        """Whether this signal affects the result of the comparison."""
         return self.signal in LIMITS
 
     @property
@@ -252,10 +262,12 @@ class SignalChange(msgspec.Struct, frozen=True):
 
 
 class Comparison(msgspec.Struct, frozen=True):
-    """Two commits, run ``together`` or in turn at a ``share`` of their scenario's load.
+    """A comparison of two commits, in which base is the control and head is the treatment.
 
-    Base is the control, head the treatment. ``probes`` are the numbers of the trials whose load did
-    not fit the machine. ``learning`` means that the machine's noise was not known yet.
+    The commits run in parallel if ``together`` is true, and sequentially otherwise. ``share`` is
+    the fraction of the scenario's load that is used. ``probes`` lists the numbers of the trials
+    whose load was unsuitable for this machine. ``learning`` is true if the machine's noise had not
+    been measured before.
     """
 
     base: str
@@ -293,7 +305,7 @@ def comparison_series(base: str, head: str, expect: str | None = None) -> str:
 
 
 SHORT = "/short"
-"""Ends the id of a series whose run is only made for its counts, and is too short for a verdict."""
+"""The id suffix of a series that only collects execution counts and is too short for a verdict."""
 
 
 def experiment_series(number: int) -> str:
@@ -302,10 +314,11 @@ def experiment_series(number: int) -> str:
 
 
 class CallSiteTest(msgspec.Struct, frozen=True):
-    """The test of a call site, registered before its first run.
+    """A test of whether a suspected call site causes a problem, registered before its first run.
 
-    With ``variable`` changed, each run must show the call site with ``least_share`` or more.
-    ``settings`` may govern the call site, so they have to be ruled out, too.
+    After ``variable`` is changed, the call site must still have a share of at least ``least_share``
+    in every run. ``settings`` lists node settings that may affect the call site and must also be
+    ruled out.
     """
 
     control: BundleRef
@@ -320,7 +333,7 @@ class CallSiteTest(msgspec.Struct, frozen=True):
 
     @property
     def name(self) -> str:
-        """Function and line, for a sentence."""
+        """The function and line, formatted for messages."""
         site = self.location
         return named(Frame(site["function"], site["file"], site["line"], own=True)).strip()
 
@@ -328,13 +341,14 @@ class CallSiteTest(msgspec.Struct, frozen=True):
     def expectation(self) -> str:
         """What is changed and expected, as a sentence."""
         share = show(self.least_share, "share")
-        return f"With {self.variable}, {self.name} must keep a share of {share}."
+        return f"With {self.variable}, {self.name} must keep a share of at least {share}."
 
 
 class Growth(msgspec.Struct, frozen=True):
-    """What grows along one dimension. ``control`` is the run at the largest size of the fit.
+    """The result of ``scale``: how costs grow along one dimension.
 
-    ``planned`` are the sizes that were tried first, ``at`` is the size to extrapolate to.
+    ``control`` is the run at the largest size in the fit. ``planned`` lists the sizes that were
+    tried first, and ``at`` is the size to extrapolate to.
     """
 
     along: Along
@@ -348,7 +362,7 @@ class Growth(msgspec.Struct, frozen=True):
         return cost.at(self.at / self.fit.sizes[-1])
 
     def extrapolation(self, cost: GrowthEntry) -> str:
-        """Say what a cost would be at a size that was not measured."""
+        """Return a message with the extrapolated cost and the largest measured cost."""
         items, largest = DIMENSIONS[self.along].items, self.fit.sizes[-1]
         return (
             f"Extrapolated, not measured: {amount(self.far(cost), cost.unit)} with {self.at} "
@@ -357,9 +371,10 @@ class Growth(msgspec.Struct, frozen=True):
 
 
 class GrowthTest(msgspec.Struct, frozen=True):
-    """The test of a finding at a ``size`` that the fit has not seen, registered before its run.
+    """A test of a growth prediction at a new ``size``, registered before its run.
 
-    ``fixed`` has the finding's values at the sizes of the fit, in the last fix that was tried.
+    ``fixed`` contains the finding's values with the most recently tested fix, one for each size in
+    the fit.
     """
 
     finding: GrowthEntry
@@ -374,7 +389,7 @@ class GrowthTest(msgspec.Struct, frozen=True):
 
     @property
     def name(self) -> str:
-        """Function and line, for a sentence."""
+        """The function and line, formatted for messages."""
         return self.finding.name
 
     @property
@@ -389,11 +404,11 @@ class GrowthTest(msgspec.Struct, frozen=True):
 
 
 class Subject(msgspec.Struct, frozen=True, omit_defaults=True):
-    """What a case is about. A command with the same subject continues the case.
+    """The request that identifies a case. A later command with the same subject resumes the case.
 
-    ``program`` is the search, ``build`` stands for the build command, ``run`` has the extra vars
-    that define a run, ``asked`` all options of an investigation, and ``inputs`` is a hash of all
-    else that its runs depend on.
+    ``program`` is the name of the search, and ``build`` is a hash of the build command. ``run``
+    contains the extra vars that define a run, and ``asked`` contains all options of an
+    investigation. ``inputs`` is a hash of everything else that the runs depend on.
     """
 
     program: str = "experiment"
@@ -407,10 +422,11 @@ class Subject(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Experiment(msgspec.Struct, frozen=True):
-    """One experiment: its registration, and the registration's hash from before the first run.
+    """An experiment with its registered plan and its results.
 
-    ``repeats`` grows when the experiment is extended. ``stopped`` says why it ended early.
-    ``outcomes`` has an evaluation for each look at the results.
+    ``sha256`` is the hash of the registration, taken before the first run. ``repeats`` increases
+    when the experiment is extended. ``stopped`` is the reason why it ended early, if it did.
+    ``outcomes`` has one entry for each time the results were evaluated.
     """
 
     registration: Registration
@@ -440,7 +456,7 @@ class Experiment(msgspec.Struct, frozen=True):
 
 
 class Condition(msgspec.Struct, frozen=True):
-    """A condition for a code change; ``file`` is the evidence for it in the case."""
+    """A precondition for a code change. ``file`` is the supporting file in the case directory."""
 
     id: str
     met: bool
@@ -451,8 +467,9 @@ class Condition(msgspec.Struct, frozen=True):
 class CaseFile(msgspec.Struct, frozen=True):
     """The contents of case.json.
 
-    ``foreign`` means that somebody else wrote it first. ``verified_with`` is the hash of the inputs
-    of the runs that verify its fix. ``replayed`` means that a search of it ran on recordings.
+    ``foreign`` is true if the case was created elsewhere and is therefore untrusted.
+    ``verified_with`` is a hash of the inputs of the runs that verify the fix. ``replayed`` is true
+    if the case used recorded incidents instead of a real cluster.
     """
 
     id: str
@@ -485,7 +502,7 @@ class CaseFile(msgspec.Struct, frozen=True):
 
     @property
     def steps(self) -> list[Trial]:
-        """The trials that vary nothing: single runs of a scenario."""
+        """The trials that are plain scenario runs, outside any experiment or comparison."""
         compared = {each.series for each in self.comparisons}
         return [t for t in self.trials if t.rules.variable is None and t.series not in compared]
 
@@ -497,7 +514,7 @@ class CaseFile(msgspec.Struct, frozen=True):
 
     @property
     def open_settings(self) -> list[str]:
-        """The settings that may govern the proven call site, and that no experiment has refuted."""
+        """The settings that may affect the confirmed call site and have not been ruled out yet."""
         refuted = [
             each.registration.variable.fingerprint_input
             for each in self.experiments

@@ -1,4 +1,4 @@
-"""Decides whether a case allows a code change. A condition is met only if a file proves it."""
+"""Checks whether the evidence stored in a case justifies a code change."""
 
 from __future__ import annotations
 
@@ -45,9 +45,12 @@ _LOCAL_ONLY = re.compile(
     re.IGNORECASE,
 )
 _WEAKER = re.compile(r"(NoSync\b|\bSync: *false|sync *= *false|min_?isr *= *1\b)", re.IGNORECASE)
-_BY_ELIMINATION = "Workload and configuration experiments do not explain it."
-_BY_LEADERS = "It only happens if leaders move under connected users, which a cluster must survive."
-_FEWEST_WORDS = 5
+_BY_ELIMINATION = "Experiments have ruled out the workload and the configuration."
+_BY_LEADERS = (
+    "The problem occurs only when leaders move while users are connected. A cluster must "
+    "tolerate such moves."
+)
+_MIN_WORDS = 5
 _LINE_SHOWN = 120
 
 
@@ -85,7 +88,7 @@ def eligible(case: Case, asked: Mapping[str, Any]) -> tuple[Condition, ...]:
         (
             "named_failure_mode",
             # In a healthy run, the evidence is the profile; for growth, it is the fit.
-            None if proven and (healthy or case.document.growth) else _unnamed(verdict),
+            None if proven and (healthy or case.document.growth) else _why_no_server_cause(verdict),
             f"evidence/{VERDICT}",
             f"The evidence points to {proven.name if proven else component}.",
         ),
@@ -105,13 +108,13 @@ def eligible(case: Case, asked: Mapping[str, Any]) -> tuple[Condition, ...]:
             "semantics",
             _unexplained_fix(case),
             f"evidence/{SEMANTICS}",
-            "The case says how the fix keeps cluster semantics.",
+            "The case explains how the fix preserves cluster semantics.",
         ),
         (
             "verification",
             no_plan,
             f"evidence/{PLAN}",
-            f"Planned as verification: {', '.join(scenarios)}.",
+            f"The fix will be verified with these scenarios: {', '.join(scenarios)}.",
         ),
     )
     conditions = tuple(
@@ -122,7 +125,7 @@ def eligible(case: Case, asked: Mapping[str, Any]) -> tuple[Condition, ...]:
     return conditions
 
 
-def _unnamed(verdict: Verdict) -> str | None:
+def _why_no_server_cause(verdict: Verdict) -> str | None:
     """Return why a verdict doesn't blame a part of the server, or None if it does."""
     for stop in verdict["hard_stops"]:
         if stop["id"] == "client_is_the_limit":
@@ -140,9 +143,9 @@ def _unnamed(verdict: Verdict) -> str | None:
 
 
 def _leaders_proven(case: Case) -> bool:
-    """Return whether an experiment showed that waiting for stable leaders cures missing routes.
+    """Return whether an experiment showed that waiting for stable leaders prevents lost routes.
 
-    That is only a workaround, so the code may still need a change.
+    Waiting is only a workaround, so a code change may still be needed.
     """
     return any(
         each.registration.variable.knob == "start_at_once" and each.outcome is Outcome.SUPPORTED
@@ -153,39 +156,43 @@ def _leaders_proven(case: Case) -> bool:
 def _simpler_cause(case: Case) -> str | None:
     """Return why the experiments don't yet justify a code change; None if they do.
 
-    A supported workload or configuration experiment always stands in the way, as do a growth that
-    no larger run has confirmed and an untested setting that may govern the call site. Otherwise one
-    experiment of each of the two kinds must have been refuted, unless a finding in the code or the
-    moving of leaders is proven to be the cause.
+    A code change is not justified if a workload or configuration experiment explains the problem,
+    if a growth finding is unconfirmed, or if a setting that may affect the call site is untested.
+    In addition, one workload and one configuration hypothesis must have been refuted. This last
+    requirement does not apply if a source line or leader movement is already confirmed as the
+    cause.
     """
     if case.document.growth and not case.document.proven:
-        return "No run at a larger size supports a finding: test one with wktriage investigate."
+        return "No run at a larger size has confirmed a finding yet. Run wktriage investigate."
     for kind, word in (("workload", "workload"), ("config", "configuration")):
         refuted = False
         for number, experiment in enumerate(case.experiments, 1):
             variable = experiment.registration.variable
             if variable.kind == kind and experiment.outcome is Outcome.SUPPORTED:
                 cause = f"{variable.knob} (experiment {number})"
-                return f"A {word} experiment explains it: {cause}. Change that instead."
+                return (
+                    f"A {word} experiment explains the problem: {cause}. Change that setting "
+                    "instead of the code."
+                )
             refuted |= variable.kind == kind and experiment.outcome is Outcome.REFUTED
         if not (refuted or case.document.proven or _leaders_proven(case)):
-            return f"No {word} experiment has been refuted: {word} may still explain it."
+            return f"No {word} experiment has been refuted, so the {word} may still be the cause."
     if settings := case.document.open_settings:
-        return f"{join(settings)} may govern this call site: rule that out with an experiment."
+        return f"{join(settings)} may affect this call site. Run an experiment to rule that out."
     return None
 
 
 def _unexplained_fix(case: Case) -> str | None:
-    """Return what to add if the case doesn't say how the fix keeps cluster semantics.
+    """Return a request for the statement on cluster semantics, or None if the case has one.
 
-    Any text of ``_FEWEST_WORDS`` words or more is accepted: its content is not judged.
+    Any text with at least ``_MIN_WORDS`` words is accepted. Its content is not checked.
     """
     text = private_files.read(case.evidence(SEMANTICS), 10_000) or b""
-    if len(text.split()) >= _FEWEST_WORDS:
+    if len(text.split()) >= _MIN_WORDS:
         return None
     return (
-        "Explain how the fix keeps cluster semantics and adds no local-only branch, with "
-        "--semantics '…'."
+        "Use --semantics '…' to explain how the fix keeps cluster semantics and adds no "
+        "local-only branch."
     )
 
 
@@ -211,7 +218,8 @@ def no_failure(test: TestRun | None, because: str) -> str | None:
 def semantics_problem(diff: str) -> str | None:
     """Return the first line of a unified diff that adds a local-only branch or weakens durability.
 
-    Test files may do either. A single node must run the same code path, as a one-node cluster.
+    Test files are ignored. The rule exists because a single node must run the same code as a larger
+    cluster. Returns None if there is no such line.
     """
     file = ""
     for line in diff.splitlines():

@@ -31,8 +31,11 @@ _ENV = re.compile(
 )
 _SWITCHES = ("v", "short", "race", "trimpath", "failfast", "benchmem")
 _OPTIONS = ("run", "skip", "bench", "benchtime", "timeout", "cpu", "parallel", "shuffle", "tags")
-"""The flags that a test may have. Its command is kept in a case, which may be somebody else's, and
-many others start a program or write a file: -toolexec, -ldflags, -overlay, -cpuprofile."""
+"""The allowed ``go test`` flags.
+
+The test command is stored in a case, which may be untrusted. Many other flags can start a program
+or write a file, for example -toolexec, -ldflags, -overlay and -cpuprofile.
+"""
 _PACKAGE = re.compile(r"\.(/\w[\w.-]*)*(/|/\.\.\.)?", re.ASCII)
 """Packages of the checkout itself."""
 _LIMIT = re.compile(r"(\d+(?:\.\d+)?) ?([A-Za-z]\S*)\Z")
@@ -44,7 +47,9 @@ class Result(StrEnum):
 
     PASSED = "passed"
     FAILED = "failed"
-    NO_SUCH_TEST = "no test ran, because -run matches none, or no benchmark has the limit's unit"
+    NO_SUCH_TEST = (
+        "no test ran, because -run matches no test or no benchmark reports the unit of --limit"
+    )
     DOES_NOT_COMPILE = "it does not compile, which does not count as a failed test"
     CRASHED = "it crashed before a test could fail"
     TIMED_OUT = "it timed out, which does not count as a failed test"
@@ -70,7 +75,7 @@ class TestRun(msgspec.Struct, frozen=True):
 
 
 Attempt = tuple[Result, tuple[str, ...], str]
-"""Result, deciding tests and their output."""
+"""The result of one attempt, the names of the tests that determined it, and their output."""
 
 
 def run(
@@ -87,7 +92,8 @@ def run(
         word.startswith(("-bench=", "--bench=")) or word in ("-bench", "--bench") for word in words
     ):
         raise UsageError(
-            "a benchmark (-bench) and its limit go together: add both, such as --limit '500 B/op'"
+            "-bench and --limit must be used together. For a benchmark, add a limit such as "
+            "--limit '500 B/op'."
         )
     if limit is not None and not _LIMIT.match(limit):
         raise UsageError(
@@ -130,8 +136,8 @@ def command_words(command: str) -> tuple[dict[str, str], list[str]]:
         name, _, value = (word := words.pop(0)).partition("=")
         if not _ENV.fullmatch(word):
             raise UsageError(
-                f"regression_test is stored in the case, so it can't set {name[:40]!r}: if you "
-                "need that variable, export it in your shell"
+                f"regression_test is stored in the case, so it can't set {name[:40]!r}. If you "
+                "need that variable, export it in your shell."
             )
         environment[name] = value
     flags, rest = set(), iter(words[2:])
@@ -143,8 +149,9 @@ def command_words(command: str) -> tuple[dict[str, str], list[str]]:
                 raise UsageError(f"regression_test: -{flag} needs a value")
         elif not _PACKAGE.fullmatch(word):
             raise UsageError(
-                f"regression_test can't have {word[:80]!r}: only packages such as ./pkg/x, and "
-                f"-{', -'.join((*_OPTIONS, *_SWITCHES))}. Export other flags as GOFLAGS"
+                f"regression_test can't have {word[:80]!r}. It accepts packages such as ./pkg/x "
+                f"and the flags -{', -'.join((*_OPTIONS, *_SWITCHES))}. To use other flags, "
+                "export them in GOFLAGS."
             )
     if "run" not in flags:
         raise UsageError(
@@ -190,13 +197,13 @@ def read_events(text: str, limit: str | None = None) -> Attempt:
 
 def _benchmarks(output: str, limit: str) -> Attempt:
     """Compare each benchmark's result with a limit such as ``500 B/op``."""
-    most, unit = _LIMIT.findall(limit)[0]
+    maximum, unit = _LIMIT.findall(limit)[0]
     line = rf"^(Benchmark\S*?)(?:-\d+)?\s+\d+\t.*?(\d+(?:\.\d+)?) {re.escape(unit)}(?!\S)"
-    # Of several results with one name (-cpu, or other packages), the largest counts.
+    # A name can appear several times (with -cpu or several packages). Use the largest result.
     results = dict(sorted(re.findall(line, output, re.MULTILINE), key=lambda r: float(r[1])))
-    above = {name: value for name, value in results.items() if float(value) > float(most)}
+    above = {name: value for name, value in results.items() if float(value) > float(maximum)}
     result = Result.FAILED if above else Result.PASSED if results else Result.NO_SUCH_TEST
-    lines = (f"{name}: {value} {unit}, the limit is {most}\n" for name, value in results.items())
+    lines = (f"{name}: {value} {unit}, the limit is {maximum}\n" for name, value in results.items())
     return result, tuple(sorted(above or results)), "".join(lines)
 
 

@@ -12,7 +12,7 @@ NAME = "history.json"
 class Revision(msgspec.Struct, frozen=True):
     """The measurements of one revision. ``problem`` says why there are no values.
 
-    ``full`` means that the host had no CPU left, which lowers costs by up to a quarter.
+    ``full`` is true if the host was CPU-saturated, which lowers measured costs by up to 25 %.
     """
 
     commit: str
@@ -25,7 +25,10 @@ class Revision(msgspec.Struct, frozen=True):
 
 
 class Change(msgspec.Struct, frozen=True):
-    """A signal that changed by ``share`` between two commits that were compared directly."""
+    """A change in a signal between two directly compared commits.
+
+    ``share`` is its relative size.
+    """
 
     signal: str
     after: str
@@ -47,5 +50,5 @@ def read(case: Case) -> History:
 
 
 def write(case: Case, history: History) -> None:
-    """Keep a history in its case."""
+    """Save the history as an evidence file of the case."""
     case.keep(NAME, msgspec.json.format(msgspec.json.encode(history), indent=2))

@@ -1,4 +1,4 @@
-"""What an experiment changes and expects, written down and hashed before its first run."""
+"""The plan of an experiment, which is recorded and hashed before the first run."""
 
 from __future__ import annotations
 
@@ -21,16 +21,17 @@ from wktriage.diagnosis.predicates import Predicate
 REPEATS = 4
 ALPHA = 0.05
 FOREIGN_LOAD = 0.25
-"""CPU that other programs may use beyond that in the control, as a share of the host."""
+"""The allowed increase in background load over the control run, as a fraction of the host's CPU."""
 
 DISTURBED = (
     "status_longest_gap > 5",
     "collector_window_valid == false",
     "collection_interrupted == true",
-    # Half a sample interval in seconds: beyond it, events on two hosts can't be ordered.
+    # Half a sample interval, in seconds. After a larger clock step, events on different hosts
+    # cannot be ordered reliably.
     "clock_step > 0.5",
 )
-"""A run is repeated if one of these holds, whatever its result."""
+"""Conditions that invalidate a run. Such a run is repeated regardless of its result."""
 
 Setting = str | int | float | bool | None
 Kind = Literal["workload", "stack", "config", "code"]
@@ -44,7 +45,10 @@ class TamperedError(TriageError):
 
 
 class Side(StrEnum):
-    """The control repeats the run that failed; the treatment differs in the one variable."""
+    """A side of an experiment.
+
+    The control repeats the original run, and the treatment changes one variable.
+    """
 
     CONTROL = "control"
     TREATMENT = "treatment"
@@ -110,7 +114,7 @@ class BundleRef(msgspec.Struct, frozen=True):
 
 
 class Variable(msgspec.Struct, frozen=True):
-    """The one variable: its knob, its fingerprint input, and its old and new value."""
+    """The variable that an experiment changes, with its control and treatment values."""
 
     knob: str
     kind: Kind
@@ -139,10 +143,12 @@ class Registration(msgspec.Struct, frozen=True, omit_defaults=True):
     """The plan of an experiment: what to run, and how to evaluate the results.
 
     ``expected``, ``falsified_if``, ``stop_if`` and ``disturbed_if`` are predicates over signals.
-    ``cause`` is the hypothesis that is tested, ``duration`` the window of each run in seconds,
-    ``snapshot`` the data that every run on accumulated data starts with. ``together``, both sides
-    run at the same time. ``stops`` are the control's hard stops; any other ends the experiment.
-    ``inputs`` is a hash of all else that its runs depend on: inventory, scenario and binaries.
+    ``cause`` is the hypothesis under test, and ``duration`` is the window of each run in seconds.
+    In accumulated mode, every run starts with the data in ``snapshot``. If ``together`` is true,
+    both sides run in parallel.
+
+    ``stops`` lists the hard stops that the control run already had. Any other hard stop ends the
+    experiment. ``inputs`` is a hash of the inventory, the scenario and the binaries.
     """
 
     question: str
@@ -168,7 +174,7 @@ class Registration(msgspec.Struct, frozen=True, omit_defaults=True):
 
     @property
     def schedule(self) -> str:
-        """How the sides run, for a sentence."""
+        """A phrase for messages that says whether the sides run in parallel or sequentially."""
         return "side by side" if self.together else "in turn"
 
     def sha256(self) -> str:
@@ -195,10 +201,11 @@ def parse(text: str, what: str) -> Predicate:
 
 
 def effects(predicate: Predicate, *, negated: bool = False) -> Iterator[tuple[str, bool] | None]:
-    """Yield each part of an expectation as (signal, whether it should rise), or as None.
+    """Yield the expected effect for each part of a predicate.
 
-    The pair stands for a comparison of a measured signal with a number. Other parts, such as
-    comparisons of counts, are None: for them, the runs that meet the expectation are counted.
+    A part that compares a measured signal with a number yields ``(signal, should_rise)``. Any other
+    part, such as a comparison of a count, yields None. The caller evaluates such parts by counting
+    the runs that meet the expectation.
     """
     if predicate.form == "not":
         yield from effects(predicate.children[0], negated=not negated)
@@ -213,10 +220,11 @@ def effects(predicate: Predicate, *, negated: bool = False) -> Iterator[tuple[st
 
 
 def exclusion_rule(usual: float | None, foreign_load: float) -> tuple[str, ...]:
-    """Return the conditions that exclude a run in turn.
+    """Return the predicates that invalidate a run when the sides run sequentially.
 
-    Other programs may use ``foreign_load`` more than their ``usual`` share of the host's CPU, that
-    in the first run. A fixed limit would not fit every host, as the container engine counts, too.
+    ``usual`` is the background load in the first run, and ``foreign_load`` is the allowed increase.
+    Both are fractions of the host's CPU. The limit is relative because background load includes the
+    container engine, whose usage differs between hosts.
     """
     if usual is None:
         return DISTURBED

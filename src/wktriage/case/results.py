@@ -21,11 +21,14 @@ class Outcome(StrEnum):
 
 
 class Effect(msgspec.Struct, frozen=True):
-    """One signal on both sides, with one value per run (None: unknown).
+    """The effect of a treatment on one signal.
 
-    ``shift`` is the change from control to treatment, ``low`` and ``high`` its confidence interval;
-    None with too few runs. With ``relative``, they are shares of the control's median (0.1 is 10 %
-    more), else in the signal's unit. So are ``min_effect`` and ``noise_floor``.
+    ``control`` and ``treatment`` have one value per run, or None where it is unknown. ``shift`` is
+    the estimated change, and ``low`` and ``high`` bound its confidence interval. They are None if
+    there are too few runs.
+
+    If ``relative`` is true, the change, its bounds, ``min_effect`` and ``noise_floor`` are
+    fractions of the control's median (0.1 is 10 %). Otherwise they are in the signal's unit.
     """
 
     signal: str
@@ -68,19 +71,22 @@ class Effect(msgspec.Struct, frozen=True):
             noise = f"this host's own noise is {self.amount(self.noise_floor, '')}"
         return (
             f"{change} ({self.amount(self.low)} to {self.amount(self.high)}); "
-            f"effects from {self.amount(self.min_effect, '')} matter, {noise}"
+            f"the minimum effect is {self.amount(self.min_effect, '')}; {noise}"
         )
 
 
 class Count(msgspec.Struct, frozen=True):
-    """A count for each run: errors, or 1 if the expectation was met (None: unknown)."""
+    """One count per run, such as the number of errors. None means that the count is unknown.
+
+    For an expectation, the count is 1 if the run met it and 0 otherwise.
+    """
 
     what: str
     control: tuple[int | None, ...]
     treatment: tuple[int | None, ...]
 
     def appeared(self) -> bool:
-        """Return whether it occurs in a treatment run, and was seen in no control run."""
+        """Return whether the count is nonzero in some treatment run but in no control run."""
         return any(self.treatment) and not any(self.control)
 
     def __str__(self) -> str:
@@ -97,9 +103,10 @@ class Count(msgspec.Struct, frozen=True):
 class Evaluation(msgspec.Struct, frozen=True):
     """The result of an experiment.
 
-    ``held`` says which runs met the expectation, ``errors`` which error counters rose or are
-    unknown, ``level`` how much of alpha this evaluation spent. ``more_pairs`` is how many more
-    pairs of runs would probably decide it; None if unknown.
+    ``held`` records which runs met the expectation. ``errors`` lists the error counters that rose
+    or are unknown. ``level`` is the part of the significance level (alpha) that this evaluation
+    used. ``more_pairs`` estimates how many more pairs of runs would give a conclusive result, and
+    is None if there is no estimate.
     """
 
     outcome: Outcome
@@ -112,7 +119,7 @@ class Evaluation(msgspec.Struct, frozen=True):
 
 
 def _title(name: str) -> str:
-    """Return the title of a signal. A case of another version may have one that we don't know."""
+    """Return a signal's display name, or its plain name if this version does not know it."""
     return signals.title(name) if name in signals.catalogue() else name
 
 

@@ -1,4 +1,4 @@
-"""A case: one question with its trials and answer, on disk in ``cases/<id>/``.
+"""Reads and writes cases, which are stored in ``cases/<id>/``.
 
 ::
 
@@ -32,7 +32,7 @@ NAME = "case.json"
 VERDICT = "verdict.json"
 
 CAP = 64 << 20
-"""The most bytes that are read of a file. The output of a test has up to 4 MB before escaping."""
+"""The maximum bytes to read from a file. Test output can be 4 MB before JSON escaping."""
 
 _UNREADABLE = (OSError, msgspec.DecodeError, UnicodeError, RecursionError)
 _ID = re.compile(r"[a-z0-9][a-z0-9-]{0,62}\Z")
@@ -70,8 +70,9 @@ class Case:
     def load(cls, cases: Path, case_id: str) -> Case:
         """Open a case. Raises UsageError if it can't be read, TamperedError if it was edited.
 
-        The hashes reveal edited registrations and bundles, but not a case forged as a whole. So one
-        that was not written here is marked as foreign, and loses what we would run or recommend.
+        Hashes reveal edits to registrations and bundles, but cannot detect a completely forged
+        case. A case that was not written on this machine is therefore marked as ``foreign``, and
+        its stored options and suggested commands are discarded.
         """
         path = cases / case_id / NAME
         if not _ID.match(case_id) or not path.is_file():
@@ -86,7 +87,9 @@ class Case:
         except _UNREADABLE as exc:
             raise UsageError(f"{path}: cannot be read: {exc}") from exc
         if document.schema_version != VERSION:
-            raise UsageError(f"{path} was written by another version of wktriage: use that one")
+            raise UsageError(
+                f"{path} was written by another version of wktriage. Use that version to open it."
+            )
         if document.id != case_id:
             raise TamperedError(f"{path} belongs to case {document.id}: restore the right file")
         for number, experiment in enumerate(document.experiments, 1):
@@ -99,10 +102,10 @@ class Case:
 
     @contextmanager
     def guarded(self) -> Iterator[None]:
-        """Raise UsageError if a foreign case makes the code inside fail.
+        """Convert unexpected exceptions to UsageError if the case was created elsewhere.
 
-        Its parts can contradict each other in more ways than types can rule out. In a case of our
-        own, such a failure is a bug, and stays one.
+        Such a case can be inconsistent in ways that type validation does not detect. For a case
+        created on this machine, the exception indicates a bug and is raised unchanged.
         """
         try:
             yield
@@ -126,11 +129,11 @@ class Case:
         return self.document.experiments
 
     def require_same(self, earlier: object, now: object) -> None:
-        """Raise UsageError unless a command has the inputs with which this case was begun."""
+        """Raise UsageError if the inputs have changed since the case was started."""
         if earlier != now:
             raise UsageError(
-                f"case {self.id} belongs to another request or stack: use its inventory, options "
-                "and code, or begin a new case"
+                f"case {self.id} belongs to another request or stack. Use the same inventory, "
+                "options and code as before, or start a new case."
             )
 
     def save(self, **changes: Any) -> None:
@@ -141,7 +144,7 @@ class Case:
 
     @staticmethod
     def write(path: Path, data: bytes) -> None:
-        """Write a file of the case, with a receipt that tells it from somebody else's."""
+        """Write a file of the case, and record that it was created on this machine."""
         receipts.keep(path, data)
         private_files.write(path, data)
 
@@ -196,12 +199,15 @@ class Case:
         return comparison
 
     def keep_verdict(self, verdict: Verdict) -> None:
-        """Keep the verdict on the run that the case is about."""
+        """Save the verdict of the run under investigation."""
         self.keep(VERDICT, verdict_files.dump(verdict))
 
     @property
     def verdict(self) -> Verdict:
-        """The verdict on the run that the case is about. Raises UsageError without a valid one."""
+        """The verdict of the run under investigation.
+
+        Raises UsageError if it is missing or invalid.
+        """
         if not self.evidence(VERDICT).is_file():
             raise UsageError(f"case {self.id} has no verdict: it has no experiment yet")
         if kept := verdict_files.stored(self.evidence(VERDICT).parent):
@@ -220,7 +226,7 @@ class Case:
         return self.experiments[0].registration.control
 
     def bundles(self) -> list[BundleRef]:
-        """Return the bundles that the case refers to, each once; those of the last trial last."""
+        """Return the bundles that the case refers to, without duplicates, in order of last use."""
         references = [each.registration.control for each in self.experiments]
         references += [self.document.call_site.control] if self.document.call_site else []
         references += [run.bundle for trial in self.document.trials for run in trial.runs]
@@ -229,27 +235,29 @@ class Case:
 
 
 def _foreign(document: CaseFile) -> CaseFile:
-    """Mark somebody else's case as foreign, and drop its options and suggested commands.
+    """Mark a case as untrusted, and remove its stored options and suggested commands.
 
-    Either could make the user run anything.
+    An attacker could use them to make the user run arbitrary programs.
     """
 
-    def quoted(answer: Answer | None) -> Answer | None:
+    def without_commands(answer: Answer | None) -> Answer | None:
         return replace(answer, next=(), command="") if answer else None
 
     return replace(
         document,
         foreign=True,
         request=replace(document.request, asked={}),
-        comparisons=tuple(replace(c, answer=quoted(c.answer)) for c in document.comparisons),
-        answer=quoted(document.answer),
-        verification=quoted(document.verification),
+        comparisons=tuple(
+            replace(c, answer=without_commands(c.answer)) for c in document.comparisons
+        ),
+        answer=without_commands(document.answer),
+        verification=without_commands(document.verification),
         verified_with="",
     )
 
 
 def cases(directory: Path) -> list[tuple[str, Case | TriageError]]:
-    """Return all cases with their ids, newest first; last, the errors of unreadable ones."""
+    """Return (id, case) pairs, newest first. Unreadable cases come last, as (id, error)."""
     found: list[tuple[str, str, Case | TriageError]] = []
     for path in directory.glob(f"*/{NAME}"):
         name = path.parent.name
@@ -267,7 +275,10 @@ def readable(directory: Path) -> list[Case]:
 
 
 def find(directory: Path, case_id: str | None, request: Subject) -> Case | None:
-    """Return the case with this id or, without an id, our newest one for the same request."""
+    """Return the case with this id, or None.
+
+    Without an id, return the newest trusted case for the same request.
+    """
     if case_id is not None:
         return Case.load(directory, case_id) if (directory / case_id / NAME).exists() else None
     ours = (case for case in readable(directory) if not case.document.foreign)
@@ -279,7 +290,8 @@ def find_or_create(
 ) -> Case | None:
     """Return the case with this id or for the same request, or create one.
 
-    ``dry`` creates none. Raises UsageError when the case with this id is for another request.
+    If ``dry`` is true, None is returned instead of creating a case. Raises UsageError if the case
+    with this id belongs to another request.
     """
     case = find(directory, case_id, request)
     if case is None:

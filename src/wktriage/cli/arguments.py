@@ -22,22 +22,22 @@ from wktriage.core.times import parse_time
 from wktriage.incidents.run_names import LATEST, by_name, run_path
 
 
-def _offered(_context: Any, _parameter: Any, typed: str) -> list[CompletionItem]:
+def _complete_run_name(_context: Any, _parameter: Any, typed: str) -> list[CompletionItem]:
     """Return shell completions: names of runs and incidents, or files if none matches."""
     ids = sorted(by_name(runs_dirs()), reverse=True)
-    fitting = [CompletionItem(name) for name in ids if name.startswith(typed)]
-    return fitting or [CompletionItem(typed, type="file")]
+    matches = [CompletionItem(name) for name in ids if name.startswith(typed)]
+    return matches or [CompletionItem(typed, type="file")]
 
 
 def directory(value: str) -> Path:
-    """Return a directory to write to. Rejects an empty value, which would be the current one."""
+    """Parse an output directory. An empty value is rejected, because it would mean ``.``."""
     if not value:
         raise click.BadParameter("must not be empty")
     return Path(value)
 
 
 def moment(value: str) -> float:
-    """Parse a moment in the past (epoch s), given as a time or as a duration before now."""
+    """Convert a timestamp, or a duration before now such as ``20m``, to Unix seconds."""
     ago = parse_duration(value.removesuffix(" ago"))
     found = parse_time(value) if ago is None else time.time() - ago
     if found is None:
@@ -63,13 +63,13 @@ def budget_options(seconds: float = budget.SECONDS) -> Callable[[Any], Any]:
         "--budget-seconds",
         type=click.FloatRange(min=1),
         default=seconds,
-        help="CPU time for all work on the evidence.",
+        help="Maximum CPU time for processing the evidence, in seconds.",
     )
     memory = option(
         "--budget-mb",
         type=click.FloatRange(min=10),
         default=budget.MEGABYTES,
-        help="Memory for all work on the evidence.",
+        help="Maximum memory for processing the evidence, in megabytes.",
     )
     return lambda command: cpu(memory(command))
 
@@ -82,9 +82,10 @@ def within_budget() -> AbstractContextManager[None]:
 
 @contextmanager
 def bundle_of(paths: Sequence[Path], runs_dir: Path | None = None) -> Iterator[Path]:
-    """Open the EVIDENCE of a command as a bundle (see ``gathered``); by default the latest run.
+    """Open the evidence arguments of a command as a bundle, and yield its directory.
 
-    The command's budget covers both the opening and the block.
+    If ``paths`` is empty, the latest run is opened. The command's CPU and memory budget applies
+    both to opening the bundle and to the body of the ``with`` statement.
     """
     given = paths or [run_path(LATEST)]
     with within_budget(), gathered(given, runs_dir, partial(say, err=True)) as root:
@@ -93,7 +94,7 @@ def bundle_of(paths: Sequence[Path], runs_dir: Path | None = None) -> Iterator[P
 
 @contextmanager
 def reference_bundle(path: Path) -> Iterator[Path]:
-    """Open --reference like EVIDENCE. Its UsageError says that it is about the reference."""
+    """Open the value of --reference as a bundle. Raises UsageError if it cannot be opened."""
     with ExitStack() as stack:
         try:
             root = stack.enter_context(gathered([path], say=partial(say, err=True)))
@@ -102,7 +103,7 @@ def reference_bundle(path: Path) -> Iterator[Path]:
         yield root
 
 
-RUN = partial(click.argument, "bundle", type=run_path, shell_complete=_offered)
+RUN = partial(click.argument, "bundle", type=run_path, shell_complete=_complete_run_name)
 BUNDLE = RUN(metavar="[BUNDLE]", default=LATEST)
 EVIDENCE = RUN(metavar="[BUNDLE | FILE...]", nargs=-1, type=evidence_path)
 PATH = click.Path(path_type=Path)
@@ -111,7 +112,7 @@ CASES = partial(
     click.option,
     "--cases-dir",
     "cases_dir",
-    help="The directory of cases. Default: cases/.",
+    help="The directory in which cases are stored. Default: cases/.",
     callback=lambda _context, _parameter, named: named or work_dir() / "cases",
 )
-JSON = click.option("--json", "as_json", is_flag=True, help="Print it as JSON.")
+JSON = click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")

@@ -31,8 +31,8 @@ DEBUG = "WKTRIAGE_DEBUG"
 def group() -> None:
     """Find out why a WuKongIM cluster is slow, times out or loses messages.
 
-    Exit codes: 0 healthy, 2 wrong request, 3 a problem was found, 4 inconclusive, 5 the baseline
-    failed, 6 Docker, a host or this machine failed.
+    Exit codes: 0 healthy, 2 invalid arguments, 3 a problem was found, 4 inconclusive, 5 the
+    baseline failed, 6 infrastructure error (Docker, a remote host or this machine).
     """
 
 
@@ -49,8 +49,9 @@ def unexpected(exc: Exception) -> str:
     where = f" in {Path(last[0].filename).name}:{last[0].lineno}" if last else ""
     reason = " ".join(str(exc).split())[:200]
     return (
-        f"unexpected {type(exc).__name__}{where}{': ' if reason else ''}{reason}. This is a "
-        f"bug in wktriage: report it (SECURITY.md says where) with what {DEBUG}=1 shows"
+        f"unexpected {type(exc).__name__}{where}{': ' if reason else ''}{reason}. This is a bug "
+        f"in wktriage. Run the command again with {DEBUG}=1 and report the output (see "
+        "SECURITY.md)."
     )
 
 

@@ -1,4 +1,4 @@
-"""What all commands that run a playbook share: their options, and the way they end."""
+"""Options and exit code handling for all commands that run a playbook."""
 
 from __future__ import annotations
 
@@ -22,12 +22,14 @@ from wktriage.request.verification import FAULTS
 
 
 def run_to_end(playbook: str, options: Mapping[str, Sequence[str]], **own: str) -> PlaybookOutcome:
-    """Run a playbook; after Ctrl-C, wait for the bundle of the interrupted run and raise Exit.
+    """Run a playbook and return its outcome.
 
-    ``options`` come from :func:`playbook_command`; ``own`` has further variables.
+    ``options`` are the arguments that :func:`playbook_command` collected, and ``own`` contains
+    additional extra vars. After Ctrl-C, the function waits for the bundle of the interrupted run
+    and raises ``click.exceptions.Exit`` with code 130.
     """
     if options.get("attach") and options.get("inventory"):
-        raise UsageError("--attach and -i both name the cluster: leave one out")
+        raise UsageError("--attach and -i both select a cluster. Use only one of them.")
     settings.load()  # Ansible would bury the error about a damaged file in warnings
     words = [word for name, given in options.items() if name != "as_json" for word in given]
     ended = run_playbook(playbook, [*words, "-e", json.dumps(own)], aside=_wants_json(options))
@@ -39,7 +41,7 @@ def run_to_end(playbook: str, options: Mapping[str, Sequence[str]], **own: str) 
 
 
 def _finish_interrupted(latest: Path) -> None:
-    """Finish the run of this bundle and any beside it. A failure is printed, and never raised."""
+    """Finish all interrupted runs in the same runs directory. Errors are printed, not raised."""
     from wktriage.run import record, recovery  # they import the whole diagnosis
 
     runs_dir = latest.parent
@@ -73,14 +75,14 @@ def _wants_json(options: Mapping[str, Sequence[str]]) -> bool:
 def code_of(ended: PlaybookOutcome) -> int:
     """Return the exit code that a playbook has published; never 0 if it failed.
 
-    Raises UsageError if it has neither failed nor published one.
+    Raises UsageError if the playbook succeeded without publishing an exit code.
     """
     if ended.exit_code is None and not ended.rc:
         raise UsageError(answers.MISSING)
     return ended.exit_code or (InfraError.exit_code if ended.rc else 0)
 
 
-def _words(
+def _to_ansible_args(
     _context: click.Context,
     option: click.Parameter,
     given: int | tuple[str, ...],
@@ -97,46 +99,51 @@ INVENTORY = click.option(
     "-i",
     "--inventory",
     multiple=True,
-    callback=partial(_words, change=inventories.resolve),
+    callback=partial(_to_ansible_args, change=inventories.resolve),
     shell_complete=lambda _context, _parameter, typed: [
         name for name in inventories.names() if name.startswith(typed)
     ],
-    help="Which stack: compose (default), processes, replay, or the path of an inventory.",
+    help="Where the cluster runs: compose (default), processes, replay, or the path of an Ansible "
+    "inventory.",
 )
 AS_JSON = click.Option(
     ["--json", "as_json"],
     count=True,
-    callback=_words,
-    help="Print the answer as JSON. Progress goes to standard error.",
+    callback=_to_ansible_args,
+    help="Print the result as JSON. Progress goes to standard error.",
 )
 _EXTRA = click.option(
     "-e",
     "--extra-vars",
     multiple=True,
-    callback=partial(_words, change=extra_vars.checked),
+    callback=partial(_to_ansible_args, change=extra_vars.checked),
     help="Set a variable: key=value, a JSON mapping, or @file. docs/your-cluster.md lists them.",
 )
 _RUN_HELP = {
-    "scenario": "Which load to run; wktriage scenarios lists them.",
-    "like": "Take the load and node settings of this run; other options change them.",
-    "duration": "Length of the measured window in seconds.",
-    "mode": "clean starts with empty data, accumulated keeps the existing data.",
+    "scenario": 'The scenario to run. To list the scenarios, run "wktriage scenarios".',
+    "like": "Copy the workload and node settings from this run. Other options override them.",
+    "duration": "The length of the measurement window, in seconds.",
+    "mode": 'Use "clean" to start with empty data, or "accumulated" to keep the existing data.',
     "verifying_client": "Also check what clients receive. This creates users and channels.",
     "fault": f"Inject a fault and measure the recovery: {', '.join(FAULTS)}.",
-    "fault_node": "The nodes of the fault: ids such as 2 or 1,2, or all. Default: the last node.",
+    "fault_node": (
+        'The nodes to inject the fault into: "2", "1,2" or "all". Default: the last node.'
+    ),
     "fault_at": "Seconds from the start of the window to the fault. Default: 5.",
-    "fault_seconds": "How long the nodes stay down, paused or disconnected.",
+    "fault_seconds": "How many seconds the nodes stay down, paused or disconnected.",
     "recovery_limit": "Seconds in which clients must recover from the fault. Default: 60.",
-    "incident": "Which recorded incident to replay, with -i replay.",
-    "wukongim_checkout": "The WuKongIM checkout.",
+    "incident": "The recorded incident to replay. Requires -i replay.",
+    "wukongim_checkout": "The path of your WuKongIM checkout.",
     "wukongim_release": "Run this release: a version to download, or the path of its archive.",
-    "stack_build_command": "Your shell command that builds a revision.",
-    "stack_project": "The name of the stack, to keep several apart.",
+    "stack_build_command": "The shell command that builds a revision of WuKongIM.",
+    "stack_project": "A name for the test cluster. Use different names to run several clusters.",
     "data_root": "The directory of the cluster's data. Default: .data/.",
-    "runs_dir": "The directory of bundles. Default: runs/.",
-    "fail_on": "With findings, a healthy run that has some ends with 3. Default: unhealthy.",
+    "runs_dir": "The directory in which runs are stored. Default: runs/.",
+    "fail_on": (
+        'Set to "findings" to exit with code 3 if a healthy run has findings. Default: unhealthy.'
+    ),
 }
-"""Variables of a run that are shown in the help. The others have hidden options."""
+"""Help texts by run variable. Options that are not listed here are hidden from ``--help``."""
 
 _NODE = re.compile(r"(?:(?P<id>[1-9]\d{0,8})=)?(?P<url>https?://[\w.:\[\]-]+[\w./-]*)")
 
@@ -188,8 +195,8 @@ ATTACH = click.Option(
     ["--attach"],
     metavar="CLUSTER",
     callback=_attach,
-    help="Look at a running cluster: its Compose project, or the API URLs of its nodes with commas "
-    "between them (ID=URL if their ids are not 1, 2, 3).",
+    help="Observe a running cluster. Pass its Compose project name, or the comma-separated API "
+    "URLs of its nodes. Write ID=URL if the node ids are not 1, 2, 3.",
 )
 
 
@@ -214,7 +221,8 @@ _NODE_ENV = click.Option(
     metavar="NAME=VALUE",
     multiple=True,
     callback=_settings,
-    help="A setting of the nodes; may be repeated. With --like, NAME=unset removes one.",
+    help="Set an environment variable on the nodes. Can be repeated. With --like, NAME=unset "
+    "removes a variable.",
 )
 
 
@@ -233,7 +241,7 @@ def run_options(names: Iterable[str]) -> list[click.Option]:
     ]
 
 
-_passed_on = partial(click.option, callback=_words, hidden=True)
+_passed_on = partial(click.option, callback=_to_ansible_args, hidden=True)
 _ANSIBLE_OPTIONS = (
     *(_passed_on(*names.split(), multiple=True) for names in _VALUES),
     *(_passed_on(*names.split(), count=True) for names in _FLAGS),
@@ -242,15 +250,16 @@ _ANSIBLE_OPTIONS = (
 
 
 def playbook_command(*own: click.Option) -> Callable[[Callable[..., int]], click.Command]:
-    """Turn a function that runs a playbook into a command with its ``own`` options and Ansible's.
+    """Return a decorator that creates a command with ``own`` and the Ansible options.
 
-    The function gets the options for ansible-playbook as keywords, for :func:`run_to_end`.
+    The decorated function receives each option as a keyword argument whose value is a list of
+    ansible-playbook arguments. It should pass them to :func:`run_to_end`.
     """
 
     def decorate(function: Callable[..., int]) -> click.Command:
         for option in _ANSIBLE_OPTIONS:
             function = option(function)
-        epilog = "Options of ansible-playbook, such as -v, --check, --limit or -K, are passed on."
+        epilog = "You can also use ansible-playbook options such as -v, --check, --limit and -K."
         return click.command(params=list(own), epilog=epilog)(function)
 
     return decorate

@@ -23,14 +23,14 @@ SECONDS, MEGABYTES = 60.0, 500.0
 _MB = 1_000_000
 
 RESERVE_MB = 25
-"""Memory that counts as the program's own: modules that are loaded late, templates and caches."""
+"""Additional memory for the program itself: modules that are loaded late, templates and caches."""
 
 GRACE_SECONDS, GRACE_SHARE = 3.0, 0.25
 """After the readers have stopped, the verdict and the reports get this much more CPU time: a fixed
 part, and a share of the budget."""
 
 HEADROOM_SHARE = 0.15
-"""Readers only estimate their memory. They are stopped if less than this share is really left."""
+"""Readers stop when less than this fraction of the memory budget is measured to be free."""
 
 _CHECK_EVERY_S, _CLEANUP_S = 0.01, 5.0
 _ENFORCED: ContextVar[Budget | None] = ContextVar("enforced_budget", default=None)
@@ -59,7 +59,10 @@ class Budget:
         self.left_out: dict[str, str] = {}
 
     def late(self, what: str) -> bool:
-        """Return whether the time is used up; the first ``what`` is named as skipped."""
+        """Return whether the CPU budget is used up.
+
+        If so, record ``what`` as the place where reading stopped.
+        """
         if self._clock() <= self._until:
             return False
         self.left_out.setdefault(
@@ -136,7 +139,7 @@ def enforced(budget: Budget) -> Iterator[None]:
         limit, option = error.args if isinstance(error, _Overrun) else memory
         raise BudgetError(
             f"The evidence needs more than the budget of {limit}, so the command was stopped. "
-            f"Give fewer or smaller files, or raise {option}."
+            f"Pass fewer or smaller files, or raise {option}."
         ) from None
     finally:
         signal.signal(signal.SIGPROF, handler)

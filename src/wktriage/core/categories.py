@@ -1,4 +1,4 @@
-"""The closed lists of categories and of components."""
+"""The fixed lists of verdict categories and components."""
 
 from __future__ import annotations
 
@@ -6,20 +6,22 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Literal
 
 MEANINGS: Mapping[str, str] = {
-    "insufficient_evidence": "The run was disturbed, or the evidence that would decide is missing.",
-    "baseline_health": "The cluster or the load never came up, or the baseline failed.",
-    "history_sensitive": "The run fails on old data and passes on a clean stack.",
-    "client_bottleneck": "The load generator is the limit. The servers could do more.",
-    "online_churn": "Users lost their connections and did not come back.",
+    "insufficient_evidence": (
+        "The run was invalid, or the evidence needed for a verdict is missing."
+    ),
+    "baseline_health": "The cluster or the load did not start, or the baseline run failed.",
+    "history_sensitive": "The run fails with existing data but passes with empty data.",
+    "client_bottleneck": "The load generator is the bottleneck, not the servers.",
+    "online_churn": "Users lost their connections and did not reconnect.",
     "cold_start": "Messages failed only at the start, when channels or leaders were new.",
     "delivery_path": "Messages are accepted, but do not reach their recipients exactly once.",
     "send_path": "Messages are not accepted: sends fail or time out.",
     "local_capacity": "The machine, or its CPU quota, is fully used.",
     "distributed_lag": "Messages are late because nodes wait for one another.",
-    "server_hot_path": "Messages are late because a part of the servers is at its limit.",
+    "server_hot_path": "Messages are late because a server component is at its limit.",
     "healthy": "Every success criterion is met.",
 }
-"""What each category means. They are checked in this order; the first that holds wins."""
+"""The meaning of each category. Categories are checked in this order, and the first match wins."""
 
 CATEGORIES = tuple(MEANINGS)
 

@@ -54,9 +54,11 @@ def process_group() -> AbstractContextManager[int]:
 
 
 def signal_after_parent(parent: int, number: signal.Signals) -> None:
-    """Have this process signalled when its parent, which has this pid, ends or has ended.
+    """Arrange for this process to receive a signal when its parent, with pid ``parent``, exits.
 
-    Only Linux can do the first. It lasts through ``exec``, and children don't inherit it.
+    If the parent has already exited, the signal is raised immediately. A later exit is detected
+    only on Linux (PR_SET_PDEATHSIG). That setting survives ``exec`` and is not inherited by
+    children.
     """
     if sys.platform == "linux":
         ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, int(number))

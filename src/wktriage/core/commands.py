@@ -1,8 +1,8 @@
 """Builds every command that is printed for the user to copy.
 
-A command may hold text from a bundle, and quoting it for the shell is not enough: Ansible splits
-``-e 'a=1 b=2'`` and evaluates templates, and a program takes ``-x`` for an option. So a value that
-could do any of that is never printed. A placeholder in capitals takes its place.
+A command may contain untrusted text from a bundle, and shell quoting alone does not make that text
+safe. Ansible splits ``-e 'a=1 b=2'`` and evaluates templates, and programs treat ``-x`` as an
+option. An unsafe value is therefore replaced with an upper-case placeholder.
 """
 
 from __future__ import annotations
@@ -36,18 +36,21 @@ SEARCHES = [
     module.name.replace("_", "-")
     for module in pkgutil.iter_modules([str(Path(__file__).parents[1] / "searches")])
 ]
-"""The commands of the modules in ``searches``, which take too long to import at every start."""
+"""The names of the search commands.
+
+They come from file names, because importing the modules is slow.
+"""
 
 _NAMES = "|".join(name for names in SECTIONS.values() for name in names)
 _CALL = re.compile(rf"(?<![\w/.=-])wktriage(?= (?:{_NAMES})\b)")
 _PLAY = re.compile(r"^ansible-playbook (playbooks/\w+\.yml)")
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]{0,127}")
 _VALUE = re.compile(r"(?!-)[\w @%+=:,./~()*<>!^\[\]-]*")
-"""Text without quotes, escapes and template marks: the same in any shell, and to Ansible."""
+"""Matches text that has no quotes, escapes or template syntax, and is safe for Ansible."""
 
 
 def is_name(text: object) -> bool:
-    """Return whether text can name a run, node, container or commit: no option, no path."""
+    """Return whether text is a plain name that cannot be mistaken for an option or a path."""
     return isinstance(text, str) and _NAME.fullmatch(text) is not None
 
 
@@ -57,16 +60,17 @@ def name(text: object, placeholder: str) -> str:
 
 
 def line(*words: str, **variables: object) -> str:
-    """Return a command: ``line("wktriage", "experiment", control=path, proposal=1)``.
+    """Return a shell-quoted command line.
 
-    ``words`` are our own or the user's; one from evidence must go through :func:`name`.
-    ``variables`` may be anything, and follow as by :func:`options`.
+    For example, ``line("wktriage", "experiment", proposal=1)`` returns ``wktriage experiment
+    --proposal 1``. The ``words`` must be trusted, so pass any text from evidence through
+    :func:`name` first. The ``variables`` may be untrusted, and are formatted by :func:`options`.
     """
     return " ".join(filter(None, [shlex.join(words), options(**variables)]))
 
 
 def play(playbook: str, **variables: object) -> str:
-    """Return the command of a playbook that ``wktriage`` has no command for."""
+    """Return the ``ansible-playbook`` command line for a playbook that has no subcommand."""
     words = ["ansible-playbook", f"playbooks/{playbook}"]
     for variable, given in variables.items():
         if given is not None:
@@ -78,10 +82,10 @@ def play(playbook: str, **variables: object) -> str:
 
 
 def options(**variables: object) -> str:
-    """Return one option for each variable that is not None, which sets it and nothing else.
+    """Format variables as shell-quoted options, skipping those that are None.
 
-    An unsafe value becomes the variable's name in capitals. ``node_env`` gets one for each of
-    its settings. The variables of an inventory have no option of their own, and get ``-e``.
+    An unsafe value is replaced with the variable's name in upper case. ``node_env`` produces one
+    option per setting. Inventory variables (``wk_*``) and other mappings are passed with ``-e``.
     """
     words = []
     for variable, given in variables.items():
@@ -140,7 +144,7 @@ class Command:
 
 
 def parse(text: str) -> list[Command]:
-    """Return the ``wktriage`` commands that ``&&`` joins in a line; none for any other text."""
+    """Parse a line of ``wktriage`` commands joined by ``&&``. Other text gives an empty list."""
     try:
         words = shlex.split(text) if text.startswith("wktriage ") else []
     except ValueError:  # A quote is not closed.
@@ -176,11 +180,11 @@ def _safe(value: object, placeholder: str) -> Any:
 
 
 def runnable(text: str) -> str:
-    """Return a message whose commands work in this directory, also if they are not on PATH."""
-    return _CALL.sub(lambda _: _program("wktriage"), _PLAY.sub(_playing, text))
+    """Add paths to the commands in a message where needed, so that the user can copy them."""
+    return _CALL.sub(lambda _: _program("wktriage"), _PLAY.sub(_playbook_command, text))
 
 
-def _playing(command: re.Match[str]) -> str:
+def _playbook_command(command: re.Match[str]) -> str:
     if Path.cwd() == PROJECT:
         return f"{_program('ansible-playbook')} {command[1]}"
     config, playbook = (shlex.quote(str(PROJECT / file)) for file in ("ansible.cfg", command[1]))

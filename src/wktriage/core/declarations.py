@@ -1,6 +1,6 @@
 """Typed declarations of the project's data files, with errors that say what is wrong where.
 
-A declaration is a :class:`Declared` subclass beside the code that uses it. :func:`convert` turns a
+A declaration is a :class:`Declared` subclass in the module that uses it. :func:`convert` turns a
 parsed YAML or JSON document into it, or raises one error with file, place and a suggestion::
 
     scenarios/custom.yml: at /workload: unknown key 'usres'; did you mean 'users'?
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 Purpose = Annotated[str, Meta(min_length=10)]
-"""A sentence that a person reads."""
+"""A human-readable description."""
 
 Count = Annotated[int, Meta(ge=0)]
 Amount = Annotated[float, Meta(ge=0)]
@@ -106,7 +106,7 @@ def checked(raw: object, kind: type[T], where: str, error: type[TriageError] = U
 
 
 def problem(raw: object, kind: type[Any]) -> str | None:
-    """Return where and why a parsed document, which may be hostile, is not a ``kind``; or None."""
+    """Validate an untrusted document against ``kind``. Return the first error, or None."""
     try:
         try:
             converted = msgspec.convert(raw, kind)
@@ -122,7 +122,7 @@ def problem(raw: object, kind: type[Any]) -> str | None:
 
 
 def salvage(raw: object, kind: type[T]) -> T:
-    """Return what is valid of a damaged document; all fields of ``kind`` need a default."""
+    """Convert a document to ``kind``, dropping invalid fields. Every field must have a default."""
     document = raw if isinstance(raw, dict) else {}
     # A lone surrogate in a key is a ValueError of its own.
     with suppress(msgspec.ValidationError, ValueError):
@@ -138,7 +138,7 @@ def salvage(raw: object, kind: type[T]) -> T:
 def schema(kind: type[Any], title: str) -> dict[str, Any]:
     """Return the JSON schema of a declaration."""
     (generated,), components = msgspec.json.schema_components([kind], ref_template="#/$defs/{name}")
-    # A struct says itself whether it allows unknown keys; no TypedDict does.
+    # A struct declares whether it allows unknown keys. A TypedDict cannot, so forbid them here.
     closed = is_typeddict(kind)
     for component in components.values():
         if closed and "properties" in component:
@@ -196,7 +196,7 @@ def _at(place: Iterable[object], reason: str) -> str:
 
 
 def _not_allowed(value: object, choices: Iterable[object]) -> str:
-    return f"{value!r:.60} is not one of those allowed{did_you_mean(value, choices)}"
+    return f"{value!r:.60} is not an allowed value{did_you_mean(value, choices)}"
 
 
 def _reason(error: ValidationError) -> str:

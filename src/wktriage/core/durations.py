@@ -16,7 +16,7 @@ _RATE = r"^\d+(\.\d+)?(e[-+]?\d+)?/s$"
 Duration = Annotated[str, Meta(pattern=_DURATION, description="a duration such as 10s or 1m30s")]
 """A Go duration in a declaration."""
 
-Rate = Annotated[str, Meta(pattern=_RATE, description="a number a second, such as 0.25/s")]
+Rate = Annotated[str, Meta(pattern=_RATE, description="a rate per second, such as 0.25/s")]
 """A rate in a declaration."""
 
 

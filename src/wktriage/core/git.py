@@ -22,7 +22,7 @@ CODE = ("--", ".", ":(exclude)*.md")
 WORKING_TREE = "working-tree"
 """The ref that stands for a checkout with its uncommitted changes."""
 CHANGED_CAP = 50
-"""Changed files that are listed with their hashes; ``status`` always lists all."""
+"""The maximum number of changed files to hash. ``status`` always lists all of them."""
 
 
 @dataclass(frozen=True)
@@ -90,7 +90,8 @@ def strings_in_code(checkout: Path, strings: Sequence[str]) -> tuple[str, ...]:
 def changed_at(checkout: Path) -> float:
     """Return when the code of a checkout last changed, in epoch seconds; 0 without a repository.
 
-    Commits, edits and new Go files count, but no documentation or tests. Raises InfraError.
+    Commits, edits and new Go files are considered, except for documentation and tests. Raises
+    InfraError if git cannot be run.
     """
     code = (*CODE, ":(exclude)*_test.go")
     new = ("--others", "--exclude-standard", "--", "*.go", code[-1])
@@ -132,7 +133,10 @@ def _snapshot(checkout: Path) -> str:
         done = run(checkout, *arguments, environment=environment)
         if done.returncode != 0:
             why = done.stderr.decode("utf-8", "replace").strip()[-300:]
-            raise UsageError(f"{checkout}: its changes can't be read ({why}): commit them")
+            raise UsageError(
+                f"The uncommitted changes in {checkout} can't be read ({why}). Commit them and "
+                "try again."
+            )
         return os.fsdecode(done.stdout).strip()
 
     identity = {"NAME": "wktriage", "EMAIL": "", "DATE": git("log", "-1", "--format=%cI")}
@@ -168,14 +172,15 @@ def is_ancestor(checkout: Path, first: str, last: str) -> bool:
 
 
 def code_differs(checkout: Path, one: str, other: str) -> bool:
-    """Return whether more than documentation differs; True also when git fails."""
+    """Return whether two commits differ outside Markdown files. Returns True if git fails."""
     return run(checkout, "diff", "--quiet", one, other, *CODE).returncode != 0
 
 
 def commits(checkout: Path, first: str, last: str, file: str = "") -> list[Commit]:
     """Return the commits after ``first`` up to ``last`` along first parents, oldest first.
 
-    Those that change nothing but documentation are left out, or with a ``file``, all others.
+    Commits that change only documentation are omitted. If ``file`` is given, only the commits that
+    change this file are returned.
     """
     paths = ("--", file) if file else CODE
     return _log(checkout, "--reverse", "--first-parent", f"{first}..{last}", *paths)
@@ -191,7 +196,7 @@ def in_order(checkout: Path, hashes: Iterable[str]) -> list[Commit]:
 def last_change(checkout: Path, commit: str, file: str, line: int) -> Commit | None:
     """Return the commit that last touched a line; None if the history does not reach it."""
     blamed = run(checkout, "blame", "--porcelain", f"-L{line},{line}", commit, "--", file).stdout
-    # A shallow clone blames its oldest commit for all that came before.
+    # In a shallow clone, git attributes all earlier changes to the oldest available commit.
     shallow = run(checkout, "rev-parse", "--is-shallow-repository").stdout.startswith(b"true")
     if not blamed or (shallow and b"\nboundary\n" in blamed):
         return None

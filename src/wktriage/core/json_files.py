@@ -14,7 +14,7 @@ import msgspec
 from wktriage.core import private_files
 
 CAP = 16 * 1024 * 1024
-"""Bytes read of a JSON document; a larger one counts as unreadable."""
+"""The maximum size of a JSON file in bytes. A larger file is treated as unreadable."""
 
 _ZEROS = bytes.maketrans(b"123456789", b"000000000")
 _LONG_NUMBER = b"0" * 200
@@ -26,7 +26,8 @@ def parse(text: str | bytes) -> Any:
     Numbers that don't fit into a float (NaN, infinity, 1e999, an integer of 400 digits) become
     None, and invalid UTF-8 is replaced. Raises ValueError for invalid or too deeply nested JSON.
     """
-    # msgspec is five times as fast. It refuses all these damages but a long integer.
+    # Try msgspec first, because it is five times as fast. It rejects all of the above except very
+    # long integers, so check for those separately.
     with suppress(ValueError, RecursionError, msgspec.DecodeError):
         data = text if isinstance(text, bytes) else text.encode()
         if _LONG_NUMBER not in data.translate(_ZEROS):
@@ -73,7 +74,7 @@ def read_object(path: Path, cap: int = CAP) -> dict[str, Any] | None:
 
 
 def object_text(document: Mapping[str, Any]) -> str:
-    """Format a JSON document as this project writes them."""
+    """Format a JSON document with sorted keys, two-space indentation and a final newline."""
     return json.dumps(document, indent=2, sort_keys=True) + "\n"
 
 

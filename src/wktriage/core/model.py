@@ -69,10 +69,10 @@ class Citation:
 class Signal:
     """One named measurement computed from a bundle.
 
-    ``node`` is set for node-scoped signals. ``value`` None means unknown, and then ``why_unknown``
-    says what is missing. ``since``/``since_not_before`` (ISO UTC) bound the moment when an
-    event-like signal began, given the sampling. ``fact`` has typed details that one value can't
-    hold, such as a forecast.
+    ``node`` is set if the signal describes a single node. If ``value`` is None, the signal is
+    unknown and ``why_unknown`` explains what is missing. For an event, ``since_not_before`` and
+    ``since`` are the earliest and latest time at which it could have started (ISO 8601, UTC).
+    ``fact`` contains additional structured data, such as a forecast.
     """
 
     name: str

@@ -1,9 +1,8 @@
-"""Where the project's own files, runs and caches are.
+"""Locates the project's files, the runs directory and the cache.
 
-In a checkout, all of them are in the checkout. An installed wheel has its files inside the package
-and never writes there: runs and data go to the current directory, caches to the user's cache
-directory. The same holds for a checkout that the user can't write to. If those are not writable
-either, a private directory in the temporary directory is used.
+In a writable source checkout, all of them are inside the checkout. With an installed wheel or a
+read-only checkout, runs and data go to the current directory, and caches go to the user's cache
+directory. If those are not writable either, a private temporary directory is used.
 """
 
 from __future__ import annotations
@@ -17,23 +16,23 @@ from pathlib import Path
 from wktriage.core.errors import UsageError
 
 _PACKAGE = Path(__file__).resolve().parents[1]
-_CARRIED = _PACKAGE / "project"
+_PACKAGED_PROJECT = _PACKAGE / "project"
 
-INSTALLED = _CARRIED.is_dir()
+INSTALLED = _PACKAGED_PROJECT.is_dir()
 """Whether this is an installed wheel, not a checkout."""
 
-PROJECT = _CARRIED if INSTALLED else _PACKAGE.parents[1]
+PROJECT = _PACKAGED_PROJECT if INSTALLED else _PACKAGE.parents[1]
 """Holds playbooks, inventories, scenarios, causes, knobs and schemas."""
 
 COLLECTION = PROJECT / "collections/ansible_collections/wukongim/triage"
 """Holds roles and plugins, where Ansible looks for them. In a checkout these are links."""
 
 
-_NOTED = "runs-dirs"
+_RUNS_DIRS_FILE = "runs-dirs"
 
 
 def work_dir() -> Path:
-    """Return the default directory of ``runs`` and ``.data``."""
+    """Return the directory that contains ``runs`` and ``.data`` by default."""
     places = (Path.cwd(),) if INSTALLED else (PROJECT, Path.cwd())
     return next(filter(_writable, places), None) or private_temporary()
 
@@ -46,7 +45,7 @@ def runs_dir(named: str | None = None) -> Path:
 def runs_dirs() -> list[Path]:
     """Return all directories with this user's bundles: ``runs``, then those set in inventories."""
     try:
-        noted = (cache_dir() / _NOTED).read_text().splitlines()
+        noted = (cache_dir() / _RUNS_DIRS_FILE).read_text().splitlines()
     except OSError:
         noted = []
     return [runs_dir(), *(path for path in map(Path, noted) if path.is_dir())]
@@ -57,12 +56,12 @@ def note_runs_dir(path: Path) -> None:
     if path not in runs_dirs():
         with suppress(OSError):
             cache_dir().mkdir(parents=True, exist_ok=True)
-            with (cache_dir() / _NOTED).open("a") as file:
+            with (cache_dir() / _RUNS_DIRS_FILE).open("a") as file:
                 file.write(f"{path}\n")
 
 
 def shown_path(path: Path) -> str:
-    """Return a path for the screen: from the current directory, if it lies below that."""
+    """Format a path for display, relative to the current directory if it is inside it."""
     whole = path.absolute()
     below = whole.is_relative_to(Path.cwd()) and str(whole.relative_to(Path.cwd()))
     return below if below and below[0] not in "-~" else str(whole)

@@ -23,8 +23,8 @@ PRIVATE_DIRECTORY = 0o700
 PRIVATE_FILE = 0o600
 _NEW = os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW | os.O_CLOEXEC
 _READ = os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC
-# Errors that the user solves by choosing another path; all others are the machine's.
-_ASKED_WRONG = frozenset(
+# Errors that the user can fix by choosing another path. All others are infrastructure errors.
+_USAGE_ERRNOS = frozenset(
     {
         errno.EACCES,
         errno.EPERM,
@@ -51,9 +51,9 @@ def umask(mask: int) -> Iterator[None]:
 
 @contextmanager
 def locked(folder: Path) -> Iterator[None]:
-    """Let one process or thread at a time change files in a directory. Raises OSError.
+    """Hold an exclusive ``flock`` on a directory. Raises OSError.
 
-    It needs no disk space, and is not reentrant.
+    The lock works between processes and threads, needs no disk space, and is not reentrant.
     """
     file = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
     try:
@@ -66,8 +66,8 @@ def locked(folder: Path) -> Iterator[None]:
 def write(path: Path, data: bytes, *, mode: int = PRIVATE_FILE, synced: bool = True) -> None:
     """Write a file atomically; a missing directory is created with private permissions.
 
-    ``synced`` makes it survive a power failure, too. That costs about 25 ms per file, so turn it
-    off for files that can be generated again.
+    If ``synced`` is true, the file is flushed to disk with fsync. This takes about 25 ms per file,
+    so turn it off for files that can be regenerated.
 
     Raises UsageError when the path is unusable (no permission, not a regular file), InfraError
     when the machine fails (disk full, I/O error). No partial file is left behind.
@@ -165,7 +165,7 @@ def directory(path: Path) -> Path:
     except OSError as exc:
         raise failure(path, exc) from exc
     if path.is_symlink():
-        raise UsageError(f"{path} is a symbolic link: name the directory itself")
+        raise UsageError(f"{path} is a symbolic link. Use the path of the directory itself.")
     return path
 
 
@@ -179,9 +179,9 @@ def _make(path: Path) -> None:
 def failure(path: Path, exc: OSError) -> TriageError:
     """Return the error to raise when ``path`` cannot be written."""
     reason = exc.strerror or str(exc)
-    if exc.errno in _ASKED_WRONG:
-        return UsageError(f"{path} cannot be written: {reason}: choose another directory")
+    if exc.errno in _USAGE_ERRNOS:
+        return UsageError(f"{path} cannot be written: {reason}. Choose another directory.")
     hint = ""
     if exc.errno in (errno.ENOSPC, errno.EDQUOT):
-        hint = ": free some space and run the same command again"
+        hint = ". Free some space and run the same command again."
     return InfraError(f"{path} cannot be written: {reason}{hint}")

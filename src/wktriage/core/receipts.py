@@ -1,7 +1,8 @@
-"""Remembers in the user's cache what this tool wrote itself.
+"""Records which files wktriage wrote on this machine.
 
-Anybody can put a file among the user's runs, by sending an archive. A verdict, page or command
-that is read back from there only counts if it has a receipt.
+A file in the runs directory may have come from someone else's archive. For each file that we write,
+we store a receipt (a hash of its path and content) in the user's cache. A stored verdict, report or
+command is trusted only if it has a receipt.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ from wktriage.core.paths import cache_dir
 
 
 def keep(file: Path, content: bytes) -> None:
-    """Note that we wrote this content to this file. If that fails, it counts as foreign."""
+    """Store a receipt for this file and content. If that fails, the file will be untrusted."""
     with suppress(OSError, TriageError):
         receipt = _receipt(file, content)
         receipt.parent.mkdir(parents=True, exist_ok=True)

@@ -1,7 +1,8 @@
-"""Remembers where the user's WuKongIM is, how it is built, and which inventory runs it.
+"""Saves the user's WuKongIM checkout, binaries, build command and inventory between runs.
 
-These settings start programs. So they lie in one file in the user's home, and come only from a
-command line: never from the current directory, an inventory, a bundle or a case.
+These settings determine which programs are executed. For security, they are stored in one file in
+the user's home directory and are only saved from the command line. They never come from the current
+directory, an inventory, a bundle or a case.
 """
 
 from __future__ import annotations
@@ -18,23 +19,23 @@ from wktriage.core.json_files import read_object, write_object
 from wktriage.core.paths import PROJECT
 
 FILE, OFF = "WKTRIAGE_SETTINGS", "off"
-"""The environment variable that names another file, and its value for none."""
+"""The environment variable that overrides the file's path, and the value that disables the file."""
 
 INVENTORY, CHECKOUT, COMMAND = "inventory", "wukongim_checkout", "stack_build_command"
 BINARIES = ("wukongim_binary", "wkbench_binary")
 NAMES = (INVENTORY, CHECKOUT, *BINARIES, COMMAND)
 
 _NAMED = "named_checkouts"
-"""The key for all checkouts that the user has ever named."""
+"""The key that lists every checkout that the user has passed explicitly, and therefore trusts."""
 
 DEFAULT_INVENTORY = PROJECT / "inventory" / "remembered.yml"
-"""The inventory of ansible.cfg, which stands for :func:`inventory`."""
+"""The default inventory in ansible.cfg. It is a placeholder for :func:`inventory`."""
 
 _MODULE = re.compile(rb"^module github\.com/WuKongIM/WuKongIM(/v\d+)?\s*$", re.MULTILINE)
 
 
 def file() -> Path | None:
-    """Return the file of the settings, which may not exist; None if they are switched off."""
+    """Return the path of the settings file, or None if saved settings are disabled."""
     if named := os.environ.get(FILE):
         return None if named == OFF else Path(named).absolute()
     # The XDG specification says to ignore a relative path.
@@ -43,7 +44,7 @@ def file() -> Path | None:
 
 
 def load() -> dict[str, str]:
-    """Return what is remembered. Raises UsageError if the file is damaged."""
+    """Return the saved settings. Raises UsageError if the file is damaged."""
     found = _document()
     return {name: found[name] for name in NAMES if found.get(name)}
 
@@ -70,7 +71,7 @@ def save(values: Mapping[str, object]) -> None:
 
 
 def forget() -> None:
-    """Forget all settings."""
+    """Delete the settings file."""
     if path := file():
         path.unlink(missing_ok=True)
 
@@ -81,7 +82,7 @@ def inventory() -> str:
 
 
 def note_named(directory: str) -> None:
-    """Note that the user has named this checkout. Raises as :func:`save` does."""
+    """Mark a checkout as trusted. Raises TriageError if the settings cannot be written."""
     named, real = _document().get(_NAMED, []), os.path.realpath(directory)
     if real not in named:
         save({_NAMED: [*named, real]})
@@ -97,10 +98,11 @@ def surrounding_checkout() -> str | None:
 
 
 def checkout() -> str | None:
-    """Return the checkout to use if none is given. Raises as :func:`load` does.
+    """Return the default checkout. Raises UsageError if the settings file is damaged.
 
-    That is the surrounding one if the user has named it before, else the remembered one. Git runs
-    programs that a repository's configuration names, so it must never see a stranger's.
+    If the current directory is inside a checkout that the user has passed before, that checkout is
+    used. Otherwise the saved one is used. An unknown checkout is never chosen automatically,
+    because its git configuration could make git execute arbitrary programs.
     """
     here = surrounding_checkout()
     return here if here in _document().get(_NAMED, ()) else load().get(CHECKOUT)

@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterable
 from wktriage.core.errors import UsageError
 
 LISTED_MAX = 60
-"""Most names to list when none is similar; a longer list would bury the error message."""
+"""The maximum number of names to suggest. A longer list would hide the error message."""
 
 
 def did_you_mean(name: object, known: Iterable[object]) -> str:
@@ -17,7 +17,7 @@ def did_you_mean(name: object, known: Iterable[object]) -> str:
     if near := difflib.get_close_matches(str(name), names, n=1):
         return f"; did you mean {near[0]!r}?"
     if 0 < len(names) <= LISTED_MAX:
-        return f"; known are {', '.join(names)}"
+        return f"; valid names are {', '.join(names)}"
     return ""
 
 

@@ -5,15 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 
 TABLE = "|"
-"""The label of a row on the screen that is a line of a table, and so is never wrapped."""
+"""The label that marks a row of terminal output as a table line, which is never wrapped."""
 
 
 def table(
     header: Sequence[str], rows: Iterable[Sequence[str]], right: Sequence[int] = ()
 ) -> list[tuple[str, str]]:
-    """Return a table as (label, text) rows of a screen; none if it has only its header.
+    """Format a table as (label, text) rows for terminal output.
 
-    ``right`` is as in :func:`aligned`.
+    Returns an empty list if there are no rows. ``right`` lists the indexes of right-aligned
+    columns.
     """
     lines = aligned([header, *rows], right)
     return [(TABLE, line) for line in lines] if lines[1:] else []

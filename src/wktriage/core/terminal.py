@@ -1,7 +1,7 @@
 """Makes text from evidence safe to print: it can't send control sequences to a terminal.
 
-Removed or escaped are C0 and C1 controls, DEL, bidirectional marks, invisible and blank-looking
-characters, line and paragraph separators, and lone surrogates.
+The following characters are removed or escaped: C0 and C1 controls, DEL, bidirectional marks,
+invisible characters, line and paragraph separators, and lone surrogates.
 """
 
 from __future__ import annotations
@@ -11,9 +11,9 @@ import re
 import unicodedata
 
 _ODD = re.compile(r"[^\n\t -~]")
-_DRIVING = frozenset({"Cc", "Cf", "Cs", "Zl", "Zp", "Zs"})
+_UNSAFE_CATEGORIES = frozenset({"Cc", "Cf", "Cs", "Zl", "Zp", "Zs"})
 # Other characters that are Default_Ignorable_Code_Point in Unicode, and blank letters and symbols.
-_UNSEEN = re.compile(
+_INVISIBLE = re.compile(
     "[\u034f\u115f\u1160\u17b4\u17b5\u180b-\u180f\u2065\u2800\u3164\ufe00-\ufe0f\uffa0\ufff0-\ufff8"
     "\U00013441\U00013442\U00016fe4\U0001d159\U000e0000-\U000e0fff]"
 )
@@ -24,7 +24,10 @@ def drives(character: str) -> bool:
     """Return whether a character can control a terminal, or is invisible on it."""
     if character == " ":
         return False
-    return unicodedata.category(character) in _DRIVING or _UNSEEN.match(character) is not None
+    return (
+        unicodedata.category(character) in _UNSAFE_CATEGORIES
+        or _INVISIBLE.match(character) is not None
+    )
 
 
 def visible(text: str) -> str:

@@ -1,6 +1,6 @@
 """topology.json: the cluster's nodes, their addresses, and the commands that control them.
 
-It is all that later steps know about the stack.
+The stack driver writes this file. Later steps get all their information about the cluster from it.
 """
 
 from __future__ import annotations
@@ -64,7 +64,8 @@ class Node(Declared, frozen=True):
 def api_node(number: int, host: str, address: str, *, identified: bool = True) -> Node:
     """Return a node of which only the address of its API is known: a URL, or host and port.
 
-    If it never told its id, ``number`` is a placeholder, and it is named after the address.
+    If ``identified`` is false, the node's id is unknown. ``number`` is then a placeholder, and the
+    node is named after its address.
     """
     name = f"wk-node{number}" if identified else "node-at-" + re.sub("[^A-Za-z0-9._]", "-", address)
     url = address if "://" in address else f"http://{address}"

@@ -1,4 +1,4 @@
-"""Removes what was added to a program's line on its way: prefixes, colours, Docker's JSON."""
+"""Strips what log pipelines add to a line: prefixes, color codes and JSON envelopes."""
 
 from __future__ import annotations
 
@@ -12,8 +12,10 @@ _SYSLOG = rb"(?:[A-Z][a-z]{2}|\d\d?\xe6\x9c\x88) [ \d]\d \d\d:\d\d:\d\d(?:\.\d{1
 """The month is "Mar", or "3月" on a Chinese host."""
 
 _NESTED = 6
-"""Most prefixes of a line. They are matched one by one: Python 3.11 loses the groups of a
-possessive repetition."""
+"""The maximum number of prefixes on a line.
+
+They are matched one at a time, because Python 3.11 loses the groups of a possessive repetition.
+"""
 
 _PREFIX = re.compile(
     b"|".join(
@@ -32,11 +34,11 @@ _PREFIX = re.compile(
 )
 _COLOUR = re.compile(rb"(?:\x1b|#033|\^\[)\[[\d;]{0,20}[mK]")
 _REPLACED = ((b"#011", b"\t"), (b"#012", b"\n"), (b"\xc2\xa0", b" "))
-"""How rsyslog writes tab and newline, and the space that a web page leaves."""
+"""Replacements for rsyslog's escaped tab and newline, and for no-break spaces from web pages."""
 
 
 class Line(NamedTuple):
-    """What the program wrote, with the container and the time that the wrapping named, if any."""
+    """The original text of a log line, with the container and timestamp from its prefix, if any."""
 
     text: bytes
     source: bytes = b""

@@ -7,11 +7,14 @@ import os
 from collections.abc import Mapping
 
 REPLACED = "WKTRIAGE_REPLACED"
-"""Has the user's values of those variables as JSON, with null for one that was not set."""
+"""An environment variable with the original values as JSON.
+
+Null marks a variable that was unset.
+"""
 
 
 def noted(changed: Mapping[str, str]) -> dict[str, str]:
-    """Return a child's environment with a note of our changes, for :func:`original` to undo."""
+    """Return ``changed`` plus a record of the original values, which :func:`original` restores."""
     user = original()
     replaced = {name: user.get(name) for name in changed if changed[name] != user.get(name)}
     return {**changed, REPLACED: json.dumps(replaced)}

@@ -20,8 +20,9 @@ from wktriage.core.errors import UsageError
 # -- Source trees ---------------------------------------------------------------------------------
 
 V2 = (
-    "is WuKongIM v2, which has no simulator, so no scenario can be run on it: use the branch main. "
-    "For a v2 server, `wktriage classify FILE` still reads logs, goroutine dumps and profiles"
+    "is WuKongIM v2, which has no simulator and cannot run scenarios. Use the branch main "
+    "instead. For a v2 server, `wktriage classify FILE` still reads logs, goroutine dumps and "
+    "profiles"
 )
 
 
@@ -111,7 +112,7 @@ def release_platform(system: str, machine: str) -> str:
     if platform not in RELEASE_PLATFORMS:
         raise UsageError(
             f"WuKongIM publishes no release for {system} on {machine}. Build it yourself, and "
-            "name the server with --wukongim-binary."
+            "pass the server binary with --wukongim-binary."
         )
     return platform
 

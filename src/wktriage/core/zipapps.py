@@ -22,7 +22,7 @@ def content(program: str) -> bytes:
     """
     spec = find_spec(program)
     if spec is None or not spec.submodule_search_locations:
-        raise ValueError(f"{program} is not installed beside wktriage: install wktriage again")
+        raise ValueError(f"{program} is not installed with wktriage: install wktriage again")
     root = Path(next(iter(spec.submodule_search_locations)))
     files = {f"{program}/{p.relative_to(root)}": p.read_bytes() for p in root.rglob("*.py")}
     files["__main__.py"] = _MAIN.format(program).encode()

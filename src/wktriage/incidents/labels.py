@@ -18,14 +18,16 @@ _FORMER = {"must_cite": "nodes"}
 
 
 class Label(Declared, frozen=True):
-    """What happened in one run.
+    """The ground truth for one recorded run, against which verdicts are scored.
 
-    ``also_ok`` has other acceptable categories, ``nodes`` the nodes that a verdict must name.
-    ``fault_at_s`` counts from the first status sample; None if no fault was injected. ``checks``
-    are the lab's checks that the fault had an effect. ``element`` describes what was at fault;
-    ``components`` has the components that a verdict may name for it, () if that is unclear.
-    For a defect in the code, a verdict must name one of the ``functions``, or the ``error``.
-    ``treatments`` are recordings of the same run with one variable changed, and nothing else.
+    ``label`` is the correct category, and ``also_ok`` lists acceptable alternatives. A verdict must
+    name the ``nodes``. ``element`` describes the faulty part, and ``components`` lists the
+    acceptable components (empty if unclear). For a code defect, the verdict must name one of the
+    ``functions`` or the ``error``.
+
+    ``fault_at_s`` is the number of seconds from the first status sample to the injected fault, if
+    any. ``checks`` lists the checks that confirmed the fault's effect. ``treatments`` lists
+    recordings of the same run with exactly one variable changed.
     """
 
     bundle: Annotated[str, Meta(pattern=ID)]

@@ -1,9 +1,9 @@
 """Finds and unpacks recorded incidents, and checks what a replay of them can do.
 
-``incidents/<id>.tar.xz`` is a bundle, and ``incidents/labels.jsonl`` says what really happened in
-it. Labels stay outside of the archive, so that the diagnosis can't see them. ``incidents/shared/``
-has incidents in WuKongIM's plain layout without a baseline; ``incidents/shared.yml`` names the one
-to use for them.
+Each ``incidents/<id>.tar.xz`` is a bundle, and ``incidents/labels.jsonl`` records what really
+happened in it. The labels are stored outside the archives so that the analysis cannot see them. The
+incidents in ``incidents/shared/`` use WuKongIM's plain layout and have no baseline run, so
+``incidents/shared.yml`` assigns them one.
 """
 
 from __future__ import annotations
@@ -52,7 +52,7 @@ WITH_COUNTERS = "users-{users}-for-{duration}s"
 """The incidents that are replayed for ``scale``."""
 
 WITH_STEPS = {False: "capacity-steps", True: "capacity-ends"}
-"""The incidents that are replayed for ``capacity``, by whether their steps confirm."""
+"""The incidents for ``capacity``: False selects the search run, and True the confirming run."""
 
 _STACK_INPUTS = ("image", "git_revision", "git_diff_sha256", "node_config_sha256")
 
@@ -65,7 +65,7 @@ class Incident(labels.Label, frozen=True, kw_only=True):
     shared: bool = False
 
     def as_label(self) -> labels.Label:
-        """Return its label as in labels.jsonl."""
+        """Return only the fields that are stored in labels.jsonl."""
         return labels.Label(*(getattr(self, name) for name in labels.Label.__struct_fields__))
 
 
@@ -78,7 +78,7 @@ class Shared(Declared, frozen=True):
 
 @dataclass(frozen=True)
 class Recorded:
-    """The request and the environment of a recording, which limit what a replay can do.
+    """The settings with which an incident was recorded. A replay cannot change them.
 
     ``duration_s`` is the length of its window, ``node_ids`` maps node names to WuKongIM's node ids.
     """
@@ -142,7 +142,7 @@ def unpacked(incident: Incident, cache: Path) -> Path:
 
 
 def recorded(bundle_dir: Path) -> Recorded:
-    """Read what a replay of a bundle can do. Raises UsageError if it can't be replayed."""
+    """Read the settings of a recording. Raises UsageError if the bundle cannot be replayed."""
     try:
         bundle, recording = Bundle.open(bundle_dir), Recording(bundle_dir)
     except (UsageError, ReplayError) as error:
@@ -173,7 +173,8 @@ def _stack_facts(bundle: Bundle, inputs: Mapping[str, Any]) -> dict[str, Any]:
     fingerprint = bundle.read_json("fingerprint.json") or {}
     revision = re.search(r"\b[0-9a-f]{40}\b", bundle.read_text("git.txt") or "")
     files = {rel: str(bundle.root / rel) for rel in bundle.files}
-    # The baseline is a separate incident; of a clean twin, only its reference was recorded.
+    # The baseline is a separate incident. For the matching run on clean data, only a reference file
+    # was recorded.
     twin = files.get("references/clean-twin.json")
     return {
         **{name: inputs.get(name) for name in _STACK_INPUTS},
@@ -203,9 +204,9 @@ def check_request(
 
     def refuse(what: str, holds: str) -> None:
         raise UsageError(
-            f"not recorded: {what}. Incident {incident.bundle} was recorded with {holds}. Leave it "
-            "out, choose another incident (wktriage incidents), or use a real cluster "
-            "(-i inventory/compose)"
+            f"not recorded: {what}. Incident {incident.bundle} was recorded with {holds}. Remove "
+            "the option, choose another incident (wktriage incidents), or use a real cluster (-i "
+            "inventory/compose)."
         )
 
     request = {name: getattr(recording, name) for name in ("scenario", "mode", "connect_rate")}
@@ -245,13 +246,17 @@ def _settings(values: Mapping[str, Any]) -> str:
 
 
 def _default(root: Path, asked: Mapping[str, Any]) -> str:
-    """Return the incident for a request that names none. A wheel has only a few."""
+    """Choose the default incident for a request.
+
+    An installed wheel includes only a few incidents.
+    """
     if asked.get("counters"):
         name = WITH_COUNTERS.format(users=asked.get("users"), duration=asked.get("duration"))
         if not (root / f"{name}.tar.xz").is_file():
             raise UsageError(
-                "not recorded: counters at this size. A replay has scale --along users, at its "
-                "default sizes. For others, use a real cluster (-i inventory/processes)"
+                "not recorded: counters at this size. Only scale --along users with the default "
+                "sizes can be replayed. For anything else, use a real cluster (-i "
+                "inventory/processes)."
             )
         return name
     if "fault" in asked:
@@ -265,7 +270,10 @@ def _default(root: Path, asked: Mapping[str, Any]) -> str:
     if "steps" in asked:
         name = WITH_STEPS[asked["steps"]["confirm"]]
         if not (root / f"{name}.tar.xz").is_file():
-            raise UsageError("not recorded: a capacity search. Replay it in a checkout")
+            raise UsageError(
+                "not recorded: a capacity search. Its recordings are only included in the source "
+                "repository of wktriage."
+            )
         return name
     name = OF_SCENARIO.get(str(asked.get("scenario")), DEFAULT)
     return name if (root / f"{name}.tar.xz").is_file() else DEFAULT
@@ -299,8 +307,9 @@ def replay_request(project: Path, asked: Mapping[str, Any]) -> dict[str, Any]:
 def recording_for(project: Path, original: Bundle, inputs: Mapping[str, Any]) -> Incident:
     """Return the incident that repeats the replay ``original`` with these fingerprint inputs.
 
-    That is its own incident, or one that its label lists under ``treatments``. Equal inputs are not
-    enough, since they don't include faults. Raises UsageError "not recorded: ..." if there is none.
+    The result is either the original incident or one of the ``treatments`` in its label. Other
+    incidents with equal inputs do not qualify, because they may contain a different fault. Raises
+    UsageError if no recording matches.
     """
     names = (*_STACK_INPUTS, "scenario", "mode", "node_env", "workload", "connect_rate")
 

@@ -1,4 +1,4 @@
-"""Finds the run that a user names, in the same way for commands, playbooks and filters."""
+"""Resolves run names to paths, for commands, playbooks and filters."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ LATEST = "latest"
 
 
 def run_path(name: str, runs_dir: Path | None = None) -> Path:
-    """Return the directory or archive for a path, ``latest``, a run's id or an incident's name.
+    """Return the directory or archive of the run called ``name``.
 
-    They are tried in this order, and last the short form of an id: its last four characters.
-    Searches only ``runs_dir`` if given, else all known directories
-    of runs. Raises UsageError if there is no such run.
+    The name is tried as a path, as ``latest``, as a run id, as an incident name, and finally as the
+    last four characters of a run id. All known runs directories are searched unless ``runs_dir`` is
+    given. Raises UsageError if no run or more than one run matches.
     """
     path = Path(name).expanduser()
     if name and path.exists():
@@ -30,10 +30,10 @@ def run_path(name: str, runs_dir: Path | None = None) -> Path:
     known = by_name(places)
     if name in known:
         return known[name]
-    if len(fitting := [each for each in known if _short(each) == name]) == 1:
-        return known[fitting[0]]
-    if fitting:
-        raise UsageError(f"{name} is the end of several runs: name one of {', '.join(fitting)}")
+    if len(matches := [each for each in known if _short(each) == name]) == 1:
+        return known[matches[0]]
+    if matches:
+        raise UsageError(f"{name} matches several runs. Choose one of {', '.join(matches)}")
     if name == LATEST:
         raise UsageError(f"no run yet in {', '.join(map(str, places))}")
     if path.name != name:
@@ -45,7 +45,7 @@ def run_path(name: str, runs_dir: Path | None = None) -> Path:
 
 
 def name_of(run: Path) -> str:
-    """Return the shortest name by which a command finds a run, without ``runs_dir``, too."""
+    """Return the shortest name that identifies a run in a command without ``--runs-dir``."""
     known, whole = by_name(runs_dirs()), run.resolve()
     ours = whole.parent == runs_dir().resolve() or whole.is_file()
     for name in (each for each in known if ours and known[each].resolve() == whole):
@@ -62,15 +62,15 @@ def _short(name: str) -> str | None:
 
 
 def lasting_directory(run: Path) -> Path:
-    """Return a run's directory for a case to refer to: archives go into the cache.
+    """Return a permanent directory for a run, unpacking an archive into the cache if needed.
 
-    Raises UsageError when the archive is damaged, unsafe, or no run.
+    Raises UsageError if the archive is damaged, unsafe, or does not contain a run.
     """
     return unpack_cached(run, cache_dir() / "archives") if run.is_file() else run
 
 
 def by_name(places: Iterable[Path]) -> dict[str, Path]:
-    """Return the recorded incidents, the runs in these directories, and ``latest``."""
+    """Map incident names, the ids of the runs in ``places``, and ``latest`` to their paths."""
     found = (file.parent for top in places for file in top.glob("[!.]*/manifest.json"))
     runs = {path.name: path for path in found}
     incidents = {

@@ -23,10 +23,10 @@ def names() -> list[str]:
 def resolve(inventory: str) -> str:
     """Return the inventory to pass to Ansible, given its short name or path.
 
-    ``NAME`` and ``inventory/NAME`` are the project's wherever it has them: Ansible runs an
-    executable inventory, and the current directory may be a stranger's. Other paths, such as
-    ``./NAME``, and lists of hosts (``a,b``) are returned as they are. Raises UsageError with the
-    known names for anything else.
+    The project's inventories take precedence for ``NAME`` and ``inventory/NAME``. This is a
+    security measure: Ansible executes inventory scripts, and the current directory may be
+    untrusted. Other paths, such as ``./NAME``, and host lists (``a,b``) are returned unchanged.
+    Raises UsageError if the inventory does not exist.
     """
     name = inventory.removeprefix("inventory/")
     if name and not name.startswith((".", "/")) and (DIRECTORY / name).exists():
@@ -38,9 +38,10 @@ def resolve(inventory: str) -> str:
 
 
 def default() -> str:
-    """Return the inventory of a playbook without ``-i``. Raises UsageError for damaged settings.
+    """Return the inventory to use when ``-i`` is not given.
 
-    That is the remembered one, except that a release runs as processes instead of on Compose.
+    This is normally the saved inventory. If that is ``compose`` and the user requested a release,
+    ``processes`` is used instead. Raises UsageError if the settings file is damaged.
     """
     remembered = settings.inventory()
     if short(remembered) != "compose":
@@ -59,12 +60,12 @@ def actual(sources: Iterable[str]) -> list[str]:
 
 
 def is_default(sources: Iterable[str]) -> bool:
-    """Return whether Ansible's inventories are just the one that stands for the remembered."""
+    """Return whether the only source is the placeholder for the saved inventory."""
     return [Path(each).resolve() for each in sources] == [settings.DEFAULT_INVENTORY]
 
 
 def short(inventory: str) -> str:
-    """Return the short name of one of the project's inventories, and any other as it is."""
+    """Return the short name of a project inventory. Other paths are returned unchanged."""
     return inventory.removeprefix(f"{DIRECTORY}/")
 
 
@@ -76,6 +77,6 @@ def no_hosts(group: str, inventories: Iterable[str]) -> str:
         return str(damaged_settings)
     known = ", ".join(f"inventory/{name}" for name in names())
     return (
-        f"no host of group {group} in {places}. Choose an inventory with -i: {known}, "
-        f"or your own with this group."
+        f"There is no host of group {group} in {places}. Use -i to choose one of {known}, or your "
+        "own inventory that defines this group."
     )

@@ -47,7 +47,7 @@ def _count(value: Any) -> str:
 
 
 def offered(request: Request) -> float | None:
-    """Return the messages per second that the window should have, if the request tells."""
+    """Return the offered load in messages per second, or None if it is not known in advance."""
     decided_later = request.load and request.load.steps
     if decided_later or drivers.named(request.driver).attached:
         return None
@@ -57,7 +57,8 @@ def offered(request: Request) -> float | None:
 def parts(state: Mapping[str, Any], offer: float | None = None) -> list[str]:
     """Return the parts of a progress line. Unknown values are shown as ``?`` or left out.
 
-    The rate is shown beside the ``offer`` (1/s): messages that are never sent cause no errors.
+    The achieved rate is shown next to the offered rate ``offer`` (messages/s), because the error
+    counts do not reveal messages that were never sent.
     """
     if state.get("failed_start"):
         return [_phase(state), visible(str(state["failed_start"]))[:80]]
@@ -128,7 +129,7 @@ class ProgressWatch:
     _printed: tuple[str, float] = ("", -math.inf)
 
     def update(self, state: Mapping[str, Any] | None, now: float) -> None:
-        """Update the state; None if it could not be read."""
+        """Store the collector's latest state. Pass None if the state could not be read."""
         if state is not None and state != self.state:
             self.state, self.changed = dict(state), now
 

@@ -1,4 +1,4 @@
-"""Gives a run the remembered settings, and remembers those that it is the first to name."""
+"""Applies the saved settings to a run, and saves settings that the user passes the first time."""
 
 from __future__ import annotations
 
@@ -16,27 +16,28 @@ from wktriage.stack.driver import Driver
 from wktriage.stack.processes.programs import ON_HOSTS
 
 REPLACE = "wk_remember"
-"""The extra var with which given values replace the remembered ones."""
+"""The extra var that makes the given values replace the saved ones."""
 
-_HOW = "wktriage check --help says how to change that."
+_HOW = "To change saved settings, see wktriage check --help."
 
 
 def completed(values: Mapping[str, Any], driver: Driver) -> tuple[dict[str, Any], list[str]]:
-    """Return a run's variables with the checkout and build command that it lacks, and notes.
+    """Fill in a missing checkout and build command from the saved settings.
 
-    Binaries are taken by their driver, since a build must not be replaced by them.
+    Returns the variables and a list of notes for the user. Saved binaries are added later by the
+    driver, so that they do not override a requested build.
     """
     defaults = {CHECKOUT: settings.checkout()}
     if not values.get(BINARIES[0]) and not values.get(RELEASE):  # otherwise nothing is to be built
         defaults[COMMAND] = settings.load().get(COMMAND)
-    lacking = [name for name in driver.remembers if not values.get(name)]
-    added = {name: value for name in lacking if (value := defaults.get(name))}
+    missing = [name for name in driver.remembers if not values.get(name)]
+    added = {name: value for name in missing if (value := defaults.get(name))}
     here, notes = settings.surrounding_checkout(), []
     used = str(Path(added[CHECKOUT]).resolve()) if CHECKOUT in added else None
-    if CHECKOUT in lacking and here not in (None, used):
+    if CHECKOUT in missing and here not in (None, used):
         notes.append(
-            "The checkout that you are in is not used. If it is your own, name it once with "
-            "--wukongim-checkout."
+            "The checkout that you are in is not used automatically. If you trust it, pass it "
+            "once with --wukongim-checkout."
         )
     return {**values, **added}, notes
 
@@ -44,10 +45,11 @@ def completed(values: Mapping[str, Any], driver: Driver) -> tuple[dict[str, Any]
 def up_to_date(
     values: Mapping[str, Any], driver: Driver, *, may_build: bool
 ) -> tuple[dict[str, Any], list[str]]:
-    """Return a run's variables, with a build in place of an outdated remembered server, and notes.
+    """Switch to a build of the working tree if the saved server binary is outdated.
 
-    As for make, a binary is outdated if it is older than the last change of the checkout. Raises
-    UsageError if it can't be built: there is no command, or a search has planned its runs already.
+    As in make, a binary is outdated if it is older than the last change in the checkout. Returns
+    the variables and a list of notes for the user. Raises UsageError if a build is needed, but
+    there is no build command or ``may_build`` is false.
     """
     binary = settings.load().get(BINARIES[0]) if BINARIES[0] in driver.remembers else None
     chosen = (
@@ -58,30 +60,30 @@ def up_to_date(
     checkout = Path(stored(CHECKOUT, values[CHECKOUT]))
     if git.changed_at(checkout) <= Path(binary).stat().st_mtime:
         return dict(values), []
-    outdated = f"remembered binary {binary} is older than the last change in {checkout}"
+    outdated = f"saved binary {binary} is older than the last change in {checkout}"
     if may_build and values.get(COMMAND):
         commit = git.resolve(checkout, git.WORKING_TREE)
-        return {**values, CODE: commit}, [f"The {outdated}, so a build of the working tree runs."]
-    automatic = ", or add --stack-build-command once to have that done" if may_build else ""
+        return {**values, CODE: commit}, [f"The {outdated}, so the working tree is built instead."]
+    automatic = ", or pass --stack-build-command to build it automatically" if may_build else ""
     raise UsageError(
-        f"the {outdated}: build it again{automatic}. To run it as it is, name it with "
-        "--wukongim-binary"
+        f"The {outdated}. Build it again{automatic}. To run the old binary anyway, pass it with "
+        "--wukongim-binary."
     )
 
 
 def overview() -> list[str]:
-    """Return a line with all that is remembered, if anything is."""
+    """Return a line that lists the saved settings, or an empty list if there are none."""
     known = settings.load()
-    return [f"Remembered: {_listed(known)}. {_HOW}"] if known else []
+    return [f"Saved settings: {_listed(known)}. {_HOW}"] if known else []
 
 
 def learn(
     typed: Mapping[str, Any], sources: Sequence[str], driver: Driver, *, replace: bool
 ) -> list[str]:
-    """Remember what the user typed for a run that can start; return lines that say so.
+    """Save the settings from the command line, and return notes for the user.
 
-    ``sources`` are the inventories. Without ``replace``, a remembered value stays: another one is
-    for this run only. Nothing is learned from a replay, or from a cluster that runs already.
+    ``sources`` are the inventories. An existing saved value is overwritten only if ``replace`` is
+    true. Nothing is saved for a replay or an attached cluster.
     """
     if not driver.remembers or settings.file() is None:
         return []
@@ -91,7 +93,7 @@ def learn(
         given = {INVENTORY: inventories.short(sources[0]), **given}
     if COMMAND in given and redact_text(given[COMMAND]) != given[COMMAND]:
         del given[COMMAND]
-        lines.append("The build command seems to contain a secret, so it is not remembered.")
+        lines.append("The build command seems to contain a secret, so it was not saved.")
     other = {name: value for name, value in given.items() if known.get(name) != value}
     new = {name: value for name, value in other.items() if replace or name not in known}
     if once := {name: value for name, value in other.items() if name not in new}:
@@ -101,14 +103,14 @@ def learn(
             settings.note_named(given[CHECKOUT])
         if new:
             settings.save(new)
-            lines.append(f"Remembered for later runs: {_listed(new)}. {_HOW}")
+            lines.append(f"Saved for later runs: {_listed(new)}. {_HOW}")
     except TriageError as error:
-        lines.append(f"Nothing is remembered: {error}")
+        lines.append(f"The settings were not saved: {error}")
     return lines
 
 
 def stored(name: str, value: object) -> str:
-    """Return a value in the form in which it is remembered: valid in any directory."""
+    """Return a value in the form in which it is saved. Local paths become absolute."""
     text = str(value)
     if name == COMMAND or text.startswith(ON_HOSTS):
         return text
@@ -116,7 +118,7 @@ def stored(name: str, value: object) -> str:
 
 
 def is_default(name: str, value: object) -> bool:
-    """Return whether a later command gets this value of a variable without naming it."""
+    """Return whether a later command would use this value even if the option is omitted."""
     default = settings.checkout() if name == CHECKOUT else settings.load().get(name)
     return default is not None and default == stored(name, value)
 

@@ -1,4 +1,4 @@
-"""Takes the step of a search between two trials of a playbook."""
+"""Advances a search by one step: records the last trial and plans the next one."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from wktriage.trials.search import Search
 def take(
     name: str, extra_vars: Mapping[str, Any], bench: Bench, last: Mapping[str, Any], *, dry: bool
 ) -> dict[str, Any]:
-    """Return the runs of the next trial, or the answer, as the result of a task.
+    """Return an Ansible task result with either the next trial's runs or the final answer.
 
     ``last`` is the result of the previous step, whose runs have finished; empty for the first step.
     With ``dry``, only check the request and write nothing. Raises TriageError.
@@ -46,7 +46,7 @@ def _step(search: Search[Any], case: Case, last: Mapping[str, Any], began: float
         names = [values["bundle_id"] for values in (last["run"], last["beside"]) if values]
         roots = [search.bench.runs_dir / bundle_id for bundle_id in names]
         trial = engine.record(case, trial, [*map(judged_bundle, roots)], search.bench)
-        again = f"does not count and is repeated: {trial.excluded}"
+        again = f"is invalid and will be repeated: {trial.excluded}"
         say = [f"{each} {again if trial.excluded else 'is recorded'}" for each in names]
         stop = engine.too_disturbed(case, trial)
     found = stop or search.step(case)

@@ -1,4 +1,4 @@
-"""The base of the action plugins that say which runs a playbook does next."""
+"""Base class for action plugins that decide which runs a playbook starts next."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ from wktriage.run.bench import Bench
 
 
 class StepAction(TriageAction):
-    """Gives :meth:`step` the user's variables and the inventory's stack."""
+    """An action that calls :meth:`step` with the user's variables and the inventory's hosts."""
 
     def act(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
-        """Print the lines in the step's ``say``, and publish its ``ending``."""
+        """Run one step, print its ``say`` lines, and publish its ``ending`` as the result."""
         typed = typed_variables(self._loader)
         # Extra vars are not templated, since the name of a bundle may look like a template.
         extra_vars = {**known_variables(self._templar, task_vars, typed), **typed}

@@ -1,4 +1,4 @@
-"""Runs that build WuKongIM from a git ref, or that use one of its releases.
+"""Selects the WuKongIM code for a run: a git ref to build, or a published release.
 
 The user's ``stack_build_command`` builds an image or binaries in a worktree of the ref. A build is
 identified by commit and command, so that both sides of an experiment are built the same way. A
@@ -24,7 +24,10 @@ DIRECTORY = ".builds"
 """Folder for builds, inside the directory of runs."""
 
 COUNTER_FLAGS = "-cover -covermode=atomic"
-"""Flags of ``go build`` for counters. Go's default mode only notes whether a block ran."""
+"""The ``go build`` flags for execution counts.
+
+The default mode only records whether a block ran.
+"""
 
 CLEAN_DIFF = hashlib.sha256(b"").hexdigest()
 """``git_diff_sha256`` of a checkout without uncommitted changes."""
@@ -42,8 +45,9 @@ class Code(Declared, frozen=True):
     the build even if it only makes binaries. ``directory`` is where the build puts binaries.
     ``counters`` asks for Go's coverage counters.
 
-    A release has a ``source`` instead of command and repository: the base URL of the downloads, or
-    the path of a local archive. Its ``commit`` is the version, or again that path.
+    For a release, ``command`` and ``repository`` are empty, ``source`` is the base download URL and
+    ``commit`` is the version. For a local release archive, both ``source`` and ``commit`` are the
+    archive's path.
     """
 
     ref: str
@@ -107,8 +111,8 @@ def _release(name: str, url: str, runs_dir: Path) -> Code:
                 identity = hashlib.file_digest(archive, "sha256")
         except OSError as exc:
             raise UsageError(
-                f"The archive {name} cannot be read ({exc.strerror}). Name a file on this machine, "
-                "or a version."
+                f"The archive {name} cannot be read ({exc.strerror}). Pass a version number or "
+                "the path of a file on this machine."
             ) from exc
     else:
         commit, source = name.removeprefix("v"), url.rstrip("/")
@@ -128,9 +132,9 @@ def _release(name: str, url: str, runs_dir: Path) -> Code:
 def requested(
     values: Mapping[str, Any], runs_dir: Path, ref: str | None = None, *, counters: bool = False
 ) -> Code | None:
-    """Return the code that the extra vars (or the git ``ref``) name; None if they name none.
+    """Return the code that ``ref`` or the extra vars select, or None if nothing is selected.
 
-    Raises UsageError when it can't be built: no command, no repository, or no such commit.
+    Raises UsageError if the build command, the repository or the commit is missing.
     """
     if not ref and (release := named_release(values)):
         return _release(release, str(values.get(RELEASE_URL) or versions.RELEASES_URL), runs_dir)
@@ -141,9 +145,10 @@ def requested(
     if not command:
         generators = " or ".join(each.program for each in versions.LOAD_GENERATORS)
         raise UsageError(
-            f"{CODE}={name} needs {COMMAND} to build it: add {option(COMMAND)} '…'. It runs in "
-            "a worktree of the ref, and must build the image $WK_BUILD_IMAGE, or the binaries "
-            f"{versions.SERVER} and {generators} in $WK_BUILD_DIRECTORY"
+            f"{CODE}={name} needs {COMMAND} to build it: add {option(COMMAND)} '…'. The command "
+            "runs in a git worktree of that revision. It must build either the image "
+            f"$WK_BUILD_IMAGE, or the binaries {versions.SERVER} and {generators} in "
+            "$WK_BUILD_DIRECTORY."
         )
     where = values.get(REPOSITORY)
     if not where:
@@ -165,7 +170,7 @@ def requested(
 
 
 def digest(command: str) -> str:
-    """Return a short hash that stands for a build command, which may contain a password."""
+    """Return a short hash that identifies a build command without revealing passwords in it."""
     return hashlib.sha256(command.encode()).hexdigest()[:8]
 
 
@@ -177,7 +182,8 @@ def inputs_of(commit: str, image: str) -> dict[str, str]:
 def built(inputs: Mapping[str, Any]) -> str | None:
     """Return the commit or release version of a run with these fingerprint inputs, or None."""
     if _RELEASE_IMAGE.fullmatch(str(inputs.get("image"))):
-        # Never the path of an archive: a bundle must not choose a program on this machine.
+        # Accept only a version. With an archive path, an untrusted bundle could choose which
+        # program runs on this machine.
         version = _VERSION.fullmatch(str(inputs.get("git_revision")))
         return version[0] if version else None
     match = _IMAGE.match(str(inputs.get("image")))

@@ -1,7 +1,8 @@
-"""The ways in which a cluster can be larger, each as a workload at a fixed message rate.
+"""Defines the dimensions that ``scale`` can vary: users, channels, members and history.
 
-The rates are low, since counts don't need a busy host. Default sizes are those that three nodes on
-two cores take in about a minute each.
+Each dimension keeps the total message rate fixed. The rates are low because execution counts can be
+measured without a high load. With the default sizes, each run takes about a minute on three nodes
+that share two cores.
 """
 
 from __future__ import annotations
@@ -13,29 +14,31 @@ from typing import Any, Literal
 Along = Literal["users", "channels", "members", "history"]
 
 WINDOW_SECONDS, SHORT_WINDOW_SECONDS = 20, 5
-"""Seconds. The longer window has one heartbeat of each user, the shorter one none."""
+"""Window lengths in seconds. Only the longer window includes a heartbeat from each user."""
 HEARTBEAT_SECONDS = 30
 """Seconds between two heartbeats of a user, in the simulator's preset."""
 TEST_SIZE_FACTOR = 4
-"""A fit is tested at so many times its largest size."""
+"""A fitted curve is validated at this multiple of the largest size that was used to fit it."""
 
 _HISTORY_RATE = 100
 _OUTSIDE_WINDOW = 12
 """Seconds of load before and after a window: the simulator reports its first messages after 10."""
 _PERSON_SHARE = 8
-"""Every eighth channel is between two persons. More of them would need too many users."""
+"""Every eighth channel is a person channel. A larger share would need too many users."""
 
 
 @dataclass(frozen=True)
 class Dimension:
-    """One respect in which a cluster can be larger, such as its number of users or channels.
+    """A quantity that can grow in a cluster, such as the number of users or channels.
 
-    ``load`` returns the Ansible extra vars for a size, given the largest size of the fit.
+    ``items`` is its display name, ``sizes`` are the default sizes and ``least`` is the minimum
+    size. ``load(size, largest)`` returns the extra vars for one run. ``varied`` lists the
+    fingerprint inputs that change with the size.
 
-    ``varied`` are the fingerprint inputs in which sizes differ. ``steady`` is the exponent to
-    expect of work that goes on while the cluster runs, ``heap`` that of live memory. With
-    ``idle_calls``, nothing at all should be done for an item that has no messages. ``events`` is
-    how often a block may run for each item in the time by which the longer window is longer.
+    ``steady`` and ``heap`` are the expected growth exponents of recurring work and of live memory
+    (0 is constant, 1 is linear). If ``idle_calls`` is true, an item without messages should cause
+    no work. ``events`` is the number of times that a code block may run per item during the extra
+    time of the long window.
     """
 
     items: str
@@ -51,17 +54,17 @@ class Dimension:
 
     @property
     def is_time(self) -> bool:
-        """Whether a larger size is only a longer run."""
+        """Whether the size is increased only by running for longer."""
         return not self.varied
 
     @property
     def of_users(self) -> bool:
-        """Whether more users connect, each with its heartbeats."""
+        """Whether this dimension increases the number of connected users."""
         return "workload.users" in self.varied
 
     @property
     def has_short_run(self) -> bool:
-        """Whether a short run has to tell work that is done once from work that goes on."""
+        """Whether an extra short run is needed to separate one-time work from recurring work."""
         return not self.is_time and self.steady == 0
 
 
@@ -120,11 +123,11 @@ DIMENSIONS: Mapping[str, Dimension] = {
 
 
 def run_of(along: str, size: int, largest: int, *, short: bool = False) -> dict[str, Any]:
-    """Return the extra vars of a run at one size, in a fit whose ``largest`` size is given."""
+    """Return the extra vars for a run at ``size``. ``largest`` is the largest size in the fit."""
     values = {"scenario": "custom", "mode": "clean", "counters": True, "warmup": "2s"}
     values |= {"duration": SHORT_WINDOW_SECONDS if short else WINDOW_SECONDS}
     values |= DIMENSIONS[along].load(size, largest)
-    # A profile after the window would add to the run, and miss the rest of it.
+    # Profiling after the window would lengthen the run and would not cover the window.
     return values | {
         "profile": "during",
         "profile_seconds": min(WINDOW_SECONDS, int(str(values["duration"]))),

@@ -1,4 +1,4 @@
-"""The knobs that an experiment may change, and the hypotheses that use them."""
+"""Loads the knobs (variables that an experiment may change) and the hypotheses that use them."""
 
 from __future__ import annotations
 
@@ -26,11 +26,12 @@ Name = Annotated[str, Meta(pattern="^[a-z0-9_]+$")]
 
 
 class Knob(Declared, frozen=True):
-    """One variable. ``kind`` is workload (the simulator's), config (the nodes') or code.
+    """A variable that an experiment may change.
 
-    ``env`` is the environment variable that it sets. ``min`` and ``max`` limit the values in
-    experiments, in seconds for durations. For workload knobs, missing fields come from
-    ``workload.TABLE``.
+    ``kind`` is "workload" for a simulator setting, "config" for a node setting, or "code" for the
+    git revision. ``env`` is the environment variable that the knob sets. ``min`` and ``max`` limit
+    its values in experiments, and are in seconds for durations. Workload knobs take their type and
+    environment variable from ``workload.TABLE``.
     """
 
     name: Name
@@ -57,9 +58,10 @@ class KnobFile(Declared, frozen=True):
 class StateChange(Declared, frozen=True, tag_field="kind", tag="state"):
     """An experiment that changes the environment of a run, or its scenario, mode or duration.
 
-    ``person`` says what the user has to do for it; ``check`` is a predicate over signals that tells
-    from the next run whether it was done. ``in_code``: it is about a line, which ``investigate``
-    can test first. ``spread`` divides the same load among so many times the channels.
+    ``person`` describes a manual step for the user. ``check`` is a predicate over signals that
+    verifies this step in the next run. If ``in_code`` is true, the hypothesis concerns a source
+    line, which ``investigate`` can test first. ``spread`` multiplies the number of channels while
+    the total load stays the same.
     """
 
     variable: str
@@ -100,7 +102,7 @@ class Recur(Declared, frozen=True, tag_field="kind", tag="recur"):
 
 
 class SettledStart(Declared, frozen=True, tag_field="kind", tag="settled_start"):
-    """An experiment that lets the cluster settle first. ``action`` says it to the user."""
+    """An experiment that lets the cluster settle first. ``action`` is shown to the user."""
 
     action: str
 
@@ -118,7 +120,7 @@ class Unset(Declared, frozen=True, tag_field="kind", tag="unset"):
 
 
 class OwnWorkload(Declared, frozen=True, tag_field="kind", tag="own"):
-    """An experiment that resets one workload value to the scenario's."""
+    """An experiment that resets one workload value to the scenario's default."""
 
 
 class WorkloadChange(Declared, frozen=True, tag_field="kind", tag="workload"):
@@ -145,9 +147,10 @@ class ConfigChange(Declared, frozen=True, tag_field="kind", tag="config"):
 
 
 class HypothesisEntry(Declared, frozen=True):
-    """A hypothesis with the one experiment that can refute it. Texts are as in causes/.
+    """A hypothesis and the experiment that can refute it.
 
-    ``attached`` replaces it on a cluster with its own load, which can't be changed from here.
+    The texts use the same template syntax as the cause files. ``attached`` is used instead for an
+    attached cluster, whose load wktriage cannot change.
     """
 
     statement: Purpose
@@ -179,7 +182,10 @@ class Hypotheses(Declared, frozen=True):
 
 @cache
 def load(directory: Path = DIRECTORY) -> dict[str, Knob]:
-    """Return all knobs by name. Raises UsageError with file and place for an invalid file."""
+    """Return all knobs by name.
+
+    Raises UsageError with the error's location if a file is invalid.
+    """
     knobs: dict[str, Knob] = {}
     for path in (directory / f"{name}.yml" for name in ("workload", "node", "code")):
         file = load_typed(path, KnobFile)
@@ -203,7 +209,7 @@ def load(directory: Path = DIRECTORY) -> dict[str, Knob]:
 def hypotheses(directory: Path = DIRECTORY) -> Mapping[str, HypothesisEntry]:
     """Return the hypotheses by id.
 
-    Raises UsageError with file and place for an invalid one, or an unknown knob or scenario.
+    Raises UsageError if a hypothesis is invalid or refers to an unknown knob or scenario.
     """
     path = directory / "hypotheses.yml"
     by_name = load_typed(path, Hypotheses).hypotheses

@@ -1,4 +1,4 @@
-"""The load of scenarios that ``wkbench run`` makes in place of the simulator ``dev-sim``."""
+"""Load settings for scenarios that use ``wkbench run`` instead of the ``dev-sim`` simulator."""
 
 from __future__ import annotations
 
@@ -12,17 +12,18 @@ from wktriage.core.declarations import Declared
 from wktriage.core.errors import UsageError
 
 P99 = "client_latency_p99"
-"""The criterion that decides the steps of a capacity search."""
+"""The success criterion that determines whether a step of a capacity search passes."""
 
 CHURN_SECONDS = 10
-"""How often users reconnect, as in the template of role workload."""
+"""Seconds between rounds of reconnects. Must match the template in the workload role."""
 
 
 class Shape(Declared, frozen=True):
-    """What a scenario sets beyond its workload.
+    """Additional load settings from the ``wkbench`` key of a scenario.
 
-    ``offline_users`` never connect; they fill each group but for its share ``members_online``.
-    ``churn`` is the share of the users that reconnects every ten seconds.
+    ``members_online`` is the fraction of each group's members that is online. The remaining members
+    come from a pool of ``offline_users`` users that never connect. ``churn`` is the fraction of
+    users that reconnects every ten seconds.
     """
 
     payload_bytes: Annotated[int, Meta(ge=1)] = 128
@@ -32,9 +33,11 @@ class Shape(Declared, frozen=True):
 
 
 class Steps(Declared, frozen=True):
-    """Short runs before the window: up to ``max_rate`` messages/s, under a ``p99`` in seconds.
+    """Settings for the short load steps that search for the capacity before the window.
 
-    They choose the window's rate: just below the limit, or just above it if they ``confirm`` one.
+    The steps go up to ``max_rate`` messages/s, and ``p99`` is their latency limit in seconds. The
+    window then runs just below the capacity that was found, or just above it if ``confirm`` is
+    true.
     """
 
     max_rate: float
@@ -43,9 +46,10 @@ class Steps(Declared, frozen=True):
 
 
 class Load(Shape, frozen=True):
-    """A scenario's shape, as it runs on so many ``workers``.
+    """The complete load settings of a run, including the number of ``workers``.
 
-    ``file`` is the user's own scenario as JSON, which connects ``connect_rate`` users per second.
+    If the user supplied a wkbench scenario, ``file`` contains it as JSON and ``connect_rate`` is
+    its connection rate in users per second.
     """
 
     workers: int = 1
@@ -60,15 +64,15 @@ def check_split(load: Load, workload: Mapping[str, Any]) -> None:
         return
     if load.file is not None:
         raise UsageError(
-            f"{workers} workers would log in as the same users of wkbench_scenario, and throw each "
-            "other out: use an inventory with one worker"
+            f"{workers} workers would log in as the same users of wkbench_scenario and disconnect "
+            "each other. Use an inventory with one worker."
         )
     users, fewer = workload["users"] // workers, "or use fewer workers"
     for name in ("person_channels", "group_channels"):
         if 0 < workload[name] < workers:
             raise UsageError(
-                f"{name}={workload[name]} is too few for {workers} workers, which share neither "
-                f"channels nor users: raise it, {fewer}"
+                f"{name}={workload[name]} is too few for {workers} workers, because each worker "
+                f"needs its own channels. Increase the value, {fewer}."
             )
     members = workload["group_members"] if workload["group_channels"] else 0
     needed = max(2 * math.ceil(workload["person_channels"] / workers), members)

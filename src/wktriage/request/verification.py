@@ -74,9 +74,7 @@ FAULT_OPTIONS = OPTIONS[OPTIONS.index("fault") + 1 :]
 
 
 def recorded_options(inputs: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the known verification options from a run's fingerprint inputs, which are
-    untrusted.
-    """
+    """Return the known verification options from untrusted fingerprint inputs."""
     recorded = inputs.get("verification")
     return {k: v for k, v in recorded.items() if k in OPTIONS} if isinstance(recorded, dict) else {}
 

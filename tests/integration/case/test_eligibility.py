@@ -223,7 +223,7 @@ def test_an_experiment_that_explains_it_comes_before_code(lab: Lab) -> None:
     lab.control()
     lab.play("experiment", control="control", proposal="1")
     unmet = [c.text for c in eligibility.eligible(lab.case(), {}) if not c.met]
-    assert "Change that instead." in unmet[0]
+    assert "Change that setting instead" in unmet[0]
 
 
 @pytest.mark.parametrize(

@@ -82,5 +82,5 @@ def test_a_full_disk_is_the_machines_fault_and_leaves_the_old_file(
 
 def test_no_permission_is_the_callers_to_mend(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
-    with pytest.raises(UsageError, match="choose another directory"):
+    with pytest.raises(UsageError, match="Choose another directory"):
         private_files.write(tmp_path / "file" / "verdict.json", b"x")

@@ -86,7 +86,7 @@ def refused(error: type[TriageError], load: Callable[[], object]) -> str:
             "scenarios/custom.yml",
             put("1", "workload", "rate"),
             "/workload/rate",
-            "'1' is not a number a second, such as 0.25/s",
+            "'1' is not a rate per second, such as 0.25/s",
         ),
         (
             "scenarios/mixed-highrate.yml",

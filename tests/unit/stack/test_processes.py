@@ -191,7 +191,7 @@ def test_a_home_directory_is_that_of_the_hosts(tmp_path: Path, binaries: dict[st
     plan = DRIVER.place(request, Site(tmp_path / "work"))
     assert plan["directory"].startswith("/users/bench/files/")
     hosts[0] = replace(hosts[0], home="/root")
-    with pytest.raises(UsageError, match="use an absolute path"):
+    with pytest.raises(UsageError, match="Use an absolute path"):
         ask(tmp_path, hosts, **binaries, **places)
 
 

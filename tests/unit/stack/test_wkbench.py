@@ -86,7 +86,7 @@ def test_the_baseline_stays_on_the_simulator_of_the_same_hosts(
         ({"scenario": "hot-channel"}, "too few for 2 workers"),
         ({"scenario": "client-latency", "group_members": 300}, "users=600"),
         ({"scenario": "churn", "duration": 5}, "reconnect every 10 s"),
-        ({"scenario": "client-latency", "steps_up_to": 50}, "100 messages/s already"),
+        ({"scenario": "client-latency", "steps_up_to": 50}, "starting load of 100 messages/s"),
         ({"scenario": "smoke-default", "steps_up_to": 500}, "needs a scenario of wkbench"),
     ],
 )
@@ -163,7 +163,7 @@ def test_an_own_scenario_runs_as_it_is_with_its_limits_as_criteria(
     ("changes", "asked", "workers", "says"),
     [
         ({}, {}, 2, "the same users"),
-        ({}, {"users": 7}, 1, "change it there"),
+        ({}, {"users": 7}, 1, "Change the value in that file"),
         ({}, {"scenario": "churn"}, 1, "leave out scenario"),
         ({"run": {"id": "${WK_BENCH_WORKER_TOKEN}"}}, {}, 1, "variables"),
         ({"channels": {"profiles": []}}, {}, 1, "channel_ref"),

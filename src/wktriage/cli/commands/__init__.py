@@ -26,7 +26,7 @@ COMMANDS = {name: module for module, names in MODULES.items() for name in names.
 class Commands(click.Group):
     """A group that imports subcommands on demand, since some don't need Ansible.
 
-    ``commands`` may have the name of a module in place of a command.
+    A value in ``commands`` is either a command or the name of the module that defines it.
     """
 
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:

@@ -19,7 +19,7 @@ from wktriage.plugin_support import console
 
 @click.group()
 def case() -> None:
-    """Show cases: questions, experiments and their results."""
+    """Show cases, which record the experiments on a problem."""
 
 
 @case.command("list")
@@ -53,7 +53,7 @@ def list_command(cases_dir: Path, as_json: bool) -> None:
     for line in aligned(table):
         say(line)
     if not rows:
-        say("no cases yet: wktriage experiment creates one")
+        say("There are no cases yet. To create one, run: wktriage experiment")
 
 
 @case.command("show")
@@ -93,21 +93,30 @@ def show_command(case_id: str, cases_dir: Path, as_json: bool) -> None:
 @case.command("eligible")
 @click.argument("case_id", metavar="ID")
 @CASES(type=DIRECTORY)
-@click.option("--regression-test", help="The test's command, such as 'go test ./pkg -run X'.")
-@click.option("--limit", help="For a benchmark, the most that passes, such as '500 B/op'.")
-@click.option("--wukongim-checkout", help="The WuKongIM checkout.")
-@click.option("--base", help="The revision without the fix. Default: that of the control.")
-@click.option("--tests-from", help="The revision with the test. Default: the checkout's changes.")
-@click.option("--because", help="A text that the test's failure must contain.")
-@click.option("--semantics", help="How the fix keeps the semantics of a cluster.")
+@click.option(
+    "--regression-test", help=("The command that runs the test, such as 'go test ./pkg -run X'.")
+)
+@click.option("--limit", help="The highest benchmark result that passes, such as '500 B/op'.")
+@click.option("--wukongim-checkout", help="The path of your WuKongIM checkout.")
+@click.option(
+    "--base", help=("The revision without the fix. Default: the revision of the control run.")
+)
+@click.option(
+    "--tests-from",
+    help=("The revision that contains the test. Default: the uncommitted changes in the checkout."),
+)
+@click.option("--because", help="Text that must appear in the output of the failing test.")
+@click.option("--semantics", help="A statement of how the fix preserves cluster semantics.")
 @click.option("-e", "--extra-vars", "extra", multiple=True, help="Set an option as key=value.")
 def eligible_command(
     case_id: str, cases_dir: Path, extra: tuple[str, ...], **options: str | None
 ) -> int:
-    """Check whether the evidence of a case allows a code change.
+    """Check whether the evidence in a case justifies a code change.
 
-    With --regression-test, the test runs without the fix first, in a worktree, and must fail.
-    Exit codes: 0 eligible, 3 not.
+    With --regression-test, the command runs your test on the code without the fix, in a temporary
+    git worktree. The test must fail there.
+
+    The exit code is 0 if a code change is justified, and 3 if it is not.
     """
     from wktriage.case import eligibility
     from wktriage.case.store import Case
@@ -117,12 +126,16 @@ def eligible_command(
     from wktriage.request.request import given
 
     opened = Case.load(cases_dir, case_id)
-    asked = read(extra) | given(options)
-    if "regression_test" in asked and not asked.get(CHECKOUT) and (usual := settings.checkout()):
-        asked[CHECKOUT] = usual
+    variables = read(extra) | given(options)
+    if (
+        "regression_test" in variables
+        and not variables.get(CHECKOUT)
+        and (usual := settings.checkout())
+    ):
+        variables[CHECKOUT] = usual
         say(f"Using the checkout {usual}", err=True)
     with opened.guarded():
-        conditions = eligibility.eligible(opened, asked)
+        conditions = eligibility.eligible(opened, variables)
         case_page.write(opened)
     unmet = next((condition.text for condition in conditions if not condition.met), None)
     say(f"code change needed: {'yes' if unmet is None else f'no. {unmet}'}")
@@ -131,9 +144,13 @@ def eligible_command(
         say(f"  {'yes' if condition.met else 'no ':<3}  {condition.text}{where}")
     if unmet is None:
         elsewhere = cases_dir if cases_dir != work_dir() / "cases" else None
-        other = asked.get(CHECKOUT) if asked.get(CHECKOUT) != settings.checkout() else None
+        other = variables.get(CHECKOUT) if variables.get(CHECKOUT) != settings.checkout() else None
         verify = commands.line(
             "wktriage", "verify-fix", case=opened.id, cases_dir=elsewhere, wukongim_checkout=other
         )
-        say("\n".join(screen.lines([("next", "Fix the code. Then:"), (screen.COMMAND, verify)])))
+        say(
+            "\n".join(
+                screen.lines([("next", "Fix the code, and then run:"), (screen.COMMAND, verify)])
+            )
+        )
     return 0 if unmet is None else 3

@@ -47,16 +47,16 @@ def incidents_group(context: click.Context, *, as_json: bool) -> None:
     say("\n".join(aligned(rows, right=(3,))))
     say(
         f"{counted(len(known), 'incident')}; * is the default. "
-        + runnable(f"Replay one: wktriage triage -i replay --incident {library.DEFAULT}")
+        + runnable(f"To replay it: wktriage triage -i replay --incident {library.DEFAULT}")
     )
     if INSTALLED:
-        say("There are more in a checkout of wktriage.")
+        say("The source repository of wktriage contains more incidents.")
 
 
 @incidents_group.command("show")
 @_ID
 def show_command(incident_id: str) -> None:
-    """Show what happened in an incident, and its load."""
+    """Show what happened in an incident and which workload was running."""
     incident = library.find_incident(INCIDENTS, incident_id)
     recording = library.recorded(library.unpacked(incident, cache_dir() / "incidents"))
     workload = " ".join(f"{key}={value}" for key, value in recording.workload.items())

@@ -1,4 +1,4 @@
-"""``wktriage classify|explain``: judge a bundle, without Ansible."""
+"""The ``classify`` and ``explain`` commands, which analyze evidence without Ansible."""
 
 from __future__ import annotations
 
@@ -46,28 +46,52 @@ COMPARISONS = 30
 
 @click.command()
 @EVIDENCE
-@click.option("--prometheus", metavar="URL", help="Judge a past window from this Prometheus.")
-@click.option("--selector", default="", help='Labels of one cluster in it, such as job="prod".')
-@click.option("--from", "start", type=moment, help="When it began: a time (UTC), or 20m ago.")
-@click.option("--to", "end", type=moment, help="When it ended. Default: now.")
-@click.option("--good", type=moment, help="When a good window began, for comparison.")
+@click.option(
+    "--prometheus", metavar="URL", help=("Analyze a past time range from this Prometheus server.")
+)
+@click.option(
+    "--selector",
+    default="",
+    help=('Prometheus labels that select one cluster, such as job="prod".'),
+)
+@click.option(
+    "--from",
+    "start",
+    type=moment,
+    help=("The start of the time range: a UTC time, or a duration such as 20m for 20 minutes ago."),
+)
+@click.option("--to", "end", type=moment, help="The end of the time range. Default: now.")
+@click.option("--good", type=moment, help="The start of a healthy time range to compare with.")
 @click.option("--reference", type=run_path, metavar="RUN", help="Show what changed since this run.")
 @click.option(
     "--wukongim-checkout",
     "checkout",
     type=DIRECTORY,
-    help="Show source lines from this checkout. Default: the remembered one.",
+    help="Show source lines from this checkout. Default: the saved checkout.",
 )
-@click.option("--revision", metavar="REF", help="The code that ran. Default: what BUNDLE says.")
+@click.option(
+    "--revision",
+    metavar="REF",
+    help=("The git revision that was running. Default: the revision recorded in BUNDLE."),
+)
 @click.option(
     "--fail-on",
     type=click.Choice(["unhealthy", "findings"]),
     default="unhealthy",
-    help="With findings, a healthy run that has some ends with 3.",
+    help='Set to "findings" to exit with code 3 if a healthy run has findings.',
 )
 @JSON
-@click.option("--out", type=directory, help="Write verdict.json, summary.md, report.html there.")
-@click.option("--runs-dir", type=directory, default=paths.runs_dir, help="Default: runs/.")
+@click.option(
+    "--out",
+    type=directory,
+    help=("Write verdict.json, summary.md and report.html to this directory."),
+)
+@click.option(
+    "--runs-dir",
+    type=directory,
+    default=paths.runs_dir,
+    help=("The directory in which runs are stored. Default: runs/."),
+)
 @budget_options()
 def classify(
     bundle: Sequence[Path],
@@ -84,39 +108,46 @@ def classify(
     out: Path | None,
     runs_dir: Path,
 ) -> int:
-    """Judge evidence that was collected before.
+    """Analyze an earlier run, or your own logs and profiles.
 
-    BUNDLE is a directory, a tar archive, a run's id, an incident's name or "latest" (the default).
-    It may come from WuKongIM's own dev-sim-perf-triage.sh. Reports are written into the bundle if
-    it is in your runs directory; --out writes them elsewhere. What can't be read within the budget
-    counts as unknown.
+    A BUNDLE contains the evidence from one run. Pass a directory, a tar archive, a run id, an
+    incident name or "latest" (the default). The output of WuKongIM's dev-sim-perf-triage.sh is also
+    accepted.
 
-    FILE is a log, a panic, a goroutine dump, a profile or the text of pprof -top, of any version of
-    WuKongIM or of another Go program. Give several, a folder or a zip of them, or - for a pipe:
+    A FILE is a log, a panic, a goroutine dump, a profile or the output of pprof -top. It can come
+    from any version of WuKongIM or from another Go program. You can pass several files, a
+    directory, a zip archive, or - to read standard input:
+
     docker logs NAME 2>&1 | wktriage classify -
 
-    Scrapes of /metrics, from before and after a load, show the stages of a send and the queues.
+    To see queues and the latency of each send stage, pass scrapes of /metrics from before and after
+    a load test. To see where messages wait, pass a directory with one execution trace
+    (/debug/pprof/trace) per node. You can also pass the artifact of WuKongIM's chat-lifecycle gate,
+    which is checked against the gate's thresholds.
 
-    The folder or zip that WuKongIM's chat-lifecycle gate uploads is judged by the gate's own
-    thresholds. Its --reference is that of a green run.
+    A run is automatically compared with the last healthy run of a different revision. Use
+    --reference to choose another run, a second directory of traces, or the artifact of a gate run
+    that passed.
 
-    A folder with an execution trace of each node (/debug/pprof/trace) shows where messages wait.
-    Its --reference is another such folder.
+    If the bundle is in your runs directory and you do not use --reference, the reports are written
+    into the bundle. Otherwise, use --out to get reports. Evidence that cannot be read within the
+    CPU and memory budget is treated as unknown.
 
-    A run is compared with the last healthy one of other code by itself. With --reference, reports
-    are only written with --out, because a run's own verdict depends on its evidence alone.
-
-    Data from Prometheus, and folders written by WuKongIM's bench-wukongim-*.sh or chat-lifecycle
-    scripts, are first converted to a new bundle in your runs directory. For credentials, set
-    WKTRIAGE_PROMETHEUS_USER and _PASSWORD, or _TOKEN; with _FILE appended, they name a file.
+    Data from Prometheus and the output of WuKongIM's bench-wukongim-*.sh and chat-lifecycle scripts
+    are first imported into your runs directory. If Prometheus requires authentication, set
+    WKTRIAGE_PROMETHEUS_USER and WKTRIAGE_PROMETHEUS_PASSWORD, or WKTRIAGE_PROMETHEUS_TOKEN. To read
+    a value from a file, append _FILE to the variable's name.
 
     Exit codes: 0 healthy, 3 a problem was found, 4 inconclusive, 5 the baseline failed.
     """
     checkout = _checkout(checkout, revision)
     if reference and out and is_bundle(out):
-        raise UsageError(f"{out} is a run, which keeps its own verdict: choose another --out")
+        raise UsageError(
+            f"{out} is a run, and its verdict must not be overwritten. Choose another --out "
+            "directory."
+        )
     if prometheus is not None:
-        bundle = [_past(prometheus, selector, start, end, good, runs_dir)]
+        bundle = [_import_from_prometheus(prometheus, selector, start, end, good, runs_dir)]
     elif selector or (start, end, good) != (None, None, None):
         raise UsageError("--selector, --from, --to and --good need --prometheus URL")
     run, *more = bundle or [run_path(LATEST, None if runs_dir == paths.runs_dir() else runs_dir)]
@@ -126,23 +157,24 @@ def classify(
     ):
         run = folder if folder.parent == runs_dir else run
         evidence = Bundle.open(folder)
-        usual = Bundle.open(other) if other else None
-        if usual and (refused := comparability.refusals(usual, evidence)):
-            named = reference if usual.topology.pasted else usual.bundle_id
+        reference_run = Bundle.open(other) if other else None
+        if reference_run and (refused := comparability.refusals(reference_run, evidence)):
+            named = reference if reference_run.topology.pasted else reference_run.bundle_id
             raise UsageError(f"{named} can't be the reference. {refused[0]}")
-        verdict = judge(evidence, usual)
+        verdict = judge(evidence, reference_run)
         code = source.read(evidence, verdict, checkout, revision)
-        ours = usual is None and verdict_files.is_ours(run, runs_dir)
+        ours = reference_run is None and verdict_files.is_ours(run, runs_dir)
         target = out or (run if folder == run and ours else None)
-        # First, so that a report that can't be written does not cost the answer.
+        # Print the verdict first, so that the user sees it even if writing the report fails.
         if as_json:
             say(verdict_files.dump(verdict).decode("utf-8"), nl=False)
         else:
-            # Other commands take only one run, and judge it by itself.
+            # Suggested commands accept only one path, so they cannot refer to several files or a
+            # pipe.
             name = None if more or run == STDIN else name_of(run)
-            _show(verdict, name, code, checkout, target, alone=usual is None)
+            _show(verdict, name, code, checkout, target, alone=reference_run is None)
         if target is not None:
-            _write(evidence, verdict, target, runs_dir, code, usual)
+            _write(evidence, verdict, target, runs_dir, code, reference_run)
     return exit_codes.exit_code(verdict, fail_on)
 
 
@@ -170,7 +202,7 @@ def _show(
 
 
 def _checkout(given: Path | None, revision: str | None) -> Path | None:
-    """Return the checkout for source lines. Never the current directory: it may be a stranger's."""
+    """Return the given or saved checkout. The current directory is untrusted and is never used."""
     remembered = settings.load().get(settings.CHECKOUT)
     checkout = given or (Path(remembered) if remembered else None)
     if checkout is None and revision:
@@ -180,7 +212,7 @@ def _checkout(given: Path | None, revision: str | None) -> Path | None:
     return checkout
 
 
-def _past(
+def _import_from_prometheus(
     url: str,
     selector: str,
     start: float | None,
@@ -196,7 +228,7 @@ def _past(
     server = Prometheus.checked(url, selector, os.environ)
     end = time.time() if end is None else end
     if start is None or not 0 < end - start <= foreign.LONGEST_S:
-        raise UsageError("--from must be before --to, by at most a day")
+        raise UsageError("--from must be before --to, and the time range must not exceed one day.")
     if good is None:
         return foreign.past(server, runs_dir, start, end)
     before = Bundle.open(foreign.past(server, runs_dir, good, good + end - start))
@@ -228,20 +260,21 @@ def _write(
 
 @click.command()
 @EVIDENCE
+@click.option("--all", "everything", is_flag=True, help="Also show the causes that do not match.")
 @click.option(
-    "--all", "everything", is_flag=True, help="Show all causes, not only those that hold."
-)
-@click.option(
-    "--cause", "element", metavar="NAME", help="Show only this cause, even if it doesn't hold."
+    "--cause", "element", metavar="NAME", help="Show only this cause, even if it does not match."
 )
 @JSON
 @budget_options()
 def explain(bundle: Sequence[Path], everything: bool, element: str | None, as_json: bool) -> int:
-    """Show how the verdict on BUNDLE was found.
+    """Show the reasoning and evidence behind a verdict.
 
-    It lists reasons, hard stops, criteria, the latency breakdown, and each step to the cause. Then
-    come the causes that hold, with values, limits and evidence: + holds, - does not, ? unknown.
-    BUNDLE and FILE are whatever classify takes.
+    The output lists the reasons for the verdict, the success criteria, the latency breakdown and
+    the steps that led to the cause. It then lists each matching cause with its measured values,
+    thresholds and evidence. A cause is marked + if it matches, - if it does not, and ? if the
+    evidence is missing.
+
+    BUNDLE and FILE have the same meaning as for the classify command.
     """
     with bundle_of(bundle) as folder:
         verdict = verdict_of(folder)
@@ -256,14 +289,14 @@ def explain(bundle: Sequence[Path], everything: bool, element: str | None, as_js
         say("\n".join(breakdown.lines(verdict)) + "\n")
     say("\n".join(compared(causes)))
     if left := len(verdict["causes"]) - len(causes):
-        say(f"\n{counted(left, 'more cause')}: add --all to see them")
+        say(f"\nAdd --all to see {counted(left, 'more cause')}.")
     return 0
 
 
 def chosen(
     causes: Sequence[CheckedCause], *, everything: bool, element: str | None
 ) -> list[CheckedCause]:
-    """Return the causes to show: one by name, all, or those that hold.
+    """Return the cause named ``element``, all causes, or by default the matching causes.
 
     Raises UsageError for an unknown name.
     """
@@ -296,4 +329,4 @@ def compared(causes: Sequence[CheckedCause]) -> list[str]:
             lines.append(text)
         if more := len(cause["comparisons"][COMPARISONS:]):
             lines.append(f"    and {more} more, see --json")
-    return lines or ["No cause holds."]
+    return lines or ["No known cause matches the evidence."]

@@ -24,7 +24,10 @@ from wktriage.report.text.verdict_text import left_on_hosts
 PURPOSES = ("target", "baseline", "experiment", "lab")
 CLASSES = (*CATEGORIES, "not classified")
 _RUNS = click.option(
-    "--runs-dir", "runs_dir", type=DIRECTORY, help="The directory of bundles. Default: runs/."
+    "--runs-dir",
+    "runs_dir",
+    type=DIRECTORY,
+    help=("The directory in which runs are stored. Default: runs/."),
 )
 
 
@@ -35,9 +38,9 @@ _RUNS = click.option(
     invoke_without_command=True,
 )
 @_RUNS
-@click.option("--scenario", help="Only runs of this scenario.")
-@click.option("--category", type=click.Choice(CLASSES), help="Only runs with this verdict.")
-@click.option("--purpose", type=click.Choice(PURPOSES), help="Only runs with this purpose.")
+@click.option("--scenario", help="List only runs of this scenario.")
+@click.option("--category", type=click.Choice(CLASSES), help="List only runs with this verdict.")
+@click.option("--purpose", type=click.Choice(PURPOSES), help="List only runs with this purpose.")
 @JSON
 @click.pass_context
 def runs(
@@ -45,7 +48,8 @@ def runs(
 ) -> None:
     """List, compare, verify, repeat or remove runs.
 
-    The list has the newest first, and includes other directories that an inventory set as runs_dir.
+    Without a subcommand, this command lists your runs, newest first. The list includes runs in
+    other directories that an inventory has set as runs_dir.
     """
     if context.invoked_subcommand is not None:
         return
@@ -61,9 +65,9 @@ def runs(
             say(msgspec.json.encode(row).decode())
         return
     if not rows:
-        say("no run matches" if any(only.values()) else "no runs yet")
+        say("No run matches these filters." if any(only.values()) else "There are no runs yet.")
         return
-    table = [["run", "purpose", "mode", "category", "sure", "where", "size"]]
+    table = [["run", "purpose", "mode", "category", "confidence", "nodes", "size"]]
     for row in rows:
         likely = "" if row.confidence is None else confidence_word(row.confidence)
         where, size = ", ".join(row.nodes), show(row.bytes, "bytes")
@@ -77,11 +81,11 @@ def runs(
 @click.option(
     "--keep", type=click.IntRange(min=0), required=True, help="How many of the newest runs to keep."
 )
-@click.option("--dry-run", is_flag=True, help="Only say what would be removed.")
+@click.option("--dry-run", is_flag=True, help="Show what would be removed, without removing it.")
 def prune_command(runs_dir: Path | None, cases_dir: Path, keep: int, dry_run: bool) -> None:
-    """Remove all but the newest runs, and builds of git refs that no run needs any more.
+    """Remove old runs and unused builds.
 
-    Runs are kept if a case uses them, or if they are the baseline of a kept run.
+    An old run is kept if a case uses it, or if it is the baseline of another run that is kept.
     """
     from wktriage.run import index
 
@@ -114,10 +118,11 @@ def _remove(path: Path) -> None:
 @runs.command()
 @_RUNS
 def fetch(runs_dir: Path | None) -> None:
-    """Fetch evidence that runs had to leave on hosts.
+    """Fetch evidence that is still on the hosts.
 
-    Does a teardown with the inventory and options of each such run, which completes its bundle and
-    judges it again.
+    An interrupted run or an unreachable host can leave evidence behind. For each affected run, this
+    command runs teardown with the original inventory and options, adds the evidence to the bundle,
+    and analyzes the bundle again.
     """
     from wktriage.run import recovery
 
@@ -127,8 +132,8 @@ def fetch(runs_dir: Path | None) -> None:
         recovery.fetch_and_finish(paths)
         if left := left_on_hosts(recovery.left_on_hosts(paths)):
             problems.append(
-                f"{left} Try again later, run wktriage teardown with the run's inventory, "
-                f"or give it up by removing {paths.work}"
+                f"{left} Try again later, or run wktriage teardown with the run's inventory. If "
+                f"you no longer need this evidence, remove {paths.work}"
             )
     if problems:
         raise InfraError("\n".join(problems))
@@ -141,11 +146,13 @@ def fetch(runs_dir: Path | None) -> None:
 @_RUNS
 @JSON
 def compare(one: str, other: str, runs_dir: Path | None, as_json: bool) -> int:
-    """Compare two runs: verdicts, settings, and what a message costs.
+    """Compare the verdicts, settings and costs of two runs.
 
-    A and B are a directory, a tar archive, a run's id, an incident's name or "latest" (the default
-    for B). Runs that can't be compared are refused with exit code 2, for example one on empty and
-    one on old data.
+    A and B can each be a directory, a tar archive, a run id, an incident name or "latest". The
+    default for B is "latest".
+
+    The exit code is 2 if the runs are not comparable, for example if one started with empty data
+    and the other with existing data.
     """
     from wktriage.run import differences
 

@@ -1,4 +1,4 @@
-"""The command of each search, made from what the search declares; and ``runs reproduce``."""
+"""Builds a command for each search (such as ``bisect``), and defines ``runs reproduce``."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def command_of(name: str) -> click.Command:
 
 
 def _options(declared: type[RunOptions]) -> list[click.Option]:
-    """Return the options that a search declares, followed by those of its runs."""
+    """Return the options of a search, followed by the run options that it accepts."""
     fields = msgspec.json.schema(declared)["$defs"][declared.__name__]["properties"]
     own = []
     for name in declared.names():
@@ -53,12 +53,15 @@ def _options(declared: type[RunOptions]) -> list[click.Option]:
 @playbook_command(*run_options(Options.run_names()))
 @BUNDLE
 def reproduce(bundle: Path, **options: list[str]) -> int:
-    """Repeat an earlier run, and compare both.
+    """Repeat an earlier run and compare the results.
 
-    Load and settings are the same.
-    BUNDLE is a directory, a tar archive, a run's id, an incident's name or "latest" (the default).
-    The options say where and how the cluster runs.
-    Exit codes: 0 same verdict and cause, 3 a different one, 4 the runs can't be compared.
+    The new run uses the same workload and node settings. The options control where and how the
+    cluster runs.
+
+    BUNDLE is a directory, a tar archive, a run id, an incident name or "latest" (the default).
+
+    Exit codes: 0 same verdict and cause, 3 different verdict or cause, 4 the runs are not
+    comparable.
     """
     where = str(bundle.expanduser().absolute())
     return run_to_answer("playbooks/reproduce.yml", options, bundle=where)

@@ -28,7 +28,7 @@ from wktriage.incidents.run_names import LATEST, run_path
 from wktriage.request import scenarios
 
 EXPORT_SECONDS = 600.0
-"""An export rewrites every line and analyzes the run twice, so it needs more than a verdict."""
+"""The default CPU budget of an export, which rewrites every line and analyzes the run twice."""
 
 
 @click.command("open")
@@ -38,10 +38,11 @@ EXPORT_SECONDS = 600.0
 def open_command(bundle: Sequence[str], cases_dir: Path) -> None:
     """Open the report of a run or a case in your browser.
 
-    A page that was not written on this machine is never opened: it is made anew from the evidence.
+    BUNDLE and FILE have the same meaning as for the classify command. The default is the latest
+    run. CASE is a case id, or a unique part of one.
 
-    BUNDLE and FILE are whatever classify takes; the default is the latest run.
-    CASE is the id of a case, or a part that only this id has.
+    For security, a report that was created on another machine is regenerated from the evidence
+    before it is opened.
     """
     # Imported late: the other commands need no reports.
     from wktriage import report
@@ -60,23 +61,29 @@ def open_command(bundle: Sequence[str], cases_dir: Path) -> None:
 
 
 def _case_page(name: str, cases_dir: Path) -> Path | None:
-    """Write the page of the case that the user means; None if there is none. Raises UsageError."""
+    """Write the HTML report of the case that matches ``name``, and return its path.
+
+    Returns None if no case matches. Raises UsageError if several cases match.
+    """
     from wktriage.case.store import NAME, Case
     from wktriage.report.cases import case_page
 
     ids = sorted(file.parent.name for file in cases_dir.glob(f"*/{NAME}"))
-    fitting = [name] if name in ids else [each for each in ids if name and name in each]
-    if fitting[1:]:
-        raise UsageError(f"{name} is part of several cases: name one of {', '.join(fitting)}")
-    for case in (Case.load(cases_dir, each) for each in fitting):
+    matches = [name] if name in ids else [each for each in ids if name and name in each]
+    if matches[1:]:
+        raise UsageError(f"{name} matches several cases. Choose one of {', '.join(matches)}")
+    for case in (Case.load(cases_dir, each) for each in matches):
         with case.guarded():
             return case_page.write(case)
     return None
 
 
 def _write_reports(run: Path, more: Sequence[Path]) -> Path:
-    """Write the reports into the user's own run, else into the cache; return the directory."""
-    # Imported late: the other commands don't judge.
+    """Write the reports and return their directory.
+
+    Reports of the user's own run are written into that run. All others go to the cache.
+    """
+    # Imported here so that the other commands do not have to load the analysis code.
     from wktriage import report
     from wktriage.diagnosis import verdict_files
     from wktriage.report import source
@@ -89,7 +96,7 @@ def _write_reports(run: Path, more: Sequence[Path]) -> Path:
         or not any(verdict_files.is_ours(out, place) for place in runs_dirs())
     ):
         out = cache_dir() / "reports" / hashlib.sha256(bytes(out)).hexdigest()[:12]
-    # The evidence of others may have secrets, so only the reports are kept.
+    # Evidence from elsewhere may contain secrets, so only the reports are kept.
     with bundle_of([run, *more]) as directory:
         bundle = Bundle.open(directory)
         verdict = judge(bundle)
@@ -107,25 +114,34 @@ def _write_reports(run: Path, more: Sequence[Path]) -> Path:
 )
 @click.option("--keep-ids", is_flag=True, help="Don't replace ids and client addresses.")
 @click.option("--with-source", is_flag=True, help="Keep source lines and commit subjects.")
-@click.option("--metrics", is_flag=True, help="Print the metrics instead, as OpenMetrics.")
+@click.option(
+    "--metrics",
+    is_flag=True,
+    help=("Print the metrics in OpenMetrics format instead of writing an archive."),
+)
 @budget_options(EXPORT_SECONDS)
 def export_command(
     bundle: Sequence[Path], out: Path | None, keep_ids: bool, with_source: bool, metrics: bool
 ) -> None:
-    """Pack a run into one archive to send.
+    """Pack a run into an archive that you can share.
 
-    It has the evidence, and a report.html that opens without this tool. Ids of users, channels and
-    devices, and client addresses, are replaced by pseudonyms; the verdict stays the same. Source
-    lines and commit subjects are left out. The command lists what the archive contains.
+    The archive contains the evidence and a report.html that opens in any browser. User, channel and
+    device ids and client addresses are replaced with pseudonyms, which does not change the verdict.
+    Source lines and commit subjects are omitted. The command prints a list of the archive's
+    contents.
 
-    --metrics is for Prometheus and Grafana: promtool tsdb create-blocks-from openmetrics reads it.
-    BUNDLE and FILE are whatever classify takes.
+    To view a run in Prometheus or Grafana, use --metrics and import the output with "promtool tsdb
+    create-blocks-from openmetrics".
+
+    BUNDLE and FILE have the same meaning as for the classify command.
     """
     if metrics and (out or keep_ids or with_source):
-        raise UsageError("--metrics prints them as they are: leave out the other options")
+        raise UsageError("--metrics cannot be combined with --out, --keep-ids or --with-source.")
     bundle = bundle or [run_path(LATEST)]
     if out and any(out.resolve().is_relative_to(path.resolve()) for path in bundle):
-        raise UsageError(f"{out} would change the run itself: choose another --out")
+        raise UsageError(
+            f"Writing {out} would change the run itself. Choose an --out path outside the run."
+        )
     with bundle_of(bundle) as directory:
         if metrics:
             for text in openmetrics.texts(Bundle.open(directory)):
@@ -135,28 +151,33 @@ def export_command(
 
 
 def _export(bundle: Bundle, out: Path | None, *, keep_ids: bool, with_source: bool) -> None:
-    # Imported late: the other commands don't judge.
+    # Imported here so that the other commands do not have to load the analysis code.
     from wktriage.bundle import assembly, pseudonyms
     from wktriage.report import export
 
     key = None if keep_ids else assembly.hash_key(private_files.directory(runs_dir().resolve()))
     if key == b"":
-        raise UsageError(f"pseudonyms need a key: make {runs_dir() / assembly.HASH_KEY} writable")
+        raise UsageError(
+            f"The key for pseudonyms cannot be created. Make {runs_dir() / assembly.HASH_KEY} "
+            "writable."
+        )
     name = export.name_of(bundle)
     out = out or Path(f"{name}.tar.gz")
     contents = export.write(bundle, out, key, with_source=with_source)
     say(f"Wrote {out}. To read it, unpack it and open {name}/report.html. It contains:")
     say("\n".join(f"  {line}" for line in export.described(contents.files)))
     for file in contents.unsearchable:
-        say(f"Left out, because it can't be searched: {file}")
+        say(f"This file was omitted because it cannot be checked for private data: {file}")
     if not with_source:
-        say("It has no source lines or commit subjects; --with-source keeps those of the report.")
-    say("It has the real ids and client addresses." if keep_ids else pseudonyms.NOTE)
+        say(
+            "The archive has no source lines or commit subjects. Add --with-source to include them."
+        )
+    say("The archive contains the real ids and client addresses." if keep_ids else pseudonyms.NOTE)
 
 
 @click.command("scenarios")
 def scenarios_command() -> None:
-    """List the scenarios: name, length of the window, purpose."""
+    """List the scenarios with their duration and purpose."""
     loaded = [scenarios.load(name) for name in scenarios.names()]
     rows = [[one.name, f"{one.duration} s", " ".join(one.purpose.split())] for one in loaded]
     say("\n".join(aligned(rows, right=(1,))))

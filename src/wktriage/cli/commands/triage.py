@@ -11,30 +11,35 @@ from wktriage.request.request import KNOWN, PLACES
 
 
 @playbook_command(ATTACH, *run_options([*KNOWN, "like"]))
-@click.option("--collect-only", is_flag=True, help="Collect the evidence, but don't judge it.")
+@click.option("--collect-only", is_flag=True, help="Collect the evidence without analyzing it.")
 def triage(collect_only: bool, **options: list[str]) -> int:
-    """Run a scenario, or look at a running cluster."""
+    """Diagnose a test cluster under load, or a running cluster."""
     return run_to_answer("playbooks/collect.yml" if collect_only else "triage.yml", options)
 
 
 @playbook_command(
     ATTACH, AS_JSON, *run_options(["scenario", "mode", "port_offset", *sorted(PLACES)])
 )
-@click.option("--remember", is_flag=True, help="Replace remembered settings by those given here.")
-@click.option("--forget", is_flag=True, help="Only forget all remembered settings.")
+@click.option(
+    "--remember", is_flag=True, help=("Replace the saved settings with the values in this command.")
+)
+@click.option("--forget", is_flag=True, help="Delete all saved settings and exit.")
 def check(remember: bool, forget: bool, **options: list[str]) -> int:
-    """List what is missing for a run, and how to fix it.
+    """Check the requirements for a run, and show how to meet them.
 
-    Also shows the detected version of WuKongIM and its features.
+    The command also shows the detected WuKongIM version and its features.
 
-    Inventory, checkout, binaries and build command are remembered from the first run that names
-    them, in ~/.config/wktriage/settings.json. Another value counts for its own run only. To replace
-    one: wktriage check --remember --wukongim-checkout DIR
-    WKTRIAGE_SETTINGS names another file, or is "off".
+    The first time you pass an inventory, checkout, binary or build command to a run, it is saved in
+    ~/.config/wktriage/settings.json. Passing a different value later overrides the saved value for
+    that run only. To replace a saved value, run for example:
+
+    wktriage check --remember --wukongim-checkout DIR
+
+    Set WKTRIAGE_SETTINGS to use another file, or set it to "off" to disable saved settings.
     """
     if forget:
         settings.forget()
-        say("No settings are remembered now.")
+        say("The saved settings were deleted.")
         return 0
     own = {"wk_remember": "true"} if remember else {}
     return run_to_answer("playbooks/check.yml", options, **own)
@@ -42,9 +47,9 @@ def check(remember: bool, forget: bool, **options: list[str]) -> int:
 
 @playbook_command(*run_options(["stack_project", "data_root", "host_dir", "runs_dir"]))
 @click.option("--purge", is_flag=True, help="Also remove data, binaries and evidence from hosts.")
-@click.option("--yes", is_flag=True, help="With --purge: don't ask for confirmation.")
+@click.option("--yes", is_flag=True, help="Do not ask for confirmation of --purge.")
 def teardown(purge: bool, yes: bool, **options: list[str]) -> int:
-    """Stop the cluster; data and bundles are kept."""
+    """Stop the cluster, but keep its data and your runs."""
     if not purge:
         return run_to_answer("playbooks/teardown.yml", options)
     if not yes:

@@ -34,17 +34,20 @@ SHOWN = 200
     type=PATH,
     default=Path("~/.ssh/allowed_signers"),
     show_default=True,
-    help="File of allowed signers, as ssh-keygen reads it.",
+    help="The list of trusted signers, in the allowed_signers format of ssh-keygen.",
 )
 @budget_options()
 def verify(bundle: Path, signature: Path | None, allowed_signers: Path) -> int:
-    """Check that a bundle is unchanged and its verdict is right.
+    """Check that a bundle and its verdict have not been modified.
 
-    Compares the files with the manifest, and verdict.json, with all its claims and citations,
-    with a new verdict. With --signature, the manifest must be signed by one of the allowed signers.
-    That covers the evidence only, so verdict and reports must then be exactly what this version
-    makes of it.
-    Exit codes: 0 everything matches, 3 something doesn't.
+    The command compares the bundle's files with its manifest. It then analyzes the evidence again
+    and compares the result with verdict.json.
+
+    With --signature, the manifest must be signed by an allowed signer. The signature covers only
+    the evidence, so the verdict and the reports must also be identical to the ones that this
+    version of wktriage generates.
+
+    The exit code is 0 if everything matches, and 3 otherwise.
     """
     with within_budget(), opened(bundle) as directory:
         allowed = allowed_signers.expanduser()
@@ -52,16 +55,16 @@ def verify(bundle: Path, signature: Path | None, allowed_signers: Path) -> int:
         evidence = Bundle.open(directory)
         written = verdict_files.read(directory / NAME) if (directory / NAME).is_file() else None
         fresh = judge(evidence)
-        amiss = [*evidence.mismatches, *evidence.budget.statements()]
-        amiss += [f"{file} is too large to be checked" for file in evidence.too_large]
+        problems = [*evidence.mismatches, *evidence.budget.statements()]
+        problems += [f"{file} is too large to be checked" for file in evidence.too_large]
         differences = _differences(written or fresh, fresh)
         altered = _altered(evidence, fresh)
         unsigned = sorted(name for name in layout.DERIVED if (directory / name).exists())
     if signature and by is None:
-        amiss.append(f"the signature does not hold: {why}")
+        problems.append(f"The signature is not valid: {why}")
     if signature:
-        amiss += [f"{name} is not signed, and not what the evidence gives" for name in altered]
-    _say_all([*amiss, *differences])
+        problems += [f"{name} is not signed and does not match the evidence" for name in altered]
+    _print_problems([*problems, *differences])
     say(f"Bundle: {clean(verdict_text.identity(fresh), 200)}")
     covered = len(evidence.files) - evidence.exists("manifest.json")
     if evidence.manifest is None:
@@ -69,25 +72,25 @@ def verify(bundle: Path, signature: Path | None, allowed_signers: Path) -> int:
     else:
         say(f"Files: {covered} compared with the manifest, {len(evidence.mismatches)} disagree")
     if signature:
-        say(f"Signature: {'does not hold' if by is None else f'good, by {clean(by, 200)}'}")
+        say(f"Signature: {'not valid' if by is None else f'good, by {clean(by, 200)}'}")
     if by is not None:
         others = f", not {', '.join(unsigned)}" if unsigned else ""
-        say(f"It covers the manifest and the files that it lists{others}")
+        say(f"The signature covers the manifest and the files that it lists{others}")
     if altered:
         say(
-            f"Don't open or trust {', '.join(altered)}: changed, or written by another version. "
-            "wktriage open makes the report anew."
+            f"Don't open or trust {', '.join(altered)}: the content was modified, or written by "
+            "another version. Run wktriage open to regenerate the report."
         )
     if written is None:
         say(f"Verdict: no {NAME} in the bundle; the evidence says {verdict_text.headline(fresh)}")
     else:
         agrees = "differs from" if differences else "is"
         say(f"Verdict: {NAME} {agrees} what the evidence says: {verdict_text.headline(fresh)}")
-    return MISMATCH_EXIT_CODE if amiss or differences else 0
+    return MISMATCH_EXIT_CODE if problems or differences else 0
 
 
 def _altered(evidence: Bundle, fresh: Verdict) -> list[str]:
-    """Return the names of verdict and reports that differ from new ones in any byte."""
+    """Return the names of the verdict and report files that differ from regenerated ones."""
     file, expected = evidence.root / NAME, verdict_files.dump(fresh)
     try:
         differs = file.exists() and private_files.read(file, len(expected) + 1) != expected
@@ -96,7 +99,7 @@ def _altered(evidence: Bundle, fresh: Verdict) -> list[str]:
         raise private_files.failure(evidence.root, error) from error
 
 
-def _say_all(wrong: list[str]) -> None:
+def _print_problems(wrong: list[str]) -> None:
     for why in wrong[:SHOWN]:
         say(clean(why, 400), err=True)
     if more := len(wrong[SHOWN:]):
@@ -107,13 +110,14 @@ def _differences(verdict: Verdict, fresh: Verdict) -> list[str]:
     """Return how a verdict differs from a new one."""
     written = dict(verdict)
     return [
-        f"{NAME}: {key} is {_told(written[key])}, but the evidence says {_told(value)}"
+        f"{NAME}: {key} is {_format_value(written[key])}, "
+        f"but the evidence says {_format_value(value)}"
         for key, value in sorted(fresh.items())
         if written[key] != value
     ]
 
 
-def _told(value: Any) -> str:
+def _format_value(value: Any) -> str:
     if isinstance(value, (dict, list)) and len(str(value)) > 80:
         return "something else" if not value else f"{str(value)[:80]}…"
     return "none" if value in (None, []) else str(value)

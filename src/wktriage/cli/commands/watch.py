@@ -23,7 +23,7 @@ from wktriage.request.request import LIMITS, from_dict
     type=click.IntRange(min=10),
     default=500,
     show_default=True,
-    help="Disk space for the last minutes.",
+    help="Disk space for buffering the most recent evidence, in MiB.",
 )
 @click.option(
     "--bundles-per-hour",
@@ -38,8 +38,8 @@ from wktriage.request.request import LIMITS, from_dict
 def watch(ring_mb: int, bundles_per_hour: int, **options: list[str]) -> int:
     """Watch a running cluster, and keep evidence of failures.
 
-    Choose the cluster with --attach, or with -i. Nothing in it is changed. When something
-    fails, a bundle of the last minutes is written. Ctrl-C ends the watch.
+    Select the cluster with --attach or -i. The command does not change the cluster. When it detects
+    a failure, it saves the evidence from the last few minutes as a bundle. Press Ctrl-C to stop.
     """
     ended = run_to_end("playbooks/check_attached.yml", options, scenario="attached")
     if ended.rc != 0 or ended.request is None:
