@@ -88,11 +88,14 @@ class Suspect(msgspec.Struct, frozen=True):
 class Run(msgspec.Struct, frozen=True):
     """A finished run, with the category of its verdict.
 
-    ``failure`` says why it didn't carry its load, or didn't meet its trial's expectation.
-    ``measured`` is false if its evidence can't tell. ``values`` are signals, ``idle`` the costs per
-    second without load, ``stops`` the texts of hard stops by their ids. A run with a ``flaw``
-    always has a failure, or is not measured. In a comparison of commits, the head's run has the
-    ``waits`` that differ within its pair; None until the traces have been compared.
+    ``failure`` explains why the run did not sustain its load or meet the trial's expectation.
+    ``measured`` is false if there is not enough evidence to decide that. A run with a ``flaw``
+    either has a failure or is not measured.
+
+    ``values`` maps signal names to values, ``idle`` contains the costs per second without load,
+    and ``stops`` maps the ids of hard stops to their messages. When commits are compared, the head
+    run's ``waits`` lists the waits that differ from the base run. It is None until the execution
+    traces have been compared.
     """
 
     bundle: BundleRef
@@ -209,9 +212,11 @@ MOVED: tuple[Direction, ...] = ("worse", "better")
 
 
 class SignalChange(msgspec.Struct, frozen=True):
-    """One signal of base and head, with its ``idle`` part and the functions behind a change.
+    """The change in one signal from base to head.
 
-    A latency can have a ``suspect``: the call site that the execution traces blame for a rise.
+    ``idle`` contains the values of base and head without load. ``functions`` lists the functions
+    that account for the change. If a latency rose, ``suspect`` is the call site that the execution
+    traces point to.
     """
 
     effect: Effect = msgspec.field(name="comparison")

@@ -549,8 +549,8 @@ class Asked:
             steps = Steps(_as_number("steps_up_to", max_rate), p99, self.boolean("steps_confirm"))
             if steps.max_rate < round(offer, 4):
                 raise UsageError(
-                    f"steps_up_to={max_rate} is below the starting load of {offer:g} messages/s. Use "
-                    "a higher value."
+                    f"steps_up_to={max_rate} is below the starting load of {offer:g} messages/s. "
+                    "Use a higher value."
                 )
         file, connect_rate = (own.text, own.connect_rate) if own else (None, None)
         return Load(**scenario.wkbench.as_dict(), steps=steps, file=file, connect_rate=connect_rate)

@@ -130,7 +130,7 @@ def test_clean_needs_a_declared_benchmark_host(tmp_path: Path, checkout: Path) -
 def test_unknown_names_are_typing_errors() -> None:
     with pytest.raises(UsageError, match="did you mean 'duration'"):
         check_names(["durations"])
-    with pytest.raises(UsageError, match="known are"):
+    with pytest.raises(UsageError, match="valid names are"):
         check_names(["zzz"])
     check_names(["scenario", "ansible_user", "evidence_settle", "users"])
 

@@ -52,7 +52,7 @@ def test_workload_becomes_the_simulators_variables() -> None:
         ({"rate": "inf/s"}, "such as 0.25/s"),
         ({"concurrency": -1}, ">= 0, but it is -1"),
         ({"warmup": "10"}, "duration such as"),
-        ({"verify_recv": "all"}, "known are full, none, sampled"),
+        ({"verify_recv": "all"}, "valid names are full, none, sampled"),
         ({"person_channels": 0}, "no channels"),
     ],
 )
