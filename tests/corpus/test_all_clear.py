@@ -300,6 +300,7 @@ ONCE_HEALTHY = {
         ("wukongim_", FREEZE_LATE, False),
         ("logs/*/{node}.log", EMPTY, True),
     ],
+    "client": [("client/*", "drop", False)],
     "gate": [("wukongim_", FREEZE, False)],
     "script": [("logs/*/{node}.log", "drop", False)],
 }

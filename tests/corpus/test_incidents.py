@@ -96,7 +96,7 @@ def test_the_screen_is_short_and_the_one_that_was_read(name: str) -> None:
 def test_a_finding_that_the_headline_quotes_is_shown_once() -> None:
     verdict = incidents.verdict("users-250-for-20s")
     text = verdict["findings"][0]["text"]
-    verdict["headline"] = say("healthy", delivered=True, no_leak_check=[], count=1, first=text)
+    verdict["headline"] = say("healthy", no_leak_check=[], count=1, first=text)
     assert sum(text in shown for _, shown in screen.verdict_rows(verdict)) == 1
 
 

@@ -21,10 +21,12 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
+from tests.support import histories
+
 from tools.accuracy import score
 from tools.stress import robustness
 from tools.stress.robustness import EMPTY, RENAME, STALE, Finding, Trial
-from wktriage.bundle import archive, foreign, layout
+from wktriage.bundle import archive, client_events, foreign, layout
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import gate
 from wktriage.core.categories import HEALTHY
@@ -34,6 +36,7 @@ from wktriage.core.topology import api_node
 from wktriage.diagnosis.decision import checks, requirements
 from wktriage.diagnosis.document import Check
 from wktriage.diagnosis.signals import metrics
+from wktriage.request.verification import FaultKind
 
 GONE = (EMPTY, "drop")
 MESSAGE_COUNTERS = f"{metrics.SUBMITTED} {metrics.SENDACKS}"
@@ -52,6 +55,8 @@ EVIDENCE: Sequence[tuple[Check, Sequence[str], Sequence[str]]] = (
     ("heap_leaks", GONE, ["pprof/{key}-heap*.gz"]),
     ("goroutine_leaks", GONE, ["pprof/series/{key}/*"]),
     ("samples", GONE, ("host.jsonl", "resources.jsonl", "docker-stats.jsonl")),
+    ("client", (*STALE, "drop"), [client_events.HISTORY]),
+    ("client", GONE, (client_events.PLAN, client_events.FAULTS, "client/*")),
     ("gate_files", GONE, [gate.in_bundle(gate.CONTINUITY), gate.in_bundle(gate.FLAWS)]),
     (
         "gate_files",
@@ -84,6 +89,18 @@ def _without_clients(host: str, kept: Sequence[str], folder: Path) -> Path:
     return folder / "run"
 
 
+def _with_history(name: str, fault: FaultKind | None, folder: Path) -> Path:
+    """Add the generated history of a correct cluster to a recording."""
+    root = _recording(name, folder)
+    fingerprint = Bundle.open(root).read_json("fingerprint.json") or {}
+    fingerprint["inputs"]["verification"] = {"fault": fault}
+    write_object(root / "fingerprint.json", fingerprint)
+    cluster = histories.Cluster(outage=(9, 15) if fault else (0, 0))
+    plan = client_events.Plan(fault, 60)
+    histories.write(root, cluster.events(), plan, cluster.steps() if fault else ())
+    return root
+
+
 def _load_tool(name: str, run: str, folder: Path) -> Path:
     with tarfile.open(PROJECT / f"tests/fixtures/load-tools/{name}.tar.xz") as packed:
         packed.extractall(folder / name, filter="data")
@@ -99,6 +116,8 @@ INPUTS: Mapping[str, Callable[[Path], Path]] = {
     "attached": partial(_without_clients, "localhost", ["metrics", "logs"]),
     "prometheus": partial(_without_clients, layout.PROMETHEUS, ["metrics"]),
     "replay": _replay,
+    "client": partial(_with_history, "baseline", None),
+    "fault": partial(_with_history, "paused-node", "pause"),
 }
 """For each kind of input, a function that makes a healthy bundle below a folder."""
 

@@ -390,8 +390,10 @@ def _stale(data: bytes, damage: str) -> bytes:
     lines = data.splitlines(keepends=True)
     counting = [at for at, line in enumerate(lines) if _COUNT.search(line)]
     if not counting:
-        unharmed = lines[: 1 if damage == FREEZE else len(lines) // 2]
-        return b"".join(lines[len(unharmed) :] if damage == RESET else unharmed + lines[-1:])
+        stop = 1 if damage == FREEZE else len(lines) // 2
+        events = lines[stop:-1] if damage == RESET else lines[:stop]
+        # The last line states the number of events, which would give the damage away.
+        return b"".join(events) + re.sub(rb'(?<="events":)\d+', b"%d" % len(events), lines[-1])
     # A report has each count only once, so it can only stay at zero.
     is_report = parse_object(data) is not None
     start = 0 if is_report else counting[0 if damage == FREEZE else len(counting) * 3 // 5]

@@ -30,6 +30,10 @@ class UnusableHistoryError(Exception):
 
 def was_requested(bundle: Bundle) -> bool:
     """Return whether the run included the verifying client, even if its files are now missing."""
+    inputs = (bundle.read_json("fingerprint.json") or {}).get("inputs")
+    # A replay only has the client if its recording does, whatever the scenario asks for.
+    if isinstance(inputs, dict) and inputs.get("verification") and bundle.replay_of is None:
+        return True
     return any(file.startswith("client/") for file in (*bundle.files, *bundle.altered))
 
 

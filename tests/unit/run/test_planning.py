@@ -6,10 +6,12 @@ from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
+from tests.support import topologyfakes
 from tests.support.stackfakes import make_checkout
 
+from wktriage.core.versions import PRESENCE_RECOVERY
 from wktriage.request.request import Request, new_bundle_id
-from wktriage.run import planning
+from wktriage.run import collector, planning, watch
 from wktriage.run.bench import request_of
 from wktriage.stack.drivers import check_request
 
@@ -74,3 +76,14 @@ def test_the_estimate_counts_what_the_run_waits_for(asked: Request) -> None:
     usual = replace(asked, connect_rate=200)
     assert planning.expected_time(planning.baseline_request(usual), usual) == "3 min"
     assert planning.expected_time(replace(asked, driver="attach", workload={})) == "90 s"
+
+
+@pytest.mark.parametrize(
+    ("capabilities", "waits"), [((), True), ((PRESENCE_RECOVERY.name,), False)]
+)
+def test_the_window_only_waits_for_routes_that_are_not_rebuilt_on_demand(
+    asked: Request, capabilities: tuple[str, ...], waits: bool
+) -> None:
+    topology = replace(topologyfakes.sample(), capabilities=capabilities)
+    spec = collector.spec(asked, topology, "localhost", None, watch.SETTINGS)
+    assert bool(spec["presence_urls"]) is waits

@@ -248,7 +248,6 @@ def _headline(decision: Decision) -> str:
     if diagnosis.category == HEALTHY:
         return say(
             "healthy",
-            delivered=signal_set.value("delivery_delay") is not None,
             no_leak_check=[
                 lacking(gap.why) for gap in decision.observed.gaps if gap.check == "heap_leaks"
             ],

@@ -5,8 +5,7 @@
 unchecked: "No problem was seen, but this could not be checked: {{ gaps | join('; ') }}."
 healthy: >-
   {% set found = ', with ' ~ count | counted('finding') if count else '' %}
-  {% if not delivered %}Sends meet all criteria. The servers delivered nothing.
-  {% elif no_leak_check %}All criteria are met{{ found }}. Leaks were not checked: {{ no_leak_check[0] }}.
+  {% if no_leak_check %}All criteria are met{{ found }}. Leaks were not checked: {{ no_leak_check[0] }}.
   {% elif count %}All criteria are met{{ found }}. {{ first }}
   {% else %}All criteria are met.{% endif %}
 undecided: >-
