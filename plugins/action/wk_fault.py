@@ -34,10 +34,17 @@ class ActionModule(TriageAction):
             return {"changed": False}
         if self.dry:
             return {"changed": True}
+        nodes = {node.id: node for node in topology.load(self.paths.topology_file).nodes}
+        _, heal = faults.VERBS[options.fault]
         if arguments["state"] == "over":
+            if heal:
+                # A node that is back takes over its slots again, which can cause a second outage
+                # half a minute later. The run must not end in the calm before that.
+                cluster = [node.as_dict() for node in nodes.values()]
+                settled = {"state": "ready", "members": [], "settle": [cluster]}
+                self.call_module("wk_members", settled, task_vars)
             client.fault_over.touch()
             return {"changed": True}
-        nodes = {node.id: node for node in topology.load(self.paths.topology_file).nodes}
         targets = (nodes[number] for number in options.targets(nodes))
         here = [node for node in targets if node.host == task_vars["inventory_hostname"]]
         batches = [[node] for node in here] if options.fault == "rolling-restart" else [here]
@@ -47,8 +54,7 @@ class ActionModule(TriageAction):
             for step in host.inject(options.fault, batch, options.fault_seconds or 0):
                 client.add_fault_event(step)
                 self.say(progress.fault_step(options.fault, step))
-            if step.effective and faults.VERBS[options.fault][1] == "start":
-                # A node can disturb clients again when it rejoins, so the run must not end before.
+            if step.effective and heal == "start":
                 members = [node.as_dict() for node in batch]
                 ready = {"state": "ready", "members": members, "timeout": READY_SECONDS}
                 if self.call_module("wk_members", ready, task_vars).get("waiting"):

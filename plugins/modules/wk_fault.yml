@@ -8,7 +8,8 @@ DOCUMENTATION:
       V(injected) waits C(fault_at) seconds, injects the fault into the chosen nodes of the task's host, and heals it
       after C(fault_seconds). Each step is recorded with its times and its observed effect. A step without effect
       does not fail the task, but makes the verdict inconclusive.
-    - V(over) tells the verifying client that all hosts are done. After that, V(injected) changes nothing.
+    - V(over) waits up to 40 s until the leaders of the slots have settled, and then tells the verifying client that
+      the fault is over. After that, V(injected) changes nothing.
     - Role C(faults) calls this plugin.
   options:
     request:

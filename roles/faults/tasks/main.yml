@@ -7,7 +7,7 @@
   throttle: "{{ 1 if faults_request.verification.fault | default('') == 'rolling-restart' else 0 }}"
   register: faults_result
 
-- name: Tell the verifying client that the fault is over
+- name: Wait until the leaders of the slots have settled
   wukongim.triage.wk_fault:
     state: over
     request: "{{ faults_request }}"

@@ -86,7 +86,7 @@ def parts(state: Mapping[str, Any], offer: float | None = None) -> list[str]:
     if left is not None:
         pieces.append(f"{elapsed(left + 0.5)} left")
     elif state.get("held") and state.get("phase") == "window":
-        pieces.append("waiting for recovery")
+        pieces.append("ends after the recovery")
     elif waits:
         pieces.append(elapsed(state.get("elapsed_s") or 0))
     return pieces

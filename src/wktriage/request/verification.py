@@ -66,7 +66,8 @@ class Verification(Declared, frozen=True, omit_defaults=True):
         """Return the seconds after which the window ends even if the controller is gone."""
         steps = node_count if self.fault == "rolling-restart" else 1
         fault = steps * (self.fault_at + (self.fault_seconds or 0) + READY_SECONDS)
-        return fault + self.recovery_limit + CONFIRMATION_SECONDS
+        # The additional READY_SECONDS cover the wait for the leaders of the slots.
+        return fault + READY_SECONDS + self.recovery_limit + CONFIRMATION_SECONDS
 
 
 OPTIONS = Verification.__struct_fields__
