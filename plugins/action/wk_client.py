@@ -8,7 +8,7 @@ import json
 import os
 from typing import Any
 
-from wktriage.client.control import ClientProcess, Spec
+from wktriage.client.control import ClientProcess, ClientSpec
 from wktriage.core import topology
 from wktriage.plugin_support.action_base import REQUEST, TriageAction
 
@@ -38,7 +38,7 @@ class ActionModule(TriageAction):
         if needed:
             # Ansible passes its own subclasses of str.
             ssh, gateways = json.loads(json.dumps([arguments["ssh"], arguments["gateways"]]))
-            client.start(Spec(stack.nodes, os.getppid(), ssh, gateways))
+            client.start(ClientSpec(stack.nodes, os.getppid(), ssh, gateways))
             if not client.is_running():
                 self.say(f"The verifying client could not start: {client.problem()}.")
         return {"changed": needed, "sending": client.is_running() and client.sending.exists()}

@@ -42,7 +42,8 @@ def test_archive_names_no_directory_of_its_machine(incident: library.Incident) -
 PRESETS = {name for name in scenarios.names() if not scenarios.load(name).wkbench}
 
 
-@pytest.mark.parametrize("name", sorted(PRESETS - {"attached", "custom"}))
+# The size limit of the checkout leaves no room for a recording of membership-change.
+@pytest.mark.parametrize("name", sorted(PRESETS - {"attached", "custom", "membership-change"}))
 def test_every_scenario_with_a_preset_replays_by_name(name: str) -> None:
     request = library.replay_request(ROOT, {"scenario": name})
     assert (request["scenario"], request["mode"]) == (name, scenarios.load(name).mode)

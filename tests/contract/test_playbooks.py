@@ -35,7 +35,7 @@ def test_no_role_leads_back_to_itself() -> None:
     for role, used in uses.items():
         for file in ROOT.glob(f"roles/{role}/tasks/**/*.yml"):
             used.update(re.findall(r"name: wukongim\.triage\.(\w+)", file.read_text()))
-    assert uses["run"] == {"stack", "workload", "evidence"}
+    assert uses["run"] == {"stack", "workload", "evidence", "verifying_client", "faults"}
     assert uses["stack"] == uses["workload"] == set()
     TopologicalSorter(uses).prepare()  # raises for a cycle
 

@@ -79,7 +79,7 @@ def test_the_package_does_not_import_ansible() -> None:
 
 def test_plugins_do_not_import_the_command() -> None:
     used = {name for path in ROOT.glob("plugins/*/*.py") for name in imports(path)}
-    assert [name for name in used if name.startswith("wktriage.cli")] == []
+    assert [name for name in used if f"{name}.".startswith("wktriage.cli.")] == []
 
 
 def test_collections_used_are_those_required() -> None:

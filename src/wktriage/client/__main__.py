@@ -15,9 +15,9 @@ import msgspec
 from wkcollect.http import Unanswered
 from wktriage.bundle import client_events as events
 from wktriage.client import endpoints
-from wktriage.client.control import ClientProcess, Spec
-from wktriage.client.traffic import ROUND_SECONDS, Traffic
-from wktriage.client.users import History
+from wktriage.client.control import ClientProcess, ClientSpec
+from wktriage.client.traffic import ROUND_SECONDS, ClientTraffic
+from wktriage.client.users import HistoryWriter
 from wktriage.core.errors import InfraError
 from wktriage.core.garbage import collect_rarely
 from wktriage.core.topology import Node
@@ -33,14 +33,14 @@ ROUNDS_BEFORE_REPLACEMENT = 5
 
 async def record(files: ClientProcess) -> str | None:
     """Run the client and write its history. Return why it gave up, or None if it completed."""
-    spec = msgspec.json.decode(files.spec.read_bytes(), type=Spec)
+    spec = msgspec.json.decode(files.spec.read_bytes(), type=ClientSpec)
     asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(PARALLEL_REQUESTS))
     with files.history.open("wb") as file, ExitStack() as tunnels:
-        history, problem = History(file), None
+        history, problem = HistoryWriter(file), None
         try:
             async with asyncio.TaskGroup() as tasks:
                 watchdog = tasks.create_task(_watch_playbook(files, spec.playbook_pid))
-                traffic = Traffic(await _locate(spec, tunnels), history, tasks)
+                traffic = ClientTraffic(await _locate(spec, tunnels), history, tasks)
                 await _exchange_messages(files, traffic, history)
                 traffic.close()
                 watchdog.cancel()
@@ -51,7 +51,7 @@ async def record(files: ClientProcess) -> str | None:
     return problem
 
 
-async def _locate(spec: Spec, tunnels: ExitStack) -> list[endpoints.Endpoint]:
+async def _locate(spec: ClientSpec, tunnels: ExitStack) -> list[endpoints.Endpoint]:
     async def locate(node: Node) -> endpoints.Endpoint:
         gateway, ssh = spec.gateways.get(str(node.id)), spec.ssh.get(node.host, ())
         try:
@@ -62,7 +62,9 @@ async def _locate(spec: Spec, tunnels: ExitStack) -> list[endpoints.Endpoint]:
     return await asyncio.gather(*map(locate, spec.nodes))
 
 
-async def _exchange_messages(files: ClientProcess, traffic: Traffic, history: History) -> None:
+async def _exchange_messages(
+    files: ClientProcess, traffic: ClientTraffic, history: HistoryWriter
+) -> None:
     plan = msgspec.json.decode(files.plan.read_bytes(), type=events.Plan)
     await traffic.start()
     files.sending.touch()
@@ -83,7 +85,7 @@ async def _exchange_messages(files: ClientProcess, traffic: Traffic, history: Hi
     await traffic.finish(plan.deadline_seconds)
 
 
-async def _await_recovery(files: ClientProcess, plan: events.Plan, history: History) -> bool:
+async def _await_recovery(files: ClientProcess, plan: events.Plan, history: HistoryWriter) -> bool:
     """Return True when the traffic is stable after the fault, or False when the limit is over."""
     steps = files.fault_events()
     injections = [step.started for step in steps if step.action == "inject" and step.effective]

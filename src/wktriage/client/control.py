@@ -18,14 +18,14 @@ from wktriage.bundle import client_events as events
 from wktriage.core.declarations import Declared
 from wktriage.core.json_files import write_object
 from wktriage.core.topology import Node
-from wktriage.request.verification import Verification
+from wktriage.request.verification import ClientOptions
 
 POLL_SECONDS = 0.1
 START_SECONDS, FINISH_SECONDS, ABORT_SECONDS = 60.0, 90.0, 5.0
 """The longest waits for the client. Its own timeouts normally end each step much earlier."""
 
 
-class Spec(Declared, frozen=True):
+class ClientSpec(Declared, frozen=True):
     """What the client needs besides the plan. It ends when the process ``playbook_pid`` does.
 
     ``ssh`` has the login command of each remote host, and ``gateways`` the user's ``host:port``
@@ -58,7 +58,7 @@ class ClientProcess:
         self.finishing, self.aborting = directory / "finishing", directory / "aborting"
         self.sending, self.recovery_over = directory / "sending", directory / "recovery-over"
 
-    def write_plan(self, options: Verification) -> None:
+    def write_plan(self, options: ClientOptions) -> None:
         """Record what was requested. From then on, a verdict without a history cannot pass."""
         plan = events.Plan(
             fault=options.fault,
@@ -67,7 +67,7 @@ class ClientProcess:
         )
         write_object(self.plan, plan.as_dict())
 
-    def start(self, spec: Spec) -> None:
+    def start(self, spec: ClientSpec) -> None:
         """Start the client, and wait until it sends messages or has given up."""
         write_object(self.spec, spec.as_dict())
         # Without -P, Python would import from the current directory, which may be a stranger's.

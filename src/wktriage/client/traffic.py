@@ -21,7 +21,14 @@ from wkcollect.http import Unanswered
 from wktriage.bundle import client_events as events
 from wktriage.client import wkproto
 from wktriage.client.endpoints import Endpoint
-from wktriage.client.users import ANSWER_SECONDS, MAX_TEXT, History, Message, User, person_channel
+from wktriage.client.users import (
+    ANSWER_SECONDS,
+    MAX_TEXT,
+    HistoryWriter,
+    OutgoingMessage,
+    User,
+    person_channel,
+)
 from wktriage.core.errors import InfraError
 
 USERS, PERSON_CHANNELS, GROUPS, GROUP_MEMBERS = 30, 8, 12, 5
@@ -45,7 +52,7 @@ _T = TypeVar("_T")
 
 
 @dataclass(frozen=True)
-class Channel:
+class Conversation:
     """A channel and the users who take turns to send to it."""
 
     name: str
@@ -70,14 +77,14 @@ class _Page(msgspec.Struct):
     more: int = 0
 
 
-class Traffic:
+class ClientTraffic:
     """The users and channels of one run. Background work runs in ``tasks`` until :meth:`close`.
 
     Repeats of acknowledged messages wait until ``may_repeat`` is set.
     """
 
     def __init__(
-        self, nodes: Sequence[Endpoint], history: History, tasks: asyncio.TaskGroup
+        self, nodes: Sequence[Endpoint], history: HistoryWriter, tasks: asyncio.TaskGroup
     ) -> None:
         self._nodes, self._history, self._tasks = nodes, history, tasks
         self.may_repeat = asyncio.Event()
@@ -87,7 +94,7 @@ class Traffic:
             User(f"{self._prefix}-u{n}", _rotated(nodes, n), (n + 1) / USERS, history)
             for n in range(USERS)
         ]
-        self._channels: list[Channel] = []
+        self._channels: list[Conversation] = []
         self._replacements: dict[str, tuple[User, User]] = {}
         self._message_numbers = itertools.count(1)
         self._connections: set[asyncio.Task[None]] = set()
@@ -102,7 +109,7 @@ class Traffic:
             # The varying distance puts some pairs on one node and others on two.
             pair = self._users[number], self._users[-1 - number]
             name = person_channel(pair[0].uid, pair[1].uid)
-            self._add_channel(Channel(name, wkproto.PERSON, pair), pair)
+            self._add_channel(Conversation(name, wkproto.PERSON, pair), pair)
         for user in self._users:
             self._spawn(self._connections, user.stay_connected())
         try:
@@ -151,9 +158,9 @@ class Traffic:
         await _post_to_any(_rotated(self._nodes, number), "/channel", _subscribers(name, members))
         # The member who may be replaced never sends, so that every send is permitted.
         self._replacements[name] = members[-1], outsider
-        self._add_channel(Channel(name, wkproto.GROUP, members[:-1]), members)
+        self._add_channel(Conversation(name, wkproto.GROUP, members[:-1]), members)
 
-    def _add_channel(self, channel: Channel, members: Sequence[User]) -> None:
+    def _add_channel(self, channel: Conversation, members: Sequence[User]) -> None:
         self._channels.append(channel)
         self._history.add(
             events.Channel(
@@ -198,22 +205,24 @@ class Traffic:
             if turn % REPEAT_EVERY == 0:
                 self._spawn(self._scheduled, self._repeat(sender, message, next(delays)))
 
-    async def _repeat(self, sender: User, message: Message, delay: float) -> None:
+    async def _repeat(self, sender: User, message: OutgoingMessage, delay: float) -> None:
         await asyncio.sleep(delay)
         await self.may_repeat.wait()
         if message.acknowledged:
             await sender.attempt(message)
 
-    def _new_message(self, channel: Channel, sender: User, *, barrier: bool = False) -> Message:
+    def _new_message(
+        self, channel: Conversation, sender: User, *, barrier: bool = False
+    ) -> OutgoingMessage:
         number = next(self._message_numbers)
         name, payload = f"m{number}", f"text of message {number}"
         now = self._history.now()
         self._history.add(events.Send(now, name, channel.name, sender.uid, payload, barrier))
-        return Message(name, channel.id_for(sender), channel.type, payload)
+        return OutgoingMessage(name, channel.id_for(sender), channel.type, payload)
 
     # -- reading
 
-    async def _read_back(self, channel: Channel) -> None:
+    async def _read_back(self, channel: Conversation) -> None:
         await asyncio.gather(*(self._read(channel, node, final=False) for node in self._nodes))
         with suppress(TimeoutError):
             async with asyncio.timeout(BARRIERS * ANSWER_SECONDS):
@@ -221,7 +230,7 @@ class Traffic:
                     await sender.send(self._new_message(channel, sender, barrier=True))
         await asyncio.gather(*(self._read(channel, node, final=True) for node in self._nodes))
 
-    async def _read(self, channel: Channel, node: Endpoint, *, final: bool) -> None:
+    async def _read(self, channel: Conversation, node: Endpoint, *, final: bool) -> None:
         messages: tuple[events.Stored, ...] = ()
         # The checks for lost messages depend on the final read, so it is retried once.
         for pause in (0.0, ROUND_SECONDS) if final else (0.0,):
@@ -238,7 +247,7 @@ class Traffic:
         )
 
 
-async def _stored_messages(channel: Channel, node: Endpoint) -> tuple[events.Stored, ...]:
+async def _stored_messages(channel: Conversation, node: Endpoint) -> tuple[events.Stored, ...]:
     reader = channel.senders[0]
     query = {
         "login_uid": reader.uid,

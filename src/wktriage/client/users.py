@@ -34,7 +34,7 @@ MAX_TEXT = 200
 """Strings from a server are cut to this many characters, which the history's format allows."""
 
 
-class History:
+class HistoryWriter:
     """The events so far. Each event is also written to a file as one line of JSON."""
 
     def __init__(self, file: BinaryIO) -> None:
@@ -59,7 +59,7 @@ def person_channel(one: str, other: str) -> str:
 
 
 @dataclass
-class Message:
+class OutgoingMessage:
     """A message to send. ``attempt_over`` is set when it is answered or its connection is lost."""
 
     name: str
@@ -74,7 +74,7 @@ class Message:
 class _Connection:
     number: int
     session: wkproto.Session
-    attempts: dict[int, Message] = field(default_factory=dict)
+    attempts: dict[int, OutgoingMessage] = field(default_factory=dict)
 
 
 class User:
@@ -84,7 +84,9 @@ class User:
     the heartbeats of users who connect together. ``problem`` says why the last connection failed.
     """
 
-    def __init__(self, uid: str, nodes: Sequence[Endpoint], phase: float, history: History) -> None:
+    def __init__(
+        self, uid: str, nodes: Sequence[Endpoint], phase: float, history: HistoryWriter
+    ) -> None:
         self.uid, self.nodes = uid, nodes
         self.token = secrets.token_hex(16)
         self.online = asyncio.Event()
@@ -109,7 +111,7 @@ class User:
             await asyncio.sleep(pause)
             pause = min(2 * pause, MAX_RECONNECT_SECONDS)
 
-    async def send(self, message: Message) -> None:
+    async def send(self, message: OutgoingMessage) -> None:
         """Send a message until it is acknowledged or the retries are used up."""
         await self.attempt(message)
         for pause in RETRY_PAUSES:
@@ -119,7 +121,7 @@ class User:
             if not message.acknowledged:
                 await self.attempt(message)
 
-    async def attempt(self, message: Message) -> None:
+    async def attempt(self, message: OutgoingMessage) -> None:
         """Write a message once and wait for the answer, for at most ANSWER_SECONDS in total."""
         with suppress(TimeoutError):
             async with asyncio.timeout(ANSWER_SECONDS):

@@ -30,7 +30,7 @@ from wktriage.core.suggestions import did_you_mean
 from wktriage.core.yaml_files import load_typed
 from wktriage.incidents import labels
 from wktriage.request.verification import OPTIONS as VERIFICATION_OPTIONS
-from wktriage.request.verification import Verification, recorded_options
+from wktriage.request.verification import ClientOptions, recorded_options
 from wktriage.request.workload import KEYS
 
 DEFAULT = "mutex"
@@ -94,7 +94,7 @@ class Recorded:
     plain: bool
     stack: Mapping[str, Any]
     steps: Mapping[str, Any] | None = None
-    verification: Verification | None = None
+    verification: ClientOptions | None = None
 
 
 def list_incidents(root: Path) -> list[Incident]:
@@ -164,7 +164,7 @@ def recorded(bundle_dir: Path) -> Recorded:
         plain=not bundle.exists("manifest.json"),
         stack=_stack_facts(bundle, inputs),
         steps=(inputs.get("load") or {}).get("steps"),
-        verification=convert(client, Verification, "fingerprint.json") if client else None,
+        verification=convert(client, ClientOptions, "fingerprint.json") if client else None,
     )
 
 

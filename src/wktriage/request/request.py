@@ -29,7 +29,7 @@ from wktriage.request import scenario_file, scenarios, verification
 from wktriage.request.code import Code
 from wktriage.request.load import CHURN_SECONDS, P99, Load, Steps
 from wktriage.request.scenario_file import ScenarioFile
-from wktriage.request.verification import Verification
+from wktriage.request.verification import ClientOptions
 from wktriage.request.workload import INTEGERS, KEYS, offered
 
 MODES = ("clean", "accumulated")
@@ -228,7 +228,7 @@ class Request(Declared, frozen=True):
     load: Load | None = None
     """The settings for ``wkbench run``, or None if ``dev-sim`` generates the load."""
 
-    verification: Verification | None = None
+    verification: ClientOptions | None = None
     """What the verifying client does; None if it does not run."""
 
     @property
@@ -490,7 +490,7 @@ class Asked:
             **self.shared(scenario.name, project=project),
         )
 
-    def _verification(self, scenario: scenarios.Scenario) -> Verification | None:
+    def _verification(self, scenario: scenarios.Scenario) -> ClientOptions | None:
         membership = bool(scenario.membership_changes) or self.boolean("membership_changes")
         implied = scenario.verifying_client or membership or "fault" in self.values
         wanted = self.boolean("verifying_client")
@@ -500,14 +500,14 @@ class Asked:
             )
         if (implied or wanted) and "steps_up_to" in self.values:
             raise UsageError("a capacity search cannot include the verifying client or a fault")
-        client = Verification(verifying_client=True, membership_changes=membership)
+        client = ClientOptions(verifying_client=True, membership_changes=membership)
         if "fault" in self.values:
             return self._with_fault(client)
         if unused := [name for name in verification.FAULT_OPTIONS if name in self.values]:
             raise UsageError(f"{unused[0]} needs a fault. Add an option such as --fault restart.")
         return client if implied or wanted else None
 
-    def _with_fault(self, client: Verification) -> Verification:
+    def _with_fault(self, client: ClientOptions) -> ClientOptions:
         fault, longest = self.choice("fault", verification.FAULTS, ""), verification.MAX_SECONDS
         if fault in verification.OF_ALL_NODES and "fault_node" in self.values:
             raise UsageError(f"fault={fault} affects all nodes. Remove the fault_node option.")

@@ -36,7 +36,7 @@ READY_SECONDS = 60
 """How long a restarted node may take to become ready."""
 
 
-class Verification(Declared, frozen=True, omit_defaults=True):
+class ClientOptions(Declared, frozen=True, omit_defaults=True):
     """What the verifying client does. Each field has the name of its option.
 
     The fault hits the nodes in ``fault_node`` (ids with commas between them, or "all"). It starts
@@ -70,7 +70,7 @@ class Verification(Declared, frozen=True, omit_defaults=True):
         return fault + READY_SECONDS + self.recovery_limit + CONFIRMATION_SECONDS
 
 
-OPTIONS = Verification.__struct_fields__
+OPTIONS = ClientOptions.__struct_fields__
 FAULT_OPTIONS = OPTIONS[OPTIONS.index("fault") + 1 :]
 
 

@@ -16,7 +16,7 @@ from tests.support.chatserver import ChatServer
 from wktriage.bundle import client_events as events
 from wktriage.client import __main__ as program
 from wktriage.client import traffic, users, wkproto
-from wktriage.client.control import ClientProcess, Spec
+from wktriage.client.control import ClientProcess, ClientSpec
 from wktriage.core.json_files import write_object
 from wktriage.core.topology import api_node
 from wktriage.diagnosis.clients.verification import Verification
@@ -39,7 +39,7 @@ class Recording:
         async with api, gateway:
             self.server.gateway_address = f"0.0.0.0:{gateway.sockets[0].getsockname()[1]}"
             node = api_node(1, "localhost", f"127.0.0.1:{api.sockets[0].getsockname()[1]}")
-            write_object(self.files.spec, Spec((node,), os.getpid()).as_dict())
+            write_object(self.files.spec, ClientSpec((node,), os.getpid()).as_dict())
             client = asyncio.create_task(program.record(self.files))
             while not (until() or client.done()):
                 await asyncio.sleep(0.01)
