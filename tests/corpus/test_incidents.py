@@ -36,7 +36,8 @@ OF_WKBENCH = {name for name in scenarios.names() if scenarios.load(name).wkbench
 #: broken connections, and they are not left. WuKongIM's script only runs dev-sim.
 OF_DEV_SIM = [case for case in OWN if LABELS[case.name].scenario not in OF_WKBENCH]
 #: Without window.json, the window begins with the first counters, which one restart comes before.
-NEED_MORE = ("severed3", "routes-after-restart")
+#: A requested fault is only known from the files of the verifying client.
+NEED_MORE = ("severed3", "routes-after-restart", "fault-restart")
 KINDS = {(c.label, c.components): c.name for c in OF_DEV_SIM if c.name not in NEED_MORE}
 PLAIN = [*KINDS.values(), "freeze1"]
 #: WuKongIM's script records neither other programs on the host nor a quota that is set later.
@@ -45,6 +46,7 @@ BEYOND_PLAIN = ("s20261124-11", "quotaall")
 OF_A_CATEGORY = {case.label: case.name for case in OWN}
 USUAL = {*OF_A_CATEGORY.values(), "mutex", "regexp", "heapleak", "deadlock", "append-timer"}
 USUAL |= {"p01", "commitwin", "hot-channel", "refused", "busy3"}  # other tests need their verdicts
+USUAL.add("fault-restart")
 DOCUMENTS = {
     "manifest.json": manifest.Manifest,
     "fingerprint.json": fingerprint.Fingerprint,
