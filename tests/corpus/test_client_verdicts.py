@@ -96,7 +96,7 @@ def test_the_recovery_decides_a_run_with_a_fault(
         incidents.copied("paused-node", tmp_path / "run"),
         Cluster(outage=(9, outage_end)),
     )
-    write(root, cluster.events(), ev.Plan("pause", limit), cluster.steps())
+    write(root, cluster.events(), ev.ClientPlan("pause", limit), cluster.steps())
     verdict = judged(root)
     found = flaws.worst_flaw(verdict)
     assert (verdict["category"], found and found.kind) == (category, flaw)
@@ -109,7 +109,7 @@ def test_a_requested_client_without_its_evidence_is_never_healthy(
 ) -> None:
     root = incidents.copied("baseline", tmp_path / "run")
     events = finished(event for event in Cluster().events() if not isinstance(event, lacking))
-    plan = ev.Plan(membership_changes=lacking is ev.Membership)
+    plan = ev.ClientPlan(membership_changes=lacking is ev.Membership)
     write(root, events[:-1] if lacking is ev.End else events, plan)
     verdict = judged(root)
     assert verdict["category"] == "insufficient_evidence"
@@ -120,7 +120,7 @@ def test_an_anomaly_cites_its_events_and_the_report_escapes_them(tmp_path: Path)
     root, events = incidents.copied("baseline", tmp_path / "run"), Cluster().events()
     at, delivery = next((n, e) for n, e in enumerate(events) if isinstance(e, ev.Delivery))
     events[at] = replace(delivery, payload="<marquee>{{ 6 * 7 }}")
-    write(root, events, ev.Plan())
+    write(root, events, ev.ClientPlan())
     verdict = judged(root)
     (anomaly,) = verdict["client"]["anomalies"]
     send, shown = (events[cited["line"] - 1] for cited in anomaly["citations"])

@@ -92,7 +92,7 @@ def finished(events: Iterable[ev.Event]) -> list[ev.Event]:
 
 
 def write(
-    root: Path, events: Sequence[ev.Event], plan: ev.Plan, steps: Sequence[ev.FaultEvent] = ()
+    root: Path, events: Sequence[ev.Event], plan: ev.ClientPlan, steps: Sequence[ev.FaultEvent] = ()
 ) -> None:
     """Add the client's files to a bundle."""
     (root / "client").mkdir(parents=True, exist_ok=True)

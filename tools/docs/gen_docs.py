@@ -270,7 +270,7 @@ def schema_files() -> dict[Path, str]:
         "growth_finding": (GrowthEntry, "One of the findings of scale --json"),
         "collectors": (collected.Report, "collectors.json of a collector"),
         "collector_spec": (collector.Spec, "spec.json of a collector"),
-        "client_plan": (client_events.Plan, client_events.PLAN),
+        "client_plan": (client_events.ClientPlan, client_events.PLAN),
         "client_event": (client_events.Event, f"A row of {client_events.HISTORY}"),
         "fault_event": (client_events.FaultEvent, f"A row of {client_events.FAULTS}"),
     }

@@ -96,7 +96,7 @@ def _with_history(name: str, fault: FaultKind | None, folder: Path) -> Path:
     fingerprint["inputs"]["verification"] = {"fault": fault}
     write_object(root / "fingerprint.json", fingerprint)
     cluster = histories.Cluster(outage=(9, 15) if fault else (0, 0))
-    plan = client_events.Plan(fault, 60)
+    plan = client_events.ClientPlan(fault, 60)
     histories.write(root, cluster.events(), plan, cluster.steps() if fault else ())
     return root
 

@@ -21,7 +21,7 @@ Text = Annotated[str, Meta(max_length=500)]
 Users = Annotated[tuple[Name, ...], Meta(max_length=1000)]
 
 
-class Plan(Declared, frozen=True):
+class ClientPlan(Declared, frozen=True):
     """What was requested. The controller writes this file even if the client never started.
 
     A send is late if it is not acknowledged within deadline_seconds. A delivery is late if it

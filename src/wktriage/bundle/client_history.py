@@ -12,7 +12,7 @@ from typing import Any
 import msgspec
 
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.client_events import FAULTS, HISTORY, PLAN, End, Event, FaultEvent, Plan
+from wktriage.bundle.client_events import FAULTS, HISTORY, PLAN, ClientPlan, End, Event, FaultEvent
 
 MAX_HISTORY_BYTES = 100_000_000
 """The size of the largest history that is read. The client writes about 1.5 MB per minute."""
@@ -37,10 +37,10 @@ def was_requested(bundle: Bundle) -> bool:
     return any(file.startswith("client/") for file in (*bundle.files, *bundle.altered))
 
 
-def read_plan(bundle: Bundle) -> Plan:
+def read_plan(bundle: Bundle) -> ClientPlan:
     """Return what the user requested. Raises UnusableHistoryError."""
     try:
-        return msgspec.json.decode(_content(bundle, PLAN, MAX_SMALL_FILE_BYTES), type=Plan)
+        return msgspec.json.decode(_content(bundle, PLAN, MAX_SMALL_FILE_BYTES), type=ClientPlan)
     except (msgspec.DecodeError, ValueError, RecursionError):
         raise UnusableHistoryError(f"{PLAN} is damaged") from None
 

@@ -65,7 +65,7 @@ async def _locate(spec: ClientSpec, tunnels: ExitStack) -> list[endpoints.Endpoi
 async def _exchange_messages(
     files: ClientProcess, traffic: ClientTraffic, history: HistoryWriter
 ) -> None:
-    plan = msgspec.json.decode(files.plan.read_bytes(), type=events.Plan)
+    plan = msgspec.json.decode(files.plan.read_bytes(), type=events.ClientPlan)
     await traffic.start()
     files.sending.touch()
     if plan.membership_changes:
@@ -85,7 +85,9 @@ async def _exchange_messages(
     await traffic.finish(plan.deadline_seconds)
 
 
-async def _await_recovery(files: ClientProcess, plan: events.Plan, history: HistoryWriter) -> bool:
+async def _await_recovery(
+    files: ClientProcess, plan: events.ClientPlan, history: HistoryWriter
+) -> bool:
     """Return True when the traffic is stable after the fault, or False when the limit is over."""
     steps = files.fault_events()
     injections = [step.started for step in steps if step.action == "inject" and step.effective]

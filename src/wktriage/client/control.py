@@ -60,7 +60,7 @@ class ClientProcess:
 
     def write_plan(self, options: ClientOptions) -> None:
         """Record what was requested. From then on, a verdict without a history cannot pass."""
-        plan = events.Plan(
+        plan = events.ClientPlan(
             fault=options.fault,
             recovery_limit_seconds=options.recovery_limit,
             membership_changes=options.membership_changes,

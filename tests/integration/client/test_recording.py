@@ -28,7 +28,7 @@ class Recording:
         self.events: list[events.Event] = []
 
     def run(self, until: Callable[[], bool], then: Path | None = None, **plan: Any) -> None:
-        write_object(self.files.plan, events.Plan(deadline_seconds=0.05, **plan).as_dict())
+        write_object(self.files.plan, events.ClientPlan(deadline_seconds=0.05, **plan).as_dict())
         asyncio.run(asyncio.wait_for(self._run(until, then or self.files.finishing), 60))
         lines = self.files.history.read_bytes()
         self.events = msgspec.json.Decoder(events.Event).decode_lines(lines)
@@ -65,7 +65,7 @@ def recording(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Recording:
 
 def test_a_correct_server_gives_a_complete_history_without_tokens(recording: Recording) -> None:
     recording.run(recording.has_used_all_channels, membership_changes=True)
-    checked = Verification(recording.events, events.Plan(membership_changes=True))
+    checked = Verification(recording.events, events.ClientPlan(membership_changes=True))
     assert not any(checked.anomalies.values())
     assert (checked.unverified, checked.unread(["wk-node1"])) == ([], [])
     assert recording.of(events.End, error=None, events=len(recording.events) - 1)

@@ -26,7 +26,7 @@ from wktriage.diagnosis.decision import causes
 from wktriage.diagnosis.signals.verification import ANOMALIES
 from wktriage.verdict.wording.client import describe
 
-PLAN = ev.Plan()
+PLAN = ev.ClientPlan()
 Events = list[ev.Event]
 Defect = Callable[[Events, str], Iterable[ev.Event]]
 """Changes what a history says about one message."""
@@ -255,7 +255,7 @@ def test_a_small_history_that_implies_millions_of_deliveries_is_refused() -> Non
 
 def test_100_000_events_are_checked_in_under_three_seconds(tmp_path: Path) -> None:
     cluster = Cluster(channels=20, members=5, seconds=730, outage=(10, 20))
-    write(tmp_path, cluster.events(), ev.Plan("pause"), cluster.steps())
+    write(tmp_path, cluster.events(), ev.ClientPlan("pause"), cluster.steps())
     began = time.process_time()
     result = verify(Bundle(tmp_path))
     assert isinstance(result, Verification)

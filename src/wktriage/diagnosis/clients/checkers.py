@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 from wktriage.bundle.client_events import Ack, Delivery, Event, Read, Stored
 from wktriage.diagnosis.client_document import AnomalyKind
-from wktriage.diagnosis.clients.history import ChannelHistory, History, Message
+from wktriage.diagnosis.clients.history import ChannelHistory, ClientHistory, SentMessage
 
 
 class Violation(NamedTuple):
@@ -30,10 +30,10 @@ class Violation(NamedTuple):
     channel: str
     message: str
     events: tuple[Event, ...]
-    live: tuple[Message, ...] = ()
+    live: tuple[SentMessage, ...] = ()
 
 
-def lost_messages(history: History) -> Iterator[Violation]:
+def lost_messages(history: ClientHistory) -> Iterator[Violation]:
     """Yield the acknowledged messages that no node returns, although one returns a later one."""
     for name, channel in history.channels.items():
         for message, proof in _absent(history, channel):
@@ -41,7 +41,7 @@ def lost_messages(history: History) -> Iterator[Violation]:
                 yield Violation("lost", name, message.send.message, (message.acks[0], proof))
 
 
-def unverified_messages(history: History) -> Iterator[Message]:
+def unverified_messages(history: ClientHistory) -> Iterator[SentMessage]:
     """Yield the acknowledged messages that may be lost, or may only be unreadable so far."""
     for channel in history.channels.values():
         for message, proof in _absent(history, channel):
@@ -49,7 +49,7 @@ def unverified_messages(history: History) -> Iterator[Message]:
                 yield message
 
 
-def messages_stored_twice(history: History) -> Iterator[Violation]:
+def messages_stored_twice(history: ClientHistory) -> Iterator[Violation]:
     """Yield the messages that one read returns more than once."""
     for name, channel in history.channels.items():
         repeated: dict[str, Read] = {}
@@ -61,7 +61,7 @@ def messages_stored_twice(history: History) -> Iterator[Violation]:
                 yield Violation("stored_twice", name, message, (sent.send, read))
 
 
-def sequence_conflicts(history: History) -> Iterator[Violation]:
+def sequence_conflicts(history: ClientHistory) -> Iterator[Violation]:
     """Yield the messages that have another message's sequence number, or two different numbers."""
     # A message that is stored twice has two numbers, but its own checker reports that.
     stored_twice = {violation.message for violation in messages_stored_twice(history)}
@@ -78,7 +78,7 @@ def sequence_conflicts(history: History) -> Iterator[Violation]:
     yield from found.values()
 
 
-def divergent_messages(history: History) -> Iterator[Violation]:
+def divergent_messages(history: ClientHistory) -> Iterator[Violation]:
     """Yield the messages on which the final reads of two nodes disagree, except for barriers."""
     for name, channel in history.channels.items():
         reads = [(read, set(read.messages)) for read in channel.final_reads]
@@ -91,11 +91,11 @@ def divergent_messages(history: History) -> Iterator[Violation]:
         yield from found.values()
 
 
-def stale_reads(history: History) -> Iterator[Violation]:
+def stale_reads(history: ClientHistory) -> Iterator[Violation]:
     """Yield the messages that a read missed after their acknowledgement, but that appear later."""
     for name, channel in history.channels.items():
         final = {stored.message for read in channel.final_reads for stored in read.messages}
-        stale: dict[Message, Read] = {}
+        stale: dict[SentMessage, Read] = {}
         for read in channel.reads:
             if read.final or read.error is not None:
                 continue
@@ -108,7 +108,7 @@ def stale_reads(history: History) -> Iterator[Violation]:
             yield Violation("stale", name, message.send.message, (message.acks[0], read))
 
 
-def wrong_receivers(history: History) -> Iterator[Violation]:
+def wrong_receivers(history: ClientHistory) -> Iterator[Violation]:
     """Yield the messages that reached a non-member, or the history of another channel."""
     for delivery in history.deliveries:
         receiver = history.connections[delivery.connection]
@@ -122,7 +122,7 @@ def wrong_receivers(history: History) -> Iterator[Violation]:
             yield Violation("other_channel", read.channel, stored.message, (message.send, read))
 
 
-def wrong_payloads(history: History) -> Iterator[Violation]:
+def wrong_payloads(history: ClientHistory) -> Iterator[Violation]:
     """Yield the deliveries and stored messages whose content is not what was sent."""
     for delivery in history.deliveries:
         if _is_stranger(history, delivery):
@@ -142,7 +142,7 @@ def wrong_payloads(history: History) -> Iterator[Violation]:
             yield Violation("stored_payload", read.channel, stored.message, (message.send, read))
 
 
-def membership_violations(history: History) -> Iterator[Violation]:
+def membership_violations(history: ClientHistory) -> Iterator[Violation]:
     """Yield the deliveries to removed members, and those that new members did not get."""
     for delivery in history.deliveries:
         if message := history.messages.get(delivery.message):
@@ -155,7 +155,7 @@ def membership_violations(history: History) -> Iterator[Violation]:
     yield from (each for each in _undelivered(history) if each.example == "new_member")
 
 
-def reordered_messages(history: History) -> Iterator[Violation]:
+def reordered_messages(history: ClientHistory) -> Iterator[Violation]:
     """Yield the messages that were delivered, returned or numbered out of order."""
     yield from _delivered_out_of_order(history)
     for name, channel in history.channels.items():
@@ -170,7 +170,7 @@ def reordered_messages(history: History) -> Iterator[Violation]:
         yield from _numbered_out_of_order(channel)
 
 
-def duplicate_deliveries(history: History) -> Iterator[Violation]:
+def duplicate_deliveries(history: ClientHistory) -> Iterator[Violation]:
     """Yield the deliveries of a message that a connection had received already.
 
     The servers may deliver a message once for each attempt to send it.
@@ -185,12 +185,12 @@ def duplicate_deliveries(history: History) -> Iterator[Violation]:
                 yield Violation("duplicate", send.channel, send.message, events, (message,))
 
 
-def missing_deliveries(history: History) -> Iterator[Violation]:
+def missing_deliveries(history: ClientHistory) -> Iterator[Violation]:
     """Yield the acknowledged messages that never reached a member who stayed connected."""
     return (each for each in _undelivered(history) if each.example == "missing")
 
 
-CHECKERS: Mapping[AnomalyKind, Callable[[History], Iterator[Violation]]] = {
+CHECKERS: Mapping[AnomalyKind, Callable[[ClientHistory], Iterator[Violation]]] = {
     "lost_messages": lost_messages,
     "messages_stored_twice": messages_stored_twice,
     "divergent_messages": divergent_messages,
@@ -207,7 +207,9 @@ CHECKERS: Mapping[AnomalyKind, Callable[[History], Iterator[Violation]]] = {
 example, the sequence number of a lost message is given to another message."""
 
 
-def _absent(history: History, channel: ChannelHistory) -> Iterator[tuple[Message, Read | None]]:
+def _absent(
+    history: ClientHistory, channel: ChannelHistory
+) -> Iterator[tuple[SentMessage, Read | None]]:
     """Yield each acknowledged message that no final read has, with a read that is past it.
 
     A read is past a message if it has a sequence number at least as high, or a message that was
@@ -234,7 +236,7 @@ def _absent(history: History, channel: ChannelHistory) -> Iterator[tuple[Message
             yield message, next(past, None)
 
 
-def _is_settled(history: History, stored: Stored, read: Read) -> bool:
+def _is_settled(history: ClientHistory, stored: Stored, read: Read) -> bool:
     """Return whether a message that one node has stored must also be in another node's read."""
     if read.messages and stored.seq <= read.messages[-1].seq:
         return True
@@ -242,14 +244,14 @@ def _is_settled(history: History, stored: Stored, read: Read) -> bool:
     return bool(message and not message.send.barrier and message.acknowledged_at < read.started)
 
 
-def _stored(history: History) -> Iterator[tuple[Read, Stored]]:
+def _stored(history: ClientHistory) -> Iterator[tuple[Read, Stored]]:
     """Yield each distinct stored message of each channel, with the last read that returned it."""
     for channel in history.channels.values():
         distinct = {stored: read for read in channel.reads for stored in read.messages}
         yield from ((read, stored) for stored, read in distinct.items())
 
 
-def _numbered(history: History) -> Iterator[tuple[str, int, str, Event]]:
+def _numbered(history: ClientHistory) -> Iterator[tuple[str, int, str, Event]]:
     """Yield channel, sequence number, message and event wherever a node numbered a sent message."""
     for event in history.events:
         if isinstance(event, Ack | Delivery) and (message := history.messages.get(event.message)):
@@ -260,7 +262,7 @@ def _numbered(history: History) -> Iterator[tuple[str, int, str, Event]]:
             yield read.channel, stored.seq, stored.message, read
 
 
-def _is_stranger(history: History, delivery: Delivery) -> bool:
+def _is_stranger(history: ClientHistory, delivery: Delivery) -> bool:
     """Return whether the receiver had never been a member of the message's channel."""
     message = history.messages.get(delivery.message)
     channel = history.channels.get(message.send.channel if message else delivery.channel)
@@ -270,7 +272,7 @@ def _is_stranger(history: History, delivery: Delivery) -> bool:
     return user not in channel.first_members and not channel.last_change(user, delivery.time)
 
 
-def _delivered_out_of_order(history: History) -> Iterator[Violation]:
+def _delivered_out_of_order(history: ClientHistory) -> Iterator[Violation]:
     newest: dict[tuple[int, str], Delivery] = {}
     for delivery in history.deliveries:
         message = history.messages.get(delivery.message)
@@ -300,7 +302,7 @@ def _numbered_out_of_order(channel: ChannelHistory) -> Iterator[Violation]:
             yield Violation("ack_order", send.channel, send.message, (highest[earlier - 1], ack))
 
 
-def _undelivered(history: History) -> Iterator[Violation]:
+def _undelivered(history: ClientHistory) -> Iterator[Violation]:
     """Yield the expected deliveries that never arrived.
 
     A miss is blamed on a membership change if the receiver is a new member, and either has received

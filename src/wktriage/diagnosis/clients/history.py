@@ -41,7 +41,7 @@ class ExpectedDelivery(NamedTuple):
 
 
 @dataclass(slots=True, eq=False)
-class Message:
+class SentMessage:
     """The events of one message. ``received`` has the first delivery to each user."""
 
     send: Send
@@ -69,7 +69,7 @@ class ChannelHistory:
     """The messages and reads of one channel in order, and the membership changes by user."""
 
     created: Channel
-    messages: list[Message] = field(default_factory=list)
+    messages: list[SentMessage] = field(default_factory=list)
     reads: list[Read] = field(default_factory=list)
     changes: dict[str, list[Membership]] = field(default_factory=dict)
 
@@ -107,7 +107,7 @@ class ChannelHistory:
         return user in change.added if change.time < start and change.error is None else None
 
 
-class History:
+class ClientHistory:
     """The index of a sequence of events."""
 
     def __init__(self, events: Sequence[Event], deadline: float, end: float | None = None) -> None:
@@ -118,7 +118,7 @@ class History:
         """
         self.events, self.deadline = events, deadline
         self.channels: dict[str, ChannelHistory] = {}
-        self.messages: dict[str, Message] = {}
+        self.messages: dict[str, SentMessage] = {}
         self.connections: dict[int, Connect] = {}
         self.deliveries: list[Delivery] = []
         self._closed: dict[int, float] = {}
@@ -136,7 +136,7 @@ class History:
             message.expected.extend(self._expected(message))
 
     @cached_property
-    def scheduled(self) -> list[Message]:
+    def scheduled(self) -> list[SentMessage]:
         """The messages of the fixed schedule, which excludes the barriers."""
         return [message for message in self.messages.values() if not message.send.barrier]
 
@@ -154,11 +154,11 @@ class History:
         """Return the line number of an event, starting at 1."""
         return next(line for line, other in enumerate(self.events, 1) if other is event)
 
-    def is_send_late(self, message: Message) -> bool:
+    def is_send_late(self, message: SentMessage) -> bool:
         """Return whether the deadline passed without an acknowledgement."""
         return min(message.acknowledged_at, self.end) > message.send.time + self.deadline
 
-    def late_receivers(self, message: Message) -> list[str]:
+    def late_receivers(self, message: SentMessage) -> list[str]:
         """Return the users whose expected delivery missed the deadline or never arrived."""
         due = message.acknowledged_at + self.deadline
         return [
@@ -191,7 +191,7 @@ class History:
                 if message := self.messages.get(event.message):
                     message.received.setdefault(self.connections[event.connection].user, event)
             case Send():
-                self.messages[event.message] = Message(event)
+                self.messages[event.message] = SentMessage(event)
                 self.channels[event.channel].messages.append(self.messages[event.message])
             case Attempt():
                 self.messages[event.message].attempts.append(event)
@@ -224,7 +224,7 @@ class History:
             most_changes = max([most_changes, *changes])
         return total + most_changes * len(self.deliveries)
 
-    def _expected(self, message: Message) -> Iterator[ExpectedDelivery]:
+    def _expected(self, message: SentMessage) -> Iterator[ExpectedDelivery]:
         """Yield each member's connection that was open from the send to the delivery deadline."""
         send, due = message.send, message.acknowledged_at + self.deadline
         channel = self.channels[send.channel]

@@ -20,8 +20,8 @@ from functools import cached_property
 from math import inf
 from typing import NamedTuple
 
-from wktriage.bundle.client_events import Event, FaultEvent, Plan
-from wktriage.diagnosis.clients.history import ChannelHistory, History, Message
+from wktriage.bundle.client_events import ClientPlan, Event, FaultEvent
+from wktriage.diagnosis.clients.history import ChannelHistory, ClientHistory, SentMessage
 
 STABLE_SECONDS = 5.0
 """How long the probes must succeed for a recovery to count. This is WuKongIM's send timeout."""
@@ -31,10 +31,10 @@ EARLY_END_SECONDS = 2 * STABLE_SECONDS
 outage, which happens when a restarted node takes back the leadership of its slots."""
 
 
-class Probe(NamedTuple):
+class ChannelProbe(NamedTuple):
     """A message, and when it was acknowledged or delivered; None if it missed the deadline."""
 
-    message: Message
+    message: SentMessage
     completed: float | None
 
 
@@ -47,14 +47,14 @@ class RecoveryTime(NamedTuple):
 
     seconds: float
     recovered: bool
-    last_failure: Message | None
+    last_failure: SentMessage | None
 
 
 @dataclass(frozen=True)
 class Recovery:
     """How the channels of a history recovered from the steps of a fault. There may be no steps."""
 
-    history: History
+    history: ClientHistory
     steps: Sequence[FaultEvent]
 
     @cached_property
@@ -86,7 +86,7 @@ class Recovery:
         return max(0.0, self.history.scheduled[-1].send.time - self.injections[0])
 
     @cached_property
-    def affected(self) -> list[Message]:
+    def affected(self) -> list[SentMessage]:
         """The messages whose acknowledgement or delivery was late or missing during the fault."""
         history = self.history
         disrupted = filter(self.disrupts, history.scheduled)
@@ -99,7 +99,7 @@ class Recovery:
         senders = {m.send.user for m in self.affected if history.is_send_late(m)}
         return senders.union(*map(history.late_receivers, self.affected))
 
-    def disrupts(self, message: Message) -> bool:
+    def disrupts(self, message: SentMessage) -> bool:
         """Return whether a message was in flight between the fault and the recovery."""
         return self._origin(message) is not None and message.send.time <= self._disrupted_until
 
@@ -115,7 +115,7 @@ class Recovery:
         failures = [each.last_failure.send.time for each in times if each.last_failure]
         return max([self._last_step, *failures]) + self.history.deadline
 
-    def _origin(self, message: Message) -> float | None:
+    def _origin(self, message: SentMessage) -> float | None:
         """Return the time of the injection that can have delayed a message, if there is one."""
         if earlier := bisect_right(self.injections, message.send.time):
             return self.injections[earlier - 1]
@@ -124,13 +124,13 @@ class Recovery:
             return self.injections[0]
         return None
 
-    def _measure(self, probes: Sequence[Probe]) -> RecoveryTime:
+    def _measure(self, probes: Sequence[ChannelProbe]) -> RecoveryTime:
         """Return the longest time from an injection to the end of an outage that followed it.
 
         An outage that lasts through the next injection still counts from the earlier one.
         """
         seconds, origin, in_outage = 0.0, 0.0, False
-        last_failure: Message | None = None
+        last_failure: SentMessage | None = None
         for message, completed in probes:
             sent = message.send.time
             if completed is None and (injection := self._origin(message)) is not None:
@@ -146,19 +146,19 @@ class Recovery:
         return RecoveryTime(seconds, recovered, last_failure)
 
 
-def is_stable(events: Sequence[Event], plan: Plan, since: float, now: float) -> bool:
+def is_stable(events: Sequence[Event], plan: ClientPlan, since: float, now: float) -> bool:
     """Return whether a run may end because all channels have recovered.
 
     ``events`` is the history until ``now``, and ``since`` is the time of the fault's last step.
     """
-    history = History(events, plan.deadline_seconds, now)
+    history = ClientHistory(events, plan.deadline_seconds, now)
     return bool(history.channels) and all(
         _stable_seconds(list(_delivery_probes(history, channel)), since) >= EARLY_END_SECONDS
         for channel in history.channels.values()
     )
 
 
-def _stable_seconds(probes: Sequence[Probe], since: float) -> float:
+def _stable_seconds(probes: Sequence[ChannelProbe], since: float) -> float:
     """Return the time that the final series of successful probes covers after ``since``."""
     sent = []
     for message, completed in reversed(probes):
@@ -168,21 +168,21 @@ def _stable_seconds(probes: Sequence[Probe], since: float) -> float:
     return sent[0] - sent[-1] if sent else 0.0
 
 
-def _send_probes(history: History, channel: ChannelHistory) -> Iterator[Probe]:
+def _send_probes(history: ClientHistory, channel: ChannelHistory) -> Iterator[ChannelProbe]:
     for message in channel.messages:
         if message.send.barrier:
             continue
         if history.is_send_late(message):
-            yield Probe(message, None)
+            yield ChannelProbe(message, None)
         elif message.acks:
-            yield Probe(message, message.acknowledged_at)
+            yield ChannelProbe(message, message.acknowledged_at)
 
 
-def _delivery_probes(history: History, channel: ChannelHistory) -> Iterator[Probe]:
+def _delivery_probes(history: ClientHistory, channel: ChannelHistory) -> Iterator[ChannelProbe]:
     """Yield the probes from sender to receiver. A message without receivers proves nothing."""
     for message, acknowledged in _send_probes(history, channel):
         if acknowledged is None or history.late_receivers(message):
-            yield Probe(message, None)
+            yield ChannelProbe(message, None)
         elif message.expected:
             arrivals = (delivery.time for _, delivery in message.expected if delivery)
-            yield Probe(message, max(acknowledged, *arrivals))
+            yield ChannelProbe(message, max(acknowledged, *arrivals))

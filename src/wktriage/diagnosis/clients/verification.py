@@ -9,12 +9,12 @@ from functools import cached_property
 
 from wktriage.bundle import client_history
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.client_events import HISTORY, Event, FaultEvent, Plan
+from wktriage.bundle.client_events import HISTORY, ClientPlan, Event, FaultEvent
 from wktriage.bundle.client_history import UnusableHistoryError
 from wktriage.core.model import Citation
 from wktriage.diagnosis.client_document import AnomalyKind
 from wktriage.diagnosis.clients.checkers import CHECKERS, Violation, unverified_messages
-from wktriage.diagnosis.clients.history import History
+from wktriage.diagnosis.clients.history import ClientHistory
 from wktriage.diagnosis.clients.recovery import Recovery
 
 NOT_REQUESTED = "the verifying client did not run"
@@ -52,10 +52,12 @@ class Verification:
     the recovery are in ``tolerated`` instead, because WuKongIM does not promise it then.
     """
 
-    def __init__(self, events: Sequence[Event], plan: Plan, fault: Fault | None = None) -> None:
+    def __init__(
+        self, events: Sequence[Event], plan: ClientPlan, fault: Fault | None = None
+    ) -> None:
         """Run the checkers. Raises UnusableHistoryError if the events contradict each other."""
         self.plan, self.fault = plan, fault
-        self.history = History(events, plan.deadline_seconds)
+        self.history = ClientHistory(events, plan.deadline_seconds)
         self.recovery = Recovery(self.history, fault.steps if fault else ())
         self.anomalies: dict[AnomalyKind, list[Violation]] = {kind: [] for kind in CHECKERS}
         self.tolerated: dict[AnomalyKind, list[Violation]] = {kind: [] for kind in CHECKERS}

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from wktriage.bundle.bundle import Bundle
-from wktriage.diagnosis.clients.history import Message
+from wktriage.diagnosis.clients.history import SentMessage
 from wktriage.diagnosis.clients.verification import NOT_REQUESTED, verify
 from wktriage.diagnosis.signals.accounting import Traffic
 from wktriage.diagnosis.signals.context import within
@@ -17,7 +17,7 @@ _COUNT_RETRIES = ("submitted", "answered", "acknowledged")
 """The gateway's counters. They count the retry of a stored message, which is not delivered."""
 
 
-def messages_in_window(bundle: Bundle) -> list[Message]:
+def messages_in_window(bundle: Bundle) -> list[SentMessage]:
     """Return the client's messages that were acknowledged in the measured window."""
     if isinstance(result := verify(bundle), str):
         return []

@@ -7,7 +7,7 @@ from math import ceil, floor, log10
 from typing import NamedTuple
 
 from wktriage.bundle.bundle import Bundle
-from wktriage.diagnosis.clients.history import History, Message
+from wktriage.diagnosis.clients.history import ClientHistory, SentMessage
 from wktriage.diagnosis.clients.verification import Verification, verify
 from wktriage.diagnosis.signals.verification import ANOMALIES
 
@@ -70,7 +70,7 @@ def read(bundle: Bundle) -> SendChart | None:
     )
 
 
-def _outcome(history: History, message: Message, anomalous: Container[str]) -> str:
+def _outcome(history: ClientHistory, message: SentMessage, anomalous: Container[str]) -> str:
     if message.send.message in anomalous:
         return "anomaly"
     if not message.acks:

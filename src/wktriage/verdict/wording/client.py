@@ -11,7 +11,7 @@ from wktriage.core.model import SignalSet
 from wktriage.core.times import iso
 from wktriage.diagnosis.client_document import Anomaly, AnomalyKind, ClientResult, FaultResponse
 from wktriage.diagnosis.clients.checkers import Violation
-from wktriage.diagnosis.clients.history import MAX_CHANNELS, History
+from wktriage.diagnosis.clients.history import MAX_CHANNELS, ClientHistory
 from wktriage.diagnosis.clients.recovery import RecoveryTime
 from wktriage.diagnosis.clients.verification import Fault, Verification, verify
 from wktriage.diagnosis.signals.verification import ANOMALIES
@@ -55,7 +55,7 @@ def document(bundle: Bundle, signal_set: SignalSet, explanation: str) -> ClientR
     }
 
 
-def describe(history: History, violation: Violation) -> str:
+def describe(history: ClientHistory, violation: Violation) -> str:
     """Return a sentence about one violation."""
     last, user, seqs = violation.events[-1], "", []
     if isinstance(last, Connect | Delivery):
