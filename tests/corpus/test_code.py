@@ -52,7 +52,6 @@ CALLS = {
     "wrapped": "github.com/prometheus/client_golang/prometheus.(*wrappingCollector).Collect.func1",
     "library": "example.com/store.Commit",
     "logger": f"{MODULE}internal/log.(*zapLogger).Info",
-    "timer": "time.NewTimer",
     "group": "sync.(*WaitGroup).Wait",
 }
 IDLE, FUTURE = "select next:1 loop:5", "select Await:1 a:1 b:1 serve:1"
@@ -133,6 +132,7 @@ def sampled(root: Path, counts: Mapping[str, int | Sequence[int]]) -> Path:
             "lock f.go:3",
             id="a few goroutines behind a sleeping holder",
         ),
+        pytest.param({IDLE: 20, "select group f:2 loop:6": 80}, "", id="a wait group"),
         pytest.param({IDLE: 20, "select f:2 loop:6": 80}, "wait f.go:2", id="nobody serves it"),
         pytest.param(
             {
@@ -363,25 +363,6 @@ def test_which_wait_of_a_healthy_run_is_a_finding(
 ) -> None:
     fast = {"sendack_rate": 100, "send_server_latency_mean": 0.05}
     assert found_in(sampled(tmp_path, counts), **fast) == expected
-
-
-@pytest.mark.parametrize(
-    ("waits", "calls", "expected"),
-    [
-        ("select f:5", ["timer f:6"], ["wait f.go:5"]),
-        ("select f:5", ["timer f:4", "submit:1 f:3"], []),
-        ("select f:5", [], []),
-        ("select group f:5", ["timer f:4"], []),
-    ],
-    ids=["a timer", "a timeout for work that it handed over", "unknown", "a wait group"],
-)
-def test_what_a_function_calls_tells_what_its_select_waits_for(
-    waits: str, calls: list[str], expected: list[str], tmp_path: Path
-) -> None:
-    served = {"select Call:1 x:1 y:1 rpc:1": 1, "select Await:1 x:1 y:1 pool:1": 1}
-    root = sampled(tmp_path, {f"{waits} a:1 b:1 work:1": 2, **served})
-    write(root / "pprof/node1-cpu.pb.gz", dict.fromkeys(calls, 1), 0, pprof.CPU)
-    assert found_in(root, sendack_rate=100, send_server_latency_mean=0.05) == expected
 
 
 def test_the_largest_gain_is_first_and_few_samples_count_less() -> None:

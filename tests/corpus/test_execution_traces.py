@@ -5,6 +5,7 @@ The fixture has the first generation, one second, of each of three nodes at 100 
 
 from __future__ import annotations
 
+import dataclasses
 import json
 import lzma
 import re
@@ -32,7 +33,7 @@ from wktriage.diagnosis.findings import comparison, summary
 from wktriage.diagnosis.findings.finding import WAITS
 from wktriage.diagnosis.findings.traced import TracedPair, covers
 from wktriage.plugin_support.exit_codes import exit_code
-from wktriage.profiles import critical_path, execution_trace
+from wktriage.profiles import critical_path, execution_trace, timelines
 from wktriage.report.html import page, waterfall
 from wktriage.report.text import screen, verdict_text
 from wktriage.report.text.changes import heading
@@ -73,6 +74,39 @@ def test_each_label_gets_its_answer_and_no_tick_is_blamed(folder: Path, opened: 
         screens.assert_as_read(f"traces-{label.traces}", screen.verdict_rows(verdict))
 
 
+def test_traces_of_three_hosts_get_the_answer_of_one_host(
+    opened: Opened, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    one_host, reference = opened("localfirst"), opened("unchanged")
+    expected, read = judge(one_host, reference), execution_trace.read
+    clocks = iter([(0, 0), (10**15, 50_000_000), (10**12, -50_000_000)])
+
+    def read_on_another_host(data: bytes, room: float) -> execution_trace.Trace:
+        trace, (uptime, error) = read(data, room), next(clocks)
+        for state in (state for each in trace.goroutines.values() for state in each):
+            state.time += uptime
+        start, end, booted = trace.start + uptime, trace.end + uptime, trace.booted - uptime + error
+        return dataclasses.replace(trace, start=start, end=end, booted=booted)
+
+    monkeypatch.setattr(execution_trace, "read", read_on_another_host)
+    verdict = judge(Bundle.open(one_host.root, Budget(seconds=float("inf"))), reference)
+    assert verdict["findings"][0]["function"] == expected["findings"][0]["function"]
+    assert verdict["critical_path"]["journeys"][0]["unknown_share"] < 0.1
+    assert 0 < (verdict["critical_path"]["clock_uncertainty"] or 0) < 0.0001
+    screens.assert_as_read("traces-three-hosts", screen.verdict_rows(verdict))
+
+
+def test_traffic_without_the_known_handler_is_an_unrecognized_version(
+    folder: Path, opened: Opened, run_with: Opened, tmp_path: Path
+) -> None:
+    data = (folder / "unchanged/node1.trace").read_bytes()
+    (tmp_path / "node1.trace").write_bytes(data.replace(b"OnSendBatch", b"OnSendGroup"))
+    for name, bundle in (("alone", opened(tmp_path)), ("in-a-run", run_with(str(tmp_path)))):
+        verdict = judge(bundle)
+        assert verdict["critical_path"]["version_recognized"] is False
+        screens.assert_as_read(f"traces-unrecognized-{name}", screen.verdict_rows(verdict))
+
+
 def test_a_mended_defect_is_a_gain(opened: Opened) -> None:
     verdict = judge(opened("unchanged"), opened("commitlinger"))
     assert not verdict["findings"]
@@ -84,7 +118,7 @@ def test_paths_cross_the_nodes_and_add_up(opened: Opened) -> None:
     sends, deliveries = verdict["critical_path"]["journeys"]
     files = bundle.root.glob("traces/*")
     followed, _ = critical_path.follow(
-        {f.stem: execution_trace.read(f.read_bytes()) for f in files}
+        timelines.connected({f.stem: execution_trace.read(f.read_bytes()) for f in files})
     )
     for journey in (sends, deliveries):
         paths = followed[journey["journey"]]
@@ -106,6 +140,7 @@ def test_the_command_draws_both_sides_and_links_each_piece(folder: Path, tmp_pat
     assert html.count('title="node2"') == 8
     links = set(re.findall(r'href="#(path-[\w-]+)"', html))
     assert len(links) > 10
+    assert html.count(">other functions<") == 2, "one row for sends, and one for deliveries"
     assert links <= set(re.findall(r'<tr id="([\w-]+)"', html))
     schemas.validate("verdict", json.loads((tmp_path / "verdict.json").read_text()))
 

@@ -11,9 +11,10 @@ import msgspec
 from msgspec import Meta
 from msgspec.structs import replace
 
-from wktriage.bundle import layout
+from wktriage.bundle import clocks, layout
 from wktriage.bundle.bundle import Bundle
-from wktriage.profiles import critical_path, execution_trace, path_costs
+from wktriage.core import versions
+from wktriage.profiles import clock_alignment, critical_path, execution_trace, path_costs, timelines
 from wktriage.profiles.critical_path import Journey
 from wktriage.profiles.execution_trace import Trace, UnreadableTraceError
 from wktriage.profiles.path_costs import PathCosts
@@ -26,6 +27,10 @@ class Traced(msgspec.Struct, frozen=True):
     """What the traces of a bundle show. ``files`` are those that were read, by their node.
 
     ``unread`` has the rest of a sentence for each other node, and ``rate`` is in sends per second.
+    ``one_clock`` is true if all traces are from one host or could be aligned. After an alignment,
+    a one-way network time can be wrong by ``clock_uncertainty`` seconds. The server's version is
+    not ``recognized`` if the traces show traffic, but not the functions that mark a send.
+    ``round_trip`` is a lower bound for the slowest link between two nodes, in seconds.
     """
 
     files: Annotated[dict[str, str], Meta(max_length=NODES_CAP)]
@@ -34,6 +39,10 @@ class Traced(msgspec.Struct, frozen=True):
     rate: Annotated[float, Meta(ge=0, le=1e18)]
     one_clock: bool
     simultaneous: bool
+    clock_uncertainty: Annotated[float, Meta(ge=0, le=1e12)] | None = None
+    recognized: bool = True
+    defers_sends: bool = False
+    round_trip: Annotated[float, Meta(ge=0, le=1e12)] | None = None
 
     def without_stacks(self) -> Traced:
         """Return the part that a later run needs to compare itself with this one."""
@@ -57,7 +66,9 @@ def _traced(bundle: Bundle) -> Traced:
             traces[node], files[node] = _read(bundle, file, list(traces.values())), file
         except UnreadableTraceError as error:
             unread[node] = str(error)
-    paths, rate = critical_path.follow(traces)
+    uncertainty = clock_alignment.align(traces, _clock_errors(bundle))
+    cluster = timelines.connected(traces)
+    paths, rate = critical_path.follow(cluster)
     enough = {name: each for name, each in paths.items() if len(each) > path_costs.LEAST_SLOWEST}
     pairs = list(combinations(traces.values(), 2))
     return Traced(
@@ -67,7 +78,24 @@ def _traced(bundle: Bundle) -> Traced:
         rate,
         one_clock=all(one.shares_clock(other) for one, other in pairs),
         simultaneous=all(one.overlaps(other) for one, other in pairs if one.shares_clock(other)),
+        clock_uncertainty=None if uncertainty is None else uncertainty / 1e9,
+        recognized=not critical_path.is_unrecognized(traces.values()),
+        defers_sends=any(t.stacks_in(*versions.DEFERRED_SEND_HANDLERS) for t in traces.values()),
+        round_trip=timelines.least_round_trip(cluster) / 1e9,
     )
+
+
+def _clock_errors(bundle: Bundle) -> dict[str, int]:
+    """Return the nanoseconds by which each node's wall clock was ahead, if clocks.json says so."""
+    try:
+        hosts = msgspec.convert(bundle.read_json("clocks.json"), clocks.Clocks)["hosts"]
+        # The traces are taken at the end of a run, so the later reading is closer to them.
+        ahead = {
+            h["host"]: round(1e9 * clocks.correction(h["after"] or h["before"])) for h in hosts
+        }
+    except (ValueError, OverflowError, msgspec.ValidationError):
+        return {}
+    return {node.name: ahead.get(node.host or "", 0) for node in bundle.topology.nodes}
 
 
 def _read(bundle: Bundle, file: str, earlier: Sequence[Trace]) -> Trace:

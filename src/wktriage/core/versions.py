@@ -236,6 +236,17 @@ class Detected(Declared, frozen=True):
 
 # -- Functions in execution traces ----------------------------------------------------------------
 
+# Each entry is the end of a function's full name. After a rename, add the new name to its tuple.
+SEND_HANDLERS = ("gateway.(*Handler).OnSendBatch",)
+"""The gateway's handlers that wait until a message is stored, and then acknowledge it."""
+
+DEFERRED_SEND_HANDLERS = (".OnSendBatchDeferred",)  # beta.22
+"""The gateway's handlers that pass a message to a worker, which acknowledges it later."""
+
+ACK_WRITERS = (".writeSendack",)
+MESSAGE_STORES = (".AppendBatch",)
+DELIVERY_HANDLERS = ("delivery.(*Runtime).runPlan",)
+
 
 # -- Reports of WuKongIM's gate -------------------------------------------------------------------
 

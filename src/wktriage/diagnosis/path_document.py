@@ -59,9 +59,16 @@ class JourneyPath(TypedDict):
 class CriticalPath(TypedDict):
     """What execution traces show, and in sentences what they don't.
 
-    Its paths cover the run if they account for the latency in the measured window.
+    Its paths cover the run if they account for the latency in the measured window. The
+    server's version is not recognized if the traces show traffic without the known functions.
+    If traces of different hosts were aligned, a one-way network time can be wrong by
+    clock_uncertainty. If sends and a link between nodes became slower, slower_network has a send's
+    network time before and now.
     """
 
     journeys: list[JourneyPath]
     covers_run: NotRequired[bool]
+    version_recognized: NotRequired[bool]
+    clock_uncertainty: NotRequired[float | None]
+    slower_network: NotRequired[list[float] | None]
     unknown: list[str]

@@ -31,6 +31,7 @@ import math
 from collections import defaultdict
 from collections.abc import Container, Iterable, Iterator, Sequence
 from itertools import islice, pairwise
+from statistics import median
 from typing import NamedTuple
 
 from wktriage.profiles.consumers import DOMINANT_SHARE
@@ -191,7 +192,10 @@ class ProfileDiff:
         # Bonferroni, for both directions.
         self._needed_evidence = math.log(2 * max(1, len(self._stacks)) / ALPHA)
         self._unexplained = set(range(len(self._costs)))
-        self._ratio, self._total = self._usual_ratio(), sum(cost.value for cost in now.costs)
+        self._ratio, self._total = (
+            self._usual_ratio(self._unexplained),
+            sum(cost.value for cost in now.costs),
+        )
         found = list(islice(self._search(), MAX_CHANGES))
         self.changes = sorted((self._change(*each) for each in found), key=lambda c: -c.evidence)
 
@@ -211,14 +215,16 @@ class ProfileDiff:
             if not queue:
                 return
             first = queue.pop(0)
+            ratio, self._ratio = self._ratio, self._ratio_without(first)
             if self._only_moved(first):
+                self._ratio = ratio
                 continue
             key = self._entry(self._deepest(first))
             stacks = self._unexplained_stacks(key)
             if self._persists(stacks):
                 yield key, stacks
             self._unexplained -= stacks
-            ratio, self._ratio = self._ratio, self._usual_ratio()
+            self._ratio = self._usual_ratio(self._unexplained)
             drifted = abs(self._ratio / ratio - 1) > SMALL_CHANGE_SHARE
             queue = self._candidates(self._stacks if drifted else [first, *queue])
 
@@ -333,14 +339,24 @@ class ProfileDiff:
         sign = math.copysign(1, self._excess(stacks))
         return self._costs[max(by_path.values(), key=lambda path: sign * self._excess(path))[-1]]
 
-    def _usual_ratio(self) -> float:
+    def _usual_ratio(self, stacks: set[int]) -> float:
         """Return by what the values of an unchanged function are multiplied in the later run.
 
-        It is the ratio of all costs that no change explains yet, kept within the tolerated drift.
+        It is the ratio of the costs of these stacks, kept within the tolerated drift.
         """
         same, drift = self._before.scale / self._now.scale, self._tolerance.drift
-        before, now, _ = self._sums(self._unexplained)
+        before, now, _ = self._sums(stacks)
         return min(max(now / before, same / drift), same * drift) if before else same
+
+    def _ratio_without(self, key: Key) -> float:
+        """Return the usual ratio without a function, if the function itself caused the drift.
+
+        A large regression raises the total. All other functions would then seem to have become
+        cheaper by the same amount, as if their cost had only moved.
+        """
+        same = self._before.scale / self._now.scale
+        others = self._usual_ratio(self._unexplained - self._stacks[key])
+        return median((same, others, self._ratio))
 
     def _evidence(self, stacks: Iterable[int]) -> float:
         """Return how significant the change of these stacks is, as -ln of a p-value.

@@ -22,19 +22,23 @@ Handing work to a goroutine that is awake leaves no event, so the walk can stray
 other work. To notice that, each wait for a result is explained on its own, and the explanation must
 lead back to the goroutine that waits, or to one that it is known to hand work to. What does not is
 unknown, and the walk resumes where that wait began. So a wrong turn costs one wait, not the path.
+
+Newer servers defer a send: the gateway's handler passes it to a worker and returns, and the worker
+writes the acknowledgement. The path then consists of the *turns* of both goroutines.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections import Counter
-from collections.abc import Container, Iterator, Mapping, Sequence
+from collections import Counter, defaultdict
+from collections.abc import Collection, Container, Iterator, Sequence
 from dataclasses import dataclass, field
-from typing import Literal, NamedTuple
+from typing import Literal, NamedTuple, get_args
 
+from wktriage.core import versions
 from wktriage.profiles.execution_trace import CREATED, FOUND, Trace
 from wktriage.profiles.stacks import Frames
-from wktriage.profiles.timelines import Goroutine, TracedNode, connected, is_timeout
+from wktriage.profiles.timelines import DISK_SYNCS, Goroutine, TracedNode, is_timeout
 
 Journey = Literal["send", "delivery"]
 PieceKind = Literal["timer", "lock", "queue", "disk", "network", "cpu", "runnable", "unknown"]
@@ -42,12 +46,12 @@ Ending = Literal["arrived", "tick", "link", "lost"]
 """Why a walk stopped: at its goal, at a timer that started the work, at a connection whose other
 end is unknown, or because the trace shows no more."""
 
-HANDLERS: Mapping[Journey, str] = {
-    "send": "gateway.(*Handler).OnSendBatch",
-    "delivery": "delivery.(*Runtime).runPlan",
-}
-ANSWERS, STORES = ".writeSendack", ".AppendBatch"
-"""All that is known of WuKongIM: the functions that handle, acknowledge and store a message."""
+HANDOFFS_CAP = 4
+"""The most handoffs between the gateway's handler and the goroutine that acknowledges a send."""
+
+BUSY_SYNCS = 20
+"""Traces with this many disk syncs have messages in them. Each message is synced on each replica,
+whereas an idle node only stores a health report every five seconds."""
 
 MESSAGES_CAP, PIECES_CAP, NESTING_CAP, WORK_CAP = 1000, 2000, 12, 2_000_000
 """Most messages of a journey that are followed, pieces of one walk, waits within waits, and pieces
@@ -75,10 +79,12 @@ class MessagePath(NamedTuple):
     """The ``pieces`` of a message's time in their order, without gaps or overlaps.
 
     ``steps`` are its waits for a timer, a sync or a result; that for a result contains others.
+    The times of two paths can only be compared if they have the same number as their ``clock``.
     """
 
     pieces: Sequence[Piece]
     steps: Sequence[Piece]
+    clock: int = 0
 
     @property
     def duration(self) -> int:
@@ -291,12 +297,14 @@ def _to_waker(walk: _Walk, index: int) -> Ending | None:
         wait.reason == FOUND and goroutine.is_reader and not woken.waker
     ):
         peer = goroutine.peer
-        written = bisect_left(peer.written, woken.time) if peer else 0
+        delay = goroutine.node.delays[peer.node] if peer else 0
+        written = bisect_left(peer.written, woken.time - delay) if peer else 0
         if not peer or not written:
             return "link"
         write = peer.index_at(peer.written[written - 1] + 1)
-        # A write that was over before the reader last looked is not what woke it.
-        looked = goroutine.transitions[max(0, index - 2)].time
+        # A write that had arrived before the reader last looked, even at twice the link's least
+        # delay, is not what woke it.
+        looked = goroutine.transitions[max(0, index - 2)].time - 2 * delay
         if any(over.time < looked for over in peer.transitions[write + 1 : write + 2]):
             return "link"
         walk.back_to(peer.written[written - 1], "network")
@@ -350,16 +358,25 @@ def _salvage(walk: _Walk, ending: Ending, waiter: Goroutine, stack: int, began: 
 
 
 class _Turn(NamedTuple):
-    """The time in which a goroutine handled a message, or a batch of one client's messages."""
+    """The time in which a goroutine handled a message, or a batch of one client's messages.
+
+    ``stack`` is where the goroutine was at the ``end``.
+    """
 
     goroutine: Goroutine
     start: int
     end: int
+    stack: int
+
+
+_Message = Sequence[_Turn]
+"""The consecutive turns of one message, the latest first."""
 
 
 def _turns(node: TracedNode, journey: Journey) -> Iterator[_Turn]:
-    """Yield the span of each send or delivery that a goroutine of this node handled."""
-    inside, answers = node.stacks_in(HANDLERS[journey]), node.stacks_in(ANSWERS)
+    """Yield each send or delivery that one goroutine of this node handled from start to end."""
+    handlers = versions.SEND_HANDLERS if journey == "send" else versions.DELIVERY_HANDLERS
+    inside, answers = node.trace.stacks_in(*handlers), node.trace.stacks_in(*versions.ACK_WRITERS)
     for goroutine in node.goroutines.values() if inside else ():
         entered, previous = None, node.trace.start
         for state in goroutine.transitions:
@@ -371,27 +388,89 @@ def _turns(node: TracedNode, journey: Journey) -> Iterator[_Turn]:
                 if handles and state.stack not in answers and (waits or journey != "send"):
                     entered = state.time
             elif answered or state.state == "gone" or (state.stack and not handles):
-                yield _Turn(goroutine, max(previous, goroutine.busy_since(entered)), state.time)
+                start = max(previous, goroutine.busy_since(entered))
+                yield _Turn(goroutine, start, state.time, state.stack)
                 entered, previous = None, state.time
 
 
-def _covered(nodes: Sequence[TracedNode], journey: Journey) -> tuple[list[_Turn], float]:
+class _DeferredSends:
+    """Finds the sends of a node that are acknowledged after the gateway's handler has returned."""
+
+    def __init__(self, node: TracedNode) -> None:
+        self._node, trace = node, node.trace
+        self._handler = trace.stacks_in(*versions.DEFERRED_SEND_HANDLERS)
+        acks = trace.stacks_in(*versions.ACK_WRITERS) - trace.stacks_in(*versions.SEND_HANDLERS)
+        self._acks: dict[Goroutine, list[tuple[int, int]]] = defaultdict(list)
+        self._handoffs: dict[tuple[Goroutine, int], list[tuple[int, int]]] = defaultdict(list)
+        for goroutine in node.goroutines.values() if self._handler else ():
+            has_waited = True
+            for state in goroutine.transitions:
+                if waker := node.goroutines.get(state.waker):
+                    self._handoffs[waker, state.waker_stack].append((state.time, state.waker_stack))
+                elif state.stack not in acks:
+                    has_waited |= state.state == "waiting" and state.stack not in node.locks
+                elif state.state == "syscall" and has_waited:
+                    # Further acknowledgements without a wait between them are of the same batch.
+                    self._acks[goroutine].append((state.time, state.stack))
+                    has_waited = False
+        for handoffs in self._handoffs.values():
+            handoffs.sort()
+
+    def __iter__(self) -> Iterator[_Message]:
+        """Yield the sends that lead back to the handler, or all sends if most of them do not.
+
+        A worker that takes a send from a backlog leaves no event, so only its own turn is known.
+        A few such sends would make the handler's waits look shorter than they are.
+        """
+        last = [self._turn(worker, *ack) for worker, acks in self._acks.items() for ack in acks]
+        sends = list(map(self._back_to_handler, last))
+        has_backlog = 2 * sends.count(None) > len(sends)
+        for turn, send in zip(last, sends, strict=True):
+            if send or has_backlog:
+                yield send or [turn]
+
+    def _turn(self, goroutine: Goroutine, end: int, stack: int) -> _Turn:
+        """Return the turn since the goroutine was idle, or was done with its previous message."""
+        start = goroutine.busy_since(end)
+        for done in (self._acks.get(goroutine, []), self._handoffs.get((goroutine, stack), [])):
+            if earlier := bisect_left(done, (end,)):
+                start = max(start, done[earlier - 1][0])
+        return _Turn(goroutine, start, end, stack)
+
+    def _back_to_handler(self, turn: _Turn) -> _Message | None:
+        turns = [turn]
+        while turn.stack not in self._handler:
+            states = turn.goroutine.transitions
+            woken = states[min(turn.goroutine.index_at(turn.start) + 1, len(states) - 1)]
+            waker = self._node.goroutines.get(woken.waker)
+            if not waker or woken.time != turn.start or len(turns) > HANDOFFS_CAP:
+                return None
+            turns.append(turn := self._turn(waker, woken.time, woken.waker_stack))
+        return turns
+
+
+def _covered(nodes: Sequence[TracedNode], journey: Journey) -> tuple[list[_Message], float]:
     """Return the handled messages within the time that all traces cover, and their rate in 1/s."""
-    turns, rate = list[_Turn](), 0.0
+    messages, rate = list[_Message](), 0.0
     for node in nodes:
         traces = [node.trace, *(other.trace for other in nodes if other.trace.overlaps(node.trace))]
         start, end = max(t.start for t in traces), min(t.end for t in traces)
-        own = [turn for turn in _turns(node, journey) if start < turn.start < turn.end <= end]
-        turns, rate = turns + own, rate + len(own) * 1e9 / max(1, end - start)
-    return sorted(turns, key=lambda turn: turn.end + turn.goroutine.node.trace.booted), rate
+        found: list[_Message] = [[turn] for turn in _turns(node, journey)]
+        if journey == "send":
+            found.extend(_DeferredSends(node))
+        own = [turns for turns in found if start < turns[-1].start < turns[0].end <= end]
+        messages, rate = messages + own, rate + len(own) * 1e9 / max(1, end - start)
+    messages.sort(key=lambda turns: turns[0].end + turns[0].goroutine.node.trace.booted)
+    return messages, rate
 
 
-def _handled(walker: _Walker, turn: _Turn) -> _Walk:
-    last = turn.goroutine.transitions[turn.goroutine.index_at(turn.end) + 1]
-    walk = _Walk(turn.goroutine, turn.end, last.stack)
-    walker.walk(walk, turn.start)
-    walk.forget_before(turn.start)
-    walk.back_to(turn.start, "unknown")
+def _handled(walker: _Walker, message: _Message) -> _Walk:
+    walk = _Walk(message[0].goroutine, message[0].end)
+    for turn in message:
+        walk.goroutine, walk.stack = turn.goroutine, turn.stack
+        walker.walk(walk, turn.start)
+        walk.forget_before(turn.start)
+        walk.back_to(turn.start, "unknown")
     return walk
 
 
@@ -401,7 +480,7 @@ def _since_stored(walker: _Walker, nodes: Sequence[TracedNode], walks: Sequence[
     A path that leads to a periodic timer is only kept if most deliveries start from that timer.
     They are then taken to have waited for it since the node last stored a message.
     """
-    stores = {node: node.stacks_in(STORES) - node.locks for node in nodes}
+    stores = {node: node.trace.stacks_in(*versions.MESSAGE_STORES) - node.locks for node in nodes}
     stored = {
         node: sorted(
             woken.time
@@ -429,21 +508,40 @@ def _since_stored(walker: _Walker, nodes: Sequence[TracedNode], walks: Sequence[
             walk.forget_before(taken)
 
 
-def follow(traces: Mapping[str, Trace]) -> tuple[dict[Journey, list[MessagePath]], float]:
+def is_unrecognized(traces: Collection[Trace]) -> bool:
+    """Return whether traces show message traffic, but not the functions that mark a send."""
+    syncs = 0
+    for trace in traces:
+        defers = trace.stacks_in(*versions.DEFERRED_SEND_HANDLERS)
+        if trace.stacks_in(*(versions.ACK_WRITERS if defers else versions.SEND_HANDLERS)):
+            return False
+        stacks = trace.stacks_in(*DISK_SYNCS)
+        syncs += sum(state.stack in stacks for each in trace.goroutines.values() for state in each)
+    return syncs >= BUSY_SYNCS
+
+
+def follow(nodes: Sequence[TracedNode]) -> tuple[dict[Journey, list[MessagePath]], float]:
     """Return the paths of a cluster's messages in the order of time, and its sends per second.
 
     A send lasts from when a worker of the gateway gets it until its acknowledgement is written. A
     delivery lasts from when the message is stored until the nodes of all receivers have taken it.
     Of more than ``MESSAGES_CAP`` sends or deliveries, an evenly spaced sample is followed.
     """
-    nodes, walker = connected(traces), _Walker()
+    walker = _Walker()
     walks, rates = {}, {}
-    for journey in HANDLERS:
+    for journey in get_args(Journey):
         turns, rates[journey] = _covered(nodes, journey)
         walks[journey] = [_handled(walker, t) for t in turns[:: 1 + len(turns) // MESSAGES_CAP]]
     _since_stored(walker, nodes, walks["delivery"])
+    clocks = {
+        node: next(n for n, other in enumerate(nodes) if other.trace.shares_clock(node.trace))
+        for node in nodes
+    }
     paths = {
-        journey: [MessagePath(walk.pieces[::-1], walk.steps) for walk in found]
+        journey: [
+            MessagePath(walk.pieces[::-1], walk.steps, clocks[walk.goroutine.node])
+            for walk in found
+        ]
         for journey, found in walks.items()
     }
     return paths, rates["send"]

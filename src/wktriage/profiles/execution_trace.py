@@ -126,6 +126,11 @@ class Trace:
         goroutines = sum(800 + 150 * len(each) for each in self.goroutines.values())
         return goroutines + sum(map(size_of, self.stacks))
 
+    def stacks_in(self, *functions: str) -> set[int]:
+        """Return the indexes of the stacks with a function whose name ends like one of these."""
+        stacks = enumerate(self.stacks)
+        return {n for n, stack in stacks if any(f.function.endswith(functions) for f in stack)}
+
     def shares_clock(self, other: Trace) -> bool:
         """Return whether the times of two traces can be compared exactly."""
         return abs(self.booted - other.booted) <= SAME_CLOCK_NS

@@ -64,6 +64,10 @@ STALL_FACTOR, LEAST_STALLS = 3.0, 5
 """A wait stalls a message if it has most of its time, and is so many times the median latency. So
 many stalls at one place are no chance: at equal rates, all fall on one side once in 32 times."""
 
+RELEASE_NS = 50_000_000
+"""The messages that one stall held up finish at most this long after one another: five of the
+10 ms time slices of Go's scheduler."""
+
 FOLLOWED_SHARE = 0.9
 """Waits are only counted in messages of whose time this share is known, or ends at a link."""
 
@@ -197,7 +201,11 @@ class PathGroup(msgspec.Struct, frozen=True, dict=True):
     @cached_property
     def starved(self) -> float:
         """The seconds for which a message waited for a CPU. A timer may be late by as much."""
-        return sum(seconds for place, seconds in self.means.items() if place.kind == "runnable")
+        return self.seconds_of("runnable")
+
+    def seconds_of(self, *kinds: PieceKind) -> float:
+        """Return the seconds per message of these kinds of time, in all functions together."""
+        return sum(seconds for place, seconds in self.means.items() if place.kind in kinds)
 
 
 class PathCosts(msgspec.Struct, frozen=True):
@@ -325,14 +333,18 @@ def _occasions(paths: Sequence[MessagePath], times: Sequence[float]) -> int:
     """Count the separate incidents in which messages waited long at one place.
 
     ``times`` has each message's wait there; long is half of their mean or more. Messages that
-    overlap count once, since one stall of the machine holds up all that are in flight.
+    overlap and finish together count once, since one stall holds up all that are in flight.
+    Overlap alone is not enough, because independent waits also overlap if they are long. Times of
+    different clocks can't be compared, so only the clock with the most incidents counts.
     """
-    occasions, until, least = 0, -math.inf, fmean(times) / 2
-    for path, seconds in zip(paths, times, strict=True):
-        if seconds >= least:
-            occasions += not path.pieces[0].start <= until <= path.pieces[-1].end
-            until = path.pieces[-1].end
-    return occasions
+    least = fmean(times) / 2
+    held_up = (path for path, seconds in zip(paths, times, strict=True) if seconds >= least)
+    occasions, last_end = Counter[int](), dict[int, int]()
+    for path in sorted(held_up, key=lambda path: path.pieces[-1].end):
+        gap = path.pieces[-1].end - last_end.get(path.clock, -math.inf)
+        occasions[path.clock] += gap > min(path.duration, RELEASE_NS)
+        last_end[path.clock] = path.pieces[-1].end
+    return max(occasions.values())
 
 
 def _stretches(path: MessagePath) -> Iterator[PathStretch]:
@@ -478,8 +490,8 @@ def _longer(before: PathGroup, now: PathGroup) -> Iterator[PathChange]:
     least = max(LEAST_SECONDS, LEAST_SHARE * now.latency.mean)
     # A busy machine makes all timers late, and keeps whoever holds a lock or serves a queue.
     lateness = _lateness(before, now)
-    slowdown = max(1.0, now.latency.mean / before.latency.mean)
-    starvation = max(0.0, now.starved - STARVED_FACTOR * before.starved)
+    slowdown = _slowdown(before, now)
+    starvation = _starvation(before, now)
     for place, seconds in now.means.items():
         if place.kind not in CHOSEN_WAITS or seconds < least:
             continue
@@ -488,9 +500,9 @@ def _longer(before: PathGroup, now: PathGroup) -> Iterator[PathChange]:
         if place.kind == "timer" and passed.mean:
             factor = max(1.0, passes.mean / passed.mean)
             others = [late for other, late in lateness.items() if other != place]
-            slack = passes.mean * (
-                TIMER_SLACK_SECONDS + DRIFT_FACTOR * max(0.0, median(others or [0.0]))
-            )
+            # Without the upper limit, two timers that both grew would excuse each other.
+            late = min(max(0.0, median(others or [0.0])), now.starved)
+            slack = passes.mean * (TIMER_SLACK_SECONDS + DRIFT_FACTOR * late)
             slack = max(slack, now.starved - before.starved)
             limit = max(DRIFT_FACTOR * factor * was.mean, factor * was.mean + slack)
         else:
@@ -503,6 +515,20 @@ def _longer(before: PathGroup, now: PathGroup) -> Iterator[PathChange]:
                 limit += starvation
         if seconds > limit and now.at(place).seconds.exceeds(was, factor) >= MIN_SIGMAS:
             yield PathChange(place, "time", was.mean, seconds, seconds - was.mean)
+
+
+def _starvation(before: PathGroup, now: PathGroup) -> float:
+    """Return the seconds that a message waits for a CPU beyond what is usual between two runs."""
+    return max(0.0, now.starved - STARVED_FACTOR * before.starved)
+
+
+def _slowdown(before: PathGroup, now: PathGroup) -> float:
+    """Return the factor by which the work that locks and queues wait for became slower, from 1 on.
+
+    The time at locks and queues is left out. Otherwise a regression would raise its own threshold.
+    """
+    work: tuple[PieceKind, ...] = ("cpu", "runnable", "disk", "network", "timer")
+    return max(1.0, now.seconds_of(*work) / max(before.seconds_of(*work), LEAST_SECONDS))
 
 
 def _lateness(before: PathGroup, now: PathGroup) -> dict[PathPlace, float]:
@@ -543,9 +569,11 @@ def _is_only_late(place: PathPlace, seconds: float, typical: PathGroup) -> bool:
 
 
 def _longer_tail(before: PathCosts, now: PathCosts) -> Iterator[PathChange]:
+    # On a starved host, the slowest messages run into timeouts without any change of the code.
+    least = STARVED_FACTOR * _starvation(before.typical, now.typical)
     for wait in tail_only(now):
         was = before.slowest.at(wait.place).seconds.mean
-        if wait.now > TAIL_FACTOR * was:
+        if wait.now > max(least, TAIL_FACTOR * was):
             yield wait._replace(before=was, seconds=wait.now - was)
     # Still slower messages, such as the first of a channel, can crowd a backoff out of the slowest.
     earlier = {cost.place: cost.occasions for cost in before.stalls}

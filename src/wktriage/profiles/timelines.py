@@ -14,8 +14,17 @@ from functools import cached_property
 from itertools import pairwise
 from operator import attrgetter
 
+from wktriage.profiles.clock_alignment import (
+    BIN_NS,
+    SOCKET_WRITES,
+    Traffic,
+    find_link,
+    transit_time,
+)
 from wktriage.profiles.execution_trace import Trace, Transition
 from wktriage.profiles.stacks import Frames
+
+DISK_SYNCS = (".Fdatasync", ".Fsync")
 
 IDLE_SHARE = 0.1
 """A goroutine waits for work at a line that has at least this share of its waiting time."""
@@ -24,11 +33,17 @@ HOP_NS, HOP_CANDIDATES, LEAST_AGREEMENT = 100_000_000, 24, 0.5
 """To find the two ends of a connection: the longest time from a write to the reader's wake-up, the
 most writes that are tried for one, and the share of both that must fit."""
 
+JITTER_SHARE, MIN_JITTER_NS, MAX_JITTER_NS = 0.25, 100_000, 1_000_000
+"""A packet may beat its link's measured transit time by this share, within these limits."""
+
 _TIME = attrgetter("time")
 
 
 class TracedNode:
-    """The trace of one process. Stacks are given by their index in it."""
+    """The trace of one process. Stacks are given by their index in it.
+
+    ``delays`` has the least nanoseconds that a packet from each other node takes to this one.
+    """
 
     def __init__(self, name: str, trace: Trace) -> None:
         self.name, self.trace = name, trace
@@ -36,23 +51,19 @@ class TracedNode:
         # Stacks that differ only in Go's or a library's frames are the same call site.
         first: dict[Frames, int] = {}
         self.site = [first.setdefault(own, index) for index, own in enumerate(self.own)]
-        self.locks = self.stacks_in("Mutex).Lock", "Mutex).RLock")
-        self.pollers = self.stacks_in(".EpollWait", ".epollWait", ".Kevent")
-        self.syncs = self.stacks_in(".Fdatasync", ".Fsync")
-        self.files = self.syncs | self.stacks_in("os.(*File).Write", "os.(*File).ReadAt")
-        self.writes = self.stacks_in("net.(*netFD).Write", "net.(*netFD).writeBuffers")
-        self.sockets = self.writes | self.stacks_in("net.(*netFD).Read")
+        self.locks = trace.stacks_in("Mutex).Lock", "Mutex).RLock")
+        self.pollers = trace.stacks_in(".EpollWait", ".epollWait", ".Kevent")
+        self.syncs = trace.stacks_in(*DISK_SYNCS)
+        self.files = self.syncs | trace.stacks_in("os.(*File).Write", "os.(*File).ReadAt")
+        self.writes = trace.stacks_in(*SOCKET_WRITES)
+        self.sockets = self.writes | trace.stacks_in("net.(*netFD).Read")
         self.goroutines = {n: Goroutine(self, each) for n, each in trace.goroutines.items()}
+        self.delays: dict[TracedNode, int] = {}
         self.waited: Counter[int] = Counter()
         self.timed_out: Counter[int] = Counter()
         self.helpers: dict[int, set[Goroutine]] = defaultdict(set)
         for goroutine in self.goroutines.values():
             self._learn_from(goroutine)
-
-    def stacks_in(self, *functions: str) -> set[int]:
-        """Return the stacks that pass a function whose name ends like one of these."""
-        stacks = enumerate(self.trace.stacks)
-        return {n for n, stack in stacks if any(f.function.endswith(functions) for f in stack)}
 
     def _learn_from(self, goroutine: Goroutine) -> None:
         """Add up the waits by call site, and note whom a goroutine wakes before it waits there."""
@@ -146,16 +157,24 @@ def connected(traces: Mapping[str, Trace]) -> list[TracedNode]:
     woke 40 times, 38 of them just after one of a writer's 42 writes, they agree by 76 / 82.
     """
     nodes = [TracedNode(name, trace) for name, trace in traces.items()]
+    traffic = {node: Traffic.of(node.trace) for node in nodes}
     pairs = []
     for node in nodes:
-        others = (
-            other for other in nodes if other is not node and other.trace.overlaps(node.trace)
+        node.delays = {
+            other: _least_delay(traffic[other], traffic[node], len(nodes))
+            for other in nodes
+            if other is not node and other.trace.overlaps(node.trace)
+        }
+        writers = [writer for other in node.delays for writer in other.goroutines.values()]
+        writes = sorted(
+            (time + node.delays[writer.node], number)
+            for number, writer in enumerate(writers)
+            for time in writer.written
         )
-        writers = [writer for other in others for writer in other.goroutines.values()]
-        writes = sorted((time, n) for n, writer in enumerate(writers) for time in writer.written)
+        jitter = min(max(node.delays.values(), default=0), 2 * MAX_JITTER_NS)
         for reader in node.goroutines.values():
             waits = [pair for pair in reader.waits() if pair[0].reason == "network"]
-            for number, votes in _votes(waits, writes).most_common(HOP_CANDIDATES):
+            for number, votes in _votes(waits, writes, jitter).most_common(HOP_CANDIDATES):
                 agreement = 2 * votes / (len(waits) + len(writers[number].written))
                 if agreement >= LEAST_AGREEMENT:
                     pairs.append((agreement, reader, writers[number]))
@@ -167,13 +186,31 @@ def connected(traces: Mapping[str, Trace]) -> list[TracedNode]:
     return nodes
 
 
+def _least_delay(sender: Traffic, receiver: Traffic, nodes: int) -> int:
+    link = find_link(sender, receiver, range(-BIN_NS, HOP_NS), nodes)
+    transit = transit_time(link) if link else 0
+    return max(0, transit - min(max(MIN_JITTER_NS, round(JITTER_SHARE * transit)), MAX_JITTER_NS))
+
+
+def least_round_trip(nodes: Sequence[TracedNode]) -> int:
+    """Return the nanoseconds that even the fastest round trip takes on the slowest link.
+
+    Unlike the mean network time, this does not grow when busy nodes are late to read.
+    """
+    trips = (delay + other.delays[node] for node in nodes for other, delay in node.delays.items())
+    return max(trips, default=0)
+
+
 def _votes(
-    waits: Sequence[tuple[Transition, Transition]], writes: Sequence[tuple[int, int]]
+    waits: Sequence[tuple[Transition, Transition]], writes: Sequence[tuple[int, int]], jitter: int
 ) -> Counter[int]:
-    """Count for each writer how many of a reader's waits it may have ended."""
+    """Count for each writer how many of a reader's waits it may have ended.
+
+    ``writes`` has the earliest arrival of each write, which can be late by ``jitter`` nanoseconds.
+    """
     votes: Counter[int] = Counter()
     for wait, woken in waits:
         last = bisect_left(writes, (woken.time,))
-        first = bisect_left(writes, (max(wait.time, woken.time - HOP_NS),))
+        first = bisect_left(writes, (max(wait.time - jitter, woken.time - HOP_NS),))
         votes.update({writer for _, writer in writes[max(first, last - HOP_CANDIDATES) : last]})
     return votes

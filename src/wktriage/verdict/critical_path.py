@@ -31,6 +31,9 @@ def document(paths: TracedPair, signals: SignalSet) -> CriticalPath:
     return {
         "journeys": [_journey(paths, journey) for journey in paths.now.costs],
         "covers_run": covered,
+        "version_recognized": paths.now.recognized,
+        "clock_uncertainty": paths.now.clock_uncertainty,
+        "slower_network": list(paths.slower_network or ()) or None,
         "unknown": [*unknowns(paths), *partly],
     }
 

@@ -6,13 +6,15 @@ from collections import Counter, defaultdict
 
 import pytest
 
-from wktriage.profiles.critical_path import HANDLERS, Journey, follow
+from wktriage.core import versions
+from wktriage.profiles.critical_path import Journey, follow
 from wktriage.profiles.execution_trace import CREATED, Trace, Transition
 from wktriage.profiles.stacks import Frames, frame
+from wktriage.profiles.timelines import connected
 
 MS = 1_000_000
-SEND = f"main.ask main.{HANDLERS['send']}"
-DELIVER = f"main.push main.{HANDLERS['delivery']}"
+SEND = f"main.ask main.{versions.SEND_HANDLERS[0]}"
+DELIVER = f"main.push main.{versions.DELIVERY_HANDLERS[0]}"
 HANDLER, HELPER, THIRD, GATEWAY = 1, 2, 3, 4
 
 
@@ -49,7 +51,7 @@ class Process:
 
 def waits(*nodes: Process, journey: Journey = "send") -> dict[str, float]:
     """Return the one message's time that is not on a CPU."""
-    (path,) = follow({str(n): node.trace() for n, node in enumerate(nodes)})[0][journey]
+    (path,) = follow(connected({str(n): node.trace() for n, node in enumerate(nodes)}))[0][journey]
     assert sum(piece.end - piece.start for piece in path.pieces) == path.duration
     found: Counter[str] = Counter()
     for piece in (piece for piece in path.pieces if piece.kind != "cpu"):
@@ -158,3 +160,46 @@ def test_a_delivery_begins_when_its_message_is_stored(polled: bool) -> None:
     node.wait(*((THIRD, 0) if polled else (HELPER, 3)), 9, "main.flush")
     node.wait(HANDLER, 12, 14, DELIVER)
     assert waits(node, journey="delivery") == {"timer flush": 6, "timer push": 2}
+
+
+DEFERRED = "main/gateway.(*deferredHandler).OnSendBatchDeferred"
+ACK = f"main.writeSendack {DEFERRED}.func1.1 main.run"
+
+
+def deferring() -> Process:
+    """The handler checks a send and signals an idle worker, which stores it."""
+    node = Process()
+    node.wait(HANDLER, 12, 16, f"main.check {DEFERRED}")
+    node.wait(HELPER, 0, 18, "sync.(*Cond).Wait main.run", by=HANDLER)
+    node.goroutines[HELPER][1].waker_stack = node.stack(f"main.Submit {DEFERRED}")
+    node.wait(HELPER, 20, 45, "main.store main.run")
+    return node
+
+
+def test_a_deferred_send_is_followed_from_its_acknowledgement_to_the_handler() -> None:
+    node = deferring()
+    node.wait(HANDLER, 19, 25, "main.afterwards")
+    node.call(HELPER, 46, 47, ACK)
+    node.call(HELPER, 48, 49, ACK)
+    assert waits(node) == {"timer check": 4, "timer store": 25}
+
+
+def test_a_deferred_send_may_be_acknowledged_by_a_third_goroutine() -> None:
+    node = deferring()
+    node.wait(THIRD, 0, 46, "main.run", by=HELPER)
+    node.call(THIRD, 47, 48, ACK)
+    assert waits(node) == {"timer check": 4, "timer store": 25}
+
+
+@pytest.mark.parametrize(("backlog", "latencies"), [(1, [36]), (2, [36, 10, 10])])
+def test_a_send_from_a_backlog_does_not_inherit_the_previous_path(
+    backlog: int, latencies: list[int]
+) -> None:
+    node = deferring()
+    node.call(HELPER, 46, 47, ACK)
+    for start in range(50, 50 + 10 * backlog, 10):
+        node.wait(HELPER, start, start + 5, "main.store main.run")
+        node.call(HELPER, start + 6, start + 7, ACK)
+    assert [
+        path.duration // MS for path in follow(connected({"": node.trace()}))[0]["send"]
+    ] == latencies

@@ -13,7 +13,8 @@ import pytest
 
 from wktriage.bundle import redaction
 from wktriage.bundle.pseudonyms import Pseudonyms
-from wktriage.profiles import critical_path, execution_trace
+from wktriage.core import versions
+from wktriage.profiles import critical_path, execution_trace, timelines
 from wktriage.profiles.execution_trace import CREATED, FOUND, UnreadableTraceError, read
 
 FIXTURES = Path(__file__).parents[2] / "fixtures/go-trace"
@@ -100,15 +101,16 @@ def test_a_hostile_batch_is_damage(batch: bytes) -> None:
 
 
 def test_random_damage_never_crashes_reader_or_walk(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(
-        critical_path, "HANDLERS", dict.fromkeys(("send", "delivery"), "work.func1")
-    )
+    for handlers in ("SEND_HANDLERS", "DEFERRED_SEND_HANDLERS", "DELIVERY_HANDLERS"):
+        monkeypatch.setattr(versions, handlers, ("work.func1",))
     whole, chance, followed = fixture(), random.Random(1), 0
     for _ in range(200):
         data = bytearray(whole)
         data[chance.randrange(16, len(data))] = chance.randrange(256)
         with suppress(UnreadableTraceError):
-            followed += bool(critical_path.follow({"node": read(bytes(data))})[0]["send"])
+            followed += bool(
+                critical_path.follow(timelines.connected({"node": read(bytes(data))}))[0]["send"]
+            )
     assert 0 < followed < 200
 
 

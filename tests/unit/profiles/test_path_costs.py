@@ -7,7 +7,10 @@ import time
 from collections.abc import Callable
 
 import pytest
+from msgspec.structs import replace
 
+from wktriage.bundle.message_paths import Traced
+from wktriage.diagnosis.findings.traced import TracedPair
 from wktriage.profiles.critical_path import MessagePath, Piece, PieceKind
 from wktriage.profiles.path_costs import (
     PathCosts,
@@ -25,15 +28,17 @@ REST: Waits = [("timer", "write", 1), ("cpu", "encode", 2), ("runnable", "encode
 USUAL = COMMIT + REST
 
 
-def costs(waits_of: Callable[[int], Waits]) -> PathCosts:
+def costs(waits_of: Callable[[int], Waits], hosts: int = 1) -> PathCosts:
     """Return 200 messages, 10 ms apart, each with its milliseconds and some scatter."""
     chance, paths = random.Random(1), []
     for number in range(200):
-        time, pieces = number * 10**7, []
+        clock = number % hosts
+        time, pieces = clock * 10**12 + number * 10**7, []
         for kind, function, milliseconds in waits_of(number):
             start, time = time, time + round(milliseconds * 1e6 * chance.uniform(0.8, 1.2))
-            pieces.append(Piece(start, time, kind, "node", (frame(function, "a.go", 1),)))
-        paths.append(MessagePath(pieces, [p for p in pieces if p.kind in ("timer", "disk")]))
+            frames = (frame(function, "a.go", 1),)
+            pieces.append(Piece(start, time, kind, "node", frames, at_link=function == "link"))
+        paths.append(MessagePath(pieces, [p for p in pieces if p.kind in ("timer", "disk")], clock))
     return added_up(paths)
 
 
@@ -76,6 +81,28 @@ def test_only_a_change_of_the_code_names_a_function(case: str) -> None:
     waits_of, expected = CASES[case]
     changes = grown(costs(lambda _: USUAL), costs(waits_of))
     assert {f"{change.place.function} {change.measure}" for change in changes} == expected
+
+
+def test_one_stall_counts_once_on_hosts_with_different_clocks() -> None:
+    assert not grown(costs(lambda _: USUAL, hosts=3), costs(CASES["one stall"][0], hosts=3))
+
+
+def test_a_slower_link_is_network_time_but_a_slower_machine_is_not() -> None:
+    def traced(network: float, machine: float = 1) -> Traced:
+        waits: Waits = [*USUAL, ("network", "read", network)]
+        sends = costs(lambda _: [(kind, at, machine * ms) for kind, at, ms in waits])
+        return Traced(
+            {},
+            {},
+            {"send": sends},
+            100,
+            one_clock=True,
+            simultaneous=True,
+            round_trip=network / 4000,
+        )
+
+    assert TracedPair(traced(9), traced(1)).slower_network == pytest.approx((0.001, 0.009), rel=0.1)
+    assert TracedPair(traced(1, machine=2), traced(1)).slower_network is None
 
 
 def test_the_few_messages_that_could_be_followed_are_no_reference_for_counts() -> None:
@@ -124,6 +151,15 @@ def test_the_function_that_puts_calls_in_a_row_is_named(
 ) -> None:
     found = grown(requests("check", lambda _: 2), requests(caller, count_of))
     assert [change.place.function for change in found][:1] == expected
+
+
+def test_requests_that_a_deferred_send_splits_over_goroutines_are_no_change() -> None:
+    joined = requests("send", lambda _: 2)
+    split = replace(joined, typical=replace(joined.typical, in_a_row=[]))
+    now = Traced({}, {}, {"send": joined}, 100, one_clock=True, simultaneous=True)
+    before = replace(now, costs={"send": split})
+    assert TracedPair(now, before).grown
+    assert not TracedPair(now, replace(before, defers_sends=True)).grown
 
 
 def test_a_function_of_a_renamed_package_is_compared_with_itself() -> None:

@@ -17,19 +17,18 @@ For example, at 100 messages a second, a send takes 250 ms:
 of a send. From 30 % on, a wait can be the cause. That *proof* is firm for a sleep or a deadlock,
 which no slow machine produces, and weak for waits that a slow disk or host would prolong, too.
 
-Stacks don't say who waits for whom. That is guessed from line numbers, function names and the other
-profiles; ``profiles/waiting.py`` drops idle workers and finds the holders of locks. If execution
-traces cover the run, its critical path is exact, and only what that can't show is reported here.
+Stacks don't say who waits for whom. That is inferred from line numbers and the sizes of the groups;
+``profiles/waiting.py`` drops idle workers and finds the holders of locks. If execution traces cover
+the run, its critical path is exact, and only what that can't show is reported here.
 """
 
 from __future__ import annotations
 
 import re
-from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
-from itertools import islice, pairwise, takewhile
+from itertools import islice, takewhile
 
 from wktriage.bundle import profiles
 from wktriage.diagnosis.document import Budget, Kind
@@ -38,7 +37,6 @@ from wktriage.diagnosis.findings.evidence import (
     Evidence,
     call_sites,
     cite_goroutines,
-    usage,
 )
 from wktriage.diagnosis.findings.finding import MIN_CAUSE_SHARE, Fact, Finding, Gain, Proof
 from wktriage.diagnosis.findings.ranking import LEAST_GAIN
@@ -71,10 +69,10 @@ The dump may be an excerpt, in which shares of goroutines mean little."""
 _POLLS = re.compile(r"^(?:unix|syscall)\.(?:EpollWait|Kevent)")
 
 _HANDS_OVER = re.compile(r"(?i)future|call|rpc|submit|enqueue|poll|\.(a?wait)$")
-"""How Go programmers name what hands work to another goroutine, or waits for its result."""
+"""How Go programmers name what hands work to another goroutine, or waits for its result. Without
+traces, as in a goroutine dump, such a name keeps a victim from being blamed. It never blames."""
 
 _WAIT_GROUP = "sync.(*WaitGroup).Wait"
-_TIMERS = ("time.NewTimer", "time.After", "time.NewTicker", "time.Tick", "time.(*Timer).Reset")
 
 _KINDS: dict[Activity, Kind] = {
     "lock": "lock",
@@ -238,39 +236,15 @@ class _Waits:
         ]
         last = self._unserved()
         larger = last and all(last.goroutines > site.goroutines for site in found)
-        return [last, *found] if last and larger and not self._hands_over(last) else found
-
-    def _hands_over(self, site: CallSite) -> bool:
-        """Return whether a site seems to wait for work that it gave to another goroutine.
-
-        Signs are a WaitGroup, a name such as "submit" or "future", or a call of such a function.
-        """
-        in_group = any(frame.function == _WAIT_GROUP for frame in site.frames)
-        return in_group or bool(_HANDS_OVER.search(site.frame.name)) or self._has_submitted(site)
-
-    def _has_submitted(self, site: CallSite) -> bool:
-        calls = self._calls.get(site.frame.declaration, set())
-        earlier = (callee for line, callee in calls if callee.own and line <= site.frame.line)
-        return any(_HANDS_OVER.search(callee.name) for callee in earlier)
+        return [last, *found] if last and larger and not _hands_over(last) else found
 
     def _waits_for_nobody(self, site: CallSite) -> bool:
-        """Guess whether a select or receive waits for a timer or semaphore, not for a result.
+        """Return whether a select or receive seems to wait for a timer or semaphore.
 
-        Its stack does not say. Signs are that its function creates a timer, or that it has not yet
-        handed any work to another goroutine.
+        Its stack does not say. The sign is that the goroutine has not started its real work yet.
         """
-        if any(frame.function == _WAIT_GROUP for frame in site.frames):
-            return False
-        if self._comes_before_work(site, 1):
-            return True
-        if self._has_submitted(site):
-            return False
-        calls = self._calls.get(site.frame.declaration, set())
-        timer = any(callee.function in _TIMERS for _, callee in calls)
-        step = self._comes_before_work(site, HELPER_DEPTH)
-        if _HANDS_OVER.search(site.frame.name):
-            return timer and step
-        return timer or step
+        depth = 1 if _hands_over(site) else HELPER_DEPTH
+        return not _in_wait_group(site) and self._comes_before_work(site, depth)
 
     def _comes_before_work(self, site: CallSite, depth: int) -> bool:
         """Return whether this wait is a gate that goroutines pass before their real work.
@@ -287,19 +261,6 @@ class _Waits:
             if any(frame.follows(line) for line in own for frame in path if frame.own)
         )
         return later >= STUCK_SAMPLES and site.depth > waiting.LOOP_DEPTH
-
-    @cached_property
-    def _calls(self) -> dict[str, set[tuple[int, Frame]]]:
-        """For each function with waiters: the lines at which it calls another, and that one."""
-        wanted = {site.frame.declaration for site in self.examined if site.activity == "result"}
-        calls = defaultdict(set)
-        for kind in ("cpu", "allocated_bytes"):
-            for source in usage(self.evidence.bundle)[kind].sources.values():
-                for stack in source.profile.stacks:
-                    for callee, caller in pairwise(stack.frames):
-                        if caller.own and caller.declaration in wanted:
-                            calls[caller.declaration].add((caller.line, callee))
-        return calls
 
     def _unserved(self) -> CallSite | None:
         """Return a site with more waiters than any visible work could be serving, or None.
@@ -502,6 +463,14 @@ class _Dumps(_Waits):
         series = (counts for site in waiters for counts in site.counts.values())
         totals = tuple(map(sum, zip(*series, strict=True)))
         return WaitedInDumps(waiters[0].activity, totals, max(s.minutes for s in waiters))
+
+
+def _in_wait_group(site: CallSite) -> bool:
+    return any(frame.function == _WAIT_GROUP for frame in site.frames)
+
+
+def _hands_over(site: CallSite) -> bool:
+    return _in_wait_group(site) or bool(_HANDS_OVER.search(site.frame.name))
 
 
 def _polls(site: CallSite) -> bool:

@@ -7,6 +7,8 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Literal
 
+from msgspec.structs import replace
+
 from wktriage.bundle.message_paths import Traced
 from wktriage.diagnosis.signals.plain import SLOW_S
 from wktriage.profiles import path_costs
@@ -56,12 +58,15 @@ class TracedPair:
             return "nodes"
         if not self._in_both:
             return "messages"
+        # A much slower build gets through fewer messages, and shifts the shares of their time.
+        # Neither effect may hide it.
+        slowed = any(path_costs.is_slower(*pair) for pair in self._in_both.values())
+        took_longer = any(new.mean > old.mean for old, new in self._in_both.values())
+        same_links = (now.one_clock, now.simultaneous) == (before.one_clock, before.simultaneous)
         shares = (abs(one.link_share - other.link_share) for one, other in self._in_both.values())
-        if max(shares) > LINK_SHARE_TOLERANCE:
+        if max(shares) > LINK_SHARE_TOLERANCE and not (took_longer and same_links):
             return "links"
         low, high = sorted((now.rate, before.rate))
-        # A build may be so slow that it gets through fewer messages, which must not hide it.
-        slowed = any(path_costs.is_slower(*pair) for pair in self._in_both.values())
         return "load" if high > RATE_TOLERANCE * low and not (slowed and low == now.rate) else None
 
     @property
@@ -73,6 +78,16 @@ class TracedPair:
     def slower(self) -> list[Journey]:
         """The journeys whose typical latency rose beyond its scatter."""
         return [journey for journey, pair in self.compared.items() if path_costs.is_slower(*pair)]
+
+    @property
+    def slower_network(self) -> tuple[float, float] | None:
+        """A send's network seconds before and now, if sends and a link both became slower."""
+        was = self.reference.round_trip if self.reference else None
+        if "send" not in self.slower or was is None:
+            return None
+        limit = path_costs.DRIFT_FACTOR * was + path_costs.LEAST_SECONDS
+        before, now = (side.typical.seconds_of("network") for side in self.compared["send"])
+        return (before, now) if (self.now.round_trip or 0) > limit and now > before else None
 
     @cached_property
     def grown(self) -> list[tuple[Journey, PathChange]]:
@@ -90,7 +105,11 @@ class TracedPair:
 
     @cached_property
     def _changes(self) -> dict[Journey, tuple[list[PathChange], list[PathChange]]]:
-        return {journey: path_costs.changed(*pair) for journey, pair in self.compared.items()}
+        pairs = self.compared
+        if self.reference and self.reference.defers_sends != self.now.defers_sends:
+            # Consecutive requests are only counted within a goroutine, and a deferred send has two.
+            pairs = {name: (_without_order(a), _without_order(b)) for name, (a, b) in pairs.items()}
+        return {journey: path_costs.changed(*pair) for journey, pair in pairs.items()}
 
     @cached_property
     def _in_both(self) -> dict[Journey, tuple[PathCosts, PathCosts]]:
@@ -101,6 +120,10 @@ class TracedPair:
             if journey in before
             if min(before[journey].messages, now.messages) >= path_costs.LEAST_MESSAGES
         }
+
+
+def _without_order(costs: PathCosts) -> PathCosts:
+    return replace(costs, typical=replace(costs.typical, in_a_row=[]))
 
 
 def _each_once(found: Iterable[tuple[Journey, PathChange]]) -> list[tuple[Journey, PathChange]]:

@@ -39,6 +39,7 @@ class Waterfall(NamedTuple):
     seconds: float
     axis: float
     lanes: Mapping[str, list[PathBar]]
+    clock_uncertainty: float | None
 
 
 def read(
@@ -55,7 +56,8 @@ def read(
 
 
 def _waterfalls(path: JourneyPath, now: Traced, before: Traced | None) -> Iterator[Waterfall]:
-    rows = {PathPlace(line["kind"], line["function"]): n for n, line in enumerate(path["lines"])}
+    listed = [line for line in path["lines"] if line["function"]]
+    rows = {PathPlace(line["kind"], line["function"]): n for n, line in enumerate(listed)}
     sides = [before, now] if before and path["before"] else [now]
     costs = [side.costs[path["journey"]] for side in sides]
     for slow in (False, True):
@@ -66,7 +68,7 @@ def _waterfalls(path: JourneyPath, now: Traced, before: Traced | None) -> Iterat
             lanes: dict[str, list[PathBar]] = {node: [] for node in side.files}
             for node, bar in _bars(message, axis, rows):
                 lanes.setdefault(node, []).append(bar)
-            yield Waterfall(slow, side is not now, latency, axis, lanes)
+            yield Waterfall(slow, side is not now, latency, axis, lanes, side.clock_uncertainty)
 
 
 def _bars(
@@ -82,7 +84,7 @@ def _bars(
             seconds=seconds,
             where=f"{short(place.function)}, line {line}" if place.function else "",
             label=name if PERCENT_PER_LETTER * (len(name) + 1) <= width else "",
-            row=rows.get(place, rows.get(PathPlace(place.kind, ""), 0)),
+            row=rows.get(place, len(rows)),  # The last row has all other functions.
         )
         start += seconds
         yield node, bar

@@ -44,8 +44,8 @@ def _largest_cells(path: JourneyPath) -> Iterator[list[str]]:
         return max(own["typical"] / whole["typical"], own["slowest"] / whole["slowest"] / 2)
 
     def row(name: str, times: list[PathTimes], kind: str = "") -> list[str]:
-        sums = sum(t["typical"] for t in times), sum(t["slowest"] for t in times)
-        return [name, *map(milliseconds, sums), kind]
+        total = _total(times)
+        return [name, milliseconds(total["typical"]), milliseconds(total["slowest"]), kind]
 
     yield row(f"a {path['journey']}", [path["now"]])
     waits = (line for line in path["lines"] if line["function"] and line["kind"] in CHOSEN_WAITS)
@@ -89,6 +89,33 @@ def unknown(verdict: Verdict) -> str:
     """Return what the traces don't show, unless the headline says it."""
     sentences = verdict["critical_path"]["unknown"] if "critical_path" in verdict else []
     return " ".join(text for text in sentences if text not in verdict["headline"])
+
+
+def notices(verdict: Verdict) -> list[tuple[str, str]]:
+    """Return the rows that the terminal output has even if it does not show the table."""
+    if (path := verdict.get("critical_path")) is None:
+        return []
+    if not path.get("version_recognized", True):
+        return [("unknown", say("path_unrecognized"))]
+    network = path.get("slower_network")
+    return [("network", say("path_network", seconds=network))] if network else []
+
+
+def other_functions(path: JourneyPath) -> dict[str, PathTimes | None]:
+    """Return the times ``now`` and ``before`` of all functions without a row of their own."""
+    rest = [line for line in path["lines"] if not line["function"]]
+    before = [line["before"] for line in rest if line["before"]]
+    return {
+        "now": _total([line["now"] for line in rest]),
+        "before": _total(before) if path["before"] else None,
+    }
+
+
+def _total(times: list[PathTimes]) -> PathTimes:
+    return {
+        "typical": sum(each["typical"] for each in times),
+        "slowest": sum(each["slowest"] for each in times),
+    }
 
 
 def rows(verdict: Verdict) -> list[tuple[str, str]]:

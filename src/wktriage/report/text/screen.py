@@ -124,6 +124,7 @@ def verdict_rows(
             critical_path.rows(verdict) if shows_path or _asks_where(verdict) else [],
         ),
         (0, compared if "changes" in verdict else []),
+        (0, [] if shows_path else critical_path.notices(verdict)),
         (0, [(label, text) for label, text in source if label == DIFF][:1]),
         (1, [("drift", changes.drift(verdict))]),
         (0 if healthy and not changed else 4, _first("finding", findings)),

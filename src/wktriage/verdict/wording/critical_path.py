@@ -22,10 +22,14 @@ def answer(paths: TracedPair, first: Finding | None) -> tuple[str, str]:
     if first and first.gain:
         step = "path_read_change" if first.changed else "path_shorten"
         return findings.text(first), say(step, gain=first.gain.amount)
+    if not paths.now.recognized:
+        return say("path_unrecognized"), say("path_update")
     before = paths.reference
     # A build that no longer delivers waits nowhere, which must not read like "no change".
     if not paths.now.costs or (before and (paths.mismatch or before.costs.keys() - paths.compared)):
         return next(unknowns(paths)), say("path_trace_again", reference=before)
+    if network := paths.slower_network:
+        return say("path_network", seconds=network), say("path_check_links")
     return _without_line(paths), say("path_profile")
 
 
@@ -37,7 +41,9 @@ def unknowns(paths: TracedPair) -> Iterator[str]:
             yield say("path_unread", node=node, why=why, of_reference=side is not now)
     if not now.files:
         return
-    if missing := [journey for journey in get_args(Journey) if journey not in now.costs]:
+    if not now.recognized:
+        yield say("path_unrecognized")
+    elif missing := [journey for journey in get_args(Journey) if journey not in now.costs]:
         yield say("path_no_messages", missing=missing)
     if not now.costs:
         return
@@ -52,6 +58,8 @@ def unknowns(paths: TracedPair) -> Iterator[str]:
         yield say("path_ends", one_clock=now.one_clock, simultaneous=now.simultaneous)
     elif not now.simultaneous:
         yield say("path_pooled")
+    if now.clock_uncertainty is not None:
+        yield say("path_aligned", uncertainty=now.clock_uncertainty)
 
 
 def _without_line(paths: TracedPair) -> str:

@@ -20,6 +20,9 @@ OnPath: >-
 path_slower: >-
   A {{ journey }} takes {{ now | show('s') }} instead of {{ before | show('s') }}, but no timer, lock or new step
   explains that. A busier machine looks like this, and so does code that computes more.
+path_network: >-
+  The network between the nodes is slower than in the reference. The network time of a send rose from
+  {{ seconds[0] | show('s') }} to {{ seconds[1] | show('s') }}.
 path_gain: >-
   A {{ journey }} waits {{ 'less often' if measure in ('count', 'order') else 'less' }} in {{ function }}
   than in the reference, and no function was found in which it waits more.
@@ -42,6 +45,12 @@ path_no_messages: >-
   The traces show next to no messages: take them from WuKongIM's main branch, while it is under load.
   {% else %}The traces show next to no {{ journeys[missing[0]] }}: there were none, or their handler has another name.
   {% endif %}
+path_unrecognized: >-
+  This WuKongIM version is not recognized: the traces show traffic, but not the gateway functions that handle a send.
+  The critical path of sends was not analyzed.
+path_aligned: >-
+  The hosts' clocks were aligned, so a one-way network time can be off by {{ uncertainty | show('s') }}.
+  Round trips are not affected.
 path_mismatch: >-
   The paths can't be compared:
   {% if paths.mismatch == 'nodes' %}
@@ -61,7 +70,7 @@ path_partial: >-
   The paths account for only a part of the latency in the window, so waits are estimated from samples of goroutines.
 path_ends: >-
   Paths end at links between nodes:
-  {% if not one_clock %}the traces are from hosts with different clocks.
+  {% if not one_clock %}the hosts' clocks could not be aligned. Trace all nodes at the same time, under load.
   {% elif not simultaneous %}the traces were not taken at the same time.
   {% else %}no trace has the write at the other end. Give one for each node.{% endif %}
 
@@ -74,6 +83,8 @@ path_shorten: >-
   give these traces as --reference.
 path_profile: >-
   If messages are too slow, trace again on a quiet host, and classify a CPU profile (/debug/pprof/profile), too.
+path_check_links: Measure the round-trip time between the nodes, for example with ping, while the load is running.
+path_update: Update wktriage. If the load uses the HTTP API, trace again while clients send through the gateway.
 path_trace_again: >-
   Save /debug/pprof/trace?seconds=4 from all nodes at once, under {{ 'the same' if reference }} load, and classify their
   folder.

@@ -1,0 +1,279 @@
+"""Puts the execution traces of different hosts on one clock (offline clock synchronization).
+
+A read never precedes its write, so the two directions of a connection bound the offset between two
+clocks from both sides. NTP uses the same bounds, and so does the trace synchronization of LTTng
+(Duda et al., 1987). A Go trace does not identify connections or packets, so there are two steps:
+
+1. Cross-correlate the writes of one node with the reads of another, around the offset that the
+   wall clocks suggest. A single clear peak shows which write caused which read.
+2. Choose the drift and the offset that leave the widest margin to the fastest packets of both
+   directions. That margin is the remaining uncertainty.
+
+For example, the fastest packets from A to B seem to take 32 ms, and those from B to A -28 ms. The
+clock of B is then between 28 and 32 ms ahead. It is set back by 30 ms, with an uncertainty of 2 ms.
+The round trip of 4 ms is exact, but nothing shows how it is divided between the two directions.
+
+All times are in nanoseconds.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from itertools import pairwise, product
+from statistics import fmean, median
+from typing import NamedTuple
+
+from wktriage.profiles.execution_trace import Trace
+
+SOCKET_WRITES = ("net.(*netFD).Write", "net.(*netFD).writeBuffers")
+
+SEARCH_NS = 200_000_000
+"""The largest error of the first estimate that can be corrected. An NTP daemon tolerates 128 ms."""
+
+MAX_DRIFT = 500e-6
+"""The largest relative drift of two clocks: the fastest rate at which NTP slews a clock."""
+
+BIN_NS, WIDE_BIN_NS = 500_000, 2_000_000
+"""The resolutions of the cross-correlation. On a fast link, 80 % of the readers woke within 0.5 ms
+of the write. Jitter and busy hosts flatten the peak, which then only shows in wide bins."""
+
+PEAK_BINS = 10
+"""The bins on each side of a peak that still belong to it."""
+
+PEAK_FACTOR = 2.0
+"""The peak must rise this many times higher above the background than any other. A periodic load
+has further peaks at multiples of its period."""
+
+MIN_READS, SAMPLED_READS = 8, 80
+"""The fewest reads of a usable connection, and the most that are cross-correlated."""
+
+FASTEST_SHARE = 0.1
+"""This quantile stands for a connection's fastest packets. Unlike the minimum, it tolerates a few
+reads that were matched with the wrong write."""
+
+WORK_CAP = 12_000_000
+"""The most steps of one search over all pairs of nodes. Three real nodes need a quarter of it."""
+
+
+class Traffic(NamedTuple):
+    """The sorted times of a node's ``writes`` and ``reads``, by goroutine, the busiest first."""
+
+    writes: Sequence[Sequence[int]]
+    reads: Sequence[Sequence[int]]
+
+    @classmethod
+    def of(cls, trace: Trace) -> Traffic:
+        """Collect when each goroutine began to write to a socket, or was woken by one."""
+        sockets, writes, reads = trace.stacks_in(*SOCKET_WRITES), [], []
+        for states in trace.goroutines.values():
+            writes.append([s.time for s in states if s.stack in sockets and s.state == "syscall"])
+            reads.append([end.time for wait, end in pairwise(states) if wait.reason == "network"])
+        return cls(_busiest(writes), _busiest(reads))
+
+
+def _busiest(goroutines: Iterable[list[int]]) -> list[list[int]]:
+    return sorted((times for times in goroutines if len(times) >= MIN_READS), key=len, reverse=True)
+
+
+Link = Sequence[Sequence[tuple[int, int]]]
+"""For each connection from one node to another, the times of writes and of their reads."""
+
+
+def find_link(sender: Traffic, receiver: Traffic, lags: range, nodes: int) -> Link:
+    """Match one node's writes with another's reads; empty if there is no match or more than one.
+
+    ``lags`` are the possible values of a read's time minus its write's time. The number of
+    ``nodes`` in the cluster determines this link's share of ``WORK_CAP``.
+    """
+    work = WORK_CAP // (nodes * (nodes - 1))
+    links = (_link(sender, receiver, lags[::width], work) for width in (BIN_NS, WIDE_BIN_NS))
+    return next(filter(None, links), [])
+
+
+def _link(sender: Traffic, receiver: Traffic, lags: range, work: int) -> Link:
+    """Search for a link at one resolution, which is the step of ``lags``."""
+    readers = list(_correlations(sender, receiver, lags, work))
+    # Each reader has only one writer, so at each lag only its best candidate counts.
+    best = (map(max, zip(*(c.counts for c in each), strict=True)) for each in readers)
+    peak = _only_peak(list(map(sum, zip(*best, strict=True))))
+    if peak is None:
+        return []
+    matches = [max(each, key=lambda candidate: candidate.agreement(peak)) for each in readers]
+    # The receiver also reads from other nodes. Those connections match only by chance.
+    least = 2 / 3 * max(match.agreement(peak) for match in matches)
+    lag = lags.start + (peak + 1) * lags.step
+    return [
+        match.packets(lag, 3 * lags.step) for match in matches if match.agreement(peak) > least > 0
+    ]
+
+
+def transit_time(link: Link, drift: float = 0.0, origin: int = 0) -> int:
+    """Return the time that the fastest packets of a link seem to take. The link must not be empty.
+
+    The receiver's clock is taken to gain ``drift`` seconds per second since its time ``origin``.
+    """
+    times = (
+        sorted(read - write - round(drift * (read - origin)) for write, read in connection)
+        for connection in link
+    )
+    return round(median(each[int(FASTEST_SHARE * len(each))] for each in times))
+
+
+class _Correlation(NamedTuple):
+    """How many of a reader's ``sampled`` reads follow a writer's writes, for each bin of lag."""
+
+    writes: Sequence[int]
+    reads: Sequence[int]
+    sampled: int
+    counts: Sequence[int]
+
+    def agreement(self, peak: int) -> float:
+        """Return the share of reads and writes that match in the peak's two bins, beyond chance."""
+        share = (sum(self.counts[peak : peak + 2]) - 2 * fmean(self.counts)) / self.sampled
+        return share * min(1.0, len(self.reads) / len(self.writes))
+
+    def packets(self, lag: int, tolerance: int) -> list[tuple[int, int]]:
+        """Pair the reads with the writes at about this lag. Of a burst, the first write counts."""
+        pairs = []
+        for read in self.reads:
+            first = bisect_left(self.writes, read - lag - tolerance)
+            if first < bisect_left(self.writes, read - lag + tolerance):
+                pairs.append((self.writes[first], read))
+        return pairs
+
+
+def _correlations(
+    sender: Traffic, receiver: Traffic, lags: range, work: int
+) -> Iterator[list[_Correlation]]:
+    """Yield each reader's correlations with its possible writers, until ``work`` is used up."""
+    for reads in receiver.reads:
+        sample, candidates = reads[:: 1 + len(reads) // SAMPLED_READS], []
+        work -= len(sender.writes)
+        # One read can take several writes, and the traces can differ in length.
+        for writes in (w for w in sender.writes if len(reads) / 2 <= len(w) <= 3 * len(reads)):
+            counts = [0] * (len(lags) + 1)
+            work -= len(counts)
+            for read in sample:
+                last = read - lags.start
+                near = writes[bisect_left(writes, read - lags.stop) : bisect_left(writes, last)]
+                if (work := work - 1 - len(near)) < 0:
+                    return
+                # A burst of writes counts once, or it would outweigh all other connections.
+                for number in {(last - write) // lags.step for write in near}:
+                    counts[number] += 1
+            candidates.append(_Correlation(writes, reads, len(sample), counts))
+        if work < 0:
+            return
+        if candidates:
+            yield candidates
+
+
+def _only_peak(counts: Sequence[int]) -> int | None:
+    """Return the first of the two neighbouring bins that stand out; None if that is ambiguous."""
+    heights = [one + other for one, other in pairwise(counts)]
+    if not heights:
+        return None
+    peak, background = heights.index(max(heights)), median(heights)
+    second = max(height for n, height in enumerate(heights) if abs(n - peak) > PEAK_BINS)
+    needed = max(MIN_READS, PEAK_FACTOR * (second - background))
+    return peak if heights[peak] - background >= needed else None
+
+
+class _Correction(NamedTuple):
+    """A host's clock is ``offset`` ahead at its time ``origin``, and gains ``drift`` from there."""
+
+    offset: int
+    drift: float
+    origin: int
+    uncertainty: int
+
+    def corrected(self, time: int) -> int:
+        return time - self.offset - round(self.drift * (time - self.origin))
+
+    def apply(self, trace: Trace, booted: int) -> Trace:
+        # A copy of the transitions would double the memory that the trace takes.
+        for transitions in trace.goroutines.values():
+            for transition in transitions:
+                transition.time = self.corrected(transition.time)
+        start, end = self.corrected(trace.start), self.corrected(trace.end)
+        return replace(trace, start=start, end=end, booted=booted)
+
+
+def _fit(links: Sequence[tuple[Link, Link]], origin: int) -> _Correction | None:
+    """Return the correction of a host's clock, given its inbound and outbound link to each peer.
+
+    It is None if every correction would put reads before their writes.
+    """
+    # With negated and swapped times, the host's clock is on the reading side of these links also.
+    mirrored = [[[(-read, -write) for write, read in each] for each in out] for _, out in links]
+
+    def bounds(drift: float) -> tuple[list[int], list[int]]:
+        lower = [-transit_time(link, drift, -origin) for link in mirrored]
+        return lower, [transit_time(link, drift, origin) for link, _ in links]
+
+    def margin(drift: float) -> int:
+        lower, upper = bounds(drift)
+        return min(upper) - max(lower)
+
+    # The margin falls on both sides of the true drift. Nine halvings find it to within 1 ppm.
+    drift = 0.0
+    for step in (MAX_DRIFT / 2**n for n in range(1, 10)):
+        drift = max((drift, drift - step, drift + step), key=margin)
+    lower, upper = bounds(drift)
+    if max(lower) > min(upper):
+        return None
+    offset = (max(lower) + min(upper)) // 2
+    return _Correction(offset, drift, origin, max(max(upper) - offset, offset - min(lower)))
+
+
+def align(traces: dict[str, Trace], clock_errors: Mapping[str, int]) -> int | None:
+    """Move the ``traces`` of different hosts to one clock, in place, where that is unambiguous.
+
+    ``clock_errors`` says how far a node's wall clock is known to be ahead. Afterwards,
+    ``Trace.shares_clock`` tells which traces can be compared. Returns the largest possible error of
+    a one-way network time, or None if no trace was moved.
+    """
+    hosts: dict[str, list[str]] = {}
+    for name, trace in traces.items():
+        first = next((other for other in hosts if traces[other].shares_clock(trace)), name)
+        hosts.setdefault(first, []).append(name)
+    if len(hosts) < 2:
+        return None
+    traffic = {name: Traffic.of(trace) for name, trace in traces.items()}
+
+    def correction(host: Sequence[str], group: Sequence[str]) -> _Correction | None:
+        ours, theirs = traces[host[0]], traces[group[0]]
+        known_error = clock_errors.get(host[0], 0) - clock_errors.get(group[0], 0)
+        # If the wall clocks are far off, the traces may still have been started together.
+        for estimate in (theirs.booted - ours.booted + known_error, ours.start - theirs.start):
+            pairs = ((traffic[node], traffic[peer]) for node, peer in product(host, group))
+            if links := list(_two_way_links(pairs, estimate, len(traces))):
+                return _fit(links, (ours.start + ours.end) // 2)
+        return None
+
+    groups, uncertainties = list[list[str]](), []
+    for host in hosts.values():
+        for group in groups:
+            if found := correction(host, group):
+                for name in host:
+                    traces[name] = found.apply(traces[name], traces[group[0]].booted)
+                    traffic[name] = Traffic.of(traces[name])
+                group.extend(host)
+                uncertainties.append(found.uncertainty)
+                break
+        else:
+            groups.append(host)
+    return max(uncertainties, default=None)
+
+
+def _two_way_links(
+    pairs: Iterable[tuple[Traffic, Traffic]], offset: int, nodes: int
+) -> Iterator[tuple[Link, Link]]:
+    """Yield the links in and out of each node whose clock is about ``offset`` ahead of its peer."""
+    for node, peer in pairs:
+        inbound = find_link(peer, node, range(offset - SEARCH_NS, offset + SEARCH_NS), nodes)
+        outbound = find_link(node, peer, range(-offset - SEARCH_NS, -offset + SEARCH_NS), nodes)
+        if inbound and outbound:
+            yield inbound, outbound
