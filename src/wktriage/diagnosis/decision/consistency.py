@@ -48,7 +48,7 @@ _WITNESSES_ON_NODE = (
     *permutations(("answered", "timed")),
     ("answered", "submitted"),
     ("answered", "dispatched"),
-    ("handed", "recipients"),
+    *permutations(("handed", "recipients")),
     ("handed", "processed"),
     ("processed", "handed"),
     ("written", "bound"),
