@@ -87,16 +87,13 @@ def _added_waits(
     if now.typical.latency.mean - before.typical.latency.mean < least:
         return
     gained, lost = (sum(c.seconds for c in each if c.measure == "time") for each in (grown, shrunk))
-    net = min(gained - lost, _waiting(now) - _waiting(before))
+    overall = now.typical.seconds_of(*CHOSEN_WAITS) - before.typical.seconds_of(*CHOSEN_WAITS)
+    net = min(gained - lost, overall)
     for change in grown:
         # One more step also adds CPU, disk and network time, which the sum of the waits lacks.
         added = change.seconds - lost if change.measure in path_costs.COUNTS else net
         if change.measure != "tail" and min(added, change.seconds) >= least:
             yield change.place, change.seconds
-
-
-def _waiting(costs: PathCosts) -> float:
-    return sum(s for place, s in costs.typical.means.items() if place.kind in CHOSEN_WAITS)
 
 
 def _added_stalls(
