@@ -20,7 +20,7 @@ PIP_INSTALL = $(BIN)/python -m pip install --quiet --disable-pip-version-check -
 COMPILE = $(BIN)/uv pip compile pyproject.toml --quiet --universal --python-version 3.11 \
   --generate-hashes --no-emit-index-url --no-emit-find-links --no-header --extra build
 
-.PHONY: help setup triage test test-full quick coverage mutants lint lint-ruff lint-mypy lint-imports lint-hosts lint-yaml lint-ansible lint-molecule sanity format docs samples lock wheel release clean
+.PHONY: help setup triage test test-full quick coverage mutants lint lint-ruff lint-mypy lint-imports lint-hosts lint-yaml lint-ansible lint-molecule lint-docs sanity format docs site samples lock wheel release clean
 
 help: ## Show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
@@ -50,9 +50,9 @@ coverage: $(VENV)/.dev ## Show the line coverage of src and plugins by make test
 mutants: $(VENV)/.dev ## Break the hard stops and the statistics, and check that tests notice
 	$(BIN)/python -m tools.stress.mutants
 
-lint: $(VENV)/.dev ## Run the static gates: ruff, mypy, rooms, yamllint, ansible-lint
+lint: $(VENV)/.dev ## Run the static gates: ruff, mypy, layers, yamllint, ansible-lint, MkDocs
 	@$(MAKE) --no-print-directory --keep-going --jobs=$(JOBS) --output-sync=target \
-	  lint-ansible lint-molecule lint-mypy lint-ruff lint-imports lint-hosts lint-yaml
+	  lint-ansible lint-molecule lint-mypy lint-ruff lint-imports lint-hosts lint-yaml lint-docs
 
 lint-ruff:
 	$(BIN)/ruff check .
@@ -69,6 +69,9 @@ lint-hosts: # What runs on hosts must run on their Python.
 
 lint-yaml:
 	$(BIN)/yamllint --strict .
+
+lint-docs:
+	$(BIN)/mkdocs build --strict
 
 lint-ansible:
 	PATH="$(CURDIR)/$(BIN):$$PATH" $(BIN)/ansible-lint -q --exclude molecule/
@@ -90,6 +93,9 @@ format: $(VENV)/.dev ## Put Python files into the project's form
 
 docs: $(VENV)/.dev ## Write the generated pages and examples again
 	$(BIN)/python -m tools.docs.gen_docs
+
+site: $(VENV)/.dev ## Serve the searchable documentation at http://127.0.0.1:8000
+	$(BIN)/mkdocs serve
 
 samples: $(VENV)/.dev ## Run the README's first command again, with new screenshots (needs Chromium)
 	$(BIN)/python -m tools.docs.doc_samples

@@ -24,7 +24,7 @@ build_ignore:
   - incidents
   - inventory
   - knobs
-  - measurements
+  - mkdocs.yml
   - molecule
   - pyproject.toml
   - requirements*

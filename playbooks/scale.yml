@@ -1,6 +1,6 @@
 ---
 # What grows with the size of the cluster? -e along=users, channels, members or history.
-# It sees most if the server was built with Go's coverage counters: see docs/scale.md.
+# It sees most if the server was built with Go's coverage counters: see docs/how-to/scale.md.
 - name: Scale
   hosts: wk_stack
   gather_facts: false

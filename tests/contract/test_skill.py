@@ -10,13 +10,15 @@ from pathlib import Path
 import click
 import pytest
 import yaml
+from tools.docs import gen_docs
 
 from wktriage.cli.main import group
 from wktriage.core import commands
 
 ROOT = Path(__file__).resolve().parents[2]
 SKILL = ROOT / "skills/wukongim-perf-triage/SKILL.md"
-PAGES = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", SKILL, *sorted(ROOT.glob("docs/*.md"))]
+HAND_WRITTEN = [p for p in ROOT.glob("docs/**/*.md") if gen_docs.NOTE not in p.read_text("utf-8")]
+PAGES = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", SKILL, *sorted(HAND_WRITTEN)]
 #: The checkout's own file, not ours.
 FOREIGN = "docs/development/"
 

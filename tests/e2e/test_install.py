@@ -1,4 +1,4 @@
-"""Each way of docs/install.md, with the commands of that page, a fresh clone and an empty home.
+"""Runs the commands of docs/how-to/install.md in a fresh clone with an empty home directory.
 
 Nothing is downloaded. pip and uv get wheels made from the packages of this environment. `make
 setup` checks hashes, which these don't have, so its .venv has those packages already.
@@ -35,7 +35,9 @@ pytestmark = [pytest.mark.slow, pytest.mark.full]
 
 def examples(page: str, language: str) -> list[str]:
     """Return the blocks of code in this language on a page of the documentation."""
-    return re.findall(rf"```{language}\n(.*?)```", (ROOT / "docs" / page).read_text(), re.DOTALL)
+    return re.findall(
+        rf"```{language}\n(.*?)```", (ROOT / "docs/how-to" / page).read_text(), re.DOTALL
+    )
 
 
 # One more block on the page is an error here, until it has its test.
@@ -219,7 +221,7 @@ def test_as_a_collection(clone: Path, wheels: Path, tmp_path: Path) -> None:
     (first,) = user.home.glob("runs/2*")
     assert (first / "report.html").is_file()
 
-    # The playbook of docs/automation.md, with Ansible's default callback.
+    # The playbook of docs/how-to/automation.md, with Ansible's default callback.
     (user.home / "ticket.yml").write_text(examples("automation.md", "yaml")[-1])
     (user.home / "ticket.txt.j2").write_text(examples("automation.md", "jinja")[0])
     assert user.types("ansible-playbook -i hosts.yml ticket.yml", user.home).returncode == 0

@@ -24,7 +24,7 @@ def test_filters_give_the_commands_reports_with_ones_own_template(tmp_path: Path
     given = {"runs_dir": str(bundle.parent), "report_summary_template": str(template)}
     # The play fails for this verdict, and must publish it all the same.
     call = f"answer_of('wukongim.triage.classify', report_fail_on='unhealthy', **{given})"
-    page = (ROOT / "docs/automation.md").read_text()
+    page = (ROOT / "docs/how-to/automation.md").read_text()
     example = re.findall(r"```python\n(.*?)```", page, re.DOTALL)[0]
     script = f"{example}\nimport json\nprint(json.dumps({call}))"
     done = run("python", "-c", script, PATH=f"{Path(sys.executable).parent}:{os.environ['PATH']}")

@@ -2,7 +2,7 @@
 
     python -m tools.accuracy.code_score FOLDER  # with labels.jsonl, and BUNDLE.tar.xz for each row
 
-measurements/code_score.md has its results, and says how to get those recordings from git.
+docs/measurements/code_score.md has its results, and says how to get those recordings from git.
 
 A label's ``functions`` have the defect, or were changed by its fix; a label without any must not
 accuse code. "place" is their position in ``code_locations``, "finding" that among the cause and the

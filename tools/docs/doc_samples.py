@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Updates the sample output in the README, and takes screenshots of the report.
 
-With the directory of a case of ``wktriage history``, it updates measurements/history.md instead;
-with one of ``wktriage scale``, the picture of docs/scale.md. Takes two minutes, and needs Chromium.
+Given a case directory of ``wktriage history``, the tool updates docs/measurements/history.md
+instead. Given one of ``wktriage scale``, it updates the screenshot in docs/how-to/scale.md.
+The tool takes two minutes and needs Chromium.
 """
 
 from __future__ import annotations
@@ -52,7 +53,9 @@ def replaced(page: Path, name: str, text: str) -> None:
 def history(case: Path) -> None:
     """Write the changes and revisions of a history to its page, with a screenshot."""
     text = (case / "case.md").read_text("utf-8")
-    replaced(ROOT / "measurements" / "history.md", "history", text.partition("\n")[2].strip())
+    replaced(
+        ROOT / "docs" / "measurements" / "history.md", "history", text.partition("\n")[2].strip()
+    )
     picture(case / "case.html", "history", *HISTORY)
 
 

@@ -299,7 +299,7 @@ def pages() -> dict[Path, str]:
     written[reference / "knobs.md"] = knob_page()
     written[reference / "faults.md"] = fault_page()
     written[reference / "incidents.md"] = incident_page()
-    for page in (*ROOT.glob("docs/*.md"), ROOT / "README.md"):
+    for page in (*ROOT.glob("docs/**/*.md"), ROOT / "README.md"):
         text = page.read_text(encoding="utf-8")
         if SAMPLE.search(text):
             written[page.relative_to(ROOT)] = SAMPLE.sub(with_sample, text)

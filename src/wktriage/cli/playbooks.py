@@ -117,7 +117,7 @@ _EXTRA = click.option(
     "--extra-vars",
     multiple=True,
     callback=partial(_to_ansible_args, change=extra_vars.checked),
-    help="Set a variable: key=value, a JSON mapping, or @file. docs/your-cluster.md lists them.",
+    help="Set a variable: key=value, a JSON mapping, or @file. See docs/how-to/your-cluster.md.",
 )
 _RUN_HELP = {
     "scenario": 'The scenario to run. To list the scenarios, run "wktriage scenarios".',

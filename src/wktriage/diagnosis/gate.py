@@ -15,7 +15,7 @@ _CAUSES_IN_MACHINE = frozenset(
 """Causes that show in a part of the servers, although the machine brings them about."""
 
 CHANGED_FACTOR = 1.5
-"""CPU time per message moves by up to half between runs of one build (docs/measurements.md)."""
+"""CPU time per message varies by up to half between equal runs (docs/explanation/accuracy.md)."""
 LEAST_CHANGE_S = 0.05
 """A stage that changed by less can't decide a limit of 400 ms or more."""
 _COMPARED_TIMES = (

@@ -33,7 +33,7 @@ def _one_line(value: object, cap: int, redact: Callable[[str], str]) -> str:
 
 LIKELY, POSSIBLE = 0.85, 0.5
 """Least confidence of a verdict that is called likely, and of one called possible. The results of
-the fault lab don't justify a finer scale (docs/measurements.md)."""
+the fault lab don't justify a finer scale (docs/explanation/accuracy.md)."""
 
 
 def confidence_word(confidence: float) -> str:

@@ -78,7 +78,7 @@ def tried(outcome: str | None, cause: str = "raise_concurrency") -> dict[str, An
 )
 def test_each_refusal_alone(lab: Lab, case: dict[str, Any], reason: str | None) -> None:
     assert list(refusals(lab, **case)) == ([reason] if reason else [])
-    assert not reason or f"| `{reason}` |" in (PROJECT / "docs" / "experiments.md").read_text()
+    assert not reason or f"| `{reason}` |" in (PROJECT / "docs/how-to/experiments.md").read_text()
 
 
 @pytest.mark.parametrize(

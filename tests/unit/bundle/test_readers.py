@@ -238,7 +238,7 @@ def test_a_damaged_family_is_unknown_and_the_others_are_not(damage: bytes) -> No
 
 
 def test_a_p99_needs_as_many_observations_as_the_documentation_says() -> None:
-    page = (Path(__file__).parents[3] / "docs" / "experiments.md").read_text(encoding="utf-8")
+    page = (Path(__file__).parents[3] / "docs/how-to/experiments.md").read_text(encoding="utf-8")
     (needed,) = map(int, re.findall(r"(\d+) for a p99", page))
     few, enough = (prom.Histogram(n, n, ((1.0, n), (math.inf, 0))) for n in (needed - 1, needed))
     assert few.quantile(0.99) is None

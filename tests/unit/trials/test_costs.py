@@ -139,7 +139,7 @@ def test_failed_runs(base: str, head: str, expected: str, deciding: object) -> N
 
 
 def test_real_comparisons_keep_their_answer_or_ask_for_more_pairs() -> None:
-    file = Path(__file__).parents[3] / "measurements" / "comparisons.jsonl"
+    file = Path(__file__).parents[3] / "docs" / "measurements" / "comparisons.jsonl"
     recorded = [json.loads(line) for line in file.read_text().splitlines()]
     series = [[(run(base), run(head)) for base, head in each["pairs"]] for each in recorded]
     decided = set()

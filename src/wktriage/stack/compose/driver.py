@@ -189,7 +189,7 @@ class ComposeDriver(Driver):
         return Detected.from_binary(f"the source code in {checkout}", server, generator)
 
     def place(self, request: Request, site: Site) -> dict[str, Any]:
-        """Return the variables for tasks and templates, which docs/automation.md lists.
+        """Return the variables for tasks and templates, which docs/how-to/automation.md lists.
 
         Raises UsageError if the image's server can't use the existing data.
         """

@@ -216,7 +216,7 @@ class ProcessesDriver(Driver):
         }
 
     def place(self, request: Request, site: Site) -> dict[str, Any]:
-        """Return the variables for tasks and templates, which docs/automation.md lists.
+        """Return the variables for tasks and templates, which docs/how-to/automation.md lists.
 
         By host, ``processes`` has the arguments of wk_processes, and ``copies`` the binaries to
         copy there (``src``, ``dest``). Raises UsageError if the server can't use the existing data.

@@ -40,7 +40,7 @@ Seed = Annotated[
 
 
 class Options(search.ComparisonOptions, frozen=True):
-    """What defines an experiment; docs/experiments.md explains it."""
+    """What defines an experiment; docs/how-to/experiments.md explains it."""
 
     FIXED = RECORDED - {"duration"}
 

@@ -73,7 +73,7 @@ def refusals(
     *,
     code_only: bool,
 ) -> dict[str, str]:
-    """Return all reasons to refuse an experiment, by their names in docs/experiments.md.
+    """Return all reasons to refuse an experiment, by their names in docs/how-to/experiments.md.
 
     ``treatment`` has the fingerprint inputs of the treatment. With ``code_only``, the experiment
     compares two versions of the code, so workload and configuration need not be tried first.
