@@ -18,6 +18,7 @@ from tests.support.generations import AUGUST, BETA_8, BETA_13, BETA_25, install,
 from tests.support.processfakes import DRIVER, ask, here, recorded, remote, report
 from tests.support.stackfakes import FakeDocker, asks
 from tests.support.stackfakes import docker as docker
+from tests.support.standin import serving
 
 from wktriage.core import git, topology, versions
 from wktriage.core.errors import InfraError, UsageError
@@ -113,6 +114,17 @@ def test_a_checkout_without_an_image_is_described_by_its_source(docker: FakeDock
     site = Site(docker.checkout, reports={"localhost": HostReport()})
     detected = drivers.named("compose").detect(asks(docker.checkout), site)
     assert (detected.generator.command, detected.data_format) == (("wkcli", "bench"), 1)
+
+
+def test_a_running_cluster_is_described_by_a_scrape_of_real_size(tmp_path: Path) -> None:
+    scrape = b"# padding\n" * 100_000 + b"wukongim_presence_recovery_queued_calls 0\n"
+    with serving({"/healthz": {}, "/metrics": scrape}) as node:
+        hosts = here(wk_api_urls={1: node.url})
+        request = drivers.check_request(
+            {}, driver="attach", benchmark_host=False, root=tmp_path, hosts=hosts
+        )
+        detected = drivers.named("attach").detect(request, Site(tmp_path))
+    assert detected.capabilities == {"presence_recovery": True}
 
 
 def test_a_wkcli_without_a_simulator_is_never_used(tmp_path: Path) -> None:

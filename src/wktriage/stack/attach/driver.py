@@ -13,7 +13,7 @@ from typing import Any
 
 import msgspec
 
-from wkcollect import http
+from wkcollect import http, limits
 from wkhost import wk_docker
 from wktriage.bundle.redaction import CONFIG_CAP
 from wktriage.core import private_files
@@ -131,8 +131,8 @@ class AttachDriver(Driver):
             urls = [_url(found[name], API_PORT) for name in numbers(found)]
         for url in urls:
             with suppress(http.Unanswered):
-                scrape = http.get(url, "/metrics", PROBE_SECONDS)[1].decode(errors="replace")
-                families = set(re.findall(r"^\w+", scrape, re.MULTILINE))
+                _, scrape = http.get(url, "/metrics", limits.METRICS_TIMEOUT, limits.FILE_BYTES)
+                families = set(re.findall(r"^\w+", scrape.decode(errors="replace"), re.MULTILINE))
                 present = {c.name: True for c in CAPABILITIES if c.is_present(families=families)}
                 return Detected("the metrics of the running cluster", None, None, present)
         return None
