@@ -27,6 +27,7 @@ from wktriage.plugin_support import search_steps
 from wktriage.report.cases import case_page
 from wktriage.request import code as codes
 from wktriage.request.request import MEMPROFILERATE, Request, StackHost
+from wktriage.request.verification import ClientOptions
 from wktriage.run import baseline as baselines
 from wktriage.run import reproduce
 from wktriage.run.bench import Bench
@@ -207,6 +208,7 @@ class StandIn(Bench):
             keep_stack=False,
             incident=None,
             bundle_id="x",
+            verification=ClientOptions(True, fault=values["fault"]) if "fault" in values else None,
         )
 
     def build(self, ref: str, *, counters: bool = False) -> tuple[str, bytes]:

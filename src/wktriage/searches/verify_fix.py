@@ -117,7 +117,9 @@ class VerifyFix(Search[Options]):
         # smoke-default comes first, since it is the baseline of the others.
         planned = {name: {**shared, "scenario": name} for name in ALWAYS}
         if growth is None:
-            planned[case.verdict["scenario"]["name"]] = target
+            name = case.verdict["scenario"]["name"]
+            # A run with a fault tolerates errors, so it cannot replace the run without one.
+            planned[f"{name}+{target['fault']}" if "fault" in target else name] = target
         for position, (scenario, values) in enumerate(planned.items(), 1):
             runs = case.document.series(_series(fix, scenario)).runs
             if not runs:

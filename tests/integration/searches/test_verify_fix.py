@@ -264,3 +264,15 @@ def test_a_function_of_a_healthy_run_is_made_cheaper_and_recorded(
     }
     assert lab.play("verify-fix", **repository.asked(case=lab.case().id))["outcome"] == outcome
     assert "send.go:488" in finding.section_of(lab.case())
+
+
+def test_a_target_with_a_fault_is_verified_in_turn_and_also_without_the_fault(
+    lab: Lab, request: pytest.FixtureRequest
+) -> None:
+    lab.inputs["verification"] = {"verifying_client": True, "fault": "crash"}
+    fixed = request.getfixturevalue("fixed")
+    lab.monkeypatch.setattr("wktriage.searches.verify_fix.ALWAYS", ("custom",))
+    assert lab.play("verify-fix", **fixed)["outcome"] == "verified"
+    *compared, plain, target = (run.get("fault") for run in lab.ran[1:])
+    assert (set(compared), plain, target) == ({"crash"}, None, "crash")
+    assert not any("port_offset" in run for run in lab.ran)
