@@ -36,12 +36,14 @@ from dataclasses import dataclass, field
 from typing import Literal, NamedTuple, get_args
 
 from wktriage.core import versions
-from wktriage.profiles.execution_trace import CREATED, FOUND, Trace
+from wktriage.profiles.execution_trace import CREATED, FOUND, Trace, Transition
 from wktriage.profiles.stacks import Frames
 from wktriage.profiles.timelines import DISK_SYNCS, Goroutine, TracedNode, is_timeout
 
 Journey = Literal["send", "delivery"]
-PieceKind = Literal["timer", "lock", "queue", "disk", "network", "cpu", "runnable", "unknown"]
+PieceKind = Literal[
+    "timer", "lock", "queue", "syscall", "disk", "network", "cpu", "runnable", "unknown"
+]
 Ending = Literal["arrived", "tick", "link", "lost"]
 """Why a walk stopped: at its goal, at a timer that started the work, at a connection whose other
 end is unknown, or because the trace shows no more."""
@@ -205,6 +207,9 @@ class _Walker:
             began = goroutine.transitions[self._series(goroutine, index)[-1]].time
             walk.steps.append(walk.back_to(began, "timer"))
             walk.sure = walk.sure or walk.time
+        elif _is_released_by_peer(node, wait, woken):
+            # The peer's past belongs to another message.
+            walk.steps.append(walk.back_to(wait.time, "queue"))
         else:
             if (goroutine, index) not in self._explained:
                 self._explained[goroutine, index] = self._explain(goroutine, index)
@@ -273,8 +278,7 @@ def _active(walk: _Walk, index: int) -> Ending | None:
         if state.stack in node.pollers:
             return "lost"
         walk.stack = state.stack
-        other: PieceKind = "network" if state.stack in node.sockets else "cpu"
-        piece = walk.back_to(state.time, "disk" if state.stack in node.files else other)
+        piece = walk.back_to(state.time, _syscall_kind(node, state.stack))
         if state.stack in node.syncs:
             walk.steps.append(piece._replace(task=_task(walk.goroutine, state.time)))
     else:
@@ -284,6 +288,20 @@ def _active(walk: _Walk, index: int) -> Ending | None:
                 return "tick"  # time.AfterFunc
             walk.move_to(node.goroutines[state.waker], state.waker_stack)
     return None
+
+
+def _syscall_kind(node: TracedNode, stack: int) -> PieceKind:
+    if stack in node.files:
+        return "disk"
+    if stack in node.sockets:
+        return "network"
+    return "syscall" if stack in node.own_syscalls else "cpu"
+
+
+def _is_released_by_peer(node: TracedNode, wait: Transition, woken: Transition) -> bool:
+    """Return whether another goroutine in the same function ended a wait, as at a barrier."""
+    waiting, waking = node.own[wait.stack], node.own[woken.waker_stack]
+    return bool(waiting and waking) and waiting[0].function == waking[0].function
 
 
 def _to_waker(walk: _Walk, index: int) -> Ending | None:

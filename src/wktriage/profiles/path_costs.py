@@ -26,7 +26,7 @@ from msgspec.structs import replace
 from wktriage.profiles.critical_path import PIECES_CAP, MessagePath, Piece, PieceKind
 from wktriage.profiles.stacks import NAME_CAP, Frames
 
-CHOSEN_WAITS: tuple[PieceKind, ...] = ("timer", "lock", "queue")
+CHOSEN_WAITS: tuple[PieceKind, ...] = ("timer", "lock", "queue", "syscall")
 """The kinds of time that the code decides, more than the machine does."""
 
 SLOWEST_SHARE, LEAST_SLOWEST = 0.02, 3

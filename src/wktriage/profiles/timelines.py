@@ -57,6 +57,7 @@ class TracedNode:
         self.files = self.syncs | trace.stacks_in("os.(*File).Write", "os.(*File).ReadAt")
         self.writes = trace.stacks_in(*SOCKET_WRITES)
         self.sockets = self.writes | trace.stacks_in("net.(*netFD).Read")
+        self.own_syscalls = {n for n, stack in enumerate(trace.stacks) if _is_own_syscall(stack)}
         self.goroutines = {n: Goroutine(self, each) for n, each in trace.goroutines.items()}
         self.delays: dict[TracedNode, int] = {}
         self.waited: Counter[int] = Counter()
@@ -142,6 +143,13 @@ class Goroutine:
             (site for site in sorted(sites) if node.waited[site] >= least),
             key=lambda site: (len(node.own[site]), node.timed_out[site], -node.waited[site]),
         )
+
+
+def _is_own_syscall(stack: Frames) -> bool:
+    """Return whether the server makes a system call itself, and not through a library."""
+    callers = (f for f in stack if not f.function.startswith(("syscall.", "golang.org/x/sys/")))
+    caller = next(callers, None)
+    return caller is not None and caller.own and caller is not stack[0]
 
 
 def is_timeout(wait: Transition, woken: Transition) -> bool:

@@ -96,6 +96,23 @@ def test_a_lock_or_a_full_channel_counts_where_the_message_waits(
     assert waits(node) == {f"{kind} append": 7}
 
 
+@pytest.mark.parametrize(("through", "expected"), [("", {"syscall probe": 7}), ("os.Stat", {})])
+def test_only_a_direct_system_call_is_the_servers_own_wait(
+    through: str, expected: dict[str, int]
+) -> None:
+    node = asking()
+    node.wait(HELPER, 0, 11, "main.loop", by=HANDLER)
+    node.call(HELPER, 13, 20, f"syscall.Syscall {through} main.probe main.loop")
+    assert waits(node) == expected
+
+
+def test_waiting_for_another_message_in_the_same_function_is_queueing() -> None:
+    node = asking()
+    node.goroutines[HANDLER][-2].waker_stack = node.stack(SEND)
+    node.wait(HELPER, 0, 25, "sync.pool", by=GATEWAY)
+    assert waits(node) == {"queue ask": 17}
+
+
 def test_a_tick_that_had_woken_the_helper_is_not_blamed() -> None:
     node = asking()
     node.wait(HELPER, 0, 25, "main.loop", by=THIRD)

@@ -25,7 +25,12 @@ LEAST_SHARE = 0.05
 it exactly, so it may be a third of what samples need."""
 
 _BUDGETS: Mapping[Journey, Budget] = {"send": "send_time", "delivery": "delivery_time"}
-_KINDS: Mapping[PieceKind, Kind] = {"timer": "sleep", "lock": "lock", "disk": "system_call"}
+_KINDS: Mapping[PieceKind, Kind] = {
+    "timer": "sleep",
+    "lock": "lock",
+    "disk": "system_call",
+    "syscall": "system_call",
+}
 
 
 class OnPath(Fact, frozen=True):

@@ -5,7 +5,7 @@
 OnPath: >-
   {{ 'The slowest %s wait' | format(journeys[journey]) if measure == 'tail' else 'A %s waits' | format(journey) }}
   {% if measure in ('time', 'tail') %}{{ now | show('s') }}
-  {{ {'timer': 'for a timer', 'lock': 'for a lock', 'queue': 'for its turn'}[kind] }}
+  {{ {'timer': 'for a timer', 'lock': 'for a lock', 'syscall': 'for a system call', 'queue': 'for its turn'}[kind] }}
   {% elif 0.85 < now < 1.15 %}about once{% else %}{{ now | round(1) | show }} times{% endif %}
   {{ 'for one step after another' if measure == 'order' }}
   in {{ finding.frame | named }}
