@@ -9,7 +9,7 @@ causes:
     category: {any: client_bottleneck}
     message:
       - "The load generator lost a worker: {{ workers_lost }}."
-      - "Its messages and latencies are missing, so this run says nothing against the servers."
+      - "Its messages and latencies are missing, so this run cannot show a server problem."
     incidents: [lost-worker]
     hypothesis: keep_workers
 
@@ -23,7 +23,7 @@ causes:
       and all_nodes(gate_node_standstill < 1)
     category: {any: client_bottleneck}
     message:
-      - "The load generator fell behind its own schedule, while the servers answered and the host had CPU left."
+      - "The load generator fell behind its own schedule, while the servers answered and the host had spare CPU."
       - "A send took {{ send_server_latency_mean }} in the servers, with {{ host_cpu_busy }} of the CPU in use."
     incidents: []
     hypothesis: gate_workers
@@ -59,7 +59,8 @@ causes:
   - element: client_cpu
     title: a simulator at its CPU limit
     component: client
-    # A mean of 0.85 is the whole quota in busy periods. 0.25 s is the criterion for the mean. A client without CPU
+    # A mean usage of 85 % means that the quota is exhausted in busy periods. 0.25 s is the criterion for the mean. A
+    # client without CPU
     # times out on answers that have already reached its socket: then no server counts a failure.
     # Rare throttling is enough to make the clients' p99, if the servers' own is clearly shorter.
     when: >-
@@ -69,9 +70,9 @@ causes:
       and (send_errors == 0 or sendack_errors == 0) and not seen(any_node(sends_missing_vs_peers >= 0.5))
     category: {failed_sends: client_bottleneck, failed_receives: client_bottleneck, capacity: client_bottleneck}
     message:
-      - "The simulator has used up its CPU limit ({{ sim_cpu_of_limit }})."
-      - "Its slowest worker is {{ slowest_worker }}."
-      - "It was throttled in {{ sim_throttled_ratio }} of the CPU periods."
+      - "The simulator has reached its CPU limit ({{ sim_cpu_of_limit }})."
+      - "The slowest worker is {{ slowest_worker }}."
+      - "The simulator was throttled in {{ sim_throttled_ratio }} of the CPU periods."
       - "A send takes only {{ send_server_latency_mean }} in the servers."
     incidents: [quota-sim, s20261124-19]
     hypothesis: raise_client_cpu
@@ -79,7 +80,7 @@ causes:
   - element: client_sockets
     title: a simulator short of file descriptors or ports
     component: client
-    # At 1 the kernel refuses the next one; from 0.9 that can happen before the next sample.
+    # At 100 % usage, the kernel refuses new sockets. From 90 %, that can happen before the next sample.
     when: sim_descriptors_used >= 0.9 or sim_ports_used >= 0.9 or seen(sim_socket_shortage != 'none')
     category: {any: client_bottleneck}
     message:

@@ -38,7 +38,7 @@ causes:
     incidents: [read-only]
     hypothesis: data_device
 
-  # The servers may hide it from their clients for a while: replicas on other nodes still commit.
+  # Clients may not notice the failure for a while: replicas on other nodes still commit.
   - element: failing_store
     title: a store that fails before clients notice
     component: storage_commit
@@ -61,7 +61,7 @@ causes:
       - {if: not seen(any_node(node_restarts > 1)), say: "{{ nodes }} restarted{{ at }}."}
       - if: any_node(node_restarts > 1)
         say: >-
-          {{ nodes }} kept restarting, first{{ at }}: {{ node_restarts | counted('restart') }} of one node were seen.
+          {{ nodes }} kept restarting, first{{ at }} (up to {{ node_restarts | counted('restart') }} per node).
       - {if: sim_restarts == 0, say: "The simulator does not reconnect {{ its }} users."}
     incidents: [restart1]
     hypothesis: node_restart
@@ -80,7 +80,7 @@ causes:
     incidents: [paused-node, two-paused, freeze1, freezeall]
     hypothesis: unpause
 
-  # Nobody counts the messages of its users, and those of other users may not have failed yet.
+  # The messages of this node's users are not counted, and other users' messages may not have failed yet.
   - element: still_paused
     title: a node that stays paused
     component: node_process
@@ -99,7 +99,7 @@ causes:
     when: node_down_throughout == true
     category: {any: send_path}
     message:
-      - "{{ nodes }} {{ was }} already down or unreachable when the window began, and never answered."
+      - "{{ nodes }} {{ was }} already down or unreachable when the measurement began, and never answered."
     incidents: []
     hypothesis: node_answers
 
@@ -131,15 +131,15 @@ causes:
     incidents: [kill-node1]
     hypothesis: node_back
 
-  # It explains nothing in the window, but such a run is not healthy.
+  # The exit cannot explain a problem during the measurement, but such a run is not healthy.
   - element: exited_after
-    title: a node that went down just after the window
+    title: a node that went down just after the measurement
     component: node_process
     node: true
     when: node_exited_after == true
     category: {no_impact: send_path}
     message:
-      - "{{ nodes }} went down{{ at }}, just after the window."
+      - "{{ nodes }} went down{{ at }}, just after the measurement."
     incidents: []
     hypothesis: node_back
 
@@ -147,13 +147,13 @@ causes:
     title: a node short of file descriptors or ports
     component: node_process
     node: true
-    # At 1 the kernel refuses the next one; from 0.9 that can happen before the next sample.
+    # At 100 % usage, the kernel refuses new sockets. From 90 %, that can happen before the next sample.
     when: node_descriptors_used >= 0.9 or node_ports_used >= 0.9
     category: {failed_sends: send_path, failed_receives: delivery_path, capacity: server_hot_path}
     message:
       - if: any_node(node_descriptors_used >= 0.9)
-        say: "{{ nodes }} {{ has }} hardly any file descriptors left{{ at }}."
-      - {if: any_node(node_ports_used >= 0.9), say: "{{ nodes }} {{ has }} hardly any ports left{{ at }}."}
+        say: "{{ nodes }} {{ has }} almost no file descriptors left{{ at }}."
+      - {if: any_node(node_ports_used >= 0.9), say: "{{ nodes }} {{ has }} almost no ports left{{ at }}."}
     incidents: [descriptors]
     hypothesis: more_descriptors
 
@@ -173,7 +173,8 @@ causes:
     component: transport
     node: true
     inferred: true
-    # It answers nobody although its process works. Two of twenty health checks may get lost on the network, and more
+    # The node is unreachable although its process is active. Two of twenty health checks may get lost on the network,
+    # and more
     # on a busy host. If its peers reach it, only its API cannot be reached, which its users do not need.
     when: >-
       (node_unreachable_at_end == true or node_unreachable_ratio >= 0.1) and node_exited == false
@@ -208,7 +209,7 @@ causes:
     hypothesis: peer_stalls
 
   - element: gate_standstill
-    title: a node that stood still in a run of the gate
+    title: a node that froze in a run of the gate
     component: node_process
     node: true
     inferred: true
@@ -216,7 +217,7 @@ causes:
     when: seen(gate_node_standstill >= 1 and gate_passed == false)
     category: {failed_sends: send_path, any: distributed_lag}
     message:
-      - "{{ nodes }} stood still for about {{ gate_node_standstill }}: only the other nodes' timers fired."
+      - "{{ nodes }} froze for about {{ gate_node_standstill }}: only the other nodes' timers fired."
     incidents: []
     hypothesis: peer_stalls
 
@@ -225,8 +226,8 @@ causes:
     component: node_process
     node: true
     inferred: true
-    # The other nodes' metrics say nothing about its users. Only if its process works and a simulator counts their
-    # messages, it can be just the API that is out of reach. The shares are those of cut_off.
+    # The other nodes' metrics do not cover this node's users. An outage of only the API is harmless, but that can be
+    # confirmed only if the process is active and a simulator counts the messages. The thresholds match cut_off.
     when: >-
       node_unreachable == true
       and (node_unreachable_at_end == true or node_unreachable_ratio >= 0.3
@@ -235,7 +236,7 @@ causes:
     category: {any: send_path}
     message:
       - "{{ nodes }} stopped answering{{ at }}."
-      - "There was no answer for {{ node_unreachable_seconds }} of the window."
+      - "There was no answer for {{ node_unreachable_seconds }} of the measurement."
     incidents: []
     hypothesis: node_answers
 

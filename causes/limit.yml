@@ -33,7 +33,8 @@ causes:
     title: a node at its CPU quota
     component: node_process
     node: true
-    # A mean of 0.85 is the whole quota in busy periods. A node that used far more did not have this quota yet.
+    # A mean usage of 85 % means that the quota is exhausted in busy periods. A node that used far more did not have
+    # this quota yet.
     when: >-
       (node_cpu_of_limit >= 0.85 and node_cpu_of_limit <= 1.5 and node_cpu_limit_cores < host_ncpu)
       or node_throttled_ratio >= 0.3
@@ -46,7 +47,7 @@ causes:
     hypothesis: more_quota
 
   - element: gate_starved
-    title: a host that is too full for the gate's load generator
+    title: a host with too little CPU for the gate's load generator
     component: host
     consequence: true
     when: seen(gate_lost_pace == true) and host_cpu_busy >= 0.9
@@ -91,14 +92,14 @@ causes:
     when: recipient_queue_fill >= 0.9 and append_handoff_fill >= 0.9
     category: {failed_sends: delivery_path, failed_receives: delivery_path, capacity: delivery_path}
     message:
-      - "The delivery queue is full ({{ recipient_queue_fill }}), and so is the one before it: sends are refused."
+      - "The delivery queue is full ({{ recipient_queue_fill }}), and so is the queue that feeds it. Sends are refused."
     incidents: [H4]
     hypothesis: delivery_workers
 
   - element: stuck_device
     title: a disk that does not respond
     component: storage_commit
-    # On a host without CPU left commits time out, too.
+    # On a CPU-saturated host commits time out, too.
     when: storage_errors > 0 and not seen(host_cpu_busy >= 0.9)
     nodes: [storage_errors > 0]
     category: {failed_sends: send_path, failed_receives: send_path, capacity: server_hot_path}

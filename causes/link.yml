@@ -37,7 +37,7 @@ causes:
       - if: any_node(quorum_wait_vs_peers >= 10)
         say: >-
           Appends of {{ nodes }} wait {{ quorum_wait_mean }} for their followers, {{ quorum_wait_vs_peers }} times as
-          long.
+          long as on the other nodes.
     incidents: [d01, busy-outbound, busy-inbound, loss1, flap1]
     hypothesis: cluster_network
 
@@ -45,9 +45,9 @@ causes:
     title: sends that do not reach a node
     component: connections
     node: true
-    # Its clients are connected, and half of their sends are missing. Healthy: 0.22 at most.
-    # Packets between clients and a node are lost if both send them again, and the other nodes do not: 102 to 1107
-    # segments in three such runs, none in others in which the simulator sent 2 % again.
+    # The node's clients are connected, but half of their sends are missing (at most 22 % in healthy runs).
+    # Retransmissions by both the simulator and a single node indicate packet loss between them. Three such runs had 102
+    # to 1107 retransmitted segments; other runs in which the simulator retransmitted 2 % had none.
     # A node that holds its sends for the clients' whole timeout (5 s) gets few new ones, too.
     when: >-
       (sends_missing_vs_peers >= 0.5 and sendack_errors == 0 and not seen(send_server_latency_mean >= 5))
@@ -58,13 +58,13 @@ causes:
         say: >-
           {{ nodes }} {{ keeps }} {{ its }} client connections but {{ receives }} few of the messages sent over them.
       - >-
-        Packets between the clients and {{ nodes }} are lost: {{ sim_tcp_retransmit_ratio }} of the simulator's had to
-        be sent again.
+        Packets between the clients and {{ nodes }} are lost: {{ sim_tcp_retransmit_ratio }} of the simulator's TCP
+        segments were retransmitted.
     incidents: [gwloss3, gateway-loss, busy-gateway-loss]
     hypothesis: client_network
 
   - element: slow_node
-    title: a node that is slower than the others in everything
+    title: a node that is generally slower than the others
     component: node_process
     consequence: true
     node: true
@@ -77,8 +77,8 @@ causes:
     category: {failed_sends: send_path, failed_receives: delivery_path, capacity: distributed_lag}
     message:
       - >-
-        {{ nodes }} {{ is }} slower than the other nodes in everything: a commit takes {{ storage_commit_vs_peers }}
-        times as long, an append {{ append_vs_peers }} times.
+        {{ nodes }} {{ is }} generally slower than the other nodes: a commit takes {{ storage_commit_vs_peers }}
+        times as long, and an append {{ append_vs_peers }} times as long.
     incidents: [freeze1/plain]
     hypothesis: peer_stalls
 
@@ -93,8 +93,8 @@ causes:
     category: {failed_sends: send_path, failed_receives: delivery_path, capacity: server_hot_path}
     message:
       - >-
-        {{ nodes }} refused {{ append_errors_backpressured | counted('append') }} as if it was overloaded, although an
-        append waits only {{ append_pool_wait_mean }} for a worker: some channels are stuck.
+        {{ nodes }} refused {{ append_errors_backpressured | counted('append') }} with a backpressure error, although an
+        append waits only {{ append_pool_wait_mean }} for a worker. Some channels are stuck.
     incidents: [severed2]
     hypothesis: stuck_channels
 

@@ -1,5 +1,5 @@
 ---
-# Can the run be judged at all? Was there a workload, is the evidence complete, does it fail on old data only? The
+# Problems with the run itself, such as a missing workload, incomplete evidence, or a failure only on old data. The
 # first cause that holds is the verdict.
 schema_version: 1
 causes:
@@ -24,14 +24,14 @@ causes:
     hypothesis: repeat_run
 
   - element: interrupted_start
-    title: a run that was interrupted before its window
+    title: a run that was interrupted before the measurement
     component: none
     when: >-
       collector_window_valid == false and (ended_by == 'user' or ended_by == 'controller')
       and not known(window_seconds) and hosts_lost == 'none'
     category: {any: insufficient_evidence}
     message:
-      - "The run ended before its window began: {{ interruption }}."
+      - "The run ended before the measurement began: {{ interruption }}."
     incidents: [interrupted-start]
     hypothesis: repeat_run
 
@@ -55,37 +55,37 @@ causes:
     when: sim_restarts > 0
     category: {any: insufficient_evidence}
     message:
-      - "The simulator restarted during the run, so this run cannot be judged."
+      - "The simulator restarted during the run, so this run is invalid."
       - "It restarted {{ sim_restarts | counted('time') }}, and its counters restarted at zero."
     incidents: [r01, sim-restart]
     hypothesis: repeat_run
 
   - element: window_too_short
-    title: a window that is too short
+    title: a measurement that is too short
     component: none
     when: sim_ever_running == true and counter_intervals < 1 and window_seconds < 20
     category: {any: insufficient_evidence}
     message:
-      - "The window of {{ window_seconds }} is too short: the simulator publishes its counters every 10 s."
+      - "The measurement of {{ window_seconds }} is too short: the simulator publishes its counters every 10 s."
     incidents: [short-window]
     hypothesis: longer_run
 
   - element: status_lost
     title: a long gap in the simulator's status
     component: none
-    # A collector that was late itself by ten seconds did not ask.
+    # If the collector itself stalled for 10 s, the gap is not the simulator's fault.
     when: >-
       sim_ever_running == true
       and (status_longest_gap >= 20 or status_coverage < 0.5 and publication_coverage < 0.5)
       and not seen(collector_jitter_p99_ms >= 10000)
     category: {any: insufficient_evidence}
     message:
-      - "The simulator did not answer for {{ status_longest_gap }} of the window, so this run cannot be judged."
+      - "The simulator did not answer for {{ status_longest_gap }} of the measurement, so this run is invalid."
     incidents: [simpause]
     hypothesis: repeat_run
 
   - element: window_invalid
-    title: an invalid window
+    title: an incomplete measurement
     component: none
     when: collector_window_valid == false and sim_ever_running == true
     category: {any: insufficient_evidence}
@@ -109,24 +109,25 @@ causes:
     hypothesis: accumulated_data
 
   - element: node_keeps_exiting
-    title: a node that keeps exiting at the start
+    title: a node that keeps exiting at startup
     component: stack
     node: true
     when: seen(node_last_words != 'none')
     category: {any: baseline_health}
     message:
       - >-
-        {{ nodes }} {{ keeps }} exiting at the start: {{ node_last_words }}. That is about {{ node_last_words_about }}.
+        {{ nodes }} {{ keeps }} exiting at startup: {{ node_last_words }}. The error concerns
+        {{ node_last_words_about }}.
     incidents: [refused]
     hypothesis: fix_node_start
 
   - element: simulator_keeps_exiting
-    title: a simulator that keeps exiting at the start
+    title: a simulator that keeps exiting at startup
     component: client
     when: seen(sim_last_words != 'none')
     category: {any: baseline_health}
     message:
-      - "The simulator keeps exiting at the start: {{ sim_last_words }}. That is about {{ sim_last_words_about }}."
+      - "The simulator keeps exiting at startup: {{ sim_last_words }}. The error concerns {{ sim_last_words_about }}."
     incidents: [workload-refused]
     hypothesis: fix_simulator_start
 
@@ -173,13 +174,16 @@ causes:
   - element: nothing_sent
     title: a simulator that sends nothing
     component: client
-    # The simulator publishes its counters every 10 s: with less than a message in that time there is nothing to judge.
+    # The simulator publishes its counters every 10 s: with less than a message in that time there is nothing to
+    # analyze.
     when: >-
       sim_ever_running == true and send_errors == 0 and window_seconds >= 20
       and (workload_ran == false or offered_rate < 0.1)
     category: {any: baseline_health}
     message:
-      - {if: offered_rate < 0.1, say: "The simulator was asked to send only {{ offered_rate }}: too little to judge."}
+      - if: offered_rate < 0.1
+        say: >-
+          The simulator was asked to send only {{ offered_rate }}, which is too low to analyze.
       - {if: not seen(offered_rate < 0.1), say: "The simulator ran for {{ window_seconds }} and sent no message."}
     incidents: [tiny-rate]
     hypothesis: raise_rate

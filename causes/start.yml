@@ -9,7 +9,7 @@ causes:
     category: {failed_receives: cold_start}
     message:
       - >-
-        Nothing is delivered to a user without a presence route: {{ users_without_route | counted('user') }} had none at
+        Deliveries were lost because {{ users_without_route | counted('user') }} had no presence route at
         the start.
     incidents: [coldsc1]
     hypothesis: steady_leaders
@@ -25,7 +25,8 @@ causes:
     category: {failed_sends: cold_start, failed_receives: cold_start}
     message:
       - >-
-        Messages failed only at the start: {{ errors_early_share }} of the errors came in the first third of the window,
+        Messages failed only at the start: {{ errors_early_share }} of the errors came in the first third of the
+        measurement,
         and the last {{ error_free_tail }} had none.
       - "After the warm-up, {{ channel_metadata_created | counted('channel') }} had still never been used."
     incidents: [W6, W8]

@@ -14,7 +14,7 @@ causes:
     category: {failed_sends: cold_start, capacity: cold_start}
     message:
       - "{{ channel_metadata_created | counted('channel') }} had to be created while the first message waited."
-      - "Creating one took up to {{ channel_metadata_create_p99 }}."
+      - "Creating a channel took up to {{ channel_metadata_create_p99 }}."
     incidents: [H29, H30]
     hypothesis: longer_warmup
 
@@ -37,7 +37,7 @@ causes:
       - >-
         The slow hot sends had to create their channel, which takes {{ gate_creation_mean }}: the gate counts the first
         send to a group as hot.
-      - "That accounts for at least {{ gate_hot_creating_share }} of them."
+      - "Channel creation explains at least {{ gate_hot_creating_share }} of the slow hot sends."
     incidents: []
     hypothesis: gate_hot_creations
 
@@ -50,7 +50,7 @@ causes:
     when: effect_pool_busy >= 0.65 and not seen(append_mean > 0.1)
     category: {failed_sends: send_path, capacity: server_hot_path}
     message:
-      - "Too few workers pass messages on to the append: they are busy {{ effect_pool_busy }} of the time."
+      - "Too few workers pass messages to the append stage: they are busy {{ effect_pool_busy }} of the time."
       - "The append itself takes only {{ append_mean }}."
     incidents: [appenders2, H17]
     hypothesis: append_pool
@@ -90,11 +90,11 @@ causes:
     message:
       - "The disk of {{ nodes }} is slow: a commit takes {{ storage_commit_mean }}."
       - if: storage_device_share >= 0.5
-        say: "{{ storage_device_share }} of that is the disk itself."
+        say: "The disk itself accounts for {{ storage_device_share }} of the commit latency."
       - if: storage_device_share < 0.5
         say: >-
-          The disk itself takes only {{ storage_device_share }} of that: something limits the writes before they reach
-          it.
+          The disk itself takes only {{ storage_device_share }} of the commit latency, so writes are throttled before
+          they reach the disk.
     incidents: [slowvol2, slowvol3, slowvol4, slowvol-all]
     hypothesis: data_device
 
@@ -107,7 +107,7 @@ causes:
     message:
       - "{{ host }} has no CPU left: {{ host_cpu_busy }} is in use."
       - "Other programs use {{ foreign_cpu_of_host }}."
-      - {if: not seen(other_programs == 'none'), say: "The largest are {{ other_programs }}."}
+      - {if: not seen(other_programs == 'none'), say: "The largest CPU consumers are {{ other_programs }}."}
       - "The threads of a node waited up to {{ node_cpu_wait_share }} of the time for a CPU."
       - {if: host_cpu_steal >= 0.01, say: "The hypervisor takes {{ host_cpu_steal }}."}
       - "The nodes and the simulator get {{ containers_cpu_of_host }}."
@@ -115,7 +115,7 @@ causes:
     hypothesis: free_cpu
 
   - element: host_cpu
-    title: a host without CPU left
+    title: a CPU-saturated host
     component: host
     serves: [client, gateway, create, route, append_pool, own_store, followers, append_rest, delivery]
     # The containers are only a part of what a host runs, so 85 % for them is a full host. 80 % is not (batches).
@@ -135,7 +135,7 @@ causes:
       - "{{ host_cpu_busy }} of the CPU is in use."
       - "The nodes and the simulator use {{ containers_cpu_of_host }}."
       - >-
-        {{ sent_rate }} of the {{ offered_rate }} offered were carried, and a message costs the nodes {{ cost_cpu }} of
+        {{ sent_rate }} of the {{ offered_rate }} offered were sent, and a message costs the nodes {{ cost_cpu }} of
         CPU.
       - {if: foreign_cpu_of_host >= 0.03, say: "Other processes use {{ foreign_cpu_of_host }}."}
       - {if: host_cpu_steal >= 0.01, say: "The hypervisor takes {{ host_cpu_steal }}."}
@@ -156,7 +156,7 @@ causes:
     category: {failed_sends: client_bottleneck, capacity: client_bottleneck}
     message:
       - >-
-        {{ cycle_share_outside_servers }} of a message's time passes outside the servers, which take only
+        {{ cycle_share_outside_servers }} of the message latency is spent outside the servers, which take only
         {{ send_server_latency_mean }} for a send.
       - "The slowest worker is {{ slowest_worker }}, with {{ slowest_worker_latency_mean }}."
     incidents: [s20261225-01]
@@ -177,8 +177,9 @@ causes:
     category: {capacity: client_bottleneck}
     message:
       - if: gate_late_only_at_clients >= 0.9
-        say: "Of the sends over 1 s at the clients, the servers handled {{ gate_late_only_at_clients }} in time."
-      - "A send spends {{ gate_time_outside_servers }} outside the servers, although the clients are on their host."
+        say: >-
+          The servers were on time for {{ gate_late_only_at_clients }} of the sends that took over 1 s at the clients.
+      - "A send spends {{ gate_time_outside_servers }} outside the servers, although the clients run on the same host."
     incidents: []
     hypothesis: gate_workers
 
@@ -197,7 +198,7 @@ causes:
     category: {failed_sends: send_path, failed_receives: delivery_path, capacity: distributed_lag}
     message:
       - "The network between the nodes is slow."
-      - "A call that needs no disk takes {{ push_rpc_latency_mean }}."
+      - "An RPC without disk access takes {{ push_rpc_latency_mean }}."
     incidents: [lossy]
     hypothesis: cluster_network
 
@@ -227,7 +228,7 @@ causes:
     category: {failed_sends: send_path, capacity: server_hot_path}
     message:
       - "The workers that store messages are busy {{ worker_saturation }} of the time."
-      - "An append waits {{ append_pool_wait_mean }} for one of them."
+      - "An append waits {{ append_pool_wait_mean }} for a free worker."
     incidents: [H16]
     hypothesis: store_workers
 
@@ -252,7 +253,7 @@ causes:
     when: routes_explain_loss == true
     category: {miscounted_deliveries: delivery_path, failed_receives: delivery_path}
     message:
-      - "Nothing is delivered to a user without a presence route: {{ users_without_route | counted('user') }} had none."
+      - "Deliveries were lost because {{ users_without_route | counted('user') }} had no presence route."
     incidents: [routes-at-start, accumulated, hotpath, presence]
     hypothesis: steady_leaders
 

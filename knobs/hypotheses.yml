@@ -2,36 +2,38 @@
 # What to try next for each cause: a hypothesis and the one experiment that can refute it. Texts are Jinja:
 # {{ nodes }} are the nodes at fault, words such as {{ is }} and {{ its }} agree with them, and {{ a_signal }} is its
 # value in the run.
-# kind: workload and config change a knob; state changes something else, by hand if person says what to do (check is
-# true in the next run if it was done); recur repeats the run unchanged; unset removes a setting of the nodes;
-# own resets one value of the load to the scenario's; none needs no run.
+# The `kind` of an experiment says what it changes. `workload` and `config` change a knob. `state` changes something
+# else: `person` describes the manual step, and `check` is true in the next run if that step was done. `recur` repeats
+# the run unchanged, `unset` removes a node setting, `own` resets one workload value to the scenario's value, and `none`
+# needs no run.
 # expect: what the run shows if the hypothesis is right.
 schema_version: 1
 hypotheses:
   # the run itself
   repeat_run:
-    statement: Something outside the stack disturbed the run. Without that, the same run can be judged.
-    falsification_test: Repeat the run unchanged. It is disturbed again.
+    statement: Something outside the stack disturbed the run. An undisturbed run will give a valid result.
+    falsification_test: Repeat the run unchanged. The hypothesis is wrong if the run is disturbed again.
     experiment: {kind: recur}
-    expected_result: A complete window, and a verdict on the cluster.
+    expected_result: The measurement completes and produces a verdict.
     stop_condition: Stop after the second disturbed run. Look at the simulator's log and memory.
   collect_more:
-    statement: What this file shows lasts, and is what users notice.
-    falsification_test: Collect evidence on all nodes while the problem lasts. Its verdict names something else.
+    statement: The problem in this file persists and affects users.
+    falsification_test: >-
+      Collect evidence on all nodes while the problem lasts. The hypothesis is wrong if the verdict names another cause.
     experiment:
       kind: state
       variable: evidence
       from: one file
-      to: a minute of all nodes
+      to: one minute of data from all nodes
       duration: 60
       person: >-
         While the problem lasts, collect metrics, logs, CPU and heap profiles and several goroutine dumps of every node.
       check: window_seconds >= 20
-    expected_result: A verdict on the cluster.
-    stop_condition: Stop when one window has the problem in it.
+    expected_result: The run produces a verdict about the cluster.
+    stop_condition: Stop when a measurement has captured the problem.
   pasted_crash:
     statement: This crash is what users noticed.
-    falsification_test: Remove its cause, and start the process again. The problem stays.
+    falsification_test: Remove its cause, and start the process again. The hypothesis is wrong if the problem persists.
     experiment:
       kind: state
       variable: the crash
@@ -40,136 +42,143 @@ hypotheses:
       person: Remove the cause of the crash.
       check: run_failed == false
     expected_result: The process keeps running.
-    stop_condition: Stop if the problem stays although the crash is gone.
+    stop_condition: Stop if the problem persists although the crash is gone.
   measure_servers:
     statement: The servers are slow under this load, and not the load generator.
-    falsification_test: Collect the servers' metrics under the same load. They answer in time.
+    falsification_test: >-
+      Collect the servers' metrics under the same load. The hypothesis is wrong if the servers answer in time.
     experiment:
       kind: state
       variable: evidence
       from: the clients' report
-      to: a minute of all nodes
+      to: one minute of data from all nodes
       duration: 60
       person: >-
-        Start the same load again, and collect the nodes' metrics and profiles meanwhile. Or let this tool run your
-        scenario file on a cluster of its own, with --wkbench-scenario FILE.
+        Start the same load again, and collect the nodes' metrics and profiles meanwhile. Alternatively, pass
+        --wkbench-scenario FILE to run your scenario on a cluster that wktriage starts.
       check: send_server_latency_mean > 0
-    expected_result: A verdict that names the slow stage.
-    stop_condition: Stop when one window has the problem in it.
+    expected_result: The verdict names the slow stage.
+    stop_condition: Stop when a measurement has captured the problem.
   longer_run:
     statement: The window is too short for the simulator's counters, which it publishes every 10 s.
-    falsification_test: Run for 60 s. The counters still do not move.
+    falsification_test: Run for 60 s. The hypothesis is wrong if the counters still do not move.
     experiment: {kind: state, variable: duration, from: too short, to: 60 s, duration: 60}
-    expected_result: A verdict on the cluster.
+    expected_result: The run produces a verdict about the cluster.
     stop_condition: Stop when one window of 60 s has no counters.
   fix_baseline:
-    statement: Whatever made the baseline fail makes every other scenario on this stack fail, too.
-    falsification_test: smoke-default is healthy without any change to the stack.
+    statement: The cause of the baseline failure also affects every other scenario on this stack.
+    falsification_test: The hypothesis is wrong if smoke-default is healthy without any change to the stack.
     experiment:
       kind: state
       variable: cause that the baseline's report names
       from: present
       to: removed
       scenario: smoke-default
-      person: Fix what the baseline's own report names.
+      person: Fix the cause shown in the baseline's report.
       check: run_failed == false
     expected_result: smoke-default is healthy. Only then run the requested scenario.
-    stop_condition: Start no high-rate run before smoke-default is healthy.
+    stop_condition: Do not start a high-rate run until smoke-default is healthy.
   fix_workload:
     statement: The simulator refuses the workload, or runs one that differs from the requested one.
-    falsification_test: The configuration is correct, and the same happens.
+    falsification_test: The hypothesis is wrong if the configuration is correct, and the problem persists.
     experiment:
       kind: state
       variable: configuration of the simulator
       from: wrong
       to: correct
-      person: Correct the configuration of the simulator, its dev-sim.yaml or WK_SIM_ variables.
+      person: Correct the configuration of the simulator (dev-sim.yaml or the WK_SIM_ variables).
       check: workload_mismatch == 0
     expected_result: The simulator runs with exactly the requested values.
     stop_condition: Stop as soon as the simulator refuses to start.
   raise_rate:
     statement: The requested rate is too low to see anything.
-    falsification_test: Raise only the rate. Still nothing is sent.
+    falsification_test: Raise only the rate. The hypothesis is wrong if the simulator still sends nothing.
     experiment: {kind: workload, knob: rate, factor: 10, least: 0.25}
     expected_result: The simulator sends at least 95 % of the load.
     stop_condition: Stop at the first error.
     expect: achieved_rate_ratio >= 0.95
   bring_up:
     statement: The load never started because {{ nodes }} did not come up.
-    falsification_test: Every node is ready, and the simulator still does not run.
+    falsification_test: The hypothesis is wrong if every node is ready, and the simulator still does not run.
     experiment:
       kind: state
       variable: start of {{ nodes }}
       from: fails
       to: succeeds
       scenario: smoke-default
-      person: Get {{ nodes }} to start. A node's log says what stops it.
+      person: Fix the startup error in the log of {{ nodes }}.
       check: nodes_never_up == 0
     expected_result: The simulator runs smoke-default, and the run is healthy.
     stop_condition: Stop when a node's log says why it refuses to start. Fix that first.
   fix_node_start:
-    statement: The last words of {{ nodes }} say what stops {{ it }}.
-    falsification_test: That is corrected, and a node still exits with the same words.
+    statement: The last error logged by {{ nodes }} explains the failed start.
+    falsification_test: Fix the reported problem. The hypothesis is wrong if a node still exits with the same error.
     experiment:
       kind: state
       variable: start of {{ nodes }}
       from: fails
       to: succeeds
-      person: Correct what the last words of {{ nodes }} say. They are about {{ node_last_words_about }}.
+      person: Fix the startup error of {{ nodes }}, which concerns {{ node_last_words_about }}.
       check: nodes_never_up == 0
     expected_result: Every node starts.
-    stop_condition: Stop when a node exits with other words.
+    stop_condition: Stop when a node exits with a different error.
   fix_simulator_start:
-    statement: The last words of the simulator say what stops it.
-    falsification_test: That is corrected, and it still exits with the same words.
+    statement: The last error logged by the simulator explains the failed start.
+    falsification_test: >-
+      Fix the reported problem. The hypothesis is wrong if the simulator still exits with the same error.
     experiment:
       kind: state
       variable: start of the simulator
       from: fails
       to: succeeds
-      person: Correct what the last words of the simulator say. They are about {{ sim_last_words_about }}.
+      person: Fix the startup error of the simulator, which concerns {{ sim_last_words_about }}.
       check: sim_ever_running == true
     expected_result: The simulator runs.
-    stop_condition: Stop when it exits with other words.
+    stop_condition: Stop when the simulator exits with a different error.
   refused_setting:
     statement: The nodes refuse to start because of the setting {{ setting }}.
-    falsification_test: Remove {{ setting }} and change nothing else. A node still refuses to start.
+    falsification_test: >-
+      Remove {{ setting }} and change nothing else. The hypothesis is wrong if a node still refuses to start.
     experiment: {kind: unset}
     expected_result: Every node starts.
     stop_condition: Stop when a node's log names another reason.
   accumulated_data:
     statement: This run fails because of data from earlier runs, not because of the load.
-    falsification_test: The same run on a clean stack fails, too.
+    falsification_test: The hypothesis is wrong if the same run on a clean stack also fails.
     experiment: {kind: state, variable: mode, from: accumulated, to: clean, mode: clean}
-    expected_result: The clean run passes. Only pass or fail may be compared.
+    expected_result: The clean run passes. Do not compare the performance of the two runs.
     stop_condition: Stop after two clean runs with the same outcome.
   unexplained:
     statement: No known cause explains this, or the evidence that would decide is missing.
-    falsification_test: Repeat the run unchanged. It meets its criteria.
+    falsification_test: Repeat the run unchanged. The hypothesis is wrong if the run meets its criteria.
     experiment: {kind: recur}
-    expected_result: It fails again, in the same stage and on the same node.
+    expected_result: The run fails again, in the same stage and on the same node.
     stop_condition: Stop after one more run. If it fails again, this is a new kind of problem.
   unchecked:
-    statement: The run is healthy, but a check that was due could not be made.
-    falsification_test: Repeat the run so that every check can be made. It finds a problem.
+    statement: The run is healthy, but a required check could not be made.
+    falsification_test: >-
+      Repeat the run so that every check can be made. The hypothesis is wrong if a check finds a problem.
     experiment: {kind: recur}
     expected_result: Every check is made, and the run is healthy.
-    stop_condition: Stop if the same evidence is missing again, and fix what the report says about it first.
+    stop_condition: Stop if the same evidence is missing again. The report explains why it is missing.
   still_healthy:
     statement: This stack can handle this workload. Nothing needs to change.
-    falsification_test: Repeat the run unchanged. It misses a criterion.
+    falsification_test: Repeat the run unchanged. The hypothesis is wrong if the run misses a criterion.
     experiment: {kind: none, variable: none needed, from: healthy, to: healthy}
-    expected_result: The next run is healthy, too.
+    expected_result: The next run is also healthy.
     stop_condition: Stop at the first missed criterion.
   shipped_setting:
     statement: The setting {{ setting }} = {{ value }} causes this. The default is {{ shipped }}.
-    falsification_test: Remove {{ setting }} and change nothing else. The run fails as before.
+    falsification_test: >-
+      Remove {{ setting }} and change nothing else. The hypothesis is wrong if the run fails as before.
     experiment: {kind: unset}
     expected_result: With the default value the run meets the criterion that it missed.
     stop_condition: Stop when a new kind of error appears.
   own_workload:
     statement: The workload's {{ setting }} = {{ value }} causes this. The scenario has {{ shipped }}.
-    falsification_test: Set {{ setting }} back to {{ shipped }} and change nothing else. The run fails as before.
+    falsification_test: >-
+      Set {{ setting }} back to {{ shipped }} and change nothing else. The hypothesis is wrong if the run fails as
+      before.
     experiment: {kind: own}
     expected_result: With the scenario's value the run meets the criterion that it missed.
     stop_condition: Stop when a new kind of error appears.
@@ -177,7 +186,7 @@ hypotheses:
   # the simulator
   raise_concurrency:
     statement: The simulator's limit on messages in flight holds the rate down, not the servers.
-    falsification_test: Raise only the concurrency. The rate stays the same.
+    falsification_test: Raise only the concurrency. The hypothesis is wrong if the rate stays the same.
     experiment: {kind: workload, knob: concurrency, factor: 16, least: 128}
     expected_result: At least 95 % of the load is sent ({{ achieved_rate_ratio }} now).
     stop_condition: Stop at the first error, or when the simulator reaches its CPU limit.
@@ -186,7 +195,8 @@ hypotheses:
     statement: >-
       Each channel has one message in flight at a time, and there are too few channels for this rate. The servers are
       not the limit.
-    falsification_test: Spread the same load over ten times as many channels. The rate stays the same.
+    falsification_test: >-
+      Spread the same load over ten times as many channels. The hypothesis is wrong if the rate stays the same.
     experiment:
       kind: state
       variable: channels that the load is spread over
@@ -198,8 +208,9 @@ hypotheses:
     expected_result: At least 95 % of the load is sent.
     stop_condition: Stop at the first error.
   spread_channels:
-    statement: The rate of a single channel is the limit. The cluster carries more over several channels.
-    falsification_test: Spread the same load over ten times as many channels. Sends stay as slow.
+    statement: The rate of a single channel is the limit. The cluster sustains a higher rate over several channels.
+    falsification_test: >-
+      Spread the same load over ten times as many channels. The hypothesis is wrong if send latency does not improve.
     experiment:
       kind: state
       variable: channels that the load is spread over
@@ -212,7 +223,8 @@ hypotheses:
     stop_condition: Stop at the first error.
   raise_client_cpu:
     statement: The simulator lacks CPU. The servers are not the limit.
-    falsification_test: Give the simulator more CPU and change nothing else. It sends as little as before.
+    falsification_test: >-
+      Give the simulator more CPU and change nothing else. The hypothesis is wrong if the send rate does not improve.
     experiment:
       kind: state
       variable: CPU of the simulator
@@ -224,19 +236,20 @@ hypotheses:
     stop_condition: Stop at the first error.
   keep_workers:
     statement: A worker of the load generator was lost. The servers are not the limit.
-    falsification_test: All workers run to the end, and as little is sent as before.
+    falsification_test: The hypothesis is wrong if all workers run to the end, and the send rate does not improve.
     experiment:
       kind: state
       variable: workers of the load generator
       from: one is lost
       to: all run to the end
-      person: Find out why the worker ended, from its log in logs/compose and from its host.
+      person: Check the worker's log in logs/compose and its host to find out why it exited.
       check: workers_lost == 'none'
     expected_result: At least 95 % of the load is sent.
     stop_condition: Stop at the first error.
   gate_workers:
     statement: A process of the gate's load generator is held up. The servers are not the limit.
-    falsification_test: Workers and coordinator run without a limit, and the gate fails in the same way.
+    falsification_test: >-
+      The hypothesis is wrong if workers and coordinator run without a limit, and the gate fails in the same way.
     experiment:
       kind: state
       variable: processes of the load generator
@@ -244,11 +257,12 @@ hypotheses:
       to: running freely
       person: Look for a CPU limit on the wkbench processes, or a change in internal/bench. Then run the gate again.
       check: gate_passed == true
-    expected_result: The gate is green.
-    stop_condition: Stop when it fails in the same way on another machine.
+    expected_result: The gate passes.
+    stop_condition: Stop when the gate fails in the same way on another machine.
   gate_hot_creations:
     statement: The gate misses its limit for hot sends because it counts sends that create a group as hot.
-    falsification_test: Every group gets a message before the measurement, and hot sends are just as slow.
+    falsification_test: >-
+      The hypothesis is wrong if every group gets a message before the measurement, and hot sends are just as slow.
     experiment:
       kind: state
       variable: groups that are new after the warm-up
@@ -262,7 +276,7 @@ hypotheses:
     stop_condition: Stop when the slow hot sends no longer create channels.
   more_client_sockets:
     statement: The simulator has no file descriptor or port left. The servers are not the limit.
-    falsification_test: Descriptors and ports are free, and it sends as little as before.
+    falsification_test: The hypothesis is wrong if descriptors and ports are free, and the send rate does not improve.
     experiment:
       kind: state
       variable: descriptors and ports of the simulator
@@ -274,7 +288,7 @@ hypotheses:
     stop_condition: Stop when a node runs out of descriptors itself.
   longer_warmup:
     statement: The errors come from channels that are used for the first time after the warm-up.
-    falsification_test: Extend only the warm-up. The early errors remain.
+    falsification_test: Extend only the warm-up. The hypothesis is wrong if the early errors remain.
     experiment: {kind: workload, knob: warmup, to: 40s}
     expected_result: Nothing fails, not even at the start of the window.
     stop_condition: Stop after one run with errors after the first third of the window.
@@ -282,15 +296,16 @@ hypotheses:
     attached: early_channels
   early_channels:
     statement: Messages wait because they are the first ones in their channels.
-    falsification_test: Hardly any message is the first one in its channel, and messages wait just as long.
+    falsification_test: >-
+      The hypothesis is wrong if hardly any message is the first one in its channel, and messages wait just as long.
     experiment:
       kind: state
       variable: channels created by a waiting message
       from: many
       to: few
       person: >-
-        If this load is meant to create channels, judge their first sends by a limit of their own. To judge the other
-        sends, wait for a time when few channels are new.
+        If this load is meant to create channels, use a separate latency limit for their first sends. To analyze the
+        other sends, measure when few channels are being created.
       check: channel_metadata_created_ratio <= 0.1
     expected_result: A send takes less than 250 ms.
     stop_condition: Stop after one run without new channels.
@@ -299,7 +314,8 @@ hypotheses:
   lost_messages:
     statement: >-
       The servers acknowledge a message before a quorum has stored it, or omit it when they read the history.
-    falsification_test: &anomaly_remains Correct only that code in a trial build. The client reports the same anomaly.
+    falsification_test: &anomaly_remains >-
+      Correct only that code in a trial build. The hypothesis is wrong if the client reports the same anomaly.
     experiment:
       kind: state
       variable: code that stores and reads messages
@@ -423,13 +439,14 @@ hypotheses:
   # the response to a requested fault
   crash_after_fault:
     statement: The requested fault triggers a defect that makes {{ nodes }} crash.
-    falsification_test: Repeat the run unchanged. No node crashes.
+    falsification_test: Repeat the run unchanged. The hypothesis is wrong if no node crashes.
     experiment: {kind: recur}
     expected_result: A node crashes again, with the same last log lines.
     stop_condition: Stop after the second crash, and write a test from its stack trace.
   faster_failover:
     statement: Channels keep their dead leader because the scan for failed leaders covers too few of them at a time.
-    falsification_test: Let the scan cover all slots every second. The channels still keep their dead leader.
+    falsification_test: >-
+      Let the scan cover all slots every second. The hypothesis is wrong if the channels still keep their dead leader.
     experiment:
       kind: state
       variable: scan for failed leaders
@@ -441,7 +458,8 @@ hypotheses:
     stop_condition: Stop if the client reports an anomaly.
   stuck_append:
     statement: An append that failed during the fault stays pending, so its channel refuses all later sends.
-    falsification_test: Release failed appends in a trial build. The channels still refuse sends.
+    falsification_test: >-
+      Release failed appends in a trial build. The hypothesis is wrong if the channels still refuse sends.
     experiment:
       kind: state
       variable: appends that failed during the fault
@@ -453,7 +471,8 @@ hypotheses:
     stop_condition: Stop if the sends fail with another error.
   restore_routes:
     statement: A slot's new leader has no presence routes, and only learns each one from the user's next heartbeat.
-    falsification_test: Restore the routes when a leader changes. Deliveries recover as slowly as before.
+    falsification_test: >-
+      Restore the routes when a leader changes. The hypothesis is wrong if deliveries recover as slowly as before.
     experiment:
       kind: state
       variable: presence routes after a change of leader
@@ -467,7 +486,7 @@ hypotheses:
   # what happened to a node
   unpause:
     statement: Messages fail or wait because {{ nodes }} {{ was }} paused.
-    falsification_test: "{{ nodes }} {{ runs }} throughout, and messages still fail or wait."
+    falsification_test: "The hypothesis is wrong if {{ nodes }} {{ runs }} throughout, and messages still fail or wait."
     experiment:
       kind: state
       variable: state of {{ nodes }}
@@ -479,20 +498,20 @@ hypotheses:
     stop_condition: Stop when {{ they }} {{ is }} paused again.
   node_back:
     statement: Messages fail because {{ nodes }} {{ was }} down. Its users and the channels that it leads are cut off.
-    falsification_test: "{{ nodes }} {{ runs }} throughout, and messages still fail."
+    falsification_test: "The hypothesis is wrong if {{ nodes }} {{ runs }} throughout, and messages still fail."
     experiment:
       kind: state
       variable: state of {{ nodes }}
       from: down
       to: running throughout
-      person: "Read {{ its }} exit code and last log lines in the report, and start {{ nodes }} again ({{ start }})."
+      person: "Check the exit code and last log lines in the report, and start {{ nodes }} again ({{ start }})."
       check: nodes_unreachable == 0 and nodes_restarted == 0
     expected_result: The same run is healthy.
     stop_condition: Stop when {{ they }} {{ goes }} down again.
   node_answers:
     statement: >-
       The users of {{ nodes }} and the channels led there are cut off, because {{ they }} {{ does }} not answer.
-    falsification_test: "{{ nodes }} {{ runs }} and can be reached, and messages still fail."
+    falsification_test: "The hypothesis is wrong if {{ nodes }} {{ runs }} and can be reached, and messages still fail."
     experiment:
       kind: state
       variable: state of {{ nodes }}
@@ -504,7 +523,7 @@ hypotheses:
     stop_condition: Stop when {{ they }} {{ goes }} down again.
   more_memory:
     statement: "{{ nodes }} {{ needs }} more memory than {{ they }} may use."
-    falsification_test: With twice the memory {{ they }} {{ is }} killed again.
+    falsification_test: The hypothesis is wrong if with twice the memory {{ they }} {{ is }} killed again.
     experiment:
       kind: state
       variable: memory limit of {{ nodes }}
@@ -516,19 +535,19 @@ hypotheses:
     stop_condition: Stop when {{ they }} {{ is }} killed again.
   node_restart:
     statement: Messages fail because {{ nodes }} restarted and {{ its }} users lost their connections.
-    falsification_test: No node restarts, and the run fails in the same way.
+    falsification_test: The hypothesis is wrong if no node restarts, and the run fails in the same way.
     experiment:
       kind: state
       variable: state of {{ nodes }}
       from: restarted
       to: running throughout
-      person: Find out what restarted {{ nodes }}. The last log lines before the restart and the exit code say why.
+      person: Find out what restarted {{ nodes }}. Check the exit code and the last log lines before the restart.
       check: nodes_restarted == 0
     expected_result: The same run is healthy.
     stop_condition: Stop at the next restart.
   peer_stalls:
     statement: Messages wait because {{ nodes }} {{ keeps }} freezing.
-    falsification_test: "{{ nodes }} {{ works }} throughout, and messages wait just as long."
+    falsification_test: "The hypothesis is wrong if {{ nodes }} {{ works }} throughout, and messages wait just as long."
     experiment:
       kind: state
       variable: process of {{ nodes }}
@@ -542,7 +561,7 @@ hypotheses:
   connection_path:
     statement: >-
       Sends fail because the client connections of {{ nodes }} were closed, and the simulator does not reopen them.
-    falsification_test: The connections stay open, and sends still fail.
+    falsification_test: The hypothesis is wrong if the connections stay open, and sends still fail.
     experiment:
       kind: state
       variable: client connections of {{ nodes }}
@@ -556,19 +575,20 @@ hypotheses:
   # limits of a node
   disk_space:
     statement: "{{ nodes }} cannot store messages because the disk is full."
-    falsification_test: There is free space, and commits still fail.
+    falsification_test: The hypothesis is wrong if there is free space, and commits still fail.
     experiment:
       kind: state
       variable: free disk space of {{ nodes }}
       from: none
       to: a tenth of the disk or more
-      person: Free a tenth of the disk, or put the data on another one (--data-root DIR). Find out what filled it.
+      person: Free 10 % of the disk, or move the data to another disk (--data-root DIR). Find out what filled it.
       check: disk_free_ratio >= 0.1 and disk_full_logged == 0
     expected_result: No commit and no send fails.
     stop_condition: Stop when free space falls below a tenth again.
   data_device:
     statement: Messages wait for the disk of {{ nodes }}.
-    falsification_test: Keep the data in memory (tmpfs) for one run. Messages wait just as long.
+    falsification_test: >-
+      Keep the data in memory (tmpfs) for one run. The hypothesis is wrong if messages wait just as long.
     experiment:
       kind: state
       variable: disk of {{ nodes }}
@@ -580,7 +600,7 @@ hypotheses:
     stop_condition: Stop when less than a tenth of the disk is free, since disks slow down then.
   more_quota:
     statement: "{{ nodes }} {{ has }} less CPU than the load needs."
-    falsification_test: Raise only the quota. The run fails in the same way.
+    falsification_test: Raise only the quota. The hypothesis is wrong if the run fails in the same way.
     experiment:
       kind: state
       variable: CPU quota of {{ nodes }}
@@ -592,7 +612,7 @@ hypotheses:
     stop_condition: Stop when two runs with twice the quota fail in the same way.
   go_processors:
     statement: GOMAXPROCS of {{ nodes }} is too high for the CPU quota.
-    falsification_test: GOMAXPROCS fits the quota, and the rate stays the same.
+    falsification_test: The hypothesis is wrong if GOMAXPROCS fits the quota, and the rate stays the same.
     experiment:
       kind: state
       variable: GOMAXPROCS of {{ nodes }}
@@ -605,7 +625,7 @@ hypotheses:
   collector_pacing:
     statement: >-
       The garbage collector of {{ nodes }} takes the CPU that messages need, because GOGC or GOMEMLIMIT is too low.
-    falsification_test: Neither is set, and the rate stays the same.
+    falsification_test: Unset GOGC and GOMEMLIMIT. The hypothesis is wrong if the rate stays the same.
     experiment:
       kind: state
       variable: GOGC and GOMEMLIMIT of {{ nodes }}
@@ -617,7 +637,7 @@ hypotheses:
     stop_condition: Stop when a node reaches its memory limit.
   more_descriptors:
     statement: "{{ nodes }} {{ has }} no file descriptor left for a new connection or file."
-    falsification_test: Descriptors are free, and the same calls fail.
+    falsification_test: The hypothesis is wrong if descriptors are free, and the same calls fail.
     experiment:
       kind: state
       variable: descriptor limit of {{ nodes }}
@@ -629,7 +649,7 @@ hypotheses:
     stop_condition: Stop when the number of open files keeps growing at a steady load. That is a leak.
   larger_send_queue:
     statement: The gateway's send queue is too small for the bursts of this load.
-    falsification_test: Raise only the capacity of the send queue. Sends still fail.
+    falsification_test: Raise only the capacity of the send queue. The hypothesis is wrong if sends still fail.
     experiment: {kind: config, knob: gateway_queue, to: 1048576}
     expected_result: No send is refused.
     stop_condition: Stop when a node reaches its memory limit.
@@ -637,7 +657,7 @@ hypotheses:
 
   more_channels:
     statement: The nodes refuse to load more channels than their limit allows.
-    falsification_test: Remove only the limit. Channels are still refused.
+    falsification_test: Remove only the limit. The hypothesis is wrong if channels are still refused.
     experiment: {kind: config, knob: max_channels, to: 0}
     expected_result: No channel is refused, and no send fails.
     stop_condition: Stop when a node reaches its memory limit.
@@ -646,7 +666,8 @@ hypotheses:
   # links
   cluster_network:
     statement: The network between {{ nodes }} and the others is slow, blocked or loses packets.
-    falsification_test: That network is fast and loses nothing, and calls over it are still slow or fail.
+    falsification_test: >-
+      The hypothesis is wrong if the network is fast and has no packet loss, and calls over it are still slow or fail.
     experiment:
       kind: state
       variable: cluster port of {{ nodes }}
@@ -655,10 +676,10 @@ hypotheses:
       person: Look for firewall rules, limits and packet loss on the cluster port of {{ nodes }}, in both directions.
       check: push_errors == 0 and not any_node(push_rpc_latency_to_vs_others >= 4)
     expected_result: Calls to every node take the same time, and the run is healthy.
-    stop_condition: Stop when two runs on a clean network show the same node.
+    stop_condition: Stop when two runs on a clean network report the same node.
   name_lookup:
     statement: "{{ nodes }} cannot resolve the names of the other nodes, so lost connections are not replaced."
-    falsification_test: The names can be resolved on {{ nodes }}, and messages still fail.
+    falsification_test: The hypothesis is wrong if the names can be resolved on {{ nodes }}, and messages still fail.
     experiment:
       kind: state
       variable: name resolution on {{ nodes }}
@@ -672,21 +693,22 @@ hypotheses:
     stop_condition: Stop when messages still fail within a minute after the names can be resolved.
   stuck_channels:
     statement: Some channels that {{ nodes }} leads have refused every message since a connection between nodes broke.
-    falsification_test: Restart {{ nodes }} and change nothing else. The same channels still refuse messages.
+    falsification_test: >-
+      Restart {{ nodes }} and change nothing else. The hypothesis is wrong if the same channels still refuse messages.
     experiment:
       kind: state
       variable: process of {{ nodes }}
       from: running with stuck channels
       to: restarted
       person: >-
-        Restart {{ nodes }}, and look for the channels in its error log (channel_append_batch_failed). That they stay
-        stuck is a bug in the server.
+        Restart {{ nodes }}, and look for the channels in its error log (channel_append_batch_failed). Channels that
+        stay stuck indicate a bug in the server.
       check: append_errors_backpressured == 0
     expected_result: No send fails.
     stop_condition: Stop when the restarted node refuses messages within a minute.
   node_network:
     statement: "{{ nodes }} {{ is }} cut off from the network while {{ its }} process runs."
-    falsification_test: "{{ nodes }} can be reached throughout, and messages still fail."
+    falsification_test: "The hypothesis is wrong if {{ nodes }} can be reached throughout, and messages still fail."
     experiment:
       kind: state
       variable: network of {{ nodes }}
@@ -695,10 +717,11 @@ hypotheses:
       person: Connect {{ nodes }} to the network again, and check that no other host has the same address.
       check: nodes_unreachable == 0
     expected_result: Every node answers, and no send fails.
-    stop_condition: Stop when two runs on a clean network show the same node.
+    stop_condition: Stop when two runs on a clean network report the same node.
   client_network:
     statement: Packets between the clients and {{ nodes }} get lost, although the connections stay open.
-    falsification_test: That path loses nothing, and still as few messages arrive.
+    falsification_test: >-
+      The hypothesis is wrong if the network path has no packet loss, and messages still do not arrive.
     experiment:
       kind: state
       variable: path from the clients to {{ nodes }}
@@ -712,7 +735,7 @@ hypotheses:
   # the machine and the servers
   free_cpu:
     statement: Other processes take the CPU that the cluster needs.
-    falsification_test: They are stopped, and the run fails in the same way.
+    falsification_test: Stop the other processes. The hypothesis is wrong if the run fails in the same way.
     experiment:
       kind: state
       variable: CPU that other processes take
@@ -721,10 +744,10 @@ hypotheses:
       person: Stop the other programs on the host, or use another host.
       check: foreign_cpu_of_host <= 0.1 and host_cpu_steal <= 0.1
     expected_result: The same run is healthy, or reaches another limit.
-    stop_condition: Stop when the host has CPU left and the run still fails.
+    stop_condition: Stop when the host has spare CPU and the run still fails.
   more_cpu:
     statement: The host has too little CPU for everything that runs on it.
-    falsification_test: The host has CPU left, and the run fails in the same way.
+    falsification_test: The hypothesis is wrong if the host has spare CPU, and the run fails in the same way.
     experiment:
       kind: state
       variable: free CPU of the host
@@ -733,73 +756,77 @@ hypotheses:
       person: Reduce the load, or use a host with more CPU.
       check: host_cpu_busy <= 0.85
     expected_result: At least 95 % of the load is sent, and a send takes less than 250 ms.
-    stop_condition: Stop at the first error on a host that has CPU left.
+    stop_condition: Stop at the first error on a host that has spare CPU.
   gateway_workers:
     statement: Sends wait because the gateway has too few workers, or batches messages for too long.
-    falsification_test: Raise only the number of gateway workers. Sends wait just as long.
+    falsification_test: Raise only the number of gateway workers. The hypothesis is wrong if sends wait just as long.
     experiment: {kind: config, knob: gateway_workers, to: 512}
     expected_result: Sends wait less than 10 ms for a gateway worker.
     stop_condition: Stop at the first error.
     expect: dispatch_wait_mean <= 0.01
   append_pool:
     statement: Messages wait because too few workers hand them to the append.
-    falsification_test: Enlarge only that pool. Messages wait just as long.
+    falsification_test: Enlarge only that pool. The hypothesis is wrong if messages wait just as long.
     experiment: {kind: config, knob: effect_pool, to: 1024}
     expected_result: The workers are busy for less than 60 % of the time.
     stop_condition: Stop at the first error.
     expect: effect_pool_busy <= 0.6
   store_workers:
     statement: Messages wait because too few workers store them.
-    falsification_test: Raise only the number of store workers. Messages wait just as long.
+    falsification_test: Raise only the number of store workers. The hypothesis is wrong if messages wait just as long.
     experiment: {kind: config, knob: append_workers, to: 64}
     expected_result: An append waits less than a fifth of its time for a worker.
     stop_condition: Stop at the first error.
     expect: append_pool_wait_share <= 0.2
   flush_window:
     statement: Commits are held back to write more of them at once. The disk is not the limit.
-    falsification_test: Shorten only the flush window. Commits take just as long.
+    falsification_test: Shorten only the flush window. The hypothesis is wrong if commits take just as long.
     experiment: {kind: config, knob: flush_window, to: 500us}
     expected_result: Commits are held back for less than 5 ms.
     stop_condition: Stop when the disk is busy for 95 % of the time.
     expect: storage_collect_mean <= 0.005
   replication_rpc:
-    statement: Appends wait for their followers, which have CPU, disk and network left.
-    falsification_test: Raise only the number of replication workers. Appends wait just as long.
+    statement: Appends wait for their followers, which have spare CPU, disk and network capacity.
+    falsification_test: >-
+      Raise only the number of replication workers. The hypothesis is wrong if appends wait just as long.
     experiment: {kind: config, knob: rpc_workers, to: 640}
     expected_result: An append waits less than 50 ms for its followers.
     stop_condition: Stop at the first error.
     expect: quorum_wait_mean <= 0.05
   delivery_workers:
     statement: Messages are not delivered because there are too few delivery workers, or deliveries are turned off.
-    falsification_test: Raise only the number of delivery workers. Just as many deliveries are missing.
+    falsification_test: >-
+      Raise only the number of delivery workers. The hypothesis is wrong if just as many deliveries are missing.
     experiment: {kind: config, knob: recipient_workers, to: 400}
     expected_result: No receive fails.
     stop_condition: Stop at the first failed send.
     expect: recv_error_ratio <= 0.001
   settled_start:
     statement: Users lose their presence routes because they connect before the leaders of the slots stop moving.
-    falsification_test: Start the same load when the leaders have settled. Just as many deliveries are lost.
+    falsification_test: >-
+      Start the same load when the slot leaders are stable. The hypothesis is wrong if just as many deliveries are lost.
     experiment:
       kind: settled_start
-      action: Run the same load on a cluster whose leaders have settled.
+      action: Run the same load on a cluster whose slot leaders are stable.
     expected_result: Every user has a route, and no delivery is lost.
     stop_condition: Stop if deliveries are lost although no leader moved.
     expect: deliveries_lost_ratio == 0
   steady_leaders:
-    statement: A slot's new leader has no presence routes until the next heartbeats, so its users get nothing.
-    falsification_test: No leader moves while users are connected, and routes are missing all the same.
+    statement: A slot's new leader has no presence routes until the next heartbeats, so its users receive no messages.
+    falsification_test: >-
+      The hypothesis is wrong if no leader moves while users are connected, and routes are still missing.
     experiment:
       kind: state
       variable: leaders of the slots
-      from: moving under connected users
+      from: changing while users are connected
       to: settled
-      person: Keep leaders from moving under connected users (no restart, a settled start).
+      person: Wait for stable slot leaders before users connect, and avoid restarts.
       check: users_without_route == 0
     expected_result: Every user has a route, and no delivery is lost.
     stop_condition: Stop if routes are missing although no leader moved, and compare their TTL with the heartbeat.
   delivery_step:
-    statement: The servers' code loses or repeats deliveries just before the step that does not add up.
-    falsification_test: Change only that code. The step counts as many deliveries as before.
+    statement: The servers' code loses or duplicates deliveries just before the step whose count is wrong.
+    falsification_test: Change only that code. The hypothesis is wrong if the step counts as many deliveries as before.
     experiment:
       kind: state
       variable: code of that step
@@ -808,113 +835,119 @@ hypotheses:
       person: Find the drop or retry just before that step, and remove it in a trial build.
       check: deliveries_lost_ratio == 0 and deliveries_repeated_ratio == 0
     expected_result: Every delivery happens exactly once.
-    stop_condition: Stop if another step does not add up, and go on with that one.
+    stop_condition: Stop if the count of another step is wrong, and investigate that step.
   delivery_code:
-    statement: This build loses or repeats deliveries, and that of the reference does not.
-    falsification_test: Run both builds side by side. They deliver the same.
+    statement: This build loses or duplicates deliveries, and the reference build does not.
+    falsification_test: Run both builds side by side. The hypothesis is wrong if their delivery counts are the same.
     experiment:
       kind: regress
-      action: The reference ran other code. Compare both builds side by side.
+      action: The reference run used a different build. Compare the two builds directly.
     expected_result: Only this build fails, at the same step.
     stop_condition: Stop if both builds fail.
   # a line of code: {{ call_site }} is its function and line, {{ error }} the text of its error
   finding:
-    statement: "{{ call_site }} costs every message, whatever the load."
-    falsification_test: Run the same build at a light load. Less than a third of its share is left.
+    statement: "{{ call_site }} adds a cost to every message at any load."
+    falsification_test: >-
+      Run the same build at a light load. The hypothesis is wrong if the function's share of the cost drops by more than
+      two thirds.
     experiment:
       kind: light_load
-      action: "Test whether {{ call_site }} is worth a fix: run the same build at a light load."
-    expected_result: It keeps its share in both runs.
-    stop_condition: Stop if it loses its share, and go on with the next finding.
+      action: "To confirm the finding in {{ call_site }}, run the same build at a lower load."
+    expected_result: The function has a similar share of the cost in both runs.
+    stop_condition: Stop if the function's share drops, and continue with the next finding.
   changed:
-    statement: "This build costs a message more than that of the reference, in {{ call_site }}."
-    falsification_test: Run both builds side by side, pair after pair. They cost the same.
+    statement: "This build has a higher cost per message than the reference build, in {{ call_site }}."
+    falsification_test: Run both builds in repeated pairs. The hypothesis is wrong if their costs are the same.
     experiment:
       kind: regress
-      action: One run is a lead, not a proof. Compare both builds side by side.
+      action: A single comparison can be wrong. Compare the two builds with repeated runs.
     expected_result: This build is worse, and the same function is named.
-    stop_condition: Stop when the comparison has decided.
+    stop_condition: Stop when the comparison reaches a result.
   finding_recurs:
-    statement: "{{ call_site }} costs every message, not only in this window."
-    falsification_test: "Repeat the run unchanged. {{ call_site }} is no finding any more."
+    statement: "{{ call_site }} adds a cost to every message in every run."
+    falsification_test: "Repeat the run unchanged. The hypothesis is wrong if {{ call_site }} is no longer reported."
     experiment: {kind: recur}
-    expected_result: "{{ call_site }} is a finding again, with about the same share."
+    expected_result: "{{ call_site }} is reported again, with about the same share."
     stop_condition: Stop after one more run.
   code_wait:
-    statement: "The wait in {{ call_site }} holds the messages up."
-    falsification_test: "Remove only the wait in {{ call_site }}. Messages are just as late."
+    statement: "The wait in {{ call_site }} delays the messages."
+    falsification_test: "Remove only the wait in {{ call_site }}. The hypothesis is wrong if latency does not improve."
     experiment:
       kind: state
       in_code: true
       variable: "code of {{ call_site }}"
       from: with the wait
       to: without it
-      person: "Remove that wait in a trial build, and run that."
+      person: "Remove that wait in a trial build."
       check: run_failed == false
     expected_result: The run meets its criteria, and no goroutines are blocked at this line.
-    stop_condition: Stop if the next run fails in the same way although it no longer names this call site.
+    stop_condition: Stop if the next run fails in the same way although this line of code is no longer reported.
   code_cpu:
     statement: "{{ call_site }} takes the CPU time that the messages need."
-    falsification_test: "Skip or cache only the work in {{ call_site }}. Messages are just as late."
+    falsification_test: >-
+      Skip or cache only the work in {{ call_site }}. The hypothesis is wrong if latency does not improve.
     experiment:
       kind: state
       in_code: true
       variable: "code of {{ call_site }}"
       from: with this work
       to: without it
-      person: "Skip or cache that function's work in a trial build, and run that."
+      person: "Skip or cache that function's work in a trial build."
       check: run_failed == false
     expected_result: The CPU time per message falls by this function's share, and the run meets its criteria.
-    stop_condition: Stop if the next run fails in the same way although it no longer names this call site.
+    stop_condition: Stop if the next run fails in the same way although this line of code is no longer reported.
   code_heap_leak:
-    statement: "What {{ call_site }} allocates for a message is never released."
-    falsification_test: "Release only what {{ call_site }} allocates. The live heap grows just as fast."
+    statement: "The memory that {{ call_site }} allocates for a message is never released."
+    falsification_test: >-
+      Release only what {{ call_site }} allocates. The hypothesis is wrong if the live heap grows just as fast.
     experiment:
       kind: state
       in_code: true
       variable: "code of {{ call_site }}"
       from: keeps the memory
       to: releases it
-      person: "Find what keeps that memory. Release it in a trial build, and run that."
+      person: "Find what retains that memory. Release it in a trial build."
       check: live_heap_gain < 16000000
     expected_result: The live heap levels off.
-    stop_condition: Stop if the next run fails in the same way although it no longer names this call site.
+    stop_condition: Stop if the next run fails in the same way although this line of code is no longer reported.
   code_goroutine_leak:
     statement: "The goroutines that wait in {{ call_site }} never end."
-    falsification_test: "End only the goroutines in {{ call_site }}. The number of goroutines grows just as fast."
+    falsification_test: >-
+      End only the goroutines in {{ call_site }}. The hypothesis is wrong if the number of goroutines grows just as
+      fast.
     experiment:
       kind: state
       in_code: true
       variable: "code of {{ call_site }}"
       from: leaves goroutines behind
       to: ends them
-      person: "Let those goroutines end in a trial build, and run that."
+      person: "Make those goroutines exit in a trial build."
       check: goroutines_gain < 100
     expected_result: The number of goroutines levels off.
-    stop_condition: Stop if the next run fails in the same way although it no longer names this call site.
+    stop_condition: Stop if the next run fails in the same way although this line of code is no longer reported.
   code_error:
     statement: "The code that returns '{{ error }}' makes the messages fail."
-    falsification_test: "Change only what returns '{{ error }}'. Just as many messages fail."
+    falsification_test: "Change only what returns '{{ error }}'. The hypothesis is wrong if just as many messages fail."
     experiment:
       kind: state
       in_code: true
       variable: "code that returns '{{ error }}'"
       from: returns the error
       to: does not
-      person: "Find out why '{{ error }}' is returned. Prevent it in a trial build, and run that."
+      person: "Find out why '{{ error }}' is returned. Prevent it in a trial build."
       check: run_failed == false
     expected_result: The error is not logged any more, and no message fails.
-    stop_condition: Stop if the next run fails in the same way although it no longer names this call site.
+    stop_condition: Stop if the next run fails in the same way although this line of code is no longer reported.
   code_panic:
     statement: "The panic in {{ call_site }} makes the run fail."
-    falsification_test: "Prevent only the panic in {{ call_site }}. The run fails as before."
+    falsification_test: "Prevent only the panic in {{ call_site }}. The hypothesis is wrong if the run fails as before."
     experiment:
       kind: state
       in_code: true
       variable: "code of {{ call_site }}"
       from: panics
       to: does not
-      person: "Read {{ call_site }}. Prevent the panic in a trial build, and run that."
+      person: "Read {{ call_site }}. Prevent the panic in a trial build."
       check: run_failed == false
     expected_result: No node panics, and the run meets its criteria.
-    stop_condition: Stop if the next run fails in the same way although it no longer names this call site.
+    stop_condition: Stop if the next run fails in the same way although this line of code is no longer reported.

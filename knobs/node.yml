@@ -44,7 +44,7 @@ knobs:
   - {name: failover_scan_pages, env: WK_CHANNEL_MIGRATION_MAX_PAGES_PER_TICK, type: integer, default: 1, min: 1,
      max: 100000, affects: How many pages of channels each of these scans reads, components: [replication]}
   - {name: max_channels, env: WK_CLUSTER_MAX_CHANNELS, type: integer, default: 0, min: 0, max: 10000000,
-     affects: Limit on channel runtimes; 0 is none, components: [channel_append]}
+     affects: Limit on channel runtimes; 0 means unlimited, components: [channel_append]}
   - {name: effect_pool, env: WK_CHANNEL_APPEND_EFFECT_POOL_SIZE, type: integer, default: 0, min: 0, max: 4096,
      affects: Channel-append effect pool, components: [channel_append]}
   - {name: recipient_workers, env: WK_DELIVERY_RECIPIENT_WORKER_CONCURRENCY, type: integer, default: 100, min: 0,

@@ -38,7 +38,7 @@ def test_it_is_said_on_screen_in_summary_and_page(file: str, bundle: Path, tmp_p
     write_all(opened, verdict, tmp_path / "out")
     for name in ("summary.md", "report.html"):
         page = (tmp_path / "out" / name).read_text()
-        assert "Does not match its manifest" in page
+        assert "This bundle does not match its manifest" in page
         assert opened.sha256("manifest.json")[:16] in page
     _, screen = wktriage("classify", bundle)
     assert "TAMPERED" in screen

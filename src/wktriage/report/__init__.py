@@ -81,9 +81,9 @@ def write_page(
 
 
 def written_here(report: Path) -> bool:
-    """Return whether this user's tool wrote exactly this report to this place.
+    """Return whether the current user's wktriage wrote this exact report at this path.
 
-    Any other page may be the sender's script, even in the user's own directory of runs.
+    Any other report may contain an untrusted script, even in the user's own runs directory.
     """
     with suppress(OSError):
         data = private_files.read(report, _CAP)

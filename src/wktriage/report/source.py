@@ -99,7 +99,7 @@ class Lookup:
 
 @dataclass(frozen=True)
 class Edit:
-    """What the diff from the reference has to do with a changed function, and its commit's URL."""
+    """How the diff from the reference relates to a changed function, with the commit's URL."""
 
     text: str
     link: Annotated[str, msgspec.Meta(pattern=r"^(https://github\.com/[\w./-]+)?\Z")] = ""
@@ -285,7 +285,7 @@ class _Tree:
         if lines is None:
             why = f"{clean(file)} ran with uncommitted changes that the checkout may not have."
         elif not 0 < line <= len(lines) or not _ends_inside(lines[:line], site.function):
-            why = f"{clean(file)}:{line} is other code in this revision: another one was built."
+            why = f"{clean(file)}:{line} does not match: the server was built from other code."
         else:
             changed = "the file has uncommitted changes" if edited else self._changed(file, line)
             return Lookup(_excerpt(file, line, lines, changed), "", origins)

@@ -1,1 +1,1 @@
-"""Judges a bundle, and returns its typed verdict: the content of verdict.json."""
+"""Classifies a bundle and returns its typed verdict: the content of verdict.json."""

@@ -19,15 +19,15 @@ NAME_CAP = 70
 
 TITLES = {
     RATE: ("messages sent", "1/s"),
-    "send_server_latency_mean": ("time of a send", "s"),
-    "send_server_latency_p99": ("p99 of a send", "s"),
-    "traced_delivery_time": ("time of a typical delivery", "s"),
-    "delivery_delay": ("time of a delivery", "s"),
+    "send_server_latency_mean": ("mean send latency", "s"),
+    "send_server_latency_p99": ("p99 send latency", "s"),
+    "traced_delivery_time": ("typical delivery latency", "s"),
+    "delivery_delay": ("delivery latency", "s"),
     "cost_cpu": ("CPU time", "s"),
     "cost_allocated": ("bytes allocated", "bytes"),
     "cost_allocations": ("allocations", "count"),
     "cost_calls": ("calls between nodes", "count"),
-    HEAP: ("live heap, in all", "bytes"),
+    HEAP: ("live heap (total)", "bytes"),
 }
 """Title and unit of each total."""
 

@@ -20,7 +20,7 @@ from wktriage.verdict.wording.critical_path import unknowns
 from wktriage.verdict.wording.templates import say
 
 LISTED_SHARE = 0.02
-"""From this share of the typical or the slowest messages' time on, a function has its own line."""
+"""Minimum share of the typical or tail latency at which a function gets its own row."""
 
 
 def document(paths: TracedPair, signals: SignalSet) -> CriticalPath:

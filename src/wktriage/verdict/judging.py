@@ -1,4 +1,4 @@
-"""Judges a bundle: reads it (``diagnosis/reading.py``), and words that as verdict.json.
+"""Analyzes a bundle (``diagnosis/reading.py``) and converts the result to verdict.json.
 
 The verdict depends only on the bundle, not on time, network or directory names. So the same bundle
 gives the same bytes anywhere.
@@ -29,7 +29,7 @@ _CITATION = frozenset(Citation("", "").as_dict())
 _SENTENCES = frozenset({"headline", "text", "action", "statement", "reason", "what", "why", "read"})
 """The keys of a verdict whose values are our own wording. All other texts count as evidence."""
 MISMATCHES_LISTED = 20
-"""Most differences from the manifest that a verdict lists."""
+"""Maximum number of differences from the manifest that a verdict lists."""
 
 
 def judge(bundle: Bundle, reference: Bundle | None = None) -> Verdict:

@@ -26,7 +26,7 @@ def is_pasted(verdict: Verdict) -> bool:
 
 
 def pasted_crash(verdict: Verdict) -> bool:
-    """Return whether loose files show a crash. That is a problem, even without a category."""
+    """Return whether standalone files show a crash. That is a problem, even without a category."""
     return verdict["hypothesis"]["id"] == PastedHypothesis.CRASH
 
 
@@ -60,7 +60,7 @@ def journeys(verdict: Verdict) -> list[JourneyPath]:
 
 
 def has_grown(verdict: Verdict) -> bool:
-    """Return whether loose traces wait more in some function than their reference.
+    """Return whether standalone traces wait more in some function than their reference.
 
     They have no other criterion. In a run, such a change is a finding.
     """

@@ -1,1 +1,1 @@
-"""What people read about a case: its screen, its pages, and the comment for a pull request."""
+"""Renders a case as terminal output, as reports and as a pull request comment."""

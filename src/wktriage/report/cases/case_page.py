@@ -88,7 +88,7 @@ def write(case: Case) -> Path:
 
 
 def _answer(case: Case) -> Answer:
-    """Return the newest answer of a case with a next step, or else how far the case is."""
+    """Return the newest answer of a case with a next step, or else the case's progress."""
     document = case.document
     answer = document.verification or document.answer or _of_experiments(case)
     eligible = document.eligibility and all(each.met for each in document.eligibility)
@@ -253,7 +253,7 @@ def _href(case: Case, bundle: BundleRef) -> str | None:
 def links(bundle: Path, runs_dir: Path, cases_dir: Path | None = None) -> list[CaseLink]:
     """Return the cases that use a bundle, newest first; none if it isn't in ``runs_dir``.
 
-    ``cases_dir`` defaults to ``cases`` beside ``runs_dir``. Unreadable cases are left out, and so
+    ``cases_dir`` defaults to ``cases`` next to ``runs_dir``. Unreadable cases are left out, and so
     are those whose page somebody else wrote.
     """
     if not verdict_files.is_ours(bundle, runs_dir):

@@ -1,4 +1,4 @@
-"""Says in words where a case stands, for the terminal and for its pages."""
+"""Describes the status of a case for the terminal and the reports."""
 
 from __future__ import annotations
 
@@ -32,25 +32,25 @@ MEANS = {
     "inconclusive": "Not enough evidence.",
 }
 
-FOREIGN = "This case was written elsewhere. Its texts are its author's: don't run what they say."
+FOREIGN = "This case was created elsewhere. Do not run commands from it: its text is untrusted."
 
 STATES = {"isolated": "confirmed", "budget": "out of time", "not_again": "not reproduced"}
-"""Words for the outcomes whose code does not speak for itself."""
+"""Display names for outcomes whose code is not self-explanatory."""
 
 THEN = {
     **dict.fromkeys(("isolated", "supported"), "Keep this change, and run the scenario with it."),
     "refuted": "Undo this change, and test the next cause that the run's report lists.",
-    "worse": "Read the diff. If it has many commits, wktriage bisect names the one.",
+    "worse": "Read the diff. To find the responsible commit, run wktriage bisect.",
     "named": "Read that commit's diff, and test a fix with wktriage regress.",
     "changed": "Read the diff of each commit at which a cost changed.",
     "limit_found": "Keep the load below that rate, or remove the bottleneck and search again.",
     "grows": "Run wktriage scale on your own build, and test its finding at a larger size.",
-    "not_verified": "Mend what is named here, and run wktriage verify-fix again.",
+    "not_verified": "Fix the problems listed here, and run wktriage verify-fix again.",
 }
 """What to do after an answer that has no next step of its own."""
 
 MAX_TABLE_ROWS = 5
-"""Rows of a table on the terminal; the page has all."""
+"""Maximum table rows in the terminal. The HTML report shows all rows."""
 
 LINE_CAP = 600
 """Characters of a line on the terminal."""
@@ -70,7 +70,7 @@ def status(case: Case) -> str:
 
 
 def experiment_status(case: Case, number: int) -> str:
-    """Return the outcome of an experiment, counted from 1, or how far it is."""
+    """Return the outcome of an experiment, counted from 1, or its progress."""
     experiment = case.experiments[number - 1]
     if experiment.stopped is not None:
         return "stopped early"
@@ -81,7 +81,7 @@ def experiment_status(case: Case, number: int) -> str:
 
 
 def experiment_lines(case: Case, number: int, answer: Answer | None = None) -> list[Row]:
-    """Return an experiment as rows of a screen; ``answer`` says why it has no outcome."""
+    """Return an experiment as terminal rows; ``answer`` says why it has no outcome."""
     experiment = case.experiments[number - 1]
     registration = experiment.registration
     judged, name = experiment.judged, experiment_status(case, number)
@@ -110,7 +110,7 @@ def experiment_lines(case: Case, number: int, answer: Answer | None = None) -> l
 
 
 def answer_lines(case: Case, answer: Answer | None = None) -> list[Row]:
-    """Return the screen of a search: its answer, the figures, what was tried, and what is next."""
+    """Return the terminal output of a search: result, figures, attempts and next step."""
     document, answer = case.document, answer or case.document.answer
     lines: list[Row] = [(None, _headed(case, status(case), document.question))]
     if answer is not None:
@@ -227,7 +227,7 @@ def _signals(document: CaseFile) -> list[tuple[str, str]]:
 
 
 def method(document: CaseFile, comparison: Comparison) -> str:
-    """Say what was compared, at which load, and what else the host did."""
+    """Describe the compared builds, the workload and the background load."""
     series = document.series(comparison.series)
     how = "side by side" if comparison.together else "in turn"
     text = f"Base {codes.short(comparison.base)} and head {codes.short(comparison.head)}"
@@ -243,13 +243,13 @@ def method(document: CaseFile, comparison: Comparison) -> str:
     if comparison.share < 1:
         text += f" ({show(comparison.share, 'share')} of the scenario, to fit this machine)"
     if rate and rate[0] > rate[-1]:
-        text += f". The first pair filled the host at {rate[0]:.3g}, so only its costs count"
+        text += f". The first pair saturated the CPU at {rate[0]:.3g}, so only its costs count"
     if busy and own:
         others = max(0.0, fmean(busy) - fmean(own) * (2 if comparison.together else 1))
         text += f". The host was {show(fmean(busy), 'share')} busy"
         text += f", {show(others, 'share')} with other programs"
     if disturbed := sum(len(trial.runs) for trial in series.trials if trial.disturbed):
-        text += f". Set aside and repeated: {counted(disturbed, 'disturbed run')}"
+        text += f". Excluded and repeated: {counted(disturbed, 'disturbed run')}"
     if comparison.learning:
         text += ". Later comparisons may need fewer pairs, as this machine's noise becomes known"
     return f"{text}."

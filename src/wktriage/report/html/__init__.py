@@ -1,1 +1,1 @@
-"""The page of one run, report.html: ``page.py`` puts it together from the other modules."""
+"""The HTML report of a run. ``page.py`` assembles it from the other modules."""

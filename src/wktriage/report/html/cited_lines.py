@@ -1,4 +1,4 @@
-"""Copies the cited lines of evidence into the report, so that it needs no file beside it."""
+"""Copies the cited lines of evidence into the report, so that it is self-contained."""
 
 from __future__ import annotations
 

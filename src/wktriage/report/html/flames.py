@@ -24,7 +24,7 @@ from wktriage.report.text.verdict_text import percent
 from wktriage.verdict.queries import cause
 
 MAX_BOXES, MIN_BOX_SHARE, MAX_STACKS = 1500, 0.001, 20_000
-"""Most boxes of a graph, the least share of one (a pixel), and most stacks that they are made of.
+"""Limits of a flame graph: maximum boxes, minimum share of a box (one pixel), maximum stacks.
 What is left out still counts for its callers, or for the total."""
 
 FUNCTIONS_SHOWN, GROUPS_SHOWN, FRAMES_SHOWN, NODES_SHOWN, NAME_CAP = 10, 12, 40, 6, 100
@@ -62,7 +62,7 @@ Namer = Callable[[str], str]
 
 @dataclass(frozen=True)
 class Measured:
-    """One kind of profile of a run, from so many ``nodes``.
+    """One kind of profile of a run, where ``nodes`` is the number of profiled nodes.
 
     ``factor`` converts its values to the graph's unit per message (the heap: in all), if known.
     """

@@ -30,7 +30,7 @@ STYLES = ("uPlot.min.css", "d3-flame-graph.min.css", "report.css")
 
 _FAILED = Markup(
     '<section id="{}"><h2>{}</h2><p class="stop"><strong>This part failed.</strong> {}. That is a '
-    "bug in wktriage: please report it. The verdict and summary.md still hold.</p></section>\n"
+    "bug in wktriage: please report it. The verdict and summary.md are still valid.</p></section>\n"
 )
 
 
@@ -39,7 +39,7 @@ class PartFailed(RuntimeWarning):
 
 
 class _Parts:
-    """Makes the parts of a page, so that a bug in one costs no other."""
+    """Renders report sections separately, so that a bug in one does not break the others."""
 
     def __init__(self) -> None:
         self._unread: list[str] = []

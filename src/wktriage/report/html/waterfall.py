@@ -20,7 +20,11 @@ PERCENT_PER_LETTER = 0.7
 
 
 class PathBar(NamedTuple):
-    """A piece of a path. ``left`` and ``width`` are percent, ``row`` is that of its function."""
+    """One segment of a critical path.
+
+    ``left`` and ``width`` are percentages of the axis. ``row`` identifies the table row of the
+    segment's function.
+    """
 
     left: float
     width: float
@@ -32,7 +36,10 @@ class PathBar(NamedTuple):
 
 
 class Waterfall(NamedTuple):
-    """One message. It has the scale of its counterpart: ``axis`` seconds for the full width."""
+    """The waterfall chart of one message.
+
+    ``axis`` is the full width in seconds. Messages that are compared use the same scale.
+    """
 
     slow: bool
     of_reference: bool

@@ -1,1 +1,1 @@
-"""Plain text about a verdict: what the terminal shows, and the summary and the page quote."""
+"""Plain text about a verdict, shared by the terminal, summary.md and the HTML report."""

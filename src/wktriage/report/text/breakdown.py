@@ -14,7 +14,7 @@ from wktriage.report.text.verdict_text import percent
 SHARES = {
     "failed_sends": "failed to be sent",
     "failed_receives": "sent, but not received",
-    "displaced": "not sent, held up by failed ones",
+    "displaced": "not sent, blocked by failed sends",
     "not_sent": "not sent",
     "slow": "sent late",
 }

@@ -190,5 +190,5 @@ def proof(verdict: Verdict) -> str | None:
 
 
 def rows(text: str, cells: Sequence[Sequence[str]]) -> list[tuple[str, str]]:
-    """Return a sentence and a table as rows of a screen."""
+    """Return a sentence and a table as terminal rows."""
     return [("compared", text), *(table(cells[0], cells[1:], right=(1, 2)) if cells else ())]

@@ -21,7 +21,7 @@ from wktriage.verdict.queries import journeys
 from wktriage.verdict.wording.templates import say
 
 SCREEN_LINES = 3
-"""Most functions of a journey in the table on the screen."""
+"""Maximum functions per critical path in the terminal table."""
 
 
 def milliseconds(seconds: float) -> str:
@@ -119,6 +119,6 @@ def _total(times: list[PathTimes]) -> PathTimes:
 
 
 def rows(verdict: Verdict) -> list[tuple[str, str]]:
-    """Return the table and what is unknown as rows of a screen."""
+    """Return the table and what is unknown as terminal rows."""
     header, *body = cells(verdict) or [[]]
     return [*table(header, body, right=(1, 2)), ("unknown", unknown(verdict))]

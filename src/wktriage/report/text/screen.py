@@ -1,6 +1,7 @@
-"""What the terminal shows of a verdict: the answer, the cause, the next step and the report.
+"""Builds the terminal output of a verdict: result, cause, next step and link to the report.
 
-A screen is a list of rows, each a label and a text. ``explain`` and the page have the rest.
+The output is a list of (label, text) rows. Details that do not fit are available from ``wktriage
+explain`` and in the HTML report.
 """
 
 from __future__ import annotations
@@ -24,15 +25,14 @@ Row = tuple[str | None, str]
 """A text without a label starts at the margin."""
 
 COMMAND, REPORT = "$", "report"
-"""Labels of rows to copy, which are never wrapped. That of a command is not shown."""
+"""Labels of rows that users copy, which are never wrapped. The command label is not printed."""
 _UNWRAPPED = (COMMAND, REPORT, "comment")
 
 LIGHT_CAPACITY = "wktriage capacity --max-rate 240"
 """A search that needs no healthy baseline, as it stays below the baseline's 250 messages/s."""
 
 LINES, WIDTH = 8, 100
-"""A verdict has so many lines of so many columns. Only tables, and what can't be left out without
-changing the answer, make it longer."""
+"""The size limit of a verdict in lines and columns. Only tables and required rows may exceed it."""
 
 _STATES = {HEALTHY: "HEALTHY", ABSTAIN: "INCONCLUSIVE", "baseline_health": "NOT READY"}
 _SYMPTOMS = {
@@ -42,16 +42,16 @@ _SYMPTOMS = {
 }
 _IN_CODE = {"panic": "CRASH", "heap_leak": "LEAK", "goroutine_leak": "LEAK"}
 _OLD_DATA = "history_sensitive"
-_LEAD = "One run is a lead, not a proof. This proves it:"
+_CONFIRM_CHANGE = "A single comparison can be wrong. To confirm it with repeated runs, use:"
 _LATENCIES = {
-    "send_server_latency_mean": "a send takes",
+    "send_server_latency_mean": "mean latency",
     "client_latency_p99": "p99",
     "send_server_latency_p99": "p99",
 }
 
 
 def lines(rows: Iterable[Sequence[str | None]], width: int = WIDTH) -> list[str]:
-    """Return rows as lines of at most ``width`` columns (at least 40), but for those to copy.
+    """Wrap rows to ``width`` columns (at least 40). Commands, paths and tables are not wrapped.
 
     Control characters are made visible, since texts may come from evidence.
     """
@@ -84,29 +84,29 @@ def verdict_rows(
     source: Sequence[Sequence[str]] = (),
     report: str = "",
 ) -> list[Row]:
-    """Return the screen of a verdict.
+    """Return the terminal output of a verdict as (label, text) rows.
 
     ``run`` and ``stack`` are as in :func:`verdict_text.next_step`, ``source`` are the rows of
-    ``Source.rows``, and ``report`` is the page's path, or says how to get it.
+    ``Source.rows``, and ``report`` is the path of the HTML report or the command that opens it.
     """
     healthy = verdict["category"] == HEALTHY
-    # The headline and the table of loose traces have their findings.
-    loose_traces = "critical_path" in verdict and queries.is_pasted(verdict)
-    # Under a load that is not ours, creating channels may be intended: then the line is the answer.
+    # The headline and the table of standalone traces already show their findings.
+    standalone_traces = "critical_path" in verdict and queries.is_pasted(verdict)
+    # An external load may create channels on purpose, so show where those sends wait.
     creates = any(step["name"] == "channel_creation" for step in verdict["walk"])
-    shows_path = loose_traces or (creates and verdict["scenario"]["mode"] == "attached")
+    shows_path = standalone_traces or (creates and verdict["scenario"]["mode"] == "attached")
     findings = [
         finding["text"]
         for position, finding in queries.by_position(verdict).items()
         if not verdict["code_locations"][position]["is_cause"] and not changes.has(verdict, finding)
-        if not loose_traces and not (healthy and changes.is_unchanged(verdict, finding))
+        if not standalone_traces and not (healthy and changes.is_unchanged(verdict, finding))
     ]
     compared = changes.rows(*changes.shown(verdict, with_latency=not healthy))
     changed = verdict["hypothesis"]["id"] == "changed"
     blind = verdict["category"] in (HEALTHY, ABSTAIN)
     step = verdict_text.next_step(verdict, stack, run)
     explain = commands.line("wktriage", "explain", run) if run else ""
-    # Each with its rank: 0 is always shown, and the others while there is room.
+    # Rows of rank 0 are always shown. The others are added in order of rank while they fit.
     ranked: list[tuple[int, Sequence[Row]]] = [
         (0, [("TAMPERED", "; ".join(verdict_text.tampered(verdict)))]),
         (0, _answer(verdict)),
@@ -185,7 +185,7 @@ def _asks_where(verdict: Verdict) -> bool:
 
 
 def _first(label: str, texts: Sequence[str]) -> list[Row]:
-    more = f" The report has {len(texts) - 1} more." if texts[1:] else ""
+    more = f" The report lists {len(texts) - 1} more." if texts[1:] else ""
     return [(label, text + more) for text in texts[:1]]
 
 
@@ -294,7 +294,7 @@ def _source(source: Sequence[Sequence[str]]) -> list[Row]:
 
 
 def _stops(verdict: Verdict) -> list[Row]:
-    """Return the hard stops that change what to do, and that the next step does not tell."""
+    """Return the hard stops that change what to do, and that the next step does not cover."""
     category, stops = verdict["category"], {s["id"]: s["text"] for s in verdict["hard_stops"]}
     matters = {
         "client_is_the_limit": True,
@@ -310,17 +310,17 @@ def _next(verdict: Verdict, step: verdict_text.NextStep) -> list[Row]:
     if "gate" in verdict:
         return [("next", text), (COMMAND, command or "")]
     if verdict["hypothesis"]["id"] == "changed":
-        text = _LEAD
+        text = _CONFIRM_CHANGE
     elif verdict["category"] == HEALTHY and proposed["command"] == proposed["experiment"]:
-        text = "Before you fix it, check that a light load shows it, too:"
+        text = "To confirm this finding at a lower load, run:"
     elif verdict["hypothesis"]["id"] == "accumulated_data":
-        text = "Keep the old data: it repeats the failure. One more clean run rules out chance:"
+        text = "Keep the old data, which reproduces the failure. Confirm with another clean run:"
     elif place and proposed["by"] == "person" and step.experiment:
-        text = "Not proven yet. Before you change code, check that a light load shows it, too:"
+        text = "Before you change the code, confirm this cause at a lower load:"
         command = step.experiment
     elif command:
-        unproven = "Not proven yet. " if place and place["kind"] != "panic" else ""
-        then = ". Then:" if proposed["by"] == "person" else ":"
+        unproven = "The cause is unconfirmed. " if place and place["kind"] != "panic" else ""
+        then = ". Then run:" if proposed["by"] == "person" else ":"
         text = f"{unproven}{text.removesuffix('.')}{then}"
     note = verdict_text.note(verdict, command or "")
     return [("next", text), (COMMAND, command or ""), ("note", note)]
@@ -328,15 +328,19 @@ def _next(verdict: Verdict, step: verdict_text.NextStep) -> list[Row]:
 
 def _proof(verdict: Verdict, stack: Mapping[str, str], run: str | None) -> list[Row]:
     command = verdict_text.naming(changes.proof(verdict) or "", verdict["bundle"], run)
-    return [("proof", _LEAD), (COMMAND, verdict_text.completed(command, stack))] if command else []
+    return (
+        [("proof", _CONFIRM_CHANGE), (COMMAND, verdict_text.completed(command, stack))]
+        if command
+        else []
+    )
 
 
 def _capacity(verdict: Verdict, stack: Mapping[str, str]) -> list[Row]:
-    """Offer to find the limit of a full host, unless other programs filled it."""
+    """Offer to find the capacity of a CPU-saturated host, unless background load is the cause."""
     isolates = verdict["next_experiment"]["kind"] == "isolate"
     by_the_load = isolates or verdict["hypothesis"]["id"] == "more_cpu"
     if verdict["category"] != "local_capacity" or not by_the_load or "gate" in verdict:
         return []
     stopped = any(stop["id"] == "baseline_failed" for stop in verdict["hard_stops"])
     command = verdict_text.completed(LIGHT_CAPACITY if stopped else "wktriage capacity", stack)
-    return [("or", "Find the rate that this host carries:"), (COMMAND, command)]
+    return [("or", "To find the highest rate that this host can sustain, run:"), (COMMAND, command)]

@@ -1,4 +1,4 @@
-"""Texts about a verdict, for the terminal, the summary and the page.
+"""Texts about a verdict, for the terminal, summary.md and the HTML report.
 
 They quote evidence, so callers must escape them.
 """
@@ -36,7 +36,7 @@ DELIVERY_CRITERIA = (
 
 
 CERTAIN = "certain"
-_OF_RUNS = ("impact", "where", "how sure", "expected", "category", "why not", "code", "bundle")
+_OF_RUNS = ("impact", "where", "confidence", "expected", "category", "why not", "code", "bundle")
 _RUN_VARIABLES = ("control", "bundle", "like")
 _NOT_FOR = {
     "triage": ("cases_dir",),
@@ -270,14 +270,14 @@ def settings(verdict: Verdict) -> str:
     """Return the settings that differ from the defaults or the scenario; empty if none do."""
     return "; ".join(
         f"{s['name']} = {s['value']} "
-        f"({'scenario' if s['kind'] == 'workload' else 'shipped'}: "
+        f"({'scenario' if s['kind'] == 'workload' else 'default'}: "
         f"{s['shipped'] or 'unknown'})"
         for s in verdict["settings"]
     )
 
 
 def details(verdict: Verdict) -> list[tuple[str | None, str]]:
-    """Return all that a verdict says as rows of a screen, for ``wktriage explain``."""
+    """Return the full verdict as (label, text) rows for ``wktriage explain``."""
     step = verdict["next_experiment"]
     check, fix = step["check"] or step["expect"], verdict["fix_eligibility"]
     other = verdict["alternatives"][0]
@@ -295,7 +295,7 @@ def details(verdict: Verdict) -> list[tuple[str | None, str]]:
         ("where", where(verdict)),
         ("since", since(verdict)),
         ("read", verdict["evidence"].get("read")),
-        ("how sure", how_sure(verdict)),
+        ("confidence", how_sure(verdict)),
         ("do now", next_step(verdict).change),
         ("expected", say("expected_next", condition=_condition(check)) if check else None),
         *(("finding", text) for text in findings(verdict)),
@@ -315,7 +315,7 @@ def details(verdict: Verdict) -> list[tuple[str | None, str]]:
 
 
 def gate_rows(verdict: Verdict) -> list[tuple[str, str]]:
-    """Return label and text of what is said about a run of WuKongIM's gate, after its criteria."""
+    """Return label and text of the rows about a run of WuKongIM's gate, after its criteria."""
     if (gate := verdict.get("gate")) is None:
         return []
     rows = {"at fault": gate["fault"], "the gate": gate["disagreement"], "changed": gate["changed"]}
@@ -354,6 +354,6 @@ def tampered(verdict: Verdict) -> list[str]:
 
 
 def left_on_hosts(entries: object) -> str:
-    """Say which host still has what, and where, from that list of a manifest; empty if none has."""
+    """Describe a manifest's ``left_on_hosts`` entries. Return "" if there are none."""
     hosts = [e for e in entries if isinstance(e, Mapping)] if isinstance(entries, list) else []
     return say("left_on_hosts", hosts=hosts, others=[host.get("host") for host in hosts[2:]])

@@ -2,11 +2,11 @@
 # Hard stops, fix eligibility and the next experiment (Jinja; diagnosis/advice/ has the facts).
 
 # Hard stops, by their names.
-baseline_failed: Start no high-rate run before smoke-default is healthy on this stack.
-classify_before_optimisation: Messages failed. Remove their cause before anything else.
+baseline_failed: Do not start a high-rate run until smoke-default is healthy on this stack.
+classify_before_optimisation: Messages failed. Fix the failures before you optimize performance.
 evidence_class: >-
-  This run used existing data. Compare only pass or fail with a clean run.
-  {% if no_clean_run %}There is none yet: {{ no_clean_run }}.{% endif %}
+  This run used existing data. Do not compare its performance with a clean run.
+  {% if no_clean_run %}There is no clean run yet: {{ no_clean_run }}.{% endif %}
 client_is_the_limit: The simulator was the bottleneck, so this run says nothing about the servers.
 isolate_before_mixed: Person and group traffic ran together. Run the isolated scenarios first.
 
@@ -15,19 +15,18 @@ failing_part: >-
   {% if named %}The failing part is known:
   {{ code.file if code and component == 'none' else component.replace('_', ' ') }}
   {%- if nodes %} on {{ nodes | listing }}{% endif %}.
-  {% elif servers %}Which part of the server fails is {{ confidence | confidence }}.
+  {% elif servers %}The failing part of the server is not confirmed (confidence: {{ confidence | confidence }}).
   {% elif category == 'healthy' %}The run met its criteria.
   {% elif category == 'insufficient_evidence' %}There is not enough evidence to say whether the server has a defect.
-  {% else %}This run can't show a defect in the server until its cause is removed.{% endif %}
+  {% else %}Remove the reported cause first. Until then, a run cannot show a defect in the server.{% endif %}
 no_experiments: No experiment has ruled out load and settings yet.
-no_regression_test: No regression test has been run and seen to fail.
+no_regression_test: No regression test has reproduced the problem yet.
 no_semantics: There is no fix to check yet.
 no_verification: No run of the target scenario, smoke-default and sampled-correctness is planned.
 
 crash: >-
-  {% if by_environment %}The message names a cause outside the code. Remove that first.
-  {% else %}Not yet, though this crash is a defect in the code: write a test that repeats it, and fix the code once that
-  test fails.{% endif %}
+  {% if by_environment %}The crash message names a cause outside the code. Remove that cause first.
+  {% else %}This crash is a defect in the code. Write a test that reproduces the crash before you fix it.{% endif %}
 
 # A dead machine or network is no defect in the code, but the cluster's reaction may be.
 regression_test: >-
@@ -48,8 +47,8 @@ isolate_to: >-
   {% else %}{{ run.count('person_channels') }} person channels only first, then {{ run.count('group_channels') }} group
   channels only{% endif %}
 isolate_expected_result: >-
-  If one isolated scenario fails like the mix, the cause is in its path. If both are healthy, the sum of their load is
-  too much, or they disturb each other.
+  If one isolated scenario fails in the same way, that kind of traffic is the cause. If both are healthy, their combined
+  load is too high, or they interfere with each other.
 isolate_stop_condition: Stop at the first isolated scenario that fails. Classify that run.
 
 words:

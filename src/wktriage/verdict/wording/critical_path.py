@@ -1,4 +1,4 @@
-"""What is said about execution traces: the headline, the next step, and what is unknown."""
+"""Describes execution traces: the headline, the next step, and what is unknown."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from wktriage.verdict.wording import findings
 from wktriage.verdict.wording.templates import say
 
 NOTED_LINK_SHARE = 0.05
-"""From this share of the time on, it is said that paths end at links."""
+"""Minimum share of untraced time between nodes that is reported as a limitation."""
 
 
 def answer(paths: TracedPair, first: Finding | None) -> tuple[str, str]:
@@ -34,7 +34,7 @@ def answer(paths: TracedPair, first: Finding | None) -> tuple[str, str]:
 
 
 def unknowns(paths: TracedPair) -> Iterator[str]:
-    """Yield a sentence for each thing that the traces don't show, the gravest first."""
+    """Yield a sentence for each thing that the traces don't show, the most serious first."""
     now = paths.now
     for side in filter(None, (now, paths.reference)):
         for node, why in list(side.unread.items())[:LISTED_PER_KIND]:

@@ -1,17 +1,17 @@
 ---
-# What is said about the critical path in execution traces (Jinja).
+# Sentences about the critical path in execution traces (Jinja).
 
 # detectors/critical_path.py
 OnPath: >-
   {{ 'The slowest %s wait' | format(journeys[journey]) if measure == 'tail' else 'A %s waits' | format(journey) }}
   {% if measure in ('time', 'tail') %}{{ now | show('s') }}
-  {{ {'timer': 'for a timer', 'lock': 'for a lock', 'syscall': 'for a system call', 'queue': 'for its turn'}[kind] }}
+  {{ {'timer': 'for a timer', 'lock': 'for a lock', 'syscall': 'for a system call', 'queue': 'in a queue'}[kind] }}
   {% elif 0.85 < now < 1.15 %}about once{% else %}{{ now | round(1) | show }} times{% endif %}
-  {{ 'for one step after another' if measure == 'order' }}
+  {{ 'for sequential steps' if measure == 'order' }}
   in {{ finding.frame | named }}
   {%- if before is none %}: {{ finding.share | round(2) | show('share') }} of the time
-  {{- ', which is the most that removing it can gain' if finding.proof }}.
-  {% elif not before %}. That is new.
+  {{- ', which is the maximum possible saving' if finding.proof }}.
+  {% elif not before %}. This wait is new.
   {% else %}. In the reference, it was
   {{ before | round(1) | show if measure in ('count', 'order') else before | show('s') }}.
   {% endif %}
@@ -19,7 +19,7 @@ OnPath: >-
 # The headline, if no line is named.
 path_slower: >-
   A {{ journey }} takes {{ now | show('s') }} instead of {{ before | show('s') }}, but no timer, lock or new step
-  explains that. A busier machine looks like this, and so does code that computes more.
+  explains the increase. Possible causes are background load and code that uses more CPU.
 path_network: >-
   The network between the nodes is slower than in the reference. The network time of a send rose from
   {{ seconds[0] | show('s') }} to {{ seconds[1] | show('s') }}.
@@ -27,11 +27,11 @@ path_gain: >-
   A {{ journey }} waits {{ 'less often' if measure in ('count', 'order') else 'less' }} in {{ function }}
   than in the reference, and no function was found in which it waits more.
 path_same: No function was found in which a {{ compared | join(' or a ') }} waits more than in the reference.
-path_no_wait: No timer, lock or queue has much of the time that could be followed.
+path_no_wait: No timer, lock or queue accounts for a large share of the traced latency.
 path_how: >-
   {% if measure == 'count' %}{{ now | round(1) | show }} waits instead of {{ before | round(1) | show }}
-  {% elif measure == 'order' %}{{ 'more' if now > before else 'fewer' }} steps in a row
-  {% else %}{{ kind }}{{ ', in the slowest' if measure == 'tail' }}{% endif %}
+  {% elif measure == 'order' %}{{ 'more' if now > before else 'fewer' }} sequential steps
+  {% else %}{{ kind }}{{ ', in slow messages' if measure == 'tail' }}{% endif %}
 path_machine: CPU, scheduler, disk and network
 path_read: >-
   {% if unread %}{{ read | length }} of{% endif %} {{ (read | length + unread | length) | counted('execution trace') }}
@@ -42,8 +42,9 @@ path_read: >-
 path_unread: The {{ "reference's" if of_reference }} trace {{ node | clean(80) }} {{ why }}.
 path_no_messages: >-
   {% if missing[1:] %}
-  The traces show next to no messages: take them from WuKongIM's main branch, while it is under load.
-  {% else %}The traces show next to no {{ journeys[missing[0]] }}: there were none, or their handler has another name.
+  The traces contain almost no messages. Trace a build of WuKongIM's main branch while it is under load.
+  {% else %}The traces contain almost no {{ journeys[missing[0]] }}. Either there were none, or their handler was
+  renamed.
   {% endif %}
 path_unrecognized: >-
   This WuKongIM version is not recognized: the traces show traffic, but not the gateway functions that handle a send.
@@ -52,42 +53,44 @@ path_aligned: >-
   The hosts' clocks were aligned, so a one-way network time can be off by {{ uncertainty | show('s') }}.
   Round trips are not affected.
 path_mismatch: >-
-  The paths can't be compared:
+  The critical paths cannot be compared:
   {% if paths.mismatch == 'nodes' %}
-  these have {{ paths.now.files | length | counted('node') }}, the reference has {{ paths.reference.files | length }}.
-  {% elif paths.mismatch == 'messages' %}each side needs at least {{ least }} messages.
-  {% elif paths.mismatch == 'links' %}one side ends at links between nodes much more than the other.
-  {% else %}these have {{ paths.now.rate | round | show }} sends a second, the reference has
+  these traces cover {{ paths.now.files | length | counted('node') }}, but the reference has
+  {{ paths.reference.files | length }}.
+  {% elif paths.mismatch == 'messages' %}each set of traces needs at least {{ least }} messages.
+  {% elif paths.mismatch == 'links' %}far more messages could be followed across nodes in one set of traces than in the
+  other.
+  {% else %}these traces show {{ paths.now.rate | round | show }} sends a second, but the reference has
   {{ paths.reference.rate | round | show }}.{% endif %}
-path_too_few: The {{ journeys[journey] }} were not compared, since a side has fewer than {{ least }}.
-path_uncounted: The numbers of steps were not compared, since too few messages of one side could be followed.
+path_too_few: The {{ journeys[journey] }} were not compared, because one set of traces has fewer than {{ least }}.
+path_uncounted: The numbers of steps were not compared, because too few messages in one set of traces could be followed.
 path_unknown: >-
   {% for journey, share in shares.items() %}{{ 'and' if not loop.first }}
   {{ share | round(3) | show('share') }} of a {{ journey }}'s {{ 'time' if loop.first }} {% endfor %}
   could not be followed.
-path_pooled: The traces are from different times, and were averaged. To compare two folders, give one as --reference.
+path_pooled: The traces are from different times, and were averaged. To compare two folders, pass one as --reference.
 path_partial: >-
-  The paths account for only a part of the latency in the window, so waits are estimated from samples of goroutines.
+  The traces explain only part of the measured latency, so waits are estimated from goroutine samples.
 path_ends: >-
-  Paths end at links between nodes:
+  Some messages could not be followed across nodes:
   {% if not one_clock %}the hosts' clocks could not be aligned. Trace all nodes at the same time, under load.
   {% elif not simultaneous %}the traces were not taken at the same time.
-  {% else %}no trace has the write at the other end. Give one for each node.{% endif %}
+  {% else %}no trace shows the sending side. Provide a trace of every node.{% endif %}
 
 # The next step.
 path_read_change: >-
-  Read what changed at that line. Undoing it saves such a message at most {{ gain | show('s') }}. One pair of traces is
-  a lead, not a proof: trace again without the change.
+  Reverting the change at that line saves at most {{ gain | show('s') }} per affected message. A single comparison can
+  be wrong, so trace again without the change.
 path_shorten: >-
-  Shortening it saves such a message at most {{ gain | show('s') }}, and may cost throughput. Try it, trace again, and
-  give these traces as --reference.
+  A shorter wait saves at most {{ gain | show('s') }} per affected message, and may reduce throughput. To test it,
+  change the code, trace again, and pass the current traces as --reference.
 path_profile: >-
-  If messages are too slow, trace again on a quiet host, and classify a CPU profile (/debug/pprof/profile), too.
+  If messages are too slow, trace again without background load. Also classify a CPU profile (/debug/pprof/profile).
 path_check_links: Measure the round-trip time between the nodes, for example with ping, while the load is running.
 path_update: Update wktriage. If the load uses the HTTP API, trace again while clients send through the gateway.
 path_trace_again: >-
-  Save /debug/pprof/trace?seconds=4 from all nodes at once, under {{ 'the same' if reference }} load, and classify their
-  folder.
+  Save /debug/pprof/trace?seconds=4 from all nodes at once, under {{ 'the same' if reference }} load, and classify the
+  folder with the traces.
 
 words:
   journeys: {send: sends, delivery: deliveries}

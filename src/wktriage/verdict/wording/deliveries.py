@@ -1,4 +1,4 @@
-"""Puts the account of the messages into words (deliveries.yml), and into verdict.json."""
+"""Describes the delivery counts for verdict.json, using the templates in deliveries.yml."""
 
 from __future__ import annotations
 

@@ -1,14 +1,15 @@
 ---
-# The account of the messages (Jinja; diagnosis/signals/accounting.py and presence.py have the facts).
+# Sentences about the delivery counts at each step from sender to receiver (Jinja; diagnosis/signals/accounting.py and
+# presence.py have the facts).
 
 step_title: >-
-  {{ 'owed, if all receivers are online' if step == 'owed' and not all_online else delivery_steps[step] }}
+  {{ 'expected, if all receivers are online' if step == 'owed' and not all_online else delivery_steps[step] }}
 
-# Without the counter of the step before, only the two steps around a miscount are known.
+# If the previous step has no counter, the mismatch can only be located between two counted steps.
 miscount: >-
   {% set share, order = miscount.step_share | percent, delivery_steps | list %}
   {% if order.index(miscount.step) - order.index(miscount.previous) > 1 %}
-  {{ share }} of the deliveries were {{ 'lost' if miscount.difference < 0 else 'repeated' }} between the steps
+  {{ share }} of the deliveries were {{ 'lost' if miscount.difference < 0 else 'duplicated' }} between the steps
   "{{ delivery_steps[miscount.previous] }}" and "{{ delivery_steps[miscount.step] }}"
   {%- else %}{{ share }} of the {{ (lost_at if miscount.difference < 0 else repeated_at)[miscount.step] }}{% endif %}
   {%- if miscount.node %} (all on {{ miscount.node }}){% endif %}
@@ -28,25 +29,25 @@ missing_routes: >-
   {% if ends | length == 2 and ends[0] != ends[1] %}moved from {{ names.get(ends[0], 'node %d' % ends[0]) }} to
   {{ names.get(ends[1], 'node %d' % ends[1]) }}{% else %}changed{% endif %}
   (first seen at {{ moves[0].time | clock }}){% endif %}.
-  {% if outage.back %}All routes were back by {{ outage.back | clock }}.
+  {% if outage.back %}All routes were restored by {{ outage.back | clock }}.
   {% else %}Routes were still missing at {{ outage.last_seen | clock }}.{% endif %}
 
 words:
   delivery_steps:
-    owed: owed to receivers
+    owed: expected by receivers
     handed: handed to delivery
     recipients: resolved as recipients
     bound: bound to a session
-    written: written to a client
+    written: sent to a client
     received: acknowledged by the receiver
   lost_at:
     handed: acknowledged messages were never handed to delivery
     recipients: channels' members were not resolved as recipients
     bound: resolved recipients were never bound to a session
-    written: deliveries were bound to a session, but never written
-    received: deliveries were written, but not acknowledged by the receiver
+    written: deliveries were bound to a session, but never sent to the client
+    received: deliveries were sent but not acknowledged by the receiver
   repeated_at:
     handed: acknowledged messages were handed to delivery twice
     recipients: channels' members were resolved as recipients twice
     bound: resolved recipients were bound to a session twice
-    written: deliveries were written twice after they were bound to a session
+    written: deliveries were sent twice after they were bound to a session

@@ -48,13 +48,13 @@ from wktriage.verdict.wording.sentences import Sentence, SentenceContext, explan
 from wktriage.verdict.wording.templates import lacking, say, variable_names
 
 MAX_CITATIONS = 4
-"""Citations of one reason: enough to check it, few enough to read."""
+"""Maximum number of citations per reason."""
 
 SKEWED_APPENDS_RATIO = 1.15
-"""From this ratio of appends to its peers on, a node leads too many channels."""
+"""A node with at least this ratio of appends to its peers leads too many channels."""
 
 OTHERS_LISTED = 3
-"""Most alternatives that are listed."""
+"""Maximum number of alternatives that are listed."""
 
 GROWTH = (
     "node_heap_growth",
@@ -70,7 +70,7 @@ DETAILS = {
     "worst_achieved_rate_ratio": "achieved_rate_ratio",
     "send_server_latency_p99": "send_server_latency_mean",
 }
-"""Criteria that are not listed if the other one was missed, too."""
+"""A missed criterion (key) is omitted if the more general one (value) was also missed."""
 
 
 _CALL_SITE = re.compile(r"[\w./*()\[\]-]+(?::\d+| \([\w.-]*(?::\d+)?\))")
@@ -88,7 +88,7 @@ class Wording(NamedTuple):
 
 
 def answer(decision: Decision, proposed: NextExperiment, criteria: Sequence[Criterion]) -> Wording:
-    """Return what is said about a run with these success criteria."""
+    """Return the headline, reasons, next step and evidence summary of a run."""
     missed = [row for row in criteria if row["met"] is False]
     result, headline = client_result(decision), _headline(decision)
     fault, diagnosis = result and result["fault"], decision.diagnosis
@@ -97,7 +97,7 @@ def answer(decision: Decision, proposed: NextExperiment, criteria: Sequence[Crit
     reasons += _client_reasons(decision, result)
     if not fault:
         reasons += _delivery_reasons(decision)
-        reasons += _worth_a_look(decision)
+        reasons += _profile_reasons(decision)
         reasons += _growing(decision.observed.signals)
     elif recovered or (diagnosis.cause and diagnosis.cause is _cause_of_delay(decision)):
         headline = fault["recovery"]
@@ -222,7 +222,7 @@ def _message(state: State, signal_set: SignalSet) -> list[Sentence]:
     ]
 
 
-def _said(part: Iterable[str], context: SentenceContext) -> list[Sentence]:
+def _known_sentences(part: Iterable[str], context: SentenceContext) -> list[Sentence]:
     """Return those of these sentences whose values are known."""
     return [sentence for sentence in map(context.sentence, part) if sentence]
 
@@ -260,7 +260,7 @@ def _headline(decision: Decision) -> str:
 def _clients_headline(symptom: Symptom, signal_set: SignalSet) -> str:
     """Return the headline of a report of the clients alone."""
     templates = explanations("only_clients")
-    figures = _said(templates["figures"], SentenceContext(signal_set))
+    figures = _known_sentences(templates["figures"], SentenceContext(signal_set))
     result = "missed" if symptom.signs else "met" if symptom.kind == "none" else "unknown"
     return " ".join([templates[result], *(each.text for each in figures), templates["limit"]])
 
@@ -282,7 +282,7 @@ def _reasons(decision: Decision, missed: Sequence[Criterion]) -> list[Reason]:
     diagnosis, signal_set = decision.diagnosis, decision.observed.signals
     state, context = diagnosis.cause, _context(signal_set, diagnosis.cause)
     if state is None and diagnosis.category == HEALTHY:
-        return [_reason(HEALTHY, _said(explanations("healthy"), context))]
+        return [_reason(HEALTHY, _known_sentences(explanations("healthy"), context))]
     if state is None and diagnosis.category == ABSTAIN and not diagnosis.path:
         return [_undecided(decision.bundle, signal_set, decision.observed.gaps)]
     stated, extra = list[Reason](), list[Reason]()
@@ -290,7 +290,9 @@ def _reasons(decision: Decision, missed: Sequence[Criterion]) -> list[Reason]:
         quotes = _refused_starts(signal_set) if state.element != "node_keeps_exiting" else []
         extra = quotes + _baseline_reasons(decision.bundle)
     else:
-        noticed = _said(explanations("symptoms").get(decision.observed.symptom.kind, ()), context)
+        noticed = _known_sentences(
+            explanations("symptoms").get(decision.observed.symptom.kind, ()), context
+        )
         noticed = noticed or _missed(missed, signal_set)
         stated += [_reason("symptom", noticed)] if noticed else []
     if code := diagnosis.code:
@@ -321,8 +323,8 @@ def _delivery_reasons(decision: Decision) -> list[Reason]:
     return stated
 
 
-def _worth_a_look(decision: Decision) -> list[Reason]:
-    """Return where time and CPU go, if the cause is open or the servers fill their host."""
+def _profile_reasons(decision: Decision) -> list[Reason]:
+    """Return where time and CPU go, if the cause is unknown or the host is CPU-saturated."""
     diagnosis, listed = decision.diagnosis, decision.listed
     if diagnosis.category == HEALTHY or (diagnosis.category != "local_capacity" and diagnosis.kind):
         return []
@@ -399,7 +401,7 @@ def _unexplained(diagnosis: Diagnosis, signal_set: SignalSet) -> Reason:
         text = say("slowest_stage", stage=TITLES[diagnosis.stage])
         latency = signal_set.get("send_server_latency_mean")
         sentences.append(Sentence(text, latency.citations if latency else ()))
-    sentences += _said(explanations("unexplained"), SentenceContext(signal_set))
+    sentences += _known_sentences(explanations("unexplained"), SentenceContext(signal_set))
     return _reason("unexplained", sentences)
 
 
@@ -488,7 +490,7 @@ def _stage(hop: Hop, breakdown: Breakdown, signal_set: SignalSet) -> str:
         for t in explanations("servers").get(hop.name, ())
         if skewed or "appends_vs_peers" not in variable_names(t)
     ]
-    return " ".join([text, *(sentence.text for sentence in _said(templates, context))])
+    return " ".join([text, *(sentence.text for sentence in _known_sentences(templates, context))])
 
 
 # -- alternatives, unknowns and all causes ---------------------------------------------------------

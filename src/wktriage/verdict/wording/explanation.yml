@@ -1,11 +1,11 @@
 ---
-# Sentences that explain a verdict, beside those of the causes (causes/). In these Jinja templates, {{ a_signal }}
+# Sentences that explain a verdict. The messages of the causes are in causes/. In these Jinja templates, {{ a_signal }}
 # becomes its value with the unit. A sentence is left out if a value in it is unknown or zero.
 
 # What users noticed, by kind of symptom.
 symptoms:
   failed_sends:
-    - "{{ send_errors | counted('send') }} failed, {{ send_error_ratio }} of those attempted."
+    - "{{ send_errors | counted('send') }} failed ({{ send_error_ratio }} of all attempts)."
     - "{{ recv_errors | counted('message') }} did not arrive."
   failed_receives:
     - "{{ recv_errors | counted('message') }} did not arrive, although the servers had accepted them."
@@ -14,9 +14,9 @@ symptoms:
 # What a healthy run achieved.
 healthy:
   - "The simulator sent {{ sent_rate }} of the {{ offered_rate }} offered, and nothing failed."
-  - "A send took {{ send_server_latency_mean }} (p99 {{ send_server_latency_p99 }})."
-  - "Clients waited {{ client_latency_mean }} for it (p99 {{ client_latency_p99 }})."
-  - "The load had waited {{ settling_seconds }} for the leaders to settle."
+  - "Mean send latency in the servers was {{ send_server_latency_mean }} (p99 {{ send_server_latency_p99 }})."
+  - "Mean send latency at the clients was {{ client_latency_mean }} (p99 {{ client_latency_p99 }})."
+  - "The load started after a wait of {{ settling_seconds }} for stable slot leaders."
 
 # What is known if the cause is not.
 unexplained:
@@ -26,10 +26,10 @@ unexplained:
 ruled_out:
   - category: client_bottleneck
     if: sim_cpu_of_limit < 0.7
-    say: "The simulator had capacity left: it used {{ sim_cpu_of_limit }} of its CPU."
+    say: "The simulator had spare capacity: it used {{ sim_cpu_of_limit }} of its CPU."
   - category: local_capacity
     if: host_cpu_busy < 0.8
-    say: "The host had CPU left: {{ host_cpu_busy }} was in use."
+    say: "The host had spare CPU: {{ host_cpu_busy }} was in use."
   - category: server_hot_path
     if: send_server_latency_mean < 0.1
     say: "The servers were fast: a send took {{ send_server_latency_mean }}."
@@ -50,27 +50,27 @@ ruled_out:
 problems:
   failed_sends: Sends fail.
   failed_receives: Messages do not arrive.
-  capacity: Sends are slow, or fewer than offered.
-  too_few: Messages are late or fewer than offered, although the servers answer in time.
+  capacity: Sends are slow, or the send rate is too low.
+  too_few: Messages are late or the send rate is too low, although the servers answer in time.
   deliveries: Sends succeed, but their deliveries are late or unacknowledged.
-  miscounted_deliveries: Sends succeed, but deliveries are lost or repeated.
+  miscounted_deliveries: Sends succeed, but deliveries are lost or duplicated.
   anomaly: The verifying client found an anomaly.
   recovery: The cluster did not recover from the fault in time.
-  unknown: A success criterion is missed.
+  unknown: A success criterion was not met.
 
-# What serves each slow stage.
+# Details about the resources that each slow stage uses.
 servers:
   append_pool:
     - >-
-      {{ nodes }} has {{ store_workers | counted('worker') }} for appends, busy {{ store_workers_busy }} of the time:
-      they handle {{ appends_rate }}, at {{ store_task_mean }} each.
+      {{ nodes }} has {{ store_workers | counted('worker') }} for appends, with a utilization of
+      {{ store_workers_busy }}. The append rate is {{ appends_rate }}, and each append takes {{ store_task_mean }}.
     - "{{ nodes }} leads {{ appends_vs_peers }} times as many appends as the other nodes."
     - &commit >-
       A commit to the disk takes {{ storage_commit_mean }}, of which the disk itself takes {{ storage_device_share }}.
   own_store:
     - *commit
   followers:
-    - "That is {{ quorum_wait_share }} of an append."
+    - "Waiting for followers takes {{ quorum_wait_share }} of the append latency."
     - "An exchange with a follower takes {{ peer_exchange_mean }}."
     - *commit
   delivery:
@@ -81,25 +81,25 @@ servers:
 disturbances:
   - signal: hosts_lost
     what: "what happened on {{ hosts_lost }}"
-    why: Nothing could be fetched from there, or the collector there died.
+    why: The evidence could not be fetched, or the collector process died.
   - signal: metrics_since_start
     what: what the nodes measured in the window alone
-    why: Each was scraped only once, so its metrics cover all the time since it started, with the warm-up.
+    why: Each node was scraped only once, so its metrics cover its whole uptime, including the warm-up.
   - signal: node_recent_start
     what: what happened before the last start of a node
-    why: "That was only {{ node_recent_start }} before the window."
+    why: "The node started only {{ node_recent_start }} before the measurement."
   - signal: unsettled
-    what: whether the cluster had settled when the load began
-    why: "The wait ended because {{ unsettled }}."
+    what: whether the cluster was stable when the load began
+    why: "The wait for a stable cluster ended because {{ unsettled }}."
   - signal: routes_awaited
-    what: how many deliveries were lost before the window
-    why: "It was put off, since {{ routes_awaited | counted('connected user') }} had no presence route."
+    what: how many deliveries were lost before the measurement
+    why: "The measurement was delayed because {{ routes_awaited | counted('connected user') }} had no presence route."
   - signal: clock_step
     what: "the order of events on {{ clock_step_host }} and on other hosts"
-    why: "Its clock was set by {{ clock_step }} during the run."
+    why: "The host's clock jumped by {{ clock_step }} during the run."
   - signal: profiled_in_window_seconds
-    what: how the window would have continued without profiles
-    why: "CPU profiles were taken in it for {{ profiled_in_window_seconds }}."
+    what: how much profiling affected the measurement
+    why: "CPU profiles were recorded during {{ profiled_in_window_seconds }} of the measurement."
 
 # What is unknown about a cluster that runs without WuKongIM's simulator.
 clients_unseen:
@@ -109,14 +109,14 @@ clients_unseen:
 
 # The headline if there is only a load generator's report.
 only_clients:
-  met: The clients' limits are met.
-  missed: The clients' limits are missed.
-  unknown: Not all of the clients' limits could be checked.
+  met: The client-side thresholds are met.
+  missed: The client-side thresholds are not met.
+  unknown: Some client-side thresholds could not be checked.
   figures:
     - "{{ sent_rate }} of the {{ offered_rate }} offered were sent, with a p99 of {{ client_latency_p99 }}."
     - "{{ send_errors | counted('send') }} failed."
     - "{{ recv_errors | counted('message') }} did not arrive."
-  limit: The report has no evidence of the servers.
+  limit: The report contains no server-side data.
 
-# On all nodes together; other load on the machine hardly changes it.
+# The cost of one message, summed over all nodes. Background load has little effect on it.
 message_cost: "{{ cost_cpu }} of CPU, {{ cost_allocations }} allocations, {{ cost_calls }} calls between nodes"

@@ -11,7 +11,7 @@ from wktriage.diagnosis.findings.finding import Finding, Gain, named
 from wktriage.verdict.wording.templates import say
 
 CALLERS_LISTED = 5
-"""Most callers of a finding that a verdict lists."""
+"""Maximum number of callers of a finding that a verdict lists."""
 
 
 def text(finding: Finding) -> str:

@@ -14,7 +14,7 @@ Grew: >-
   'heap': 'holds %s of the live heap',
   }[finding.kind] | format(now | show(unit)) }}
   {%- if callee %}, in {{ callee.rpartition('/')[2].replace('[...]', '') }}{% endif %}.
-  {{ 'In the reference, it was %s.' | format(before | show(unit)) if before else 'That is new.' }}
+  {{ 'In the reference, it was %s.' | format(before | show(unit)) if before else 'This cost is new.' }}
 
 # detectors/contention.py
 Contended: >-
@@ -48,15 +48,15 @@ CallsConsumer: It may call {{ callee.name }} too often.
 # detectors/crashes.py
 Crashed: >-
   {{ nodes | listing or 'The process' }}
-  {% if exited %}gave up
+  {% if exited %}exited
   {%- elif (finding.error or '').startswith(('fatal error: ', 'SIG')) %}crashed
   {%- else %}panicked{% endif %}
   {%- if finding.frames %} in {{ finding.frame | named }}{% endif %}
   {%- if finding.error %}: "{{ finding.error }}"{% endif %}.
   {% if not finding.frames %}
-  {{ 'Its stack has only code of Go' if has_stack else 'No stack trace shows where' }}.
-  {% elif not finding.frame.own %}That is in a dependency: the program's own code is not on the stack.
-  {% elif raised_in %}It was raised in the dependency {{ raised_in | named }}.{% endif %}
+  {{ 'The stack trace contains only functions of Go itself' if has_stack else 'No stack trace was found' }}.
+  {% elif not finding.frame.own %}This function is in a dependency. The program's own code is not on the stack.
+  {% elif raised_in %}The failure started in the dependency {{ raised_in | named }}.{% endif %}
 Raced: >-
   {{ nodes | listing or 'The process' }} had a data race
   {%- if lines %} {{ 'between' if lines[1:] else 'in' }} {{ lines | map('named') | listing }}{% endif %}.
@@ -74,8 +74,8 @@ Occurs: >-
 
 # detectors/leaks.py
 GoroutinesGrow: >-
-  Goroutines accumulate in {{ finding.frame | named }}: {{ added | show }} more at the end of the window, and their
-  number still grows.
+  Goroutines accumulate in {{ finding.frame | named }}. Their number grew by {{ added | show }} during the measurement
+  and is still growing.
 ManyGoroutines: >-
   {{ count | show }} of {{ total | show }} goroutines are in {{ finding.frame | named }}
   {%- if inside %}, inside the dependency {{ inside | named }}{% endif %}.
@@ -101,29 +101,30 @@ WaitedInDumps: >-
   {{ counts[-1] | goroutines }} waited {{ activities[activity].waiter }} in {{ finding.frame | named }}
   {%- if minutes %}, for {{ 'up to ' if counts[-1] > 1 }}{{ minutes | counted('minute') }}{% endif %}
   {%- if counts[1:] %}, in the last of {{ counts | length }} dumps. Their number
-  {% if counts[-1] == counts[0] %}was {{ counts[0] | show }} in the first, too
+  {% if counts[-1] == counts[0] %}was {{ counts[0] | show }} in the first dump as well
   {%- else %}{{ 'grew' if counts[-1] > counts[0] else 'fell' }} from {{ counts[0] | show }} to {{ counts[-1] | show }}
   {%- endif %}{% endif %}.
 WorkersWait: >-
   Work queues up while workers spend {{ finding.share | show('share') }} of their time waiting
   {{ activities[activity].waiter }} in {{ finding.frame | named }}.
-Stuck: "{{ goroutines | goroutines }} got stuck on a lock in {{ finding.frame | named }}. No holder is in sight."
-StuckOnChannel: A worker never gets past a full channel in {{ finding.frame | named }}.
+Stuck: >-
+  {{ goroutines | goroutines }} got stuck on a lock in {{ finding.frame | named }}. The lock holder was not found.
+StuckOnChannel: A worker stays blocked on a full channel in {{ finding.frame | named }}.
 MayBeStuck: Another dump would show whether it is stuck.
 MayHoldItself: If its caller {{ frame | named }} holds that lock, it is a deadlock.
-Unserved: No goroutine works for them meanwhile.
-BlocksOthers: That includes waiting in {{ frame | named }} for a lock that is held there.
+Unserved: No goroutine was seen doing the work that they wait for.
+BlocksOthers: This includes waits in {{ frame | named }} for a lock that this code holds.
 Holder: >-
-  Its holder {{ activities[activity].holder }}
+  The lock holder {{ activities[activity].holder }}
   {{ 'at ' ~ frame.position if same_function else 'in ' ~ frame | named }}.
 
 # findings/finding.py: what fixing it could gain.
 Gain: >-
   {% set whole, unit = budgets[budget] %}
   {% if budget in ('memory', 'goroutines') and not changed %}
-  Removing it saves {{ share | show('share') }} of {{ whole }} so far, and more with every message.
+  A fix saves {{ share | show('share') }} of {{ whole }} now, and the saving grows with every message.
   {% else %}
-  Removing it saves at most {{ share | show('share') }} of {{ whole }}
+  A fix saves at most {{ share | show('share') }} of {{ whole }}
   {%- if amount %}: {{ amount | show(unit) }} per message{% endif %}.
   {% endif %}
 
@@ -140,8 +141,8 @@ words:
     network: {waiter: for the network, holder: waits for the network}
     running: {holder: is running}
   budgets:
-    send_time: [a send's time, s]
-    delivery_time: [a delivery's time, s]
+    send_time: [the send latency, s]
+    delivery_time: [the delivery latency, s]
     worker_time: [these workers' time, s]
     cpu_time: [the CPU time, s]
     allocated_bytes: [the allocated bytes, bytes]

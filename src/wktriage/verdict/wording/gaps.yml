@@ -6,7 +6,7 @@ Gap: >-
   {% for step in gap.why.names if gap.check == 'delivery_steps' -%}
   {{ '' if loop.first else ' and ' if loop.last else ', ' }}{{ delivery_steps[step] }}{% endfor %}
 
-# Why, by the code of a Lack. A template has its fields.
+# The reason for each gap, keyed by Lack.code. The fields of the Lack are the template's variables.
 skipped: the evidence for this check is missing
 counter_decreased: "{{ names | some }} decreased, although the node did not restart"
 counter_frozen: "{{ names | some }} stopped counting, although the node was active"
@@ -18,24 +18,24 @@ no_deliveries: the servers' counters show no delivery to a client
 no_log: the logs are missing or empty
 log_cut: "a log ends in the middle of a line: {{ names | some }}"
 gate_contradicts: "the gate's counts of messages are inconsistent in {{ names | some }}"
-only_clients: the report has no evidence of the servers
+only_clients: the report contains no server-side data
 wkbench_failed: wkbench reports that its run failed
 gate_missing: the gate's folder lacks {{ names | some }}
-gate_damaged: "cut off, changed or not understood: {{ names | some }}"
-gate_newer: "in a format that this version does not know: {{ names | some }}"
-gate_failed: the gate did not pass its run ({{ detail }})
+gate_damaged: "files are truncated, modified or unreadable: {{ names | some }}"
+gate_newer: "this wktriage version does not support the format of {{ names | some }}"
+gate_failed: the gate reported a failure ({{ detail }})
 gate_not_profiled: the gate only takes profiles when its rate drops or a send fails
 reference_missing: a file in references/ is missing
-damaged: "missing or damaged: {{ names | some }}"
+damaged: "files are missing or damaged: {{ names | some }}"
 not_fetched: "{{ names[0] }} could not be fetched: {{ detail }}"
-ends_early: "{{ names[0] }} is damaged, or ends before the window does"
+ends_early: "{{ names[0] }} is damaged, or ends before the end of the measurement"
 not_exported: the server does not export {{ names | some }}
 unreadable_scrape: "{{ detail }}"
 no_late_scrape: there is no scrape from the second half of the window
-load_unknown: the members of the channels, and who is online, are not known
+load_unknown: the channels' members and their online status are unknown
 users_offline: not all users were connected
 mix_unknown: the number of messages that went to groups is not known exactly enough
-counts_too_coarse: over 5 % of them can be in flight in a window this short, or a counter is missing
+counts_too_coarse: the measurement is so short that over 5 % of the deliveries may be in flight, or a counter is missing
 history_unusable: "{{ detail }}"
 history_unread: >-
   {{ have | counted('final read') }} of the channels failed, the first on {{ names[0] }}
@@ -46,32 +46,33 @@ no_membership_change: no message was acknowledged after a successful change of a
 recovery_unfinished: the run ended before the recovery was stable or had missed its limit
 not_profiled: no profiles were requested
 replayed: a replay has only the profiles that were recorded
-no_pprof: the nodes do not serve /debug/pprof to us
-heap_not_sampled: the tool that recorded this run does not follow them through the window
+no_pprof: the nodes' /debug/pprof endpoint is not accessible
+heap_not_sampled: the tool that recorded this run does not sample the heap over time
 goroutines_not_sampled: the tool that recorded this run does not sample goroutines
-short_window: the window is shorter than {{ want | show }} s
+short_window: the measurement is shorter than {{ want | show }} s
 few_goroutine_samples: >-
-  the samples of the goroutines cover only {{ have | round | show }} s of {{ want | round | show }} s
+  the goroutine samples cover only {{ have | round | show }} s of {{ want | round | show }} s
 few_heap_profiles: "{{ have }} of {{ want }} heap profiles can be used"
-few_logs: "{{ have }} of {{ want | show }} log files are there"
+few_logs: "{{ have }} of {{ want | show }} log files are present"
 other_program: "{{ names[0] }} has only functions of Go and of dependencies"
 
 # The same for runs at several sizes (diagnosis/scaling/).
 jump: >-
   The cost of {{ names[0] }} {% if names[1:] %}and {{ names | length - 1 }} more{% endif %} jumps at {{ have }}
-  {{ detail }}. The host may have been full there: run it again with more CPU.
+  {{ detail }}. The host may have been CPU-saturated at that size. Repeat the run with more CPU.
 not_counted: >-
-  Statements were not counted ({{ detail }}). Profiles only show what takes {{ want | show('share') }} or more, and
-  nothing of connecting, creating or closing.
+  Statements were not counted ({{ detail }}). Profiles show only functions with a share of at least
+  {{ want | show('share') }}, and do not cover connecting, creating or closing.
 counts_incomplete: "Counts may be incomplete: one run has {{ have }} functions on its nodes, and another {{ want }}."
 idle_work_missed: >-
-  The warm-up did not create all channels, so work for idle channels may be missed. Run it again on a quiet host.
+  The warm-up did not create all channels, so work for idle channels may be missed. Repeat the run without background
+  load.
 not_measured: "Could not check {{ meters[detail].of }}: a run lacks the evidence."
 
 words:
   checks:
     run: how the run was set up and how it ended
-    gate_files: all that the gate recorded
+    gate_files: the gate's result files
     client: what the clients received
     sends: errors and latency of sends
     deliveries: deliveries

@@ -1,4 +1,4 @@
-"""What is said about a run of WuKongIM's own gate, with the templates in gate.yml."""
+"""Describes a run of WuKongIM's own gate, with the templates in gate.yml."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from wktriage.verdict.wording.templates import say
 API_URLS = ",".join(f"http://127.0.0.1:{port}" for port in (15001, 15002, 15003))
 """The nodes of a gate that runs with its default --base-port."""
 _OF_OUR_LOAD = ("sim_", "workload_", "in_flight_", "baseline_")
-"""Signals of a simulator and a baseline. The gate has neither, so nobody misses them."""
+"""Signals of a simulator and a baseline. The gate has neither, so they are not reported."""
 
 
 def with_answer(
@@ -115,7 +115,7 @@ def _missed(criteria: Sequence[Criterion], run: GateRun, seen: SignalSet) -> dic
 
 
 def _changed(bundle: Bundle, reference: Bundle) -> str:
-    """Say in what a run differs from its reference: setup, stages and host."""
+    """Describe how a run differs from its reference: setup, stages and host."""
     now, before = signals.compute(bundle), signals.compute(reference)
     runs = [run for run in map(gate.read, (reference, bundle)) if run]
     digests = {build_of(each).digest for each in (reference, bundle)}
@@ -137,7 +137,7 @@ def _next_step(
     run: GateRun,
     missed: Collection[str],
 ) -> NextExperiment:
-    """Replace the step for a cluster of ours: only the gate's script can repeat this load."""
+    """Adapt the next step to the gate, because only the gate's script can repeat its load."""
     if party == "nobody":
         return {**proposed, "action": say("gate_green_step"), "command": None, "experiment": None}
     by_hand = diagnosis.kind and proposed["by"] == "person"

@@ -14,13 +14,13 @@ times_as_much: >-
   the {{ dimension.items }}.
 
 StatementsGrow: >-
-  {% if finding.law.seconds %}Work that goes on all the time grows
-  {% elif dimension.is_time %}The work of all messages together grows
-  {% elif of_messages %}The work of a message grows
+  {% if finding.law.seconds %}Background work grows
+  {% elif dimension.is_time %}The total work for all messages grows
+  {% elif of_messages %}The work per message grows
   {% else %}The work of {{ dimension.coming_and_going | lower }} grows{% endif %}
   {% include 'in_proportion' %} {{ finding.frame | named }} runs {% include 'times_as_much' %}
   {% if finding.frames[1:] %}With {{ finding.frames[1:] | length | counted('helper') }}, it{% else %}It{% endif %}
-  has {{ finding.share | show('share') }} of all statements.
+  accounts for {{ finding.share | show('share') }} of all executed statements.
 CostGrows: >-
   {% set kind = finding.law.kind %}
   {{ meters[kind].subject }} {% include 'in_proportion' %} {{ finding.frame | named or 'the server' }}

@@ -1,4 +1,4 @@
-"""What is said about loose logs, dumps and profiles: how they were read, and what to do next."""
+"""Describes standalone logs, dumps and profiles: how they were read, and what to do next."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ EXCERPT = 10
 """A dump with no more different stacks than this is a part that somebody has picked."""
 
 JUST_BEFORE = 2
-"""Most lines from an error to a crash that may follow from it: the next, or after a blank one."""
+"""Maximum number of lines between an error and a crash that it may have caused."""
 
 MOST_QUOTES, QUOTES_CHARACTERS = 5, 300
 """A headline quotes three messages, or up to five if they fit into three lines of the terminal."""

@@ -1,4 +1,4 @@
-"""What is said about the stages and queues in scrapes of /metrics, with scrapes.yml."""
+"""Describes the stages and queues in scrapes of /metrics, with scrapes.yml."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from wktriage.diagnosis.scrapes import SLOW_COMMIT_S, Queue, ScrapedTimes, Timer
 from wktriage.verdict.wording.templates import say
 
 MOST_NAMED = 3
-"""Most queues, and most timers that we don't know, in a sentence."""
+"""Maximum number of queues or unrecognized timers in a sentence."""
 
 
 def answer(times: ScrapedTimes) -> tuple[str, str]:

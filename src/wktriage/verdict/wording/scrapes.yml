@@ -11,33 +11,36 @@ scraped_headline: >-
   {% set timer = stages.get('send') or stages.get('commit') or (stages.values() | list + times.timers + [none])[0] %}
   {% if timer %}
   {{ 'Since the start' if times.since_start == times.nodes else 'Between the scrapes' }},
-  {{ scraped_stage_names.get(timer.name, timer.name) | clean(120) }} took {% include 'scraped_timer' %} on average,
-  {{ timer.observations | counted('time') }}.
+  {{ scraped_stage_names.get(timer.name, timer.name) | clean(120) }} took {% include 'scraped_timer' %} on average
+  ({{ timer.observations | counted('observation') }}).
   {% if timer.name == 'send' and 'gateway' in stages and stages.gateway.mean > timer.mean / 10 %}Before that, it waited
   {% with timer = stages.gateway %}{% include 'scraped_timer' %}{% endwith %} for a gateway worker.{% endif %}
   {% if slow_commits and timer.name != 'commit' %}
   A commit to the disk took {% with timer = stages.commit %}{% include 'scraped_timer' %}{% endwith %}.{% endif %}
-  {% if slow_commits %}A healthy one takes under 10 ms.{% endif %}
-  {% else %}These metrics show no times: that takes the _sum and _count of a histogram that has counted something.
+  {% if slow_commits %}A commit normally takes under 10 ms.{% endif %}
+  {% else %}These metrics contain no latencies. The _sum and _count series of a non-empty histogram are required.
   {% endif %}
   {% if times.failed_sends %}{{ times.failed_sends | counted('send') }} failed.{% endif %}
   {% for queue in times.queues[:1] if not timer or queue.length >= 100 %}
   {{ queue.length | counted('item') }} waited in {{ queue.name | clean(120) }}.{% endfor %}
 scraped_step: >-
-  {% if slow_commits %}Check the disk with "iostat -x 1", and for a limit on its writes. A host without free CPU makes
-  commits slow, too.
-  {% else %}Scrapes show where the time goes, but not why, nor whether that is too slow for you.{% endif %}
-  {% if times.since_start or not times.nodes %}To see only the time of the problem, save the whole /metrics of each node
-  before and after it, and classify them together.
-  {% elif times.partial %}One scrape is incomplete, and may hide the problem: classify the fuller one alone, too.
-  {% elif not slow_commits and times.stages %}For the cause, use "wktriage triage --attach" while it lasts.{% endif %}
+  {% if slow_commits %}Check the disk with "iostat -x 1", and look for an I/O limit. A CPU-saturated host also slows
+  down commits.
+  {% else %}Metrics alone show where time is spent, but not why or whether it is too slow.{% endif %}
+  {% if times.since_start or not times.nodes %}To isolate the problem, save the full /metrics of each node before and
+  after it occurs, and classify the files together.
+  {% elif times.partial %}One scrape is incomplete, and may hide the problem. Also classify the more complete scrape
+  separately.
+  {% elif not slow_commits and times.stages %}To find the cause, run "wktriage triage --attach" while the problem
+  occurs.{% endif %}
 scraped_read: >-
   {{ times.scrapes | counted('scrape') }}{% if times.nodes %} of {{ times.nodes | length | counted('node') }}{% endif %}
-  {%- if times.since_start %}, counted since {{ times.since_start | some }} started, as there is no earlier one of the
+  {%- if times.since_start %}, counted since {{ times.since_start | some }} started, because there is no earlier scrape
+  of the
   same process{% endif %}
-  {%- if times.partial %}; of {{ times.partial | some }}, only the series that both scrapes have{% endif %}
+  {%- if times.partial %}; for {{ times.partial | some }}, only the series in both scrapes are used{% endif %}
   {%- if times.unused %}; not used: {{ times.unused | some }} (only the first and last readable scrape of a node's
-  latest process count){% endif %}
+  latest process are used){% endif %}
 scraped_stages: >-
   On average:
   {% for timer in timers %}{{ scraped_stage_names.get(timer.name, timer.name) | clean(120) }}

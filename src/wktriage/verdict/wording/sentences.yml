@@ -2,7 +2,7 @@
 # Headlines and reasons (Jinja; the filters are in templates.py). Sentences that cite signals are in explanation.yml.
 
 # The headline of a run without a cause.
-unchecked: "No problem was seen, but this could not be checked: {{ gaps | join('; ') }}."
+unchecked: "No problem was seen, but the following could not be checked: {{ gaps | join('; ') }}."
 healthy: >-
   {% set found = ', with ' ~ count | counted('finding') if count else '' %}
   {% if no_leak_check %}All criteria are met{{ found }}. Leaks were not checked: {{ no_leak_check[0] }}.
@@ -14,15 +14,15 @@ undecided: >-
 open: >-
   {{ problem }}
   {% if stage %}The slowest stage takes {{ seconds | show('s') }} ({{ stage }}).{% endif %}
-  The cause is open.
-best_lead: "{{ lead }} That is the best lead, but no cause is proven."
+  The cause is unknown.
+best_lead: "{{ lead }} This may be the cause, but it is not confirmed."
 
 # Reasons.
-cause: This is {{ title }}.
+cause: The evidence shows {{ title }}.
 missed: "{{ title | capitalize }}: {{ value }} (limit: {{ limit }})."
-unproven: No cause is proven.
-slowest_stage: "Messages spend most of their time here: {{ stage }}."
-worth_a_look: "Worth a look: {{ text }}"
+unproven: No cause was confirmed.
+slowest_stage: "Messages spend most of their time in this stage: {{ stage }}."
+worth_a_look: "Possibly related: {{ text }}"
 forecast: >-
   {% set titles = {
     'node_heap_growth': 'heap',
@@ -47,13 +47,14 @@ symptom: >-
   {{ problem }}
   {% if seconds %}A {{ 'delivery' if of_deliveries else 'message' }} takes {{ seconds | show('s') }}
   {%- if outside %}: {{ (seconds - outside) | show('s') }} in the servers, and the rest outside{% endif %}.{% endif %}
-whole_stage: Samples of goroutines, which are less exact, put all of that at one line. {{ finding }}
+whole_stage: >-
+  Goroutine samples, which are less precise than metrics, attribute all of this time to one line. {{ finding }}
 stage: >-
-  {{ seconds | show('s') }} of it: {{ stage }}
+  This stage takes {{ seconds | show('s') }}: {{ stage }}
   {%- if by_node | length > 1 %}, longest on {{ slowest }} ({{ by_node[slowest] | show('s') }}){% endif %}.
 
 # Why it is not another category.
-also_seen: "Also seen: {{ title }}. That is a consequence of the cause, or minor compared with it."
+also_seen: "The evidence also shows {{ title }}, but only as a side effect or a smaller problem."
 not_healthy: A success criterion was missed or not measured.
 
 # What changed since the reference (report/text/changes.py).
@@ -61,32 +62,33 @@ changes: >-
   With run {{ reference }}{% if commit %} ({{ commit[:7] }}{{ ', edited' if edited }}){% endif %}:
   {% if slower and with_latency %}{{ slower }}, {{ 'and' if more else 'but' }}{% endif %}
   {% set more_cost = (more | length | counted('function costs', 'functions cost')) ~ ' more' %}
-  {% if not compared %}functions can't be compared, since the runs have no profiles of all nodes in common.
-  {% elif more and less %}{{ more_cost }}, {{ less | length }} less.
+  {% if not compared %}functions cannot be compared, because the runs lack matching profiles of all nodes.
+  {% elif more and less %}{{ more_cost }}, and {{ less | length | counted('costs', 'cost') }} less.
   {% elif more %}{{ more_cost }}.
-  {% elif slower %}no function explains that. {{ 'A busier machine looks the same.' if not caveats }}
+  {% elif slower %}no function explains the higher latency. {{ 'Background load may be the cause.' if not caveats }}
   {% elif less %}{% set function, amount, title, unit = removed[0] %}
   your change removed {{ amount | show(unit) }} ({{ title }}) in {{ function }}.
-  {% else %}no function changed.
+  {% else %}no function's cost changed.
   {% set seen = [cpu and cpu | show('s') ~ ' of CPU time', allocated and allocated | show('bytes')] | select | list %}
   {% if seen and not caveats %}
-  A new one would show from {{ seen | join(' or ') }} per message.{% endif %}{% endif %}
-  {% if 'paths_not_compared' in caveats %}Short waits are unknown: the execution traces can't be compared.{% endif %}
-  {% if 'other_foreign_load' in caveats %}Other programs disturbed one of the runs.{% endif %}
-  {% if others %}verdict.json has {{ others }} more.{% endif %}
+  The detection limit is {{ seen | join(' or ') }} per message.{% endif %}{% endif %}
+  {% if 'paths_not_compared' in caveats %}Short waits were not checked, because the traces are not
+  comparable.{% endif %}
+  {% if 'other_foreign_load' in caveats %}Background load affected one of the runs.{% endif %}
+  {% if others %}See verdict.json for {{ others }} more.{% endif %}
 slower: >-
   the {{ title }} rose from {{ before | show('s') }} to {{ now | show('s') }}
   {% if before %}({{ '%+.0f' | format(100 * (now / before - 1)) }} %){% endif %}
 costlier: "the function {{ function }} costs more than in the reference run"
 drift: >-
-  Since {{ commit[:7] if commit else 'run ' ~ reference }}, the oldest that fits,
+  Since {{ commit[:7] if commit else 'run ' ~ reference }} (the oldest comparable run),
   {% if functions %}{{ functions[0] }}
   {{ 'and %d more cost' | format(functions | length - 1) if functions[1:] else 'costs' }} more
   {%- else %}{{ slower }}{% endif %}.
-no_reference: No healthy run of other code has these inputs. A later one will be compared with this run.
+no_reference: There is no reference run yet. Runs of later builds will be compared with this run.
 edited: >-
-  {% set diff = 'The diff from ' ~ since ~ ', without the edits of the reference,' if since else 'The diff' %}
-  {% if unread %}It is unknown whether the diff touches {{ function }}: the checkout has changed since.
+  {% set diff = 'The diff from ' ~ since ~ ', ignoring local edits of the reference,' if since else 'The diff' %}
+  {% if unread %}It is unknown whether the diff touches {{ function }}: the checkout has changed since the run.
   {% elif not edited %}{{ diff }} touches neither {{ function }} nor its callers in this goroutine.
   {% else %}{{ diff }} touches {{ edited }}{% if edited != function %} ({{ path | join(' > ') }}){% endif %}:
   {{ commit or 'not committed yet' }}.{% endif %}

@@ -32,7 +32,7 @@ FILES = (
     "evidence.yml",
     "verdict_text.yml",
 )
-"""What a file has under ``words``, all templates can use."""
+"""The template files. Entries under a file's ``words`` key are available to all templates."""
 
 
 def say(name: str, /, **values: object) -> str:
@@ -64,7 +64,7 @@ def lacking(lack: Lack) -> str:
 @cache
 def environment() -> Environment:
     """Return the templates with their filters."""
-    # Imported late: most commands that import this judge nothing.
+    # Imported late: most commands that import this module render no verdict.
     from jinja2 import DictLoader, Environment, StrictUndefined
 
     texts: dict[str, Any] = {}
