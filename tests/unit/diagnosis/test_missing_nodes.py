@@ -121,3 +121,11 @@ def test_a_required_check_that_never_ran_has_not_passed(
 ) -> None:
     monkeypatch.setitem(requirements.REQUIRED, "attached", {"gate_files"})
     assert judge(attached(tmp_path, {}).bundle())["category"] == "insufficient_evidence"
+
+
+@pytest.mark.parametrize("client", [{}, {"verifying_client": True}])
+def test_the_next_look_keeps_the_verifying_client(tmp_path: Path, client: dict[str, bool]) -> None:
+    cluster = attached(tmp_path, {"wk-node2": range(101)})
+    cluster.files["fingerprint.json"]["inputs"]["verification"] = client
+    command = judge(cluster.bundle())["next_experiment"]["command"]
+    assert ("--verifying-client" in command) == bool(client)

@@ -54,6 +54,7 @@ class RunInputs:
     """The run's bundle, which an experiment can use as its control."""
     replayed: bool = False
     start_at_once: bool = False
+    verifying_client: bool = False
     has_fingerprint: bool = False
     """Whether ``bundle`` says how it was run, so that a command can refer to it."""
     builds: tuple[CodeVersion, CodeVersion] = (CodeVersion(), CodeVersion())
@@ -115,6 +116,7 @@ def read_inputs(bundle: Bundle, signal_set: SignalSet, *, attached: bool = False
         connect_rate=rate if type(rate) is int and rate > 0 else None,
         profiled=fingerprint.profiled(inputs.get("profiled")) or "after",
         start_at_once=inputs.get("start_at_once") is True,
+        verifying_client=bool(inputs.get("verification")),
         replayed=bundle.replay_of is not None,
         has_fingerprint=isinstance(load, dict) and bool(workloads.valid(load)),
         carried=scenario if scenario.name == bundle.scenario else None,

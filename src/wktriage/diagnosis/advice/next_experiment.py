@@ -281,8 +281,9 @@ def _command(
 ) -> str:
     """Return the command that repeats a run with the given changes, and its known settings."""
     if run.mode == ATTACHED:
+        client = ["--verifying-client"] if run.verifying_client else []
         return commands.line(
-            "wktriage", "triage", duration=duration or run.duration, attach="CLUSTER"
+            "wktriage", "triage", *client, duration=duration or run.duration, attach="CLUSTER"
         )
     # A clean run deletes the data in its data root, and the old data is evidence.
     data_root = CLEAN_DATA_ROOT if mode == "clean" != run.mode else None
