@@ -25,7 +25,7 @@ def assert_as_read(name: str, rows: Iterable[screen.Row]) -> None:
     text, snapshot = "\n".join([*lines(rows), ""]), SCREENS / f"{name}.txt"
     if os.environ.get("UPDATE_SCREENS"):
         snapshot.write_text(text, "utf-8")
-    assert text == snapshot.read_text("utf-8"), 'see "Screens" in CONTRIBUTING.md'
+    assert text == snapshot.read_text("utf-8"), 'see "Output snapshots" in CONTRIBUTING.md'
 
 
 def assert_answer_as_read(name: str, case: Case) -> None:

@@ -7,9 +7,7 @@
 from __future__ import annotations
 
 import json
-import os
 import re
-import shlex
 import sys
 from collections.abc import Iterable, Mapping
 from pathlib import Path
@@ -73,6 +71,11 @@ def table(header: Iterable[str], rows: Iterable[Iterable[Any]]) -> str:
     return "\n".join(lines) + "\n"
 
 
+def introduction(title: str, paragraph: str) -> str:
+    """Return the heading and the first paragraph of a reference page."""
+    return f"# {title}\n\n{NOTE}\n{paragraph}\n"
+
+
 def option_rows(options: Mapping[str, Any]) -> list[list[str]]:
     """Return name, kind, default and meaning of each option of an argument spec."""
     rows = []
@@ -107,9 +110,11 @@ def role_page(role: Path) -> str:
 
 def plugin_page() -> str:
     """Return the page of all plugins and their options."""
-    text = f"# Plugins\n\n{NOTE}\n"
-    text += (
-        "The roles call them, and their READMEs are where to begin. Logic is in `src/wktriage`.\n"
+    text = introduction(
+        "Ansible plugins",
+        "This page lists the plugins in the `wukongim.triage` collection. Most playbooks only "
+        "need the roles, which call these plugins. For an example, see [Automate tests](../how- "
+        "to/automation.md).",
     )
     for path in sorted(ROOT.glob("plugins/*/*.yml")):
         kind = "Filter " if path.parent.name == "filter" else ""
@@ -124,7 +129,13 @@ def plugin_page() -> str:
 
 def scenario_page() -> str:
     """Return the page of scenarios."""
-    text = f"# Scenarios\n\n{NOTE}\nOne file each in `scenarios/`.\n"
+    text = introduction(
+        "Scenarios",
+        "A scenario defines a workload and its success criteria. To run one, use `wktriage triage "
+        "--scenario NAME`. The rates below apply to each channel. You can find the success "
+        "criteria in the files in `scenarios/`, or [add your own scenario](../how-to/add-a- "
+        "scenario.md).",
+    )
     keys = ("users", "person_channels", "group_channels", "group_members", "rate", "concurrency")
     rows, purposes = [], ""
     for path in sorted((ROOT / "scenarios").glob("*.yml")):
@@ -133,7 +144,9 @@ def scenario_page() -> str:
         rows.append([f"`{doc['name']}`", f"{doc['duration']} s", *(load_.get(k, "") for k in keys)])
         purposes += f"\n## `{doc['name']}`\n\n{prose(doc['purpose'])}\n"
         if doc.get("isolates"):
-            purposes += "\nIsolated by: " + ", ".join(f"`{i}`" for i in doc["isolates"]) + ".\n"
+            purposes += (
+                "\nIf it fails, first run: " + ", ".join(f"`{i}`" for i in doc["isolates"]) + ".\n"
+            )
     return text + "\n" + table(["scenario", "window", *keys], rows) + purposes
 
 
@@ -141,14 +154,24 @@ def signal_page() -> str:
     """Return the page of signals."""
     doc = load(ROOT / "src" / "wktriage" / "diagnosis" / "signals" / "catalogue.yml")
     rows = [[f"`{s['name']}`", s["unit"], s["scope"], s["meaning"]] for s in doc["signals"]]
-    intro = "Values that are measured from a bundle. Conditions and expectations use their names."
-    return f"# Signals\n\n{NOTE}\n{intro}\n\n" + table(("signal", "unit", "of", "meaning"), rows)
+    text = introduction(
+        "Signals",
+        "A signal is a named value that is calculated from the evidence of a run. Use signals in "
+        "the success criteria of a scenario, or in conditions such as `--expect 'send_errors == "
+        "0'`. If its evidence is missing, a signal is unknown.",
+    )
+    return text + "\n" + table(("signal", "unit", "scope", "meaning"), rows)
 
 
 def cause_page() -> str:
     """Return the page of causes: when each holds, and the category that it leads to."""
-    text = f"# Causes\n\n{NOTE}\nA cause that holds does not always win: see [Rules](rules.md). "
-    text += "Where a rule leaves a choice, the causes count in this order.\n"
+    text = introduction(
+        "Causes",
+        "This page lists the causes that a verdict can report. Each cause has a condition on "
+        "[signals](signals.md). If several causes match, the [decision rules](rules.md) select "
+        "one, and the order below breaks ties. To see how a cause was evaluated, run `wktriage "
+        "explain --cause NAME latest`.",
+    )
     entries = [(cause.kind, cause.entry) for cause in causes.load().values()]
     for kind in dict.fromkeys(kind for kind, _ in entries):
         rows = [
@@ -157,7 +180,7 @@ def cause_page() -> str:
             if its_kind == kind
         ]
         text += f"\n## {kind.capitalize()}\n\n"
-        text += table(("cause", "meaning", "category", "holds when"), rows)
+        text += table(("cause", "meaning", "category", "condition"), rows)
     return text
 
 
@@ -165,19 +188,29 @@ def rule_page() -> str:
     """Return the page of the rules that choose among the causes, with the reason of each."""
     rows = [[code(name), reason] for name, reason in rules.reasons().items()]
     excluding = len(rules.EXCLUSIONS)
+    text = introduction(
+        "Decision rules",
+        "When several [causes](causes.md) match a run, these rules select the cause to report. "
+        "The exclusion rules first remove unlikely causes. The first selection rule that applies "
+        "then decides. To see which rule was used, run `wktriage explain latest`.",
+    )
     return (
-        f"# Rules\n\n{NOTE}\nSeveral [causes](causes.md) and lines of code may fit one run. "
-        "`wktriage explain` says which rule decided.\n\n## Causes that are left out\n\n"
+        text
+        + "\n## Exclusion rules\n\n"
         + table(("rule", "reason"), rows[:excluding])
-        + "\n## The first rule that applies decides\n\n"
+        + "\n## Selection rules\n\n"
         + table(("rule", "reason"), rows[excluding:])
     )
 
 
 def knob_page() -> str:
     """Return the page of knobs."""
-    text = f"# Knobs\n\n{NOTE}\nWhat an experiment may change, one at a time. "
-    text += "Workload before configuration before code.\n"
+    text = introduction(
+        "Knobs",
+        "A knob is a setting that an [experiment](../how-to/experiments.md) can change with "
+        "`--variable NAME --value VALUE`. Each experiment changes one knob. Test the workload "
+        "first, then the server configuration, and finally the code.",
+    )
     header = ("knob", "variable", "type", "default", "affects")
     for kind in ("workload", "config", "code"):
         rows = (
@@ -201,35 +234,42 @@ def shown(value: object) -> str:
 
 def fault_page() -> str:
     """Return the page of faults."""
-    text = f"# Faults of the lab\n\n{NOTE}\n"
-    text += (
-        "Each is declared in `tools/faults/`; its label says what happened, not what was meant.\n\n"
+    text = introduction(
+        "Fault lab",
+        "Contributors use these faults to test the analysis on a real cluster. They are defined "
+        "in `tools/faults/` and run with `python -m tools.lab run NAME`. To test how your own "
+        "cluster recovers from a failure, [use `--fault`](../how-to/faults.md) instead.",
     )
     rows = []
     for path in sorted((ROOT / "tools" / "faults").glob("*.yml")):
         doc = load(path)
         rows.append([f"`{path.stem}`", doc["purpose"]])
-    return text + table(("fault", "what it does"), rows)
+    return text + "\n" + table(("fault", "what it does"), rows)
 
 
 def incident_page() -> str:
     """Return the page of recorded incidents."""
-    text = (
-        f"# Recorded incidents\n\n{NOTE}\nRuns of a real three-node cluster of which the truth is "
+    text = introduction(
+        "Recorded incidents",
+        "These recordings come from real clusters whose problems are known. You can use them to "
+        "try the tool without installing WuKongIM. Run `wktriage classify ID` to analyze a "
+        "recording, or `make triage INCIDENT=ID` to replay the whole run.",
     )
-    text += "known. `make triage INCIDENT=<id>` replays one.\n\n"
     rows = [
         [f"`{one.bundle}`", one.title, f"`{one.label}`", ", ".join(one.nodes)]
         for one in library.list_incidents(ROOT / "incidents")
     ]
-    return text + table(("id", "what happened", "category", "nodes"), rows)
+    return text + "\n" + table(("id", "what happened", "category", "nodes"), rows)
 
 
 def command_page() -> str:
     """Return the page of the command line, from its own help."""
     from wktriage.cli.main import group
 
-    text = f"# The `wktriage` command\n\n{NOTE}"
+    text = introduction(
+        "Commands",
+        "This page contains the output of `wktriage COMMAND --help` for every command.",
+    )
 
     def describe(command: click.Command, name: str, parent: click.Context | None) -> str:
         context = click.Context(
@@ -299,7 +339,7 @@ def pages() -> dict[Path, str]:
     written[reference / "knobs.md"] = knob_page()
     written[reference / "faults.md"] = fault_page()
     written[reference / "incidents.md"] = incident_page()
-    for page in (*ROOT.glob("docs/**/*.md"), ROOT / "README.md"):
+    for page in (*ROOT.glob("docs/**/*.md"), *ROOT.glob("README*.md")):
         text = page.read_text(encoding="utf-8")
         if SAMPLE.search(text):
             written[page.relative_to(ROOT)] = SAMPLE.sub(with_sample, text)
@@ -307,28 +347,19 @@ def pages() -> dict[Path, str]:
 
 
 def with_sample(found: re.Match[str]) -> str:
-    """Return an example with its command's output. Slow commands are left to `make samples`."""
+    """Return a sample block with its current contents.
+
+    ``snapshot NAME`` inserts terminal output that the tests keep current. ``categories`` inserts
+    the table of categories. Other samples need a run, so ``make samples`` updates them.
+    """
     begin, command, end = found.groups()
     if command == "categories":
         rows = [[f"`{category}`", meaning] for category, meaning in MEANINGS.items()]
         return begin + table(("category", "meaning"), rows) + end
-    if not command.startswith("wktriage "):
+    if not command.startswith("snapshot "):
         return found.group()
-    from click.testing import CliRunner
-
-    from wktriage.cli.main import group
-
-    command, _, count = command.partition(" | head -")
-    names = [str(ROOT / w) if (ROOT / w).exists() else w for w in shlex.split(command)[1:]]
-    # The same in any terminal, and without the path of the command on this machine.
-    path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
-    lines = (
-        CliRunner(env={"PATH": path, "COLUMNS": "100"})
-        .invoke(group, names)
-        .output.strip()
-        .splitlines()
-    )
-    return "\n".join([f"{begin}```text", *lines[: int(count or len(lines))], "```", end])
+    snapshot = ROOT / "tests/fixtures/screens" / f"{command.removeprefix('snapshot ')}.txt"
+    return f"{begin}```text\n{snapshot.read_text('utf-8').rstrip()}\n```\n{end}"
 
 
 def stale() -> list[Path]:
