@@ -40,6 +40,7 @@ nav:
       - how-to/extend.md
   - Explanation:
       - explanation/analysis.md
+      - explanation/client-results.md
       - explanation/critical-path.md
       - explanation/statistics.md
       - explanation/accuracy.md

@@ -113,8 +113,8 @@ def plugin_page() -> str:
     text = introduction(
         "Ansible plugins",
         "This page lists the plugins in the `wukongim.triage` collection. Most playbooks only "
-        "need the roles, which call these plugins. For an example, see [Automate tests](../how- "
-        "to/automation.md).",
+        "need the roles, which call these plugins. For an example, see [Automate tests"
+        "](../how-to/automation.md).",
     )
     for path in sorted(ROOT.glob("plugins/*/*.yml")):
         kind = "Filter " if path.parent.name == "filter" else ""
@@ -133,8 +133,8 @@ def scenario_page() -> str:
         "Scenarios",
         "A scenario defines a workload and its success criteria. To run one, use `wktriage triage "
         "--scenario NAME`. The rates below apply to each channel. You can find the success "
-        "criteria in the files in `scenarios/`, or [add your own scenario](../how-to/add-a- "
-        "scenario.md).",
+        "criteria in the files in `scenarios/`, or [add your own scenario"
+        "](../how-to/add-a-scenario.md).",
     )
     keys = ("users", "person_channels", "group_channels", "group_members", "rate", "concurrency")
     rows, purposes = [], ""
