@@ -1,25 +1,29 @@
 ---
-# Every signal that the package computes. The contract between signals and rules.
+# Defines every signal that the package computes and that rules can refer to.
 #
-# scope: cluster = one value (node: null); node = one value a node, only inside any_node and
-# all_nodes; both = per node inside these, and outside them the cluster's value, aggregated as the
-# meaning says (latencies: histograms of all nodes pooled; they and their means are in seconds).
-# Unit "bool" and "string" hold truth values and texts. Unknown is a value of every signal.
+# scope:
+#   cluster  The signal has one value (node: null).
+#   node     The signal has one value per node. Use it only inside any_node and all_nodes.
+#   both     The signal has per-node values inside any_node and all_nodes, and one aggregated value
+#            elsewhere. `meaning` names the aggregation. Latencies pool the histograms of all nodes.
 #
-# title is what a person reads in a sentence: what exists when it is true for a bool ("a lost
-# quorum"), a plural for a count ("failed sends"), else a singular without article ("offered rate").
+# Any signal can be unknown. "The window" is the measurement window.
+#
+# `title` is inserted into sentences for users. For a bool, it names what exists when the signal is
+# true ("a lost quorum"). For a count, it is a plural ("failed sends"). Otherwise, it is a singular
+# without an article ("offered rate").
 schema_version: 1
 signals:
 
   # window
   - name: window_seconds
-    title: length of the measured window
+    title: measurement duration
     unit: "s"
     scope: cluster
-    meaning: Length of the measured window
+    meaning: Duration of the measurement window
     source: window.json, status.jsonl
   - name: collector_window_valid
-    title: a valid window
+    title: a valid measurement
     unit: "bool"
     scope: cluster
     meaning: Whether the collector considers the window valid; unknown without window.json
@@ -38,7 +42,7 @@ signals:
     meaning: Why the run ended early, or "none"; unknown without manifest
     source: manifest.json
   - name: ended_by
-    title: who ended the run early
+    title: what ended the run early
     unit: "string"
     scope: cluster
     meaning: >-
@@ -46,13 +50,13 @@ signals:
       manifest
     source: manifest.json
   - name: profiled_in_window_seconds
-    title: CPU profiles inside the window
+    title: CPU profiling time during the measurement
     unit: "s"
     scope: cluster
     meaning: Length of the CPU profiles that were taken in the window; otherwise 0
     source: window.json
   - name: collector_jitter_p99_ms
-    title: lateness of status samples (p99)
+    title: delay of status samples (p99)
     unit: "ms"
     scope: cluster
     meaning: >-
@@ -66,10 +70,10 @@ signals:
     meaning: Answered status samples in the window
     source: status.jsonl
   - name: status_coverage
-    title: share of the due status samples that were collected
+    title: share of the expected status samples that were collected
     unit: "share"
     scope: cluster
-    meaning: Answered status samples over those that were due in the window
+    meaning: Answered status samples divided by the expected number
     source: status.jsonl
   - name: status_longest_gap
     title: longest gap between status samples
@@ -109,7 +113,7 @@ signals:
     meaning: Intervals in the window between two updates of the simulator's counters (10 s each)
     source: status.jsonl
   - name: publication_coverage
-    title: share of the window covered by the simulator's counters
+    title: share of the measurement covered by the simulator's counters
     unit: "share"
     scope: cluster
     meaning: >-
@@ -131,25 +135,29 @@ signals:
       The simulator reported a last_error after it was first running (if it never was: at the end)
     source: status.jsonl
   - name: sim_refusal
-    title: why the simulator refused its workload
+    title: reason why the simulator refused its workload
     unit: "string"
     scope: cluster
     meaning: What the simulator finds wrong with its workload; "none" if it runs
     source: logs/compose/wk-sim.log, status.jsonl
   - name: sim_last_words
-    title: last words of a simulator that keeps exiting
+    title: exit message of the simulator
     unit: "string"
     scope: cluster
-    meaning: What it printed last, if it restarted twice in 25 s and the load never ran; else "none"
+    meaning: >-
+      The simulator's last output, if it restarted twice in 25 s and the load never ran; otherwise
+      "none"
     source: logs/compose/wk-sim.log, resources.jsonl, events.jsonl
   - name: sim_last_words_about
-    title: setting that the simulator's last words are about
+    title: setting in the simulator's exit message
     unit: "string"
     scope: cluster
-    meaning: The setting whose name, line, port or path is in them, and the template that sets it
+    meaning: >-
+      The setting whose name, line, port or path appears in the exit message, and the template that
+      sets it
     source: config/dev-sim.yaml, fingerprint.json
   - name: workload_mismatch
-    title: workload values other than requested
+    title: workload values that differ from the request
     unit: "count"
     scope: cluster
     meaning: Workload values that the simulator reports differently than requested
@@ -184,27 +192,30 @@ signals:
     scope: node
     meaning: >-
       The node failed to start because of its own problem: it keeps exiting, an unknown setting,
-      lifecycle_start_failed or a panic. Waiting in vain for a writable cluster does not count
+      lifecycle_start_failed or a panic. A timeout while waiting for a writable cluster does not
+      count
     source: logs/
   - name: node_last_words
-    title: last words of a node that keeps exiting
+    title: exit message of a node
     unit: "string"
     scope: node
     meaning: >-
-      Its panic or last line, if it restarted twice in 25 s and the load never ran; else "none".
-      Waiting in vain for a writable cluster does not count
+      The node's panic or last log line, if it restarted twice in 25 s and the load never ran;
+      otherwise "none". A timeout while waiting for a writable cluster does not count
     source: logs/compose/, resources.jsonl, events.jsonl
   - name: node_last_words_about
-    title: setting that a node's last words are about
+    title: setting in a node's exit message
     unit: "string"
     scope: node
-    meaning: The setting whose name, port or path is in them, and the file, template or node_env that sets it
+    meaning: >-
+      The setting whose name, port or path appears in the exit message, and the file, template or
+      node_env that sets it
     source: config/, fingerprint.json
   - name: sim_socket_shortage
-    title: what the simulator lacks to open connections
+    title: resource that the simulator ran out of
     unit: "string"
     scope: cluster
-    meaning: What it ran out of, as its errors say, file descriptors or ports; else "none"
+    meaning: File descriptors or ports, according to the simulator's errors; otherwise "none"
     source: logs/, status.jsonl
   - name: node_panics
     title: panics in the node logs
@@ -261,22 +272,22 @@ signals:
     meaning: achieved_rate_ratio of the worst 10 s interval in the window
     source: status.jsonl
   - name: intervals_below_offer_ratio
-    title: share of the window with less than 90 % of the offered rate
+    title: share of the time below 90 % of the offered rate
     unit: "share"
     scope: cluster
     meaning: Share of the 10 s intervals in which less than 90 % of the offered messages were sent
     source: status.jsonl
   - name: unsent_beside_failures_ratio
-    title: share of the load that was not sent because of failures, at least
+    title: minimum share of the load that failures held back
     unit: "share"
     scope: cluster
     meaning: >-
-      Lower limit for messages that were not sent because earlier ones had failed, over the offered
-      messages. For each 10 s interval: messages not attempted, times the share of failures among
-      those attempted
+      Lower limit for messages that were not sent because earlier ones had failed, divided by the
+      offered messages. For each 10 s interval: messages not attempted, times the share of failures
+      among those attempted
     source: status.jsonl
   - name: tail_meets_offer
-    title: an end of the window with the full load and no failure
+    title: full load without failures at the end of the measurement
     unit: "bool"
     scope: cluster
     meaning: >-
@@ -309,14 +320,14 @@ signals:
     meaning: recv_errors / (sent + recv_errors)
     source: status.jsonl
   - name: errors_before_window
-    title: failures before the window
+    title: failures before the measurement
     unit: "count"
     scope: cluster
     meaning: >-
       Failures between the warm-up and the start of the window: errors of a cold start
     source: status.jsonl
   - name: errors_early_share
-    title: share of the failures in the first third of the window
+    title: share of the failures in the first third of the measurement
     unit: "share"
     scope: cluster
     meaning: Share of the failures that happened in the first third of the window
@@ -328,7 +339,7 @@ signals:
     meaning: Time from the last failure to the end of the window; the whole window if there was none
     source: status.jsonl
   - name: error_intervals_ratio
-    title: share of the window with failures
+    title: share of the time with failures
     unit: "share"
     scope: cluster
     meaning: Share of the 10 s intervals with new failures
@@ -346,44 +357,45 @@ signals:
     meaning: The warm-up was long enough for one send to every channel
     source: status.jsonl
   - name: concurrency
-    title: messages that a stream may have in flight
+    title: in-flight messages allowed per stream
     unit: "count"
     scope: cluster
     meaning: Most messages in flight per stream
     source: status.jsonl
   - name: in_flight_limit
-    title: messages that the simulator may have in flight
+    title: in-flight messages allowed in the simulator
     unit: "count"
     scope: cluster
     meaning: >-
-      Upper limit of messages in flight: the sum over all streams of min(concurrency, channels)
+      Upper limit of messages in flight: the sum divided by all streams of min(concurrency,
+      channels)
     source: status.jsonl
   - name: client_latency_mean
     title: send latency at the clients (mean)
     unit: "s"
     scope: cluster
-    meaning: From a send to its acknowledgement, in the window and a few seconds around it
+    meaning: Time from a send to its acknowledgement, in the window and a few seconds around it
     source: load.json
   - name: client_latency_p99
     title: send latency at the clients (p99)
     unit: "s"
     scope: cluster
     meaning: >-
-      From a send to its acknowledgement; the largest p99 of any worker and kind of channel. A
-      message's wait for a free sender is not in it: see client_unsent_ratio
+      Time from a send to its acknowledgement; the largest p99 of any worker and channel type. The
+      wait for a free sender is not included (see client_unsent_ratio)
     source: load.json
   - name: client_p99_vs_servers
-    title: p99 of sends at the clients over that in the servers
+    title: ratio of client to server send latency (p99)
     unit: "ratio"
     scope: cluster
     meaning: client_latency_p99 / send_server_latency_p99
     source: load.json, metrics/
     over: [client_latency_p99, send_server_latency_p99]
   - name: client_receive_p99
-    title: wait for a delivery at the clients (p99)
+    title: delivery latency at the clients (p99)
     unit: "s"
     scope: cluster
-    meaning: From the acknowledgement of a send until the checked receiver has the message
+    meaning: Time from the acknowledgement of a send until the checked receiver has the message
     source: load.json
   - name: client_unsent_ratio
     title: share of the offered messages that were never sent
@@ -392,16 +404,17 @@ signals:
     meaning: Messages that were due but still waited for a free sender when the run ended
     source: load.json
   - name: sends_in_servers_per_channel
-    title: messages in the servers for each channel
+    title: messages in the servers per channel
     unit: "count"
     scope: cluster
-    meaning: sent_rate times send_server_latency_mean (Little's law), over the channels of the load
+    meaning: >-
+      sent_rate times send_server_latency_mean (Little's law), divided by the channels of the load
     source: status.jsonl, metrics/
   - name: connect_error_ratio
-    title: share of the connects that failed
+    title: share of failed connection attempts
     unit: "share"
     scope: cluster
-    meaning: Of the workers' attempts to connect a user, before and in the window
+    meaning: Share of the workers' attempts to connect a user that failed, before and in the window
     source: load.json
   - name: workers_lost
     title: lost workers of the load generator
@@ -422,7 +435,7 @@ signals:
     meaning: The highest client_latency_mean of several workers
     source: load.json
   - name: send_cycle_time
-    title: time that the simulator's limit leaves for each message
+    title: time per message at the simulator's in-flight limit
     unit: "s"
     scope: cluster
     meaning: >-
@@ -430,15 +443,15 @@ signals:
       slows down the load; client_latency_mean where that is measured
     source: status.jsonl
   - name: cycle_share_outside_servers
-    title: share of each message's time outside the servers
+    title: share of the send latency outside the servers
     unit: "share"
     scope: cluster
     meaning: >-
-      1 - send_server_latency_mean / send_cycle_time; only if the simulator could not keep up with
-      the offered rate, or if it measures its latency; then that of the slowest worker
+      1 - send_server_latency_mean / send_cycle_time. Known only if the simulator could not keep up
+      or measures its own latency. With several workers, the slowest one is used
     source: status.jsonl, metrics/
   - name: in_flight_limit_binds
-    title: a limit on messages in flight that is too low for the offer
+    title: an in-flight limit that is too low for the offered rate
     unit: "bool"
     scope: cluster
     meaning: >-
@@ -446,7 +459,7 @@ signals:
       (offered_rate x 0.02 s > in_flight_limit)
     source: status.jsonl
   - name: sim_cpu_cores
-    title: CPU of the simulator
+    title: CPU usage of the simulator
     unit: "cores"
     scope: cluster
     meaning: Mean CPU usage of the simulator in the window
@@ -489,7 +502,7 @@ signals:
     unit: "share"
     scope: both
     meaning: >-
-      Failed over all health checks of the node in the window; cluster: max
+      Failed checks divided by all health checks of the node in the window; cluster: max
     source: health.jsonl
   - name: node_unreachable_at_end
     title: a node that did not answer at the end
@@ -526,7 +539,7 @@ signals:
       used more than 5 %
     source: resources.jsonl, docker-stats.jsonl
   - name: node_down_throughout
-    title: a node that was down in the whole window
+    title: a node that was down during the whole measurement
     unit: "bool"
     scope: node
     meaning: Requests to the node failed, and no answer or running process of it was seen in the window
@@ -538,13 +551,13 @@ signals:
     meaning: The node's container or process was not running in the last sample
     source: resources.jsonl
   - name: node_recent_start
-    title: age of a node that started recently
+    title: uptime of a recently started node
     unit: "s"
     scope: both
     meaning: How long before the window a node of an attached cluster started; 0 if that was over five minutes
     source: metrics/
   - name: node_restarted_before
-    title: a node that restarted shortly before the window
+    title: a node that restarted shortly before the measurement
     unit: "bool"
     scope: node
     meaning: The node started recently, and it had answered before or its peers are over a minute older
@@ -576,7 +589,7 @@ signals:
     meaning: The container was exited, dead or missing in the window
     source: resources.jsonl, events.jsonl
   - name: node_exited_after
-    title: a node that exited just after the window
+    title: a node that exited just after the measurement
     unit: "bool"
     scope: node
     meaning: The container exited after the window, while evidence was still collected
@@ -617,7 +630,7 @@ signals:
     title: share of the failures reported by peers that concern one node
     unit: "share"
     scope: node
-    meaning: Failures of this node as reported by its peers, over those of all nodes
+    meaning: Failures of this node as reported by its peers, divided by those of all nodes
     source: logs/, metrics/
   - name: answered_by_others
     title: scrapes of a node that another node answered
@@ -644,7 +657,7 @@ signals:
     title: latency of delivery pushes to a node relative to the other nodes
     unit: "ratio"
     scope: node
-    meaning: push_rpc_latency_to_mean over the median of the other nodes
+    meaning: push_rpc_latency_to_mean divided by the median of the other nodes
     source: metrics/
     beside: push_rpc_latency_to_mean
     best: true
@@ -666,8 +679,7 @@ signals:
     title: share of the client connections that were lost
     unit: "share"
     scope: node
-    meaning: >-
-      connections_lost over the connections at the start
+    meaning: connections_lost divided by the connections at the start
     source: metrics/
   - name: name_lookups_failed
     title: failed name lookups
@@ -708,11 +720,11 @@ signals:
     unit: "share"
     scope: both
     meaning: >-
-      sendack_errors over all sendacks; cluster: all nodes together
+      sendack_errors divided by all sendacks; cluster: all nodes together
     source: metrics/
     over: [sendack_errors, sendacks]
   - name: sendack_error_class
-    title: most frequent error of a send in the servers
+    title: most frequent send error in the servers
     unit: "string"
     scope: node
     meaning: Most frequent error class of sendacks, "none" without errors
@@ -733,9 +745,9 @@ signals:
     unit: "s"
     scope: both
     meaning: >-
-      Time of a SEND in the servers, p99. WuKongIM measures the wait for a worker and the handling
-      separately; this is the larger p99 of the two, a lower limit for both together. Cluster: all
-      nodes together
+      Server-side latency of a SEND, p99. WuKongIM measures the wait for a worker and the handling
+      separately. This is the larger p99 of the two, which is a lower bound for the total. Cluster:
+      all nodes together
     source: metrics/
     from:
       value: p99
@@ -747,7 +759,7 @@ signals:
     unit: "s"
     scope: both
     meaning: >-
-      Mean time of a SEND in the servers: the wait for a worker plus the handling
+      Mean duration of a SEND in the servers: the wait for a worker plus the handling
     source: metrics/
     from:
       value: mean
@@ -755,7 +767,7 @@ signals:
       labels: {frame_type: SEND}
       behind: wukongim_gateway_async_send_dispatch_wait_duration_seconds
   - name: worst_send_server_latency_p99
-    title: time of a send inside the servers in the worst 10 s (p99)
+    title: send latency in the servers in the worst 10 s (p99)
     unit: "s"
     scope: both
     meaning: >-
@@ -785,7 +797,7 @@ signals:
     title: mean append latency
     unit: "s"
     scope: both
-    meaning: Mean time of an append in the channel runtime
+    meaning: Mean duration of an append in the channel runtime
     source: metrics/
     from: {value: mean, family: wukongim_channelv2_append_duration_seconds}
   - name: quorum_wait_mean
@@ -819,27 +831,27 @@ signals:
     source: metrics/
     over: [append_pool_wait_mean, append_mean]
   - name: local_store_mean
-    title: mean time of an append in the leader's own store
+    title: mean latency of the leader's local store
     unit: "s"
     scope: both
-    meaning: Mean time of a quorum commit in the leader's own queue and store (sampled)
+    meaning: Mean duration of a quorum commit in the leader's own queue and store (sampled)
     source: metrics/
     from:
       value: mean
       family: wukongim_channelv2_replication_stage_duration_seconds
       labels: {stage: quorum_local_end_to_end}
   - name: peer_exchange_mean
-    title: mean time of an exchange with a follower
+    title: mean latency of a replication request
     unit: "s"
     scope: both
-    meaning: Mean time of a replication request to a follower, with its answer (sampled)
+    meaning: Mean duration of a replication request to a follower, with its answer (sampled)
     source: metrics/
     from:
       value: mean
       family: wukongim_channelv2_replication_stage_duration_seconds
       labels: {stage: peer_foreground_end_to_end}
   - name: peer_exchange_errors
-    title: failed exchanges with followers
+    title: failed replication requests
     unit: "count"
     scope: both
     meaning: >-
@@ -862,7 +874,7 @@ signals:
     unit: "ratio"
     scope: node
     meaning: >-
-      append_mean over the median of the other nodes; 1 if the difference may be due to chance
+      append_mean divided by the median of the other nodes; 1 if the difference may be due to chance
     source: metrics/
     beside: append_mean
   - name: sends_missing_vs_peers
@@ -870,23 +882,23 @@ signals:
     unit: "share"
     scope: node
     meaning: >-
-      1 - sends per connection of this node over the median of the other nodes: 0 is normal; near 1,
-      its clients can't reach it
+      1 - sends per connection of this node divided by the median of the other nodes: 0 is normal;
+      near 1, its clients can't reach it
     source: metrics/
   - name: effect_pool_busy
-    title: busy share of the busiest effect-pool stage
+    title: utilization of the busiest effect pool
     unit: "share"
     scope: both
     meaning: >-
-      Utilisation of the busiest worker pool for the effects of appends; cluster: max
+      Utilization of the busiest worker pool for the effects of appends; cluster: max
     source: metrics/
   - name: append_handoff_fill
     title: fill level of the post-commit handoff
     unit: "share"
     scope: both
     meaning: >-
-      Highest queue depth over capacity after a commit (post-commit handoff or writer admission);
-      cluster: max
+      Highest queue depth divided by capacity after a commit (post-commit handoff or writer
+      admission); cluster: max
     source: metrics/
     from:
       value: highest
@@ -894,11 +906,11 @@ signals:
       over: wukongim_channelappend_post_commit_handoff_capacity
       cluster: max
   - name: worker_saturation
-    title: busy share of the busiest worker pool
+    title: utilization of the busiest worker pool
     unit: "share"
     scope: both
     meaning: >-
-      Utilisation of the busiest worker pool: task seconds / (workers x window); cluster: max
+      Utilization of the busiest worker pool: task seconds / (workers x window); cluster: max
     source: metrics/
   - name: activation_rejected
     title: rejected channel activations
@@ -921,7 +933,7 @@ signals:
       labels: {role: leader}
       summed: true
   - name: storage_commit_mean
-    title: mean time of a batch commit on the device
+    title: mean disk commit latency
     unit: "s"
     scope: both
     meaning: Mean time in which a batch of commits is written to disk
@@ -931,7 +943,7 @@ signals:
       family: wukongim_storage_commit_batch_duration_seconds
       labels: {stage: commit}
   - name: storage_collect_mean
-    title: mean time in which a batch of commits is collected
+    title: mean time to collect a commit batch
     unit: "s"
     scope: both
     meaning: Mean time from the first request of a batch until the batch is written
@@ -952,12 +964,12 @@ signals:
       family: wukongim_storage_commit_request_duration_seconds
       without: {result: ok}
   - name: storage_commit_vs_peers
-    title: commit time of a node relative to its peers
+    title: commit latency of a node relative to its peers
     unit: "ratio"
     scope: node
     meaning: >-
-      storage_commit_mean over that of the fastest other node; 1 if the difference may be due to
-      chance
+      storage_commit_mean divided by that of the fastest other node; 1 if the difference may be due
+      to chance
     source: metrics/
     beside: storage_commit_mean
     best: true
@@ -968,7 +980,7 @@ signals:
     unit: "share"
     scope: both
     meaning: >-
-      Depth of the controller's Raft queue over its capacity; cluster: max
+      Depth of the controller's Raft queue divided by its capacity; cluster: max
     source: metrics/
     from:
       value: highest
@@ -1019,7 +1031,7 @@ signals:
     title: share of the failed delivery pushes that went to one node
     unit: "share"
     scope: node
-    meaning: push_errors_to over the failed deliveries to all nodes
+    meaning: push_errors_to divided by the failed deliveries to all nodes
     source: metrics/
   - name: sendacks
     title: answered sends
@@ -1050,14 +1062,16 @@ signals:
     unit: "share"
     scope: cluster
     meaning: >-
-      Share of the owed deliveries that never reached their receivers; 0 if all that is missing can be in flight
+      Share of the expected deliveries that never reached their receivers; 0 if all missing
+      deliveries may still be in flight
     source: metrics/
   - name: deliveries_repeated_ratio
-    title: repeated deliveries
+    title: duplicate deliveries
     unit: "share"
     scope: cluster
     meaning: >-
-      Deliveries beyond the owed ones, as a share of those; 0 if they can have been in flight at the start
+      Extra deliveries as a share of the expected deliveries; 0 if they may have been in flight at
+      the start
     source: metrics/
   - name: step_of_loss
     title: step with the most lost deliveries
@@ -1071,7 +1085,8 @@ signals:
     unit: "count"
     scope: cluster
     meaning: >-
-      Connections of all gateways, less new ones and the presence routes of all nodes; the most at any scrape
+      Gateway connections minus new connections and presence routes, summed over all nodes; the
+      maximum of all scrapes
     source: metrics/
   - name: users_without_route_ratio
     title: share of the connected users without a presence route
@@ -1088,28 +1103,27 @@ signals:
       Users lack a presence route, and no deliveries are lost at another step or beyond twice their share
     source: metrics/
   - name: routes_awaited
-    title: presence routes that the window waited for
+    title: missing presence routes that delayed the measurement
     unit: "count"
     scope: cluster
     meaning: >-
-      Connected users who had no presence route after the warm-up, so that the window was put off
+      Connected users who had no presence route after the warm-up, which delayed the measurement
     source: window.json
   - name: settling_seconds
-    title: wait for settled leaders
+    title: wait for stable slot leaders
     unit: "s"
     scope: cluster
     meaning: >-
       How long the load waited, after the nodes were ready, for the leaders of the slots to stop moving
     source: fingerprint.json
   - name: unsettled
-    title: why the cluster had not settled
+    title: reason why the cluster was not stable
     unit: "text"
     scope: cluster
-    meaning: >-
-      Why the load started although the leaders of the slots were not known to have settled, or none
+    meaning: Why the load started before the slot leaders were known to be stable; otherwise "none"
     source: fingerprint.json
   - name: delivery_batch_mean
-    title: mean time of a delivery batch
+    title: mean duration of a delivery batch
     unit: "s"
     scope: both
     meaning: >-
@@ -1129,10 +1143,10 @@ signals:
     unit: "s"
     scope: both
     meaning: >-
-      Mean time of a delivery batch, with its wait in the queue by Little's law; cluster: max
+      Mean duration of a delivery batch, with its wait in the queue by Little's law; cluster: max
     source: metrics/
   - name: traced_delivery_time
-    title: time of a typical delivery
+    title: typical delivery latency
     unit: "s"
     scope: cluster
     meaning: >-
@@ -1152,7 +1166,7 @@ signals:
     unit: "share"
     scope: both
     meaning: >-
-      Highest depth of the recipient workers' queue over its capacity; cluster: max
+      Highest depth of the recipient workers' queue divided by its capacity; cluster: max
     source: metrics/
     from:
       value: highest
@@ -1371,7 +1385,7 @@ signals:
 
   # cold start
   - name: channel_metadata_created
-    title: channels created in the window
+    title: channels created during the measurement
     unit: "count"
     scope: both
     meaning: >-
@@ -1379,23 +1393,23 @@ signals:
     source: metrics/
     from: {value: growth, family: wukongim_channelv2_meta_created_total, labels: {result: created}}
   - name: channel_metadata_created_ratio
-    title: share of the channels that were created in the window
+    title: share of the channels created during the measurement
     unit: "share"
     scope: cluster
     meaning: >-
-      channel_metadata_created over the channels of the workload, or over all sends if these are
-      unknown
+      channel_metadata_created divided by the channels of the workload, or divided by all sends if
+      these are unknown
     source: metrics/, status.jsonl
   - name: channel_create_mean
-    title: time that a send takes to create its channel (mean)
+    title: mean channel creation time per send
     unit: "s"
     scope: both
     meaning: >-
-      Time for creating channels in the window over all sends; a send to an existing channel needs
-      none
+      Time for creating channels in the window divided by all sends; a send to an existing channel
+      needs none
     source: metrics/
   - name: channel_metadata_create_p99
-    title: time of a channel creation (p99)
+    title: channel creation latency (p99)
     unit: "s"
     scope: both
     meaning: Time in which a channel is created, with all waits, p99
@@ -1415,14 +1429,14 @@ signals:
 
   # cpu and host
   - name: node_cpu_cores
-    title: CPU of the nodes
+    title: CPU usage of the nodes
     unit: "cores"
     scope: both
     meaning: >-
       Mean CPU usage of the node in the window; cluster: sum
     source: metrics/, resources.jsonl, docker-stats.jsonl
   - name: node_cpu_max_cores
-    title: highest CPU of a node
+    title: peak CPU usage of a node
     unit: "cores"
     scope: both
     meaning: >-
@@ -1453,14 +1467,14 @@ signals:
     unit: "share"
     scope: both
     meaning: >-
-      Bytes allocated between two garbage collections over the heap in use. About 0.5 by default
-      (GOGC=100); near 0 if the heap is close to the memory limit
+      Bytes allocated between two garbage collections divided by the heap in use. About 0.5 by
+      default (GOGC=100); near 0 if the heap is close to the memory limit
     source: metrics/
   - name: node_descriptors_used
-    title: used share of a node's descriptors
+    title: used share of a node's file descriptors
     unit: "share"
     scope: both
-    meaning: Highest number of open descriptors over their limit
+    meaning: Highest number of open descriptors divided by their limit
     source: metrics/, resources.jsonl
   - name: node_gc_cpu_share
     title: share of the CPU spent on garbage collection
@@ -1477,7 +1491,7 @@ signals:
       Logical CPUs of the host; if not recorded, the processors that the Go runtime of a node sees
     source: host.jsonl, fingerprint.json, go_memstats_mcache_inuse_bytes
   - name: host_cpu_busy
-    title: busy share of the host's CPU
+    title: CPU utilization of the host
     unit: "share"
     scope: cluster
     meaning: Mean CPU usage of the busiest host in the window
@@ -1489,31 +1503,31 @@ signals:
     meaning: Mean share of CPU time that the hypervisor took from the host (worst host)
     source: host.jsonl
   - name: containers_cpu_cores
-    title: CPU of all containers of the stack
+    title: CPU usage of the nodes and the simulator
     unit: "cores"
     scope: cluster
     meaning: Mean CPU usage of all nodes and the simulator together
     source: resources.jsonl, docker-stats.jsonl
   - name: containers_cpu_of_host
-    title: share of the host's CPU used by the stack's containers
+    title: share of the host's CPU used by the nodes and the simulator
     unit: "share"
     scope: cluster
-    meaning: CPU usage of nodes and simulator on a host over its cores (worst host)
+    meaning: CPU usage of nodes and simulator on a host divided by its cores (worst host)
     source: resources.jsonl, host.jsonl
   - name: foreign_cpu_cores
-    title: CPU used by processes outside the stack
+    title: CPU used by background load
     unit: "cores"
     scope: cluster
     meaning: CPU usage of the host without nodes, simulator and collector (worst host)
     source: host.jsonl, resources.jsonl
   - name: foreign_cpu_of_host
-    title: share of the host's CPU used by processes outside the stack
+    title: share of the host's CPU used by background load
     unit: "share"
     scope: cluster
-    meaning: foreign_cpu_cores over the cores of that host
+    meaning: foreign_cpu_cores divided by the cores of that host
     source: host.jsonl, resources.jsonl
   - name: other_programs
-    title: programs outside the stack that use the CPU
+    title: programs that cause background load
     unit: "string"
     scope: cluster
     meaning: >-
@@ -1525,8 +1539,8 @@ signals:
     unit: "share"
     scope: both
     meaning: >-
-      Time in which the node's threads were ready to run but had no CPU, over that time plus their
-      CPU time; cluster: max
+      Time in which the node's threads were ready to run but had no CPU, divided by that time plus
+      their CPU time; cluster: max
     source: resources.jsonl
   - name: busiest_host
     title: busiest host
@@ -1547,13 +1561,13 @@ signals:
     meaning: The node's host became unreachable during the run, and stayed so until after the end
     source: manifest.json
   - name: metrics_since_start
-    title: metrics that count since the nodes started
+    title: metrics that cover the nodes' whole uptime
     unit: "bool"
     scope: cluster
     meaning: There is only a scrape from after the window, so the nodes' metrics include the time before it
     source: metrics/
   - name: clock_step
-    title: change of a host's clock during the run
+    title: clock jump during the run
     unit: "s"
     scope: cluster
     meaning: >-
@@ -1561,7 +1575,7 @@ signals:
       the difference
     source: clocks.json
   - name: clock_step_host
-    title: host whose clock was set
+    title: host whose clock jumped
     unit: "string"
     scope: cluster
     meaning: The host of clock_step; "none" if no clock was adjusted
@@ -1573,7 +1587,7 @@ signals:
     meaning: Free share of the fullest disk
     source: host.jsonl
   - name: collector_cpu_ratio
-    title: CPU of the collector
+    title: CPU usage of the collector
     unit: "ratio"
     scope: cluster
     meaning: Mean CPU usage of the collector, in cores
@@ -1623,7 +1637,7 @@ signals:
     meaning: Bytes in the data directories before the start
     source: fingerprint.json
   - name: clean_twin_passed
-    title: a clean twin that passed
+    title: a successful run with clean data
     unit: "bool"
     scope: cluster
     meaning: The same run with clean data passed
@@ -1645,8 +1659,8 @@ signals:
     unit: "bool"
     scope: cluster
     meaning: >-
-      There were failures, deliveries were lost or repeated, less than 90 % of the offered messages were sent, or
-      the workload never ran
+      There were failures, deliveries were lost or duplicated, less than 90 % of the offered
+      messages were sent, or the workload never ran
     source: status.jsonl
   - name: onset_seen
     title: a problem with a known start
@@ -1663,13 +1677,13 @@ signals:
     unit: "share"
     scope: both
     meaning: >-
-      Retransmitted over all sent TCP segments in the window; cluster: max
+      Retransmitted segments divided by all sent TCP segments in the window; cluster: max
     source: resources.jsonl
   - name: sim_tcp_retransmit_ratio
     title: share of the simulator's TCP segments that were retransmitted
     unit: "share"
     scope: cluster
-    meaning: Retransmitted over all sent TCP segments in the window
+    meaning: Retransmitted segments divided by all sent TCP segments in the window
     source: resources.jsonl
   - name: peer_resets
     title: reset connections between a node and its peers
@@ -1700,27 +1714,24 @@ signals:
     unit: "share"
     scope: both
     meaning: >-
-      Highest number of TCP sockets, including TIME_WAIT, over the number of ephemeral ports. 1 is
-      the limit for connections to one destination; several destinations can exceed it. Cluster: max
+      Highest number of TCP sockets, including TIME_WAIT, divided by the number of ephemeral ports.
+      1 is the limit for connections to one destination; several destinations can exceed it.
+      Cluster: max
     source: resources.jsonl
   - name: sim_ports_used
     title: used share of the ephemeral ports of the simulator
     unit: "share"
     scope: cluster
     meaning: >-
-      Highest number of TCP sockets, including TIME_WAIT, over the number of ephemeral ports. 1 is
-      the limit for connections to one destination; several destinations can exceed it
+      Highest number of TCP sockets, including TIME_WAIT, divided by the number of ephemeral ports.
+      1 is the limit for connections to one destination; several destinations can exceed it
     source: resources.jsonl
   - name: sim_descriptors_used
-    title: used share of the simulator's descriptors
+    title: used share of the simulator's file descriptors
     unit: "share"
     scope: cluster
-    meaning: Highest number of open descriptors over their limit (soft RLIMIT_NOFILE)
+    meaning: Highest number of open descriptors divided by their limit (soft RLIMIT_NOFILE)
     source: resources.jsonl
-
-  # control groups
-
-  # devices
 
   # Go runtime
   - name: node_processors
@@ -1731,14 +1742,14 @@ signals:
       GOMAXPROCS of the node, computed from its memory metrics; cluster: max
     source: metrics/
   - name: node_processors_per_cpu
-    title: processors of the Go runtime for each CPU that a node may use
+    title: GOMAXPROCS per available CPU
     unit: "ratio"
     scope: both
     meaning: >-
-      GOMAXPROCS over the CPU limit (at least one CPU); cluster: max
+      GOMAXPROCS divided by the CPU limit (at least one CPU); cluster: max
     source: metrics/, resources.jsonl, compose-config.yml
   - name: read_only_logged
-    title: lines of a store that became read-only
+    title: logged read-only file system errors
     unit: "count"
     scope: both
     meaning: >-
@@ -1749,70 +1760,70 @@ signals:
     title: wait for followers relative to the other nodes
     unit: "ratio"
     scope: node
-    meaning: Mean wait for followers over the median of the other nodes
+    meaning: Mean wait for followers divided by the median of the other nodes
     source: metrics/
     beside: quorum_wait_mean
   - name: storage_device_share
-    title: share of a commit's time that the disk takes
+    title: share of the commit latency spent on the disk
     unit: "share"
     scope: both
     meaning: >-
-      Time of a write and a flush on the disk, as counted by the kernel, over the mean time of a
-      commit; cluster: max
+      Time of a write and a flush on the disk, as counted by the kernel, divided by the mean time of
+      a commit; cluster: max
     source: host.jsonl, metrics/
   - name: appends_rate
-    title: appends that a node leads
+    title: append rate
     unit: "1/s"
     scope: both
     meaning: >-
       Appends per second that the node handled as leader; cluster: sum
     source: metrics/
   - name: appends_vs_peers
-    title: appends that a node leads relative to the other nodes
+    title: append rate of a node relative to its peers
     unit: "ratio"
     scope: node
-    meaning: appends_rate over the median of the other nodes
+    meaning: appends_rate divided by the median of the other nodes
     source: metrics/
     beside: appends_rate
   - name: store_workers
-    title: workers that store appends
+    title: store workers
     unit: "count"
     scope: both
     meaning: >-
       Number of workers that store appends; cluster: max
     source: metrics/
   - name: store_workers_busy
-    title: share of time in which the workers that store appends are busy
+    title: utilization of the store workers
     unit: "share"
     scope: both
     meaning: >-
-      Utilisation of the workers that store appends; cluster: max
+      Utilization of the workers that store appends; cluster: max
     source: metrics/
   - name: store_task_mean
-    title: mean time in which a worker stores an append
+    title: mean duration of a store task
     unit: "s"
     scope: both
     meaning: >-
-      Mean time of a task of these workers, including the followers' answers; cluster: max
+      Mean duration of a store worker's task, including the wait for followers; cluster: max
     source: metrics/
   - name: push_rpc_latency_mean
-    title: mean time of a push between nodes
+    title: mean latency of a push between nodes
     unit: "s"
     scope: both
-    meaning: Mean time of a call that delivers messages to another node; it needs no disk
+    meaning: Mean duration of a call that delivers messages to another node; it needs no disk
     source: metrics/
     from: {value: mean, family: wukongim_delivery_push_rpc_duration_seconds}
   - name: commit_vs_push
-    title: time of a commit relative to a push between nodes
+    title: commit latency relative to push latency
     unit: "ratio"
     scope: both
     meaning: >-
-      storage_commit_mean over push_rpc_latency_mean: a commit needs the disk, a push only CPU and
-      network
+      storage_commit_mean divided by push_rpc_latency_mean: a commit needs the disk, a push only CPU
+      and network
     source: metrics/
     over: [storage_commit_mean, push_rpc_latency_mean]
 
-  # cost per message: hardly moves with what else the machine does
+  # cost per message: background load has little effect on these signals
   - name: cost_cpu
     title: CPU time of the nodes per message
     unit: "s"
@@ -1899,7 +1910,7 @@ signals:
       family: wukongim_transport_sent_bytes_total
       per_message: true
 
-  # slow growth: windows of ten minutes or more; "none" when nothing grows beyond chance
+  # slow growth: windows of ten minutes or more; "none" when there is no significant growth
   - name: node_heap_growth
     title: growth of the heap
     unit: "string"
@@ -1915,7 +1926,7 @@ signals:
     meaning: How fast the data on disk grows, and when the disk is full
     source: metrics/series/
   - name: node_descriptors_growth
-    title: growth of open descriptors
+    title: growth of open file descriptors
     unit: "string"
     scope: node
     meaning: How fast the number of open descriptors grows, and when it reaches the limit
@@ -1933,19 +1944,19 @@ signals:
     meaning: How fast the number of tasks that wait for a worker grows, and when it has doubled
     source: metrics/series/
   - name: node_cost_growth
-    title: growth of the CPU time for each send
+    title: growth of the CPU time per send
     unit: "string"
     scope: node
     meaning: How fast the CPU time per send grows, and when it has doubled
     source: metrics/series/
   - name: live_heap_gain
-    title: live memory that one function gained
+    title: live heap growth in one function
     unit: "bytes"
     scope: both
     meaning: The most live memory that a function of the server gained on a node during the window
     source: pprof/
   - name: goroutines_gain
-    title: goroutines that one function gained
+    title: goroutines added in one function
     unit: "count"
     scope: both
     meaning: The most goroutines that a function of the server gained on a node during the window
@@ -1964,70 +1975,68 @@ signals:
     unit: "share"
     scope: cluster
     meaning: >-
-      Sends to a channel that the gate takes for loaded, after the gate's warm-up; 0 without any
+      Sends to a channel that the gate considers loaded, after the gate's warm-up; 0 if there were
+      none
     source: gate/
   - name: gate_hot_over_p99
     title: hot sends over their p99 limit
     unit: "share"
     scope: cluster
     meaning: >-
-      Sends to a channel that the gate takes for loaded, after the gate's warm-up; 0 without any
+      Sends to a channel that the gate considers loaded, after the gate's warm-up; 0 if there were
+      none
     source: gate/
   - name: gate_hot_over_p999
     title: hot sends over their p99.9 limit
     unit: "share"
     scope: cluster
     meaning: >-
-      Sends to a channel that the gate takes for loaded, after the gate's warm-up; 0 without any
+      Sends to a channel that the gate considers loaded, after the gate's warm-up; 0 if there were
+      none
     source: gate/
   - name: gate_cold_over_p99
     title: cold sends over their p99 limit
     unit: "share"
     scope: cluster
-    meaning: >-
-      Sends that create or load their channel, after the gate's warm-up; 0 without any
+    meaning: Sends that create or load their channel, after the gate's warm-up; 0 if there were none
     source: gate/
   - name: gate_cold_over_p999
     title: cold sends over their p99.9 limit
     unit: "share"
     scope: cluster
-    meaning: >-
-      Sends that create or load their channel, after the gate's warm-up; 0 without any
+    meaning: Sends that create or load their channel, after the gate's warm-up; 0 if there were none
     source: gate/
   - name: gate_sync_over_p95
     title: conversation syncs over their p95 limit
     unit: "share"
     scope: cluster
-    meaning: >-
-      Syncs at a login, after the gate's warm-up; 0 without any
+    meaning: Syncs at a login, after the gate's warm-up; 0 if there were none
     source: gate/
   - name: gate_sync_over_p99
     title: conversation syncs over their p99 limit
     unit: "share"
     scope: cluster
-    meaning: >-
-      Syncs at a login, after the gate's warm-up; 0 without any
+    meaning: Syncs at a login, after the gate's warm-up; 0 if there were none
     source: gate/
   - name: gate_sync_over_p999
     title: conversation syncs over their p99.9 limit
     unit: "share"
     scope: cluster
-    meaning: >-
-      Syncs at a login, after the gate's warm-up; 0 without any
+    meaning: Syncs at a login, after the gate's warm-up; 0 if there were none
     source: gate/
   - name: gate_failed_operations
     title: failed syncs, creations and reloads of channels
     unit: "count"
     scope: cluster
-    meaning: >-
-      Failures besides those of messages that make the gate red
+    meaning: Failures other than message failures that make the gate fail
     source: gate/
   - name: gate_latency_breaches
     title: breaches of a latency limit during the run
     unit: "count"
     scope: cluster
     meaning: >-
-      Every 5 s the gate checks its limits on what it has measured so far, and one breach makes it red
+      The gate checks its latency limits every 5 s against all measurements so far. One breach makes
+      it fail
     source: gate/
   - name: gate_drained
     title: sends and queues drained after the load
@@ -2037,50 +2046,53 @@ signals:
       Every send got its answer, and the servers' queues were no longer than at the start
     source: gate/
   - name: gate_passed
-    title: the gate was green
+    title: the gate passed
     unit: "bool"
     scope: cluster
-    meaning: >-
-      Its own outcome is clean
+    meaning: The gate's own outcome is "clean"
     source: gate/
   - name: gate_lost_pace
-    title: the gate's load generator lost its pace
+    title: the gate's load generator fell behind
     unit: "bool"
     scope: cluster
     meaning: >-
-      Its coordinator gave up because it could not grant each worker its sends within a second
+      The gate's coordinator stopped because it could not assign sends to each worker within a
+      second
     source: gate/
   - name: gate_time_outside_servers
-    title: mean time of a send outside the servers
+    title: mean send latency outside the servers
     unit: "s"
     scope: cluster
     meaning: >-
-      The mean of an attempt at the gate's clients, less that in the servers
+      Mean latency of a send attempt at the gate's clients minus the mean latency in the servers
     source: gate/
   - name: gate_late_only_at_clients
     title: late sends that the servers handled in time
     unit: "share"
     scope: cluster
-    meaning: Of the attempts that took over 1 s at the gate's clients, those that did not in the servers
+    meaning: >-
+      Among the attempts that took over 1 s at the gate's clients, the share that took at most 1 s
+      in the servers
     source: gate/
   - name: gate_creation_mean
     title: mean time to create a channel
     unit: "s"
     scope: cluster
     meaning: >-
-      Of the sends that created one; it includes up to 500 ms in which a batch of creations is collected
+      Mean over the sends that created a channel. Includes up to 500 ms for collecting a batch of
+      creations
     source: metrics/
   - name: gate_hot_creating_share
     title: slow hot sends that created their channel
     unit: "share"
     scope: cluster
     meaning: >-
-      The slow creations that no cold send accounts for, over the hot sends above their p99 limit
+      Slow channel creations that cold sends do not explain, divided by the hot sends above their
+      p99 limit
     source: gate/
   - name: gate_node_standstill
     title: time in which the node did not run
     unit: "s"
     scope: node
-    meaning: >-
-      From the timer ticks that it counted fewer than its peers
+    meaning: Estimated from how many fewer timer ticks the node counted than its peers
     source: metrics/
