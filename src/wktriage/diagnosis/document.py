@@ -97,11 +97,11 @@ class MeasuredLine(TypedDict):
 
 
 class CodeLocation(MeasuredLine):
-    """A line of the server's code. Unless is_cause is true, it is only worth a look.
+    """A line of the server's code. Unless is_cause is true, it is only possibly related.
 
-    The share is of a message's time, of the CPU, of the memory or of the failures, and per_message
-    is in seconds, bytes or a count, both depending on the kind. For an error, file and line are
-    where it was logged, and the function is empty. No nodes means all.
+    Depending on the kind, share is a fraction of the latency, CPU time, memory or failures, and
+    per_message is in seconds, bytes or a count. For an error, file and line show where it was
+    logged, and function is empty. An empty list of nodes means all nodes.
     """
 
     callers: list[str]
@@ -110,9 +110,9 @@ class CodeLocation(MeasuredLine):
 
 
 class MostGain(TypedDict):
-    """The most that removing a finding could save (Amdahl), as a share of one budget.
+    """The maximum saving from fixing a finding (Amdahl's law), as a share of a total cost.
 
-    per_message is the same in seconds, bytes or a count; null if that is unknown.
+    per_message is the saving in seconds, bytes or a count, or null if it is unknown.
     """
 
     of: Budget
@@ -122,11 +122,11 @@ class MostGain(TypedDict):
 
 
 class WorthFixing(MeasuredLine):
-    """Something worth fixing, which a healthy run can have, too.
+    """A finding that is worth fixing. A healthy run can also have findings.
 
-    Share and per_message are as in its entry of code_locations. The command tests it; there is
-    none if the run can't be repeated by this tool, if a hard stop comes first, for an error, or for
-    one of the changes, which have theirs.
+    The fields share and per_message mean the same as in code_locations. The command tests the
+    finding. It is null if wktriage cannot repeat the run, if a hard stop applies, or if the finding
+    is an error. For a change since the reference run, use changes.command.
     """
 
     gain: MostGain
@@ -134,10 +134,11 @@ class WorthFixing(MeasuredLine):
 
 
 class ChangedCost(TypedDict):
-    """What a message costs in the reference and in this run: a signal, or the whole live_heap.
+    """A cost per message (or the total live_heap) in the reference run and in this run.
 
-    If profiles were compared by_function, a new one is seen from the cost in resolution on.
-    A latency rose if it is higher beyond its noise, or by a wait that was found.
+    If by_function is true, profiles were compared, and resolution is the smallest cost at which a
+    new function is detected. For a latency, rose is true if the increase exceeds the noise or a
+    longer wait was found.
     """
 
     name: CostName
@@ -149,11 +150,12 @@ class ChangedCost(TypedDict):
 
 
 class ChangedFunction(TypedDict):
-    """A function's part of a cost, with its callees, but without the other changed functions.
+    """A function whose cost changed, including callees that are not listed separately.
 
-    The change leaves out what all functions drifted, and the error is its standard deviation. Most
-    of it is in the callee, if one is named. Callers begin with the nearest. A gain has no file.
-    A change on the critical path has its wait.
+    The field change excludes the drift common to all functions, and error is its standard
+    deviation. If callee is set, it accounts for most of the change. Callers are listed nearest
+    first. The file is empty if the cost fell. The field wait is set for changes on the critical
+    path.
     """
 
     cost: CostName
@@ -170,7 +172,11 @@ class ChangedFunction(TypedDict):
 
 
 class Changes(TypedDict):
-    """The run beside its reference, whose commit may have been edited. The command proves it."""
+    """The differences between this run and its reference run.
+
+    The field edited is true if the reference had uncommitted changes. Run the command to confirm
+    the differences.
+    """
 
     reference: str
     commit: Annotated[str, Meta(pattern="^[0-9a-f]{40}$")] | None
@@ -182,7 +188,7 @@ class Changes(TypedDict):
 
 
 class WalkStep(TypedDict):
-    """A step from the symptom to the cause, with the seconds of a message that it accounts for."""
+    """A step from the symptom to the cause, with the latency in seconds that it explains."""
 
     level: Level
     name: str
@@ -210,7 +216,7 @@ class Alternative(TypedDict):
 class Unknown(TypedDict):
     """Missing evidence that could have changed the verdict: a signal, or a whole check.
 
-    If a check was due, the run can't be healthy without it.
+    If due is true, the check is required, and the run cannot be healthy without it.
     """
 
     signal: str | None
@@ -229,14 +235,14 @@ class HardStop(TypedDict):
 
 
 class PastedHypothesis(StrEnum):
-    """The ids of the hypotheses about pasted files. The verdict of a run never has one of them."""
+    """The hypothesis ids for standalone files. They never appear in the verdict of a run."""
 
     CRASH = "pasted_crash"
     COLLECT_MORE = "collect_more"
 
 
 class Hypothesis(TypedDict):
-    """What is believed, and the test that would refute it."""
+    """The suspected cause, and the test that would refute it."""
 
     id: Annotated[str, Meta(pattern="^[a-z0-9_]+$")]
     statement: Text
@@ -340,10 +346,11 @@ class Impact(TypedDict):
 
 
 class CountedStep(TypedDict):
-    """A step from sender to receiver, with what it counted in the window, as deliveries.
+    """A step from sender to receiver, with the deliveries counted during the measurement.
 
-    The difference is to the last step before it that is known. It adds_up within the tolerance,
-    which can be in flight; null if that was not checked.
+    The difference is relative to the previous step with a known count. The tolerance allows for
+    deliveries in flight. adds_up is true if the difference is within the tolerance, and null if it
+    was not checked.
     """
 
     step: DeliveryStep
@@ -356,7 +363,7 @@ class CountedStep(TypedDict):
 
 
 class MiscountedStep(TypedDict):
-    """Deliveries that were lost or repeated on the way to a step, and their share of all."""
+    """The number and share of deliveries that were lost or duplicated before a step."""
 
     kind: Literal["lost", "repeated"]
     step: DeliveryStep
@@ -369,7 +376,7 @@ class MiscountedStep(TypedDict):
 
 
 class MissingRoutes(TypedDict):
-    """The most users who had no presence route at one time, and when all routes were back."""
+    """The peak number of users without a presence route, and when all routes were restored."""
 
     users: int
     connected: int
@@ -380,7 +387,7 @@ class MissingRoutes(TypedDict):
 
 
 class DeliveryAccount(TypedDict):
-    """What became of the acknowledged messages. There are no steps if they could not be counted."""
+    """The delivery counts of acknowledged messages. The steps are empty if counting failed."""
 
     acknowledged: int | None
     steps: list[CountedStep]
@@ -401,7 +408,7 @@ class SignalComparison(TypedDict):
 
 
 class CheckedCause(TypedDict):
-    """A known cause with what was compared for it."""
+    """A known cause, with the signal comparisons that were used to check it."""
 
     element: Text
     title: Text
@@ -423,7 +430,7 @@ class Measurement(TypedDict):
 
 
 class StageTime(TypedDict):
-    """The mean seconds of a message in one stage."""
+    """The mean time in seconds that a message spends in one stage."""
 
     stage: Text
     title: Text
@@ -454,10 +461,11 @@ Party = Literal["servers", "load_generator", "machine", "nobody", "unknown"]
 
 
 class GateAnswer(TypedDict):
-    """About a run of WuKongIM's own gate, whose own verdict is the outcome.
+    """The analysis of a run of WuKongIM's gate. The outcome is the gate's own result.
 
-    The texts say which of its thresholds were missed, who is at fault, where we disagree with it,
-    and what changed since the reference. All but the first may be empty.
+    The texts state which thresholds were not met (criteria), what is at fault (fault), where
+    wktriage disagrees with the gate (disagreement), and what changed since the reference run
+    (changed). All except criteria may be empty.
     """
 
     outcome: str | None
@@ -469,7 +477,7 @@ class GateAnswer(TypedDict):
 
 
 class Verdict(TypedDict):
-    """What the evidence says. People read a confidence of 0.85 as likely, 0.5 as possible."""
+    """The result of the analysis. A confidence of 0.85 means likely, and 0.5 means possible."""
 
     schema_version: Literal[2]
     bundle: Text

@@ -53,18 +53,23 @@ class Everywhere(Declared, frozen=True):
 
 
 class CauseEntry(Declared, frozen=True):
-    """One cause, as written in its file.
+    """One cause, as written in its YAML file.
 
-    ``when`` is a condition on the run, or on a single node if ``node`` is set. For a condition on
-    the run, ``nodes`` finds the nodes at fault: it has conditions on a node, and the first that
-    holds anywhere counts. ``category`` is by kind of symptom. Sentences in ``message`` are left out
-    if a value in them is unknown or zero. ``incidents`` are recorded runs with this cause, or
-    published findings (tests/fixtures/findings.yml); ``/plain`` means that the run is converted to
-    the layout of WuKongIM's own script. ``serves`` are the stages that the cause slows down,
-    ``seconds`` is the signal with the mean time that a message spends on it.
-    ``by_load`` means that load or contention is the problem. ``inferred`` marks an event that was
-    not recorded, but concluded from how nodes respond. ``consequence`` marks what a slow line of
-    code causes, too, such as a busy pool: if the profiles show such a line, that is the cause.
+    Attributes:
+        when: The condition that detects the cause. It applies to each node if ``node`` is set, and
+            otherwise to the run.
+        nodes: Per-node conditions that find the nodes at fault if ``when`` applies to the run. The
+            first condition that matches any node is used.
+        category: The verdict's category for each kind of symptom.
+        message: The sentences to show. A sentence with an unknown or zero value is omitted.
+        incidents: Recorded runs or published findings (tests/fixtures/findings.yml) with this
+            cause. The suffix ``/plain`` converts a run to the layout of WuKongIM's script.
+        serves: The stages that the cause slows down.
+        seconds: The signal with the mean time that a message spends on the cause.
+        by_load: Whether load or contention is the problem.
+        inferred: Whether the event is deduced from the nodes' behaviour instead of recorded.
+        consequence: Whether another problem can have this effect. For example, slow code makes a
+            pool busy. If that problem is found, it is reported as the cause instead.
     """
 
     element: Annotated[str, Meta(pattern="^[a-z_]+$")]

@@ -25,17 +25,17 @@ Rule = Callable[[Observations, Sequence[State]], Diagnosis | None]
 
 
 def other_symptom(observed: Observations, cause: State) -> bool:
-    """The cause has no category for this symptom, so it can't explain it."""
+    """The cause cannot produce this kind of symptom."""
     return observed.category(cause) is None
 
 
 def began_late(observed: Observations, cause: State) -> bool:
-    """The cause began clearly after the symptom, and another one that holds did not."""
+    """The cause began clearly after the symptom, and another detected cause did not."""
     return observed.is_late(cause) and not all(map(observed.is_late, observed.holding))
 
 
 def consequence_of_code(observed: Observations, cause: State) -> bool:
-    """Slow code has the same effect, such as a busy pool, and the profiles show such code."""
+    """The cause, such as a busy pool, can result from slow code, and such code was found."""
     return cause.cause.entry.consequence and bool(observed.suspects)
 
 
@@ -57,9 +57,9 @@ EXCLUSIONS: Sequence[Exclusion] = (
 
 
 def recorded_cause(observed: Observations, causes: Sequence[State]) -> Diagnosis | None:
-    """An invalid run, anomaly, limit or event was recorded, which outweighs any measurement.
+    """An invalid run, anomaly, limit or event was recorded. This overrides all measurements.
 
-    If a node crashed, the line that panicked is named, too.
+    If a node crashed, the verdict also names the line that panicked.
     """
     recorded = ("run", "anomaly", "recovery", "client", "event", "limit")
     cause = next((c for c in causes if c.cause.kind in recorded), None)
@@ -71,54 +71,54 @@ def recorded_cause(observed: Observations, causes: Sequence[State]) -> Diagnosis
 
 
 def code_behind_link(observed: Observations, causes: Sequence[State]) -> Diagnosis | None:
-    """Nodes look far away or cold, but firm evidence shows code that slows down just these."""
+    """The run suggests a bad link or cold start, but strong evidence points to slow code."""
     cause = _link_or_start(causes)
     code = (f for f in _firm(observed) if cause and _slows_down(f, cause.nodes))
     return next((replace(observed.to_code(f), contested=True) for f in code), None)
 
 
 def link_or_start(observed: Observations, causes: Sequence[State]) -> Diagnosis | None:
-    """A bad link or a cold start blocks goroutines, too, so it comes before other code."""
+    """A bad link or a cold start was detected. Either can make correct code look slow."""
     cause = _link_or_start(causes)
     return observed.to_measured(cause) if cause else None
 
 
 def firm_code(observed: Observations, _: Sequence[State]) -> Diagnosis | None:
-    """A line of code accounts for the symptom, and no slow disk or host would look the same."""
+    """A line of code explains the symptom, and a slow disk or host cannot have this effect."""
     return next(map(observed.to_code, _firm(observed)), None)
 
 
 def healthy(observed: Observations, _: Sequence[State]) -> Diagnosis | None:
-    """All criteria are met, every check that was due was made, and the evidence is whole."""
+    """All criteria are met, all required checks passed, and the evidence is complete."""
     all_clear = observed.symptom.kind == "none" and observed.all_checked and observed.is_whole
     return Diagnosis(HEALTHY, "none") if all_clear else None
 
 
 def no_symptom(observed: Observations, _: Sequence[State]) -> Diagnosis | None:
-    """There is no known symptom to explain, and not enough evidence for an all-clear."""
+    """No symptom is known, but there is not enough evidence to call the run healthy."""
     return None if observed.symptom.kind in UNEXPLAINED else Diagnosis(ABSTAIN, "none")
 
 
 def bottleneck_of_stage(observed: Observations, causes: Sequence[State]) -> Diagnosis | None:
-    """A resource is at its limit that serves a slow stage. The slowest stage is tried first."""
+    """A slow stage uses a resource that is at its limit. The slowest stage is checked first."""
     served = ((c, s) for s in observed.stages for c in causes if s in c.cause.entry.serves)
     return next((observed.to_measured(cause, stage) for cause, stage in served), None)
 
 
 def other_bottleneck(observed: Observations, causes: Sequence[State]) -> Diagnosis | None:
-    """A resource is at its limit that belongs to no single stage, or no stage was measured."""
+    """A resource is at its limit. It belongs to no single stage, or no stage was measured."""
     unmeasured = not observed.stages and not observed.fast
     possible = (cause for cause in causes if unmeasured or not cause.cause.entry.serves)
     return next(map(observed.to_measured, possible), None)
 
 
 def weak_code(observed: Observations, _: Sequence[State]) -> Diagnosis | None:
-    """A line of code accounts for the symptom. A slow disk or host could, too, but none is seen."""
+    """A line of code explains the symptom. So would a slow disk or host, but none was found."""
     return next(map(observed.to_code, observed.suspects), None)
 
 
 def unexplained(observed: Observations, _: Sequence[State]) -> Diagnosis | None:
-    """No cause has evidence of its own, so the verdict only says where the time goes."""
+    """No cause was confirmed, so the verdict only shows where messages spend their time."""
     return observed.open()
 
 

@@ -367,7 +367,7 @@ signals:
     unit: "count"
     scope: cluster
     meaning: >-
-      Upper limit of messages in flight: the sum divided by all streams of min(concurrency,
+      Upper limit of messages in flight: the sum over all streams of min(concurrency,
       channels)
     source: status.jsonl
   - name: client_latency_mean
