@@ -7,16 +7,16 @@ from wktriage.profiles.path_costs import Measure
 
 
 class PathTimes(TypedDict):
-    """The mean time of the slowest 2 % of the messages, and that of the others."""
+    """The mean latency of the slowest 2 % of the messages, and of all others (typical)."""
 
     typical: float
     slowest: float
 
 
 class PathLine(TypedDict):
-    """The time of one kind in a function, and the line with most of it.
+    """The time that a function spends on one kind of activity, and the line that takes longest.
 
-    Without a function, it is that kind's time in all functions that are not listed.
+    If function is empty, the entry is the total of this kind for all unlisted functions.
     """
 
     kind: PieceKind
@@ -28,9 +28,9 @@ class PathLine(TypedDict):
 
 
 class ChangedWait(TypedDict):
-    """A function whose time, time in the slowest messages (tail), or count of waits changed.
+    """A function whose mean time, tail time or number of waits changed.
 
-    With "order", it counts how often the function starts a step only after another has ended.
+    The measure "order" counts how often the function starts a step only after another has ended.
     """
 
     function: str
@@ -41,9 +41,10 @@ class ChangedWait(TypedDict):
 
 
 class JourneyPath(TypedDict):
-    """The critical path of sends or of deliveries. Its lines add up to its time.
+    """The critical path of sends or of deliveries. The times of its lines sum to its latency.
 
-    It is slower if the typical time rose beyond its scatter, which the machine can cause, too.
+    The field slower is true if the typical latency rose by more than the noise. A slower machine
+    can also cause that.
     """
 
     journey: Journey
@@ -57,13 +58,13 @@ class JourneyPath(TypedDict):
 
 
 class CriticalPath(TypedDict):
-    """What execution traces show, and in sentences what they don't.
+    """The results from execution traces. The field unknown describes what they cannot show.
 
-    Its paths cover the run if they account for the latency in the measured window. The
-    server's version is not recognized if the traces show traffic without the known functions.
-    If traces of different hosts were aligned, a one-way network time can be wrong by
-    clock_uncertainty. If sends and a link between nodes became slower, slower_network has a send's
-    network time before and now.
+    covers_run is true if the paths explain the latency during the measurement. version_recognized
+    is false if the traces show traffic but not the known server functions. clock_uncertainty is the
+    possible error of a one-way network time after aligning traces from different hosts. If both
+    sends and a link between nodes became slower, slower_network has the network time of a send
+    before and now.
     """
 
     journeys: list[JourneyPath]

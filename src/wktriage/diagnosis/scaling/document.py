@@ -25,12 +25,12 @@ class BlockCount(msgspec.Struct, frozen=True):
 
 
 class GrowthEntry(msgspec.Struct, frozen=True):
-    """What a line of code costs at each size.
+    """The cost of a line of code at each size.
 
-    ``values`` are in the ``unit`` that it names; counts of work that goes on are scaled to a run of
-    so many ``seconds``. ``share`` is its part of all such cost at the
-    largest size, with that of its ``helpers``. ``function`` is empty, and ``line`` 0, for calls or
-    commits that no function is known to make. ``label`` is their service or store.
+    ``values`` has one cost per size, in ``unit``. Counts of recurring work are scaled to a run that
+    lasts ``seconds``. ``share`` is the fraction of this kind of cost that the line and its
+    ``helpers`` cause at the largest size. For RPCs and commits, ``label`` names the service or
+    store. If no function is known to make them, ``function`` is empty and ``line`` is 0.
     """
 
     kind: MeterKind

@@ -456,7 +456,7 @@ signals:
     scope: cluster
     meaning: >-
       The simulator could not keep up, and its limit would be too low even with idle servers
-      (offered_rate x 0.02 s > in_flight_limit)
+      (offered_rate x 0.05 s > in_flight_limit)
     source: status.jsonl
   - name: sim_cpu_cores
     title: CPU usage of the simulator
