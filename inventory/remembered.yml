@@ -1,3 +1,4 @@
 ---
-# The default: the inventory that your first run had, or else compose. See "wktriage check --help".
+# The default inventory. It loads the inventory that your first run saved, or compose if none is saved. See "wktriage
+# check --help".
 plugin: wukongim.triage.remembered

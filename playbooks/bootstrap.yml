@@ -1,6 +1,6 @@
 ---
-# Makes data_root and host_dir on hosts where they are missing: by the play's user, and where that
-# one may not, by root for it (-K asks for the password of sudo).
+# Creates data_root and host_dir on the hosts. If the remote user lacks permission, root creates them for that user.
+# Pass -K if sudo needs a password.
 - name: Bootstrap
   hosts: wk_stack
   gather_facts: false
@@ -12,14 +12,14 @@
       vars:
         preflight_only_check: true
 
-    - name: Ask who the user is
+    - name: Get the remote user
       ansible.builtin.command:
         argv: [id, -u]
       register: bootstrap_user
       changed_when: false
       check_mode: false
 
-    - name: Make the directories
+    - name: Create the directories
       ansible.builtin.command:
         argv: [mkdir, -p, "{{ item }}"]
         creates: "{{ item }}"
@@ -27,9 +27,9 @@
       register: bootstrap_made
       failed_when: false
 
-    - name: Make the other directories as root
+    - name: Create the remaining directories as root
       ansible.builtin.shell:
-        # What was not there before is the user's, the directories above included.
+        # The user also owns any parent directories that are created here.
         cmd: >-
           first="$wanted"; while [ ! -e "$(dirname "$first")" ]; do first=$(dirname "$first"); done;
           mkdir -p "$wanted" && chown -R {{ bootstrap_user.stdout }} "$first"
@@ -39,8 +39,8 @@
       become: true
       loop: "{{ bootstrap_made.results | selectattr('rc', 'defined') | selectattr('rc') | map(attribute='item') }}"
 
-    - name: Answer
+    - name: Publish the result
       ansible.builtin.import_tasks: tasks/succeeded.yml
 
-- name: Fail without hosts
+- name: Fail if the inventory has no hosts
   ansible.builtin.import_playbook: plays/require_hosts.yml

@@ -1,6 +1,6 @@
 ---
-# Says within seconds, and all at once, what keeps a run from starting: hosts and their keys, Python,
-# ports, names, directories, space, clocks, the flag. Nothing is changed, and no binary is needed.
+# Reports everything that would prevent a run: SSH access, Python, ports, host names, directories, disk space, clocks
+# and wk_benchmark_host. It changes nothing on the hosts and needs no binaries.
 - name: Check
   hosts: wk_stack
   gather_facts: false
@@ -10,8 +10,8 @@
         name: wukongim.triage.preflight
         tasks_from: check
 
-    - name: Answer
+    - name: Publish the result
       ansible.builtin.import_tasks: tasks/succeeded.yml
 
-- name: Fail without hosts
+- name: Fail if the inventory has no hosts
   ansible.builtin.import_playbook: plays/require_hosts.yml

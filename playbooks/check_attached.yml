@@ -4,20 +4,20 @@
   hosts: wk_stack
   gather_facts: false
   tasks:
-    - name: Refuse other machines
+    - name: Reject remote hosts
       ansible.builtin.fail:
         msg: >-
-          watch runs on one machine, and {{ inventory_hostname }} is another one. Start it there, or name the API
+          watch runs on one machine, but {{ inventory_hostname }} is a remote host. Start it there, or list the API
           addresses that this machine reaches in wk_api_urls of localhost
       when: ansible_connection | default('ssh') != 'local'
 
-    - name: Check what was asked
+    - name: Check the request
       wukongim.triage.wk_request:
         attached: true
       run_once: true
 
-    - name: Answer
+    - name: Publish the result
       ansible.builtin.import_tasks: tasks/succeeded.yml
 
-- name: Fail without hosts
+- name: Fail if the inventory has no hosts
   ansible.builtin.import_playbook: plays/require_hosts.yml

@@ -1,7 +1,7 @@
 ---
-# Judges your own bundles that are there already: -e bundle=<id or path>; by default the latest.
-# For one of someone else use "wktriage classify": Ansible templates what stands after -e.
-# A bundle that lies anywhere but under runs_dir is not written into: add -e out=<directory>.
+# Classifies an existing bundle: -e bundle=<id or path>. The default is the latest run.
+# For a bundle from someone else, use "wktriage classify", because Ansible evaluates templates in -e values.
+# For a bundle outside runs_dir, add -e out=<directory>.
 - name: Classify
   hosts: localhost
   connection: local
@@ -9,7 +9,7 @@
   vars:
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
   tasks:
-    - name: Judge the bundle and write the reports
+    - name: Classify the bundle and write the reports
       ansible.builtin.include_role:
         name: wukongim.triage.report
       vars:

@@ -1,5 +1,5 @@
 ---
-# A bundle without a verdict. The guards are those of a triage: high rates need a baseline here too.
+# Runs a scenario and saves its bundle without classifying it. The preflight checks and the baseline still apply.
 - name: Collect
   hosts: wk_stack
   gather_facts: false
@@ -10,19 +10,19 @@
       vars:
         triage_judge: false
 
-    - name: Say why nothing was collected
+    - name: Report why nothing was collected
       ansible.builtin.fail:
         msg: "{{ baseline_found.msg }}"
       when: [preflight_checked.needs_baseline, baseline_found.refused]
 
-    - name: Say where the bundle is
+    - name: Show the path of the bundle
       ansible.builtin.debug:
         msg: The bundle is {{ wk_request.runs_dir }}/{{ wk_request.bundle_id }}
       when: not ansible_check_mode
       run_once: true # noqa: run-once[task]
 
-    - name: Answer
+    - name: Publish the result
       ansible.builtin.import_tasks: tasks/succeeded.yml
 
-- name: Fail without hosts
+- name: Fail if the inventory has no hosts
   ansible.builtin.import_playbook: plays/require_hosts.yml

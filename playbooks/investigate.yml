@@ -1,15 +1,14 @@
 ---
-# From a failure to its cause by itself, within a budget: -e scenario=<name> -e budget=45m, or
-# -e bundle=runs/<id>. It runs, repeats, and carries out the best experiment, then the next; what it
-# may change is -e may_change=settings,workload. If it is interrupted, the same command continues.
+# Runs experiments until the cause of a failure is confirmed. Run it again to continue after an interruption.
+# Usage: -e scenario=<name> or -e bundle=runs/<id>, optionally -e budget=45m -e may_change=settings,workload
 - name: Investigate
   hosts: wk_stack
   gather_facts: false
   vars:
     search_name: investigate
   tasks:
-    - name: Do the trials that are due
+    - name: Run the trials
       ansible.builtin.include_tasks: tasks/trials.yml
 
-- name: Fail without hosts
+- name: Fail if the inventory has no hosts
   ansible.builtin.import_playbook: plays/require_hosts.yml

@@ -1,6 +1,6 @@
 ---
-# Removes what runs left on hosts: data, copied binaries, evidence that nobody fetched. Says what there
-# is, and removes it with -e purge_confirmed=true ("wktriage teardown --purge" asks).
+# Lists the data, copied binaries and unfetched evidence on the hosts. With -e purge_confirmed=true, it removes them.
+# "wktriage teardown --purge" asks for confirmation instead.
 - name: Purge
   hosts: wk_stack
   gather_facts: false
@@ -12,7 +12,7 @@
       vars:
         preflight_needs_stack: false
 
-    - name: Lock the second stack of comparisons, whose data goes, too
+    - name: Lock the second stack that comparisons use
       wukongim.triage.wk_lock:
         request: >-
           {{ wk_request
@@ -28,19 +28,19 @@
         stack_request: "{{ wk_request }}"
       when: purge_confirmed | default(false) | bool
 
-    - name: Remove what runs left
+    - name: Remove the files of earlier runs
       wukongim.triage.wk_purge:
         data_root: "{{ wk_request.data_root }}"
         host_dir: "{{ wk_request.host_dir }}"
       register: purge_left
       check_mode: "{{ ansible_check_mode or not purge_confirmed | default(false) | bool }}"
 
-    - name: Say what there was
+    - name: Show what was removed
       ansible.builtin.debug:
         msg: "{{ inventory_hostname }}: {{ purge_left.msg }}"
 
-    - name: Answer
+    - name: Publish the result
       ansible.builtin.import_tasks: tasks/succeeded.yml
 
-- name: Fail without hosts
+- name: Fail if the inventory has no hosts
   ansible.builtin.import_playbook: plays/require_hosts.yml

@@ -1,6 +1,6 @@
 ---
-# Writes the finding of a case into the checkout's own list of them, once however often it runs:
-# -e case=<id>. --check --diff shows it first.
+# Adds the finding of a case to the checkout's list of findings, unless it is already there.
+# Usage: -e case=<id>. Add --check --diff for a preview.
 - name: Record
   hosts: localhost
   connection: local
@@ -8,7 +8,7 @@
   vars:
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
   tasks:
-    - name: Ask for a case
+    - name: Require a case
       ansible.builtin.assert:
         that:
           - case is defined and case | length > 0
@@ -21,5 +21,5 @@
         checkout: "{{ wukongim_checkout | default('') }}"
         cases_dir: "{{ cases_dir | default('') }}"
 
-    - name: Answer
+    - name: Publish the result
       ansible.builtin.import_tasks: tasks/succeeded.yml

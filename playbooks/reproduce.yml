@@ -1,6 +1,6 @@
 ---
-# Does the run of a bundle again on this inventory, and says what is the same:
-# -e bundle=<directory or archive>. Of somebody else's bundle use "wktriage runs reproduce".
+# Repeats the run of a bundle on this inventory and compares the results: -e bundle=<directory or archive>.
+# For a bundle from someone else, use "wktriage runs reproduce".
 - name: Reproduce
   hosts: wk_stack
   gather_facts: false
@@ -10,7 +10,7 @@
       register: reproduction
       run_once: true
 
-    - name: Do that run
+    - name: Run the scenario
       ansible.builtin.include_role:
         name: wukongim.triage.triage
       vars:
@@ -22,5 +22,5 @@
         last: "{{ reproduction }}"
       run_once: true
 
-- name: Fail without hosts
+- name: Fail if the inventory has no hosts
   ansible.builtin.import_playbook: plays/require_hosts.yml

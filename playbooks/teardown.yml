@@ -19,16 +19,16 @@
         stack_forget: true
         stack_request: "{{ wk_request }}"
 
-    - name: Say where evidence is left
+    - name: Report evidence that is still on the hosts
       ansible.builtin.fail:
         msg: >-
           Evidence is left on {{ preflight_finished.left_on | join(', ') }}.
-          Mend what failed above, then run: wktriage runs fetch
+          Fix the error above, then run: wktriage runs fetch
       when: preflight_finished.left_on | length > 0
       run_once: true # noqa: run-once[task]
 
-    - name: Answer
+    - name: Publish the result
       ansible.builtin.import_tasks: tasks/succeeded.yml
 
-- name: Fail without hosts
+- name: Fail if the inventory has no hosts
   ansible.builtin.import_playbook: plays/require_hosts.yml

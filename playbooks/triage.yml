@@ -1,5 +1,5 @@
 ---
-# From a request to a verdict: guards, baseline, run, verdict, report.
+# Checks the hosts, finds or runs a baseline, runs the scenario, and writes the verdict and the report.
 - name: Triage
   hosts: wk_stack
   gather_facts: false
@@ -8,9 +8,9 @@
       ansible.builtin.import_role:
         name: wukongim.triage.triage
 
-    - name: Answer in check mode, which has no verdict
+    - name: Publish the result of check mode
       ansible.builtin.import_tasks: tasks/succeeded.yml
       when: ansible_check_mode
 
-- name: Fail without hosts
+- name: Fail if the inventory has no hosts
   ansible.builtin.import_playbook: plays/require_hosts.yml

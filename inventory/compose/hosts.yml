@@ -8,5 +8,5 @@ wk_stack:
       ansible_remote_tmp: /tmp # its user may have no home
   vars:
     stack_driver: compose
-    # mode=clean empties data directories, so each inventory says where that is allowed.
+    # Allow mode=clean to empty the data directories on this host.
     wk_benchmark_host: true

@@ -9,7 +9,7 @@ wk_stack:
       ansible_remote_tmp: /tmp # its user may have no home
   vars:
     stack_driver: processes
-    # Nodes on each host; -e wk_node_count=5 is a cluster of five.
+    # The number of nodes per host. For a cluster of five nodes, pass -e wk_node_count=5.
     wk_node_count: 3
-    # Only such hosts are loaded, and their data directories emptied.
+    # Allow wktriage to run load on this host and to empty its data directories.
     wk_benchmark_host: true

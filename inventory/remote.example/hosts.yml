@@ -1,7 +1,9 @@
 ---
-# An example to copy: one node a host over SSH, the simulator on a host of its own. Put your hosts'
-# addresses in, say below that they may be loaded, and ask: wktriage check -i inventory/bench
-# Hosts need Python 3.8 and nothing else; the binaries are copied there, or are there already:
+# An example with one node per host and the simulator on a separate host, all reached over SSH.
+# 1. Copy this directory to inventory/bench and enter the addresses of your hosts.
+# 2. Set wk_benchmark_host to true below.
+# 3. Run: wktriage check -i inventory/bench
+# The hosts only need Python 3.8 or newer. The binaries are copied to them, unless you name installed ones:
 # --wukongim-binary host:/opt/wukongim/wukongim
 wk_stack:
   children:
@@ -29,10 +31,10 @@ wk_stack:
     stack_driver: processes
     # The user that you log in as.
     ansible_user: bench
-    # The first of the ports on a host: the simulator's; the nodes' follow.
+    # The first port on each host. The simulator uses it, and the nodes use higher ports.
     wk_first_port: 21000
-    # On the hosts, where ~ is that user's home: data of the nodes (2 GiB), then binaries and evidence.
+    # Directories on the hosts: data_root for the nodes' data (needs 2 GiB), host_dir for binaries and evidence.
     data_root: ~/wktriage/data
     host_dir: ~/wktriage/files
-    # Say true only of hosts that may be loaded, and whose data directories may be emptied.
+    # Set this to true only if wktriage may run load on these hosts and empty their data directories.
     wk_benchmark_host: false

@@ -1,6 +1,6 @@
 ---
-# A recorded incident, served again on this machine by stand-ins: needs Python only.
-# --incident <id> chooses one (wktriage incidents lists them).
+# Replays a recorded incident on this machine. Only Python is needed.
+# Choose the incident with --incident <id>. "wktriage incidents" lists them.
 wk_stack:
   hosts:
     localhost:

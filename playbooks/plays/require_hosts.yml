@@ -1,6 +1,6 @@
 ---
-# Ansible skips a play without hosts, and ends with exit code 0. Our callback prevents that, but in another
-# directory neither it nor the collection may be found. So this play uses only what Ansible has itself.
+# Ansible skips a play without hosts and exits with code 0. Our callback prevents that, but Ansible may not find the
+# callback or the collection from another directory. This play therefore uses only built-in modules.
 - name: Check that the stack had hosts
   hosts: localhost
   connection: local
@@ -8,7 +8,7 @@
   vars:
     wktriage_silent: true
   tasks:
-    - name: Say what is missing
+    - name: Report the missing hosts
       ansible.builtin.fail:
         msg: >-
           Nothing was run: the inventory has no host in the group wk_stack. Name one with -i, or use

@@ -1,5 +1,5 @@
 ---
-- name: Find the trial that is due
+- name: Plan the next trial
   wukongim.triage.wk_search:
     name: "{{ search_name }}"
     last: "{{ search_step | default({}) }}"
@@ -10,7 +10,7 @@
   ansible.builtin.meta: end_play
   when: search_step.run | length == 0
 
-- name: Do that run
+- name: Run the scenario
   ansible.builtin.include_role:
     name: wukongim.triage.triage
   vars:
@@ -21,7 +21,7 @@
     triage_judge: "{{ search_step.reported }}"
   when: search_step.beside is falsy
 
-- name: Do two runs side by side
+- name: Run two scenarios in parallel
   ansible.builtin.include_role:
     name: wukongim.triage.pair
   vars:
@@ -33,7 +33,7 @@
 
 - name: Stop a comparison without a healthy baseline
   ansible.builtin.fail:
-    msg: "{{ baseline_found.msg }}. The same command continues once it is healthy."
+    msg: "{{ baseline_found.msg }}. Run the same command again once it is healthy."
   when:
     - search_step.purpose in ['experiment', 'comparison']
     - preflight_checked.needs_baseline and baseline_found.refused

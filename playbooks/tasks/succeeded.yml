@@ -1,5 +1,5 @@
 ---
-# The last task of a playbook whose only answer is that it did its work.
+# Publishes exit code 0 for playbooks that have no other result.
 - name: Publish the exit code
   ansible.builtin.set_stats:
     data:

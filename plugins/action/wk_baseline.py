@@ -44,8 +44,11 @@ class ActionModule(TriageAction):
         recovery.refuse(self.paths, document, answer.found[0], pid=os.getppid())
         if answer.found[1]["category"] == "local_capacity":
             stack = stack_options(typed_variables(self._loader))
-            self.say("The host was full during the baseline. This lighter search needs none:")
+            self.say(
+                "The host was CPU-saturated during the baseline. This lighter search needs "
+                "no baseline:"
+            )
             self.say(completed(LIGHT_CAPACITY, stack))
-        why = f"not started, because its baseline is not healthy: {self.paths.bundle}"
+        why = f"The run was not started, because its baseline is not healthy: {self.paths.bundle}"
         result |= published(exit_code=HARD_STOP)
         return {**result, "changed": True, "refused": True, "msg": why}

@@ -40,8 +40,8 @@ class ActionModule(TriageAction):
         driver = drivers.named(site["driver"])
         if arguments["attached"] and not driver.attached:
             raise UsageError(
-                "this needs a running cluster: add --attach with its Compose project "
-                "(docker compose ls), or with the API URLs of its nodes"
+                "This command needs a running cluster. Add --attach with its Compose project "
+                "(see docker compose ls), or with the API URLs of its nodes."
             )
         needs_stack, only_check = arguments["needs_stack"], arguments["only_check"]
         runs = needs_stack and not only_check

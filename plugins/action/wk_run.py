@@ -63,7 +63,9 @@ class ActionModule(TriageAction):
         if state == "finished":
             finished = recovery.finalise_all(paths.runs_dir, asked=reached(task_vars))
             for bundle in filter(Path.exists, finished):
-                self.say(f"The bundle of an earlier run is written: see {bundle / 'summary.md'}")
+                self.say(
+                    f"The bundle of an earlier run is now complete. See {bundle / 'summary.md'}"
+                )
             left_on = self._mention(recovery.unfetched(paths.runs_dir))
             return {"changed": bool(finished), "left_on": sorted(left_on & set(hosts))}
         if state == "opened":

@@ -83,7 +83,7 @@ class ActionModule(TriageAction):
         measured = stack.get("mode_measured")
         if create and measured not in {None, request.mode}:
             self._display.warning(
-                f"the request has mode={request.mode}, but with the data on disk this run is "
-                f"{measured}, which is recorded in the bundle"
+                f"You requested mode={request.mode}, but the data on disk makes this run "
+                f"{measured}. The bundle records the actual mode."
             )
         return {"changed": create or bool(stack.get("image_built")), "stack": stack}

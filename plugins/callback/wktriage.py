@@ -241,7 +241,7 @@ class CallbackModule(DefaultCallback):
         if failed and (self._broken or not self._report):
             self._head(f"failed on {', '.join(failed)}", constants.COLOR_ERROR)
         elif failed:
-            self._head("done, and not healthy", None)
+            self._head("done; the verdict is not healthy", None)
         elif self._owes_answer and f"{answers.PREFIX}exit_code" not in self._answer:
             self._refuse(answers.MISSING)
         else:

@@ -1,12 +1,12 @@
 ---
 DOCUMENTATION:
   name: classify
-  short_description: Judge a bundle and return its verdict
+  short_description: Classify a bundle and return its verdict
   author: WuKongIM triage harness authors (@WuKongIM)
   description:
     - Reads the bundle on the controller and writes nothing. The verdict is what C(verdict.json) contains, with
       C(category), C(headline), C(nodes) and C(reasons); C(schemas/verdict.schema.json) lists all keys.
-    - Each call judges the bundle again. To use a verdict more than once, keep it with C(set_fact).
+    - Each call classifies the bundle again. To use a verdict more than once, keep it with C(set_fact).
   positional: runs_dir
   options:
     _input:
@@ -14,11 +14,11 @@ DOCUMENTATION:
       type: str
       required: true
     runs_dir:
-      description: Your directory of runs; empty for C(runs).
+      description: The directory that contains your runs. If empty, C(runs) is used.
       type: str
       default: ""
 EXAMPLES: |
-  - name: Judge a bundle and return its verdict
+  - name: Classify a bundle and return its verdict
     ansible.builtin.debug:
       msg: "{{ ('latest' | wukongim.triage.classify).headline }}"
 RETURN:

@@ -19,11 +19,12 @@ DOCUMENTATION:
       type: str
       default: ""
     run:
-      description: The run of the verdict. With it, the summary says if some of its evidence is still on hosts.
+      description: >-
+        The run that the verdict belongs to. If set, the summary mentions any evidence that is still on the hosts.
       type: str
       default: ""
     runs_dir:
-      description: Your directory of runs; empty for C(runs).
+      description: The directory that contains your runs. If empty, C(runs) is used.
       type: str
       default: ""
     link_cases:

@@ -38,12 +38,14 @@ class InventoryModule(BaseInventoryPlugin):
         theirs = InventoryManager(loader, sources)
         # Said here, since the first task of a playbook already connects to them.
         if sources != [settings.inventory()]:
-            line = "A release runs as processes on this machine. -i chooses other hosts."
+            line = "A release runs as processes on this machine. Use -i to choose other hosts."
             self.display.display(line, stderr=True)
         elif name := settings.load().get(settings.INVENTORY):
             stack = theirs.groups.get("wk_stack")
             hosts = ", ".join(host.name for host in stack.get_hosts()) if stack else "none"
-            line = f"Using the remembered inventory {name} (hosts: {hosts}). -i chooses another."
+            line = (
+                f"Using the remembered inventory {name} (hosts: {hosts}). Use -i to choose another."
+            )
             self.display.display(line, stderr=True)
         for group in theirs.groups.values():
             inventory.add_group(group.name)

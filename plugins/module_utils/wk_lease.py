@@ -108,8 +108,9 @@ def lock(path: str, holder: dict[str, Any]) -> int | None:
             patience = ENDING_SECONDS if other.get("brief") else MOMENT_SECONDS
             if time.monotonic() - began > patience:
                 raise LockHeldError(
-                    "this stack is in use by %s: wait for it, or end that run there (a run whose "
-                    "controller is gone ends by itself within 90 s)" % describe(other)
+                    "this stack is in use by %s. Wait for that run, or stop it. If its "
+                    "controller has died, the run stops automatically within 90 s."
+                    % describe(other)
                 ) from None
             time.sleep(0.5)
             continue

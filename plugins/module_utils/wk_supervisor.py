@@ -244,7 +244,10 @@ def check_ours(top: str) -> None:
     """Raise ProcessError unless the harness created the directory."""
     marker = os.path.join(top, MARKER)
     if os.path.islink(top) or os.path.islink(marker) or not os.path.isfile(marker):
-        raise ProcessError("%s has no file %s: only what wktriage made is removed" % (top, MARKER))
+        raise ProcessError(
+            "%s has no file %s, so it was not removed. wktriage only removes directories "
+            "that it created." % (top, MARKER)
+        )
 
 
 def processes(top: str) -> list[Process]:

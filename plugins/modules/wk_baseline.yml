@@ -6,14 +6,14 @@ DOCUMENTATION:
   description:
     - >-
       Finds a healthy C(smoke-default) with the same image, node configuration, hosts, driver and boot that is at most
-      24 h old. It is judged again if its files or the rules have changed.
+      24 h old. It is classified again if its files or the rules have changed.
     - >-
       If a baseline has to run first, returns its request as RV(ignore:run). If the baseline is not healthy, creates a
       bundle that says so and returns RV(ignore:refused).
-    - Role C(baseline) calls it.
+    - Role C(baseline) calls this plugin.
   options:
     request:
-      description: The checked request.
+      description: The validated request, which role C(preflight) saves as C(wk_request).
       type: dict
       required: true
     boot_id:

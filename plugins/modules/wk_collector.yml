@@ -13,10 +13,10 @@ DOCUMENTATION:
       finishes early. Losing a host is an error before the window, but not later.
     - >-
       V(collected) fetches the evidence, resuming interrupted transfers, and only then removes it from the host.
-    - Role C(evidence) calls it.
+    - Role C(evidence) calls this plugin.
   options:
     request:
-      description: The checked request.
+      description: The validated request, which role C(preflight) saves as C(wk_request).
       type: dict
       required: true
     state:

@@ -31,7 +31,7 @@ DOCUMENTATION:
       type: list
       elements: str
     image:
-      description: Name of the image. It also deletes data that containers wrote as root.
+      description: The name of the image. A container of this image is also used to delete data that is owned by root.
       type: str
     build:
       description: When to build. V(auto) builds a missing image, and one that was built from another O(source).
@@ -44,8 +44,12 @@ DOCUMENTATION:
       default: ""
     data:
       description:
-        - The nodes' data (V(created)), with C(root), the C(nodes)' directories in it, C(project) and C(mode).
-        - Mode V(clean) empties the root, but only one with the harness's marker file, which a new or empty one gets.
+        - >-
+          The data directories for V(created). The keys are C(root), C(nodes) (the names of its subdirectories),
+          C(project) and C(mode).
+        - >-
+          Mode V(clean) empties the root only if it contains wktriage's marker file. The marker is created when the
+          root is new or empty.
       type: dict
     env:
       description: Values of the variables in the compose files.

@@ -13,7 +13,7 @@ DOCUMENTATION:
       type: str
       required: true
     checkout:
-      description: The WuKongIM checkout; empty for the surrounding or the remembered one.
+      description: The WuKongIM checkout. If empty, the enclosing checkout or the saved setting is used.
       type: path
       default: ""
     cases_dir:

@@ -13,7 +13,7 @@ DOCUMENTATION:
     - Role C(faults) calls this plugin.
   options:
     request:
-      description: The checked request.
+      description: The validated request, which role C(preflight) saves as C(wk_request).
       type: dict
       required: true
     state:

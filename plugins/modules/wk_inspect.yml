@@ -8,7 +8,7 @@ DOCUMENTATION:
     - Changes nothing. Tasks only pass O(request), from which the action plugin derives the other options.
   options:
     request:
-      description: The checked request.
+      description: The validated request, which role C(preflight) saves as C(wk_request).
       type: dict
     query:
       description: The strings to look for in binaries, and the name of the data's format marker.

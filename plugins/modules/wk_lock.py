@@ -28,7 +28,7 @@ def main() -> None:
     except wk_lease.LockHeldError as exc:
         module.fail_json(msg=str(exc), in_use=True)
     except OSError as exc:
-        module.fail_json(msg="the stack's lock can't be made beside its data_root: %s" % exc)
+        module.fail_json(msg="The stack's lock file cannot be created: %s" % exc)
     module.exit_json(changed=False, taken=taken)
 
 

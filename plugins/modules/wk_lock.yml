@@ -13,7 +13,7 @@ DOCUMENTATION:
     - For other controllers, the task fails and says who uses the stack.
   options:
     request:
-      description: The checked request.
+      description: The validated request, which role C(preflight) saves as C(wk_request).
       type: dict
       required: true
     state:

@@ -8,7 +8,9 @@ DOCUMENTATION:
     - Stops them with SIGTERM, the simulators first, and waits until they have exited. Their files stay.
   options:
     state:
-      description: Whether they shall run. V(ready) waits for nodes and starts the O(simulators), for C(wk_ready).
+      description: >-
+        The state of the members. V(ready) waits for the nodes and then starts the O(simulators). C(wk_ready) uses
+        that state.
       type: str
       choices: [started, ready, stopped]
       required: true
@@ -23,7 +25,9 @@ DOCUMENTATION:
       elements: dict
       default: []
     settle:
-      description: The nodes of each cluster whose leaders have to settle before that, for at most 40 s.
+      description: >-
+        One list of nodes per cluster. Before starting the simulators, the module waits up to 40 s for the slot
+        leaders of each cluster to settle.
       type: list
       elements: list
       default: []
@@ -32,11 +36,13 @@ DOCUMENTATION:
       type: float
       default: 0
     drain:
-      description: Seconds to wait, at most, until the nodes have no connections left, before they are stopped.
+      description: The maximum seconds to wait for client connections to close before the nodes are stopped.
       type: float
       default: 0
     timeout:
-      description: Seconds to wait, at most, until each node is ready, or the file in its C(unless) exists.
+      description: >-
+        The maximum seconds to wait for the nodes. The wait for a node ends early if the file named by its key
+        C(unless) exists.
       type: float
       default: 60
 EXAMPLES: |

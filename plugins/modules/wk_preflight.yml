@@ -6,10 +6,10 @@ DOCUMENTATION:
   description:
     - Checks the results of C(wk_host_probe). Reports all errors at once, with a remedy for each.
     - Remembers inventory, checkout, binaries and build command, if none is remembered yet.
-    - Role C(preflight) calls it.
+    - Role C(preflight) calls this plugin.
   options:
     request:
-      description: The checked request.
+      description: The validated request, which role C(preflight) saves as C(wk_request).
       type: dict
       required: true
     answers:
@@ -17,7 +17,7 @@ DOCUMENTATION:
       type: dict
       required: true
     only_check:
-      description: Whether no run follows. Then settings are only remembered with C(wk_remember).
+      description: Whether this is a check without a run. A check only saves settings if C(wk_remember) is set.
       type: bool
       default: false
 EXAMPLES: |

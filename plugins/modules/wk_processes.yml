@@ -32,16 +32,20 @@ DOCUMENTATION:
       default: {}
     data:
       description:
-        - The nodes' data (V(created)), with C(root), the C(nodes)' directories in it, C(project) and C(mode).
-        - Mode V(clean) empties the root, but only one with the harness's marker file, which a new or empty one gets.
+        - >-
+          The data directories for V(created). The keys are C(root), C(nodes) (the names of its subdirectories),
+          C(project) and C(mode).
+        - >-
+          Mode V(clean) empties the root only if it contains wktriage's marker file. The marker is created when the
+          root is new or empty.
       type: dict
       default: {}
     forget_binaries:
-      description: Whether to remove copied binaries, too (C(absent)).
+      description: Whether C(absent) also removes the copied binaries.
       type: bool
       default: false
     data_root:
-      description: With it, C(absent) fails if it finds no stack, but nodes run on this data.
+      description: If set, C(absent) fails when it finds no stack although nodes are still using this data directory.
       type: path
       default: ""
     names:

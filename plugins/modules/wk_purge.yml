@@ -1,7 +1,7 @@
 ---
 DOCUMENTATION:
   module: wk_purge
-  short_description: Remove what runs left on a host
+  short_description: Remove the files that runs left on a host
   author: WuKongIM triage harness authors (@WuKongIM)
   description:
     - Removes the nodes' data, copied binaries, and evidence that was not fetched.

@@ -5,8 +5,8 @@ DOCUMENTATION:
   author: WuKongIM triage harness authors (@WuKongIM)
   description:
     - >-
-      Polls each node's C(/readyz) until it returns 200 or the time is over. A node that does not start is evidence,
-      and no failure. RV(ignore:waiting) has those nodes with their last answers.
+      Polls each node's C(/readyz) until it returns 200 or the timeout expires. A node that does not start does not
+      fail the task, because the verdict reports it. RV(ignore:waiting) lists such nodes with their last responses.
     - A node opens its API only after it can write, so a refused connection means "not yet".
     - Then it waits up to 40 s until the leaders of the slots have settled, unless the request has C(start_at_once).
       If they don't, it says so and goes on.
@@ -14,7 +14,7 @@ DOCUMENTATION:
       simulator, unless there is a second stack.
   options:
     request:
-      description: The checked request.
+      description: The validated request, which role C(preflight) saves as C(wk_request).
       type: dict
       required: true
     nodes:

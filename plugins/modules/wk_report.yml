@@ -5,7 +5,7 @@ DOCUMENTATION:
   author: WuKongIM triage harness authors (@WuKongIM)
   description:
     - Writes C(verdict.json), C(summary.md) and C(report.html). The verdict depends only on the bundle.
-    - Role C(report) calls it.
+    - Role C(report) calls this plugin.
   options:
     bundle:
       description: A directory, a tar archive, a run's id, an incident's name or C(latest).
@@ -28,7 +28,9 @@ DOCUMENTATION:
       type: path
       default: ""
     fail_on:
-      description: Whether the task fails for any verdict except C(healthy); with C(findings), for a finding, too.
+      description: >-
+        When the task fails. C(unhealthy) fails for any verdict except healthy. C(findings) also fails for a healthy
+        verdict with findings.
       type: str
       choices: [unhealthy, findings, never]
       default: never

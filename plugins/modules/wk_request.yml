@@ -8,7 +8,7 @@ DOCUMENTATION:
       Checks extra vars and inventory variables, and returns the request that all later steps use. Fails for the first
       invalid value, with a remedy.
     - Builds the git ref in O(extra_vars) or C(-e code=...), unless it was built before.
-    - Role C(preflight) calls it, and the playbook of C(wktriage watch).
+    - Role C(preflight) and the playbook of C(wktriage watch) call this plugin.
   options:
     extra_vars:
       description: Extra vars of the run, instead of those of the command line.

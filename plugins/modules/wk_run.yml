@@ -8,7 +8,7 @@ DOCUMENTATION:
     - Roles C(preflight) and C(run) call it.
   options:
     request:
-      description: The checked request.
+      description: The validated request, which role C(preflight) saves as C(wk_request).
       type: dict
       required: true
     state:

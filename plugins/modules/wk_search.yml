@@ -5,11 +5,12 @@ DOCUMENTATION:
   author: WuKongIM triage harness authors (@WuKongIM)
   description:
     - >-
-      Checks and records the finished trial, and returns the next one as RV(ignore:run), or the outcome if none is
-      left. RV(ignore:beside) is a second run for the same time, or empty. The extra vars are the search's options.
+      Checks and records the finished trial. Returns the next run as RV(ignore:run), or the outcome if the search is
+      complete. If two runs should run in parallel, RV(ignore:beside) is the second. The search reads its options from
+      the extra vars.
     - >-
       Each trial is saved in the case, so that the same command continues after an interruption.
-      C(playbooks/tasks/next_trial.yml) calls it.
+      C(playbooks/tasks/next_trial.yml) calls this plugin.
   options:
     name:
       description: The search, as its command is named, for example V(regress) or V(verify-fix).

@@ -9,7 +9,7 @@ DOCUMENTATION:
       the hosts.
   options:
     request:
-      description: The checked request.
+      description: The validated request, which role C(preflight) saves as C(wk_request).
       type: dict
       required: true
     state:
@@ -53,7 +53,9 @@ DOCUMENTATION:
       elements: str
       default: []
     sources:
-      description: The templates of a C(node) and of the C(sim), as a verdict should name them.
+      description: >-
+        The names of the configuration templates under the keys C(node) and C(sim). A verdict uses them to say which
+        file to correct.
       type: dict
       default: {}
     process:

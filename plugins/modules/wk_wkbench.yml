@@ -31,7 +31,7 @@ DOCUMENTATION:
       type: str
       default: ""
     program:
-      description: The program that leads, in Base64. The action plugin sets it.
+      description: The C(wkload) program, which controls the load, encoded in Base64. The action plugin sets it.
       type: str
       default: ""
     control_token:

@@ -94,7 +94,7 @@ def test_a_full_disk_ends_the_run_and_purge_removes_what_was_copied(
     assert code == 6, said
     assert "bench-node2: " in said
     assert "No space left on device" in said
-    assert "Watch the window" not in said
+    assert "Monitor the measurement" not in said
     home = bench.hosts["bench-node1"].folder / "home" / sshhosts.BENCH_USER / "wktriage"
     assert [path.name for path in (home / "files/.processes").iterdir()] == [".binaries"]
     (home / "data/node1/data").write_text("x" * 200_000)

@@ -1,3 +1,3 @@
 ---
-# Names the boot of the hosts; role preflight tells it.
+# The boot id of the hosts, which role preflight sets. A reboot invalidates the baseline.
 baseline_boot_id: "{{ wk_boot_id | default('') }}"

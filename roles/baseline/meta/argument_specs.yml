@@ -1,19 +1,21 @@
 ---
 argument_specs:
   main:
-    short_description: Ask for a healthy smoke-default before any other scenario
+    short_description: Require a healthy smoke-default run before any other scenario
     description:
-      - Looks for a healthy C(smoke-default) bundle of the same image, node configuration, hosts,
-        driver and boot that is at most 24 h old, and runs one when there is none. One that missed
-        its criteria closely runs once more. There is no switch that skips it.
-      - Sets C(baseline_found). When its C(refused) is true the requested run must not start; its
-        bundle then says why, and so does C(msg).
+      - >-
+        A baseline is a healthy C(smoke-default) run with the same image, node configuration, hosts and driver. It
+        must be at most 24 hours old, and the hosts must not have rebooted since. If there is no baseline, this role
+        runs one, and repeats it once if it narrowly misses its criteria. You cannot skip the baseline.
+      - >-
+        The role sets C(baseline_found). If C(baseline_found.refused) is true, the requested run must not start, and
+        C(baseline_found.msg) gives the reason.
     options:
       baseline_request:
         type: dict
         required: true
-        description: The checked request that needs a baseline.
+        description: The validated request that needs a baseline.
       baseline_boot_id:
         type: str
         default: "{{ wk_boot_id | default('') }}"
-        description: Names the boot of the hosts; a baseline of another boot does not count.
+        description: The boot id of the hosts, which role preflight sets. A reboot invalidates the baseline.

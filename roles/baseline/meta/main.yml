@@ -2,7 +2,7 @@
 galaxy_info:
   role_name: baseline
   author: WuKongIM triage harness authors
-  description: Asks for a healthy smoke-default before any other scenario
+  description: Requires a healthy smoke-default run before any other scenario.
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

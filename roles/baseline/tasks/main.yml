@@ -17,6 +17,6 @@
   ansible.builtin.include_tasks: run.yml
   when: baseline_found.run | length > 0
 
-- name: Run a baseline that missed its criteria closely once more
+- name: Repeat a baseline that narrowly missed its criteria
   ansible.builtin.include_tasks: run.yml
   when: baseline_found.run | length > 0

@@ -7,13 +7,13 @@
     run_purpose: baseline
     run_boot_id: "{{ baseline_boot_id }}"
 
-- name: Judge the baseline
+- name: Classify the baseline
   ansible.builtin.include_role:
     name: wukongim.triage.report
   vars:
     report_bundle: "{{ baseline_found.run.runs_dir }}/{{ baseline_found.run.bundle_id }}"
 
-- name: Look at the baseline
+- name: Check the result of the baseline
   wukongim.triage.wk_baseline:
     request: "{{ baseline_request }}"
     boot_id: "{{ baseline_boot_id }}"

@@ -1,19 +1,21 @@
 ---
-# Seconds until the load must run; 0 for what its workload needs.
+# Seconds to wait for the load to start. With 0, the timeout is derived from the workload.
 evidence_ready_timeout: 0
 # Seconds between samples of status, health and resources, and between stored /metrics.
 evidence_interval: 1
 evidence_series_interval: 10
 evidence_docker_socket: /var/run/docker.sock
-# Python of the hosts, 3.8 or newer. A virtual environment of the controller is not theirs.
+# The Python interpreter on the hosts. It must be version 3.8 or newer.
 evidence_python: >-
   {{ 'python3' if (ansible_python_interpreter | default('auto')) is match('auto')
   else ansible_python_interpreter }}
-# Treat /proc and cgroups as absent: what only Linux tells is unknown then.
+# Treat /proc and cgroups as absent. Linux-specific measurements are then reported as unknown.
 evidence_hide_proc: false
-# How long it takes to ask all hosts something, in seconds; 0 lets each begin when it is started.
+# The time that one task takes on all hosts, in seconds. It is used to schedule a common start time for all
+# collectors. With 0, each collector starts immediately.
 evidence_round_seconds: "{{ wk_round_seconds | default(0) }}"
-# File on the controller with one secret a line, to be hidden besides those found in configurations.
+# A file on the controller with one secret per line. These secrets are redacted from all evidence, in addition to
+# those found in configuration files.
 evidence_secrets_file: ""
-# Why the run did not end by itself; empty when it did.
+# The reason why the run was interrupted. Empty if it ended normally.
 evidence_interrupted: ""

@@ -3,28 +3,28 @@ argument_specs:
   start:
     short_description: Start the collector of each host
     description:
-      - Each host samples what the topology of the run places on it. The stack must be created.
+      - The collector samples the nodes and the load generator on its host. Create the stack first.
     options:
       evidence_request: &request
         type: dict
         required: true
-        description: The checked request.
+        description: The validated request, which role C(preflight) saves as C(wk_request).
       evidence_python: &python
         type: str
         default: >-
           {{ 'python3' if (ansible_python_interpreter | default('auto')) is match('auto')
           else ansible_python_interpreter }}
-        description: Python of the hosts, 3.8 or newer.
+        description: The Python interpreter on the hosts. It must be version 3.8 or newer.
       evidence_round_seconds:
         type: float
         default: "{{ wk_round_seconds | default(0) }}"
         description: >-
-          How long it takes to ask all hosts something, in seconds. All take their first sample at
-          one moment, so much later that each has been started; with 0 each begins at once.
+          The time that one task takes on all hosts, in seconds. It is used to schedule a common start time for all
+          collectors. With 0, each collector starts immediately.
       evidence_ready_timeout:
         type: float
         default: 0
-        description: Seconds until the load must run; 0 for what its workload needs.
+        description: Seconds to wait for the load to start. With 0, the timeout is derived from the workload.
       evidence_interval:
         type: float
         default: 1
@@ -32,7 +32,7 @@ argument_specs:
       evidence_series_interval:
         type: float
         default: 10
-        description: Seconds between stored metrics.
+        description: Seconds between stored scrapes of C(/metrics).
       evidence_docker_socket:
         type: path
         default: "/var/run/docker.sock"
@@ -42,23 +42,26 @@ argument_specs:
         default: false
         description: Treat /proc and cgroups as absent.
   main:
-    short_description: Follow the collectors until they are done, and make the bundle
+    short_description: Follow the collectors until they are done, and create the bundle
     description:
-      - Shows progress. A host that hands in nothing, or a collector that died, is recorded in the
-        manifest.
+      - >-
+        The role shows the progress of the run. If a host returns no evidence or its collector dies, the bundle's
+        manifest records that.
     options:
       evidence_request: *request
       evidence_python: *python
       evidence_secrets_file: &secrets
         type: str
         default: ""
-        description: File on the controller with one secret a line, hidden in all evidence.
+        description: >-
+          A file on the controller with one secret per line. These secrets are redacted from all evidence, in addition
+          to those found in configuration files.
       evidence_interrupted: &interrupted
         type: str
         default: ""
-        description: Why the run did not end by itself.
+        description: The reason why the run was interrupted. Empty if it ended normally.
   await_window:
-    short_description: Wait until the window begins
+    short_description: Wait until the measurement window begins
     options:
       evidence_request: *request
       evidence_python: *python
@@ -68,15 +71,15 @@ argument_specs:
       evidence_request: *request
       evidence_python: *python
   pack:
-    short_description: Make the bundle from the fetched evidence
+    short_description: Create the bundle from the fetched evidence
     options:
       evidence_request: *request
       evidence_secrets_file: *secrets
       evidence_interrupted: *interrupted
   hand_in:
-    short_description: Fetch what the hosts have
+    short_description: Fetch the evidence from the hosts
     description:
-      - A collector that still runs is asked to finish. Never fails for what a host has or has not.
+      - A collector that is still running is asked to finish. Missing evidence does not fail the play.
     options:
       evidence_request: *request
       evidence_python: *python

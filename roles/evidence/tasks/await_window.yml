@@ -1,5 +1,5 @@
 ---
-- name: Wait for the window
+- name: Wait for the measurement to start
   wukongim.triage.wk_collector:
     state: opened
     request: "{{ evidence_request }}"

@@ -1,5 +1,5 @@
 ---
-- name: Watch the window
+- name: Monitor the measurement
   wukongim.triage.wk_collector:
     state: followed
     request: "{{ evidence_request }}"

@@ -6,6 +6,6 @@
     python: "{{ evidence_python }}"
     interrupted: "{{ evidence_interrupted }}"
   register: evidence_handed_in
-  # Evidence of the other hosts is worth more than a clean end of this one.
+  # A failure on this host must not prevent fetching the evidence of the others.
   ignore_errors: true # noqa: ignore-errors
   ignore_unreachable: true

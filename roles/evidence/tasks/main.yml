@@ -1,9 +1,9 @@
 ---
-- name: Follow
+- name: Follow the collector
   ansible.builtin.import_tasks: follow.yml
 
-- name: Hand in
+- name: Fetch the evidence from the hosts
   ansible.builtin.import_tasks: hand_in.yml
 
-- name: Pack
+- name: Pack the evidence
   ansible.builtin.import_tasks: pack.yml

@@ -1,5 +1,5 @@
 ---
-- name: Make the bundle
+- name: Create the bundle
   wukongim.triage.wk_run:
     state: packed
     request: "{{ evidence_request }}"

@@ -1,5 +1,5 @@
 ---
-# Starting takes some ways to a host, and the hosts may take as long as the first look at them did.
+# Starting a collector takes several round trips. Their duration is estimated from the preflight check.
 - name: Set the time at which all hosts begin
   ansible.builtin.set_fact:
     evidence_begin_at: >-

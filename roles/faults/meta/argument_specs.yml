@@ -10,4 +10,4 @@ argument_specs:
       faults_request:
         type: dict
         default: "{{ wk_request }}"
-        description: The checked request.
+        description: The validated request, which role C(preflight) saves as C(wk_request).

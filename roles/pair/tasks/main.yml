@@ -7,10 +7,10 @@
     index_var: pair_position
     label: "{{ pair_position + 1 }}"
 
-- name: Do both runs
+- name: Run both scenarios
   ansible.builtin.import_tasks: run.yml
 
-- name: Judge the bundles and write the reports
+- name: Classify the bundles and write the reports
   ansible.builtin.include_role:
     name: wukongim.triage.report
   vars:

@@ -6,18 +6,18 @@
     preflight_extra_vars: "{{ pair_side }}"
     preflight_purpose: "{{ pair_purpose }}"
 
-- name: Ask for a healthy baseline
+- name: Require a healthy baseline
   ansible.builtin.include_role:
     name: wukongim.triage.baseline
   vars:
     baseline_request: "{{ wk_request }}"
   when: preflight_checked.needs_baseline
 
-- name: Stop without one
+- name: Stop if the baseline is not healthy
   ansible.builtin.include_tasks: refused.yml
   when: preflight_checked.needs_baseline and baseline_found.refused
 
-- name: Keep the request
+- name: Save the request
   ansible.builtin.set_fact:
     pair_requests: "{{ (pair_requests if pair_position else []) + [wk_request] }}"
   run_once: true

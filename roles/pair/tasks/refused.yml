@@ -5,6 +5,6 @@
   vars:
     report_bundle: "{{ wk_request.runs_dir }}/{{ wk_request.bundle_id }}"
 
-- name: Say why neither run was started
+- name: Report why neither run was started
   ansible.builtin.fail:
-    msg: "{{ baseline_found.msg }}. The same command continues once it is healthy."
+    msg: "{{ baseline_found.msg }}. Run the same command again once it is healthy."

@@ -1,6 +1,6 @@
 ---
-# The steps of role run. Each is done for both stacks before the next, so that they are equally old
-# and their windows coincide.
+# These are the steps of role run. Each step is done for both stacks before the next begins, so that both clusters
+# have the same uptime and are measured at the same time.
 - name: Open the runs
   wukongim.triage.wk_run:
     state: opened
@@ -78,14 +78,14 @@
           loop: "{{ pair_requests | selectattr('counters') }}"
           loop_control: *each
 
-        - name: Begin to stop both
+        - name: Start shutting down both stacks
           ansible.builtin.include_role:
             name: wukongim.triage.run
             tasks_from: halt
           vars:
             run_requests: "{{ pair_requests }}"
   rescue:
-    - name: Note the failure
+    - name: Record the failure
       ansible.builtin.include_role:
         name: wukongim.triage.run
         tasks_from: failed
@@ -103,7 +103,7 @@
       loop: "{{ pair_requests }}"
       loop_control: *each
 
-    - name: Make the bundles
+    - name: Create the bundles
       ansible.builtin.include_role:
         name: wukongim.triage.run
         tasks_from: pack

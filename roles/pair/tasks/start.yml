@@ -1,5 +1,5 @@
 ---
-# Each in one task: two would be seconds apart on a busy host, and so would the windows.
+# Each task handles both stacks. On a busy host, separate tasks would start them seconds apart.
 - name: Start the nodes of both stacks
   wukongim.triage.wk_members:
     state: started

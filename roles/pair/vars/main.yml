@@ -1,5 +1,5 @@
 ---
-# Their topology.json, once role stack has created them.
+# The topology.json of both stacks, available after role stack has created them.
 pair_stacks: "{{ query('ansible.builtin.file', *pair_topology_files) | map('from_json') }}"
 pair_topology_files: >-
   {{ pair_opened.results | map(attribute='paths.work') | product(['topology.json']) | map('path_join') }}

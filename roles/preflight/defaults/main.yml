@@ -1,9 +1,9 @@
 ---
 # Whether a stack will be brought up; tearing down needs no checkout.
 preflight_needs_stack: true
-# Whether nothing will run, only a check of what could.
+# Whether this is a check without a run. In that case, the paths of the binaries are optional.
 preflight_only_check: false
-# What to run instead of what was typed.
+# Extra vars to use instead of those from the command line.
 preflight_extra_vars: {}
 preflight_purpose: target
 preflight_once: false

@@ -3,11 +3,13 @@ argument_specs:
   main:
     short_description: Check the request and the hosts before anything starts
     description:
-      - Validates the extra vars, takes the stack's lock, finishes interrupted earlier runs, and
-        looks at the hosts. All that is wrong there is said at once, and what to do.
-      - Sets C(wk_request), the checked request that everything later reads.
-      - How the stack runs is the inventory's C(stack_driver), and whether data directories may be
-        emptied its C(wk_benchmark_host).
+      - >-
+        The role validates the extra vars, locks the stack, finishes interrupted runs and checks the hosts. It reports
+        all problems of the hosts together, with advice on how to fix them.
+      - The role saves the validated request as C(wk_request), which the other roles use.
+      - >-
+        The inventory variable C(stack_driver) selects how the cluster runs. Data directories are only emptied on
+        hosts that set C(wk_benchmark_host).
     options: &options
       preflight_needs_stack:
         type: bool
@@ -16,26 +18,28 @@ argument_specs:
       preflight_purpose:
         type: str
         default: target
-        description: What the run is for (target, experiment, comparison, lab).
+        description: >-
+          The purpose of the run, such as C(target), C(experiment), C(comparison) or C(lab). It is recorded in the
+          bundle.
       preflight_extra_vars:
         type: dict
         default: {}
-        description: What to run instead of what was typed.
+        description: Extra vars to use instead of those from the command line.
       preflight_once:
         type: bool
         default: false
-        description: Whether the hosts of a stack are only checked once in a play, as long as it keeps its lock.
+        description: Whether to skip the host checks if this play has already done them and still holds the lock.
   claim:
-    short_description: Check what was asked, take the lock, finish interrupted runs
+    short_description: Validate the request, lock the stack and finish interrupted runs
     options: *options
   check:
     short_description: Check whether a run can start, and change nothing
     options: *options
   request:
-    short_description: Check what was asked
+    short_description: Validate the request
     options:
       <<: *options
       preflight_only_check:
         type: bool
         default: false
-        description: Whether nothing will run; binaries of plain processes need not be named then.
+        description: Whether this is a check without a run. In that case, the paths of the binaries are optional.

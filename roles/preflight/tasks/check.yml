@@ -16,7 +16,7 @@
   vars:
     stack_request: "{{ wk_request }}"
 
-- name: Say that a run can start
+- name: Report that a run can start
   ansible.builtin.debug:
     msg: "a run can start on {{ ansible_play_hosts_all | join(', ') }}"
   run_once: true

@@ -1,6 +1,6 @@
 ---
-# An earlier run on other machines: what they have of it, as far as they can be reached.
-- name: Fetch its evidence
+# Fetches the evidence of an earlier run from the remote hosts that are reachable.
+- name: Fetch the evidence of the interrupted run
   ansible.builtin.include_role:
     name: wukongim.triage.evidence
     tasks_from: hand_in
@@ -8,11 +8,11 @@
     evidence_request: "{{ wk_request | combine(preflight_run.request) }}"
     evidence_interrupted: "{{ preflight_run.reason }}"
 
-- name: Take down what it left
+- name: Clean up after the interrupted run
   when: preflight_run.interrupted
   ignore_unreachable: true
   block:
-    - name: Take down its stack
+    - name: Remove the stack of the interrupted run
       ansible.builtin.include_role:
         name: wukongim.triage.stack
       vars:

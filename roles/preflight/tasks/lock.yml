@@ -1,5 +1,5 @@
 ---
-# Who has the first host has the stack: two that each hold some hosts would wait for each other.
+# Lock the first host before the others. Otherwise two controllers could each lock some hosts and deadlock.
 - name: Take the lock of the first host
   wukongim.triage.wk_lock:
     request: "{{ wk_request }}"
@@ -13,7 +13,7 @@
     request: "{{ wk_request }}"
     brief: "{{ not preflight_needs_stack }}"
   any_errors_fatal: true
-  # Who could not be reached is said when all have been looked at.
+  # Unreachable hosts are reported later, after all hosts have been checked.
   ignore_unreachable: true
   when: ansible_play_hosts_all | length > 1
 

@@ -6,12 +6,12 @@
     ports: "{{ preflight_checked.ports }}"
     docker: "{{ preflight_checked.docker }}"
     peers: "{{ preflight_checked.peers }}"
-    # What is left of our own stack is taken down by a run, which holds its lock. A check holds none.
+    # A run holds the lock and removes leftover processes, so their ports count as free. A check does neither.
     own_directory: >-
       {{ '' if ansible_check_mode or preflight_only_check
          else wk_request.host_dir ~ '/.' ~ wk_request.driver ~ '/' ~ wk_request.project }}
   register: preflight_host
-  # All that is wrong on all hosts is said at once.
+  # The next task reports the problems of all hosts together.
   any_errors_fatal: false
   ignore_errors: true # noqa: ignore-errors
   ignore_unreachable: true
@@ -25,7 +25,7 @@
   register: preflight_result
   run_once: true
 
-- name: Remember the stack, boot ids, and how long the hosts take to answer
+- name: Save the stack options, boot ids and response times
   ansible.builtin.set_fact:
     preflight_stacks: "{{ preflight_stacks | default([]) + [preflight_stack] }}"
     wk_boot_id: "{{ preflight_result.boot_id }}" # noqa: var-naming[no-role-prefix]

@@ -10,7 +10,7 @@
 - name: Check the request
   ansible.builtin.import_tasks: request.yml
 
-- name: Check that the stack of the last run is still ours
+- name: Check that the previous run's lock is still held
   wukongim.triage.wk_lock:
     state: kept
     request: "{{ wk_request }}"
@@ -20,7 +20,7 @@
 
 - name: Take the lock and check the hosts
   ansible.builtin.include_tasks: hosts.yml
-  # Unless every host has answered that the lock was not lost.
+  # Skip this if every host has confirmed that we still hold the lock.
   when: >-
     ansible_play_hosts_all | map('extract', hostvars, 'preflight_lock')
     | map(attribute='lost', default='not asked') | select | list | length > 0

@@ -15,7 +15,7 @@
   register: preflight_checked
   run_once: true
 
-- name: Keep the checked request
+- name: Save the validated request
   ansible.builtin.set_fact:
     wk_request: "{{ preflight_checked.request }}" # noqa: var-naming[no-role-prefix]
   run_once: true

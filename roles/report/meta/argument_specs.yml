@@ -1,10 +1,10 @@
 ---
 argument_specs:
   main:
-    short_description: Judge a bundle and write its reports
+    short_description: Classify a bundle and write its reports
     description:
       - Writes C(verdict.json), C(summary.md) and C(report.html) from the evidence in the bundle
-        alone. Any bundle can be judged again, anywhere, with the same result.
+        alone. Any bundle can be classified again, anywhere, with the same result.
       - Sets C(report_verdict), the verdict.
     options:
       report_bundle:
@@ -13,12 +13,13 @@ argument_specs:
         required: true
       report_out:
         description:
-          - Where the files go; empty for the bundle itself, which is refused for a bundle that does
-            not lie under C(report_runs_dir).
+          - >-
+            The output directory. If empty, the files are written into the bundle, which must then be inside
+            C(report_runs_dir).
         type: path
         default: ""
       report_runs_dir:
-        description: Your directory of runs; empty for C(runs).
+        description: The directory that contains your runs. If empty, C(runs) is used.
         type: path
         default: "{{ runs_dir | default('') }}"
       report_checkout:
@@ -26,15 +27,19 @@ argument_specs:
         type: path
         default: "{{ wukongim_checkout | default(preflight_checked.checkout) | default('') }}"
       report_fail_on:
-        description: Whether the task fails for every verdict but C(healthy); with C(findings), for a finding, too.
+        description: >-
+          When the task fails. C(unhealthy) fails for any verdict except healthy. C(findings) also fails for a healthy
+          verdict with findings.
         type: str
         choices: [unhealthy, findings, never]
         default: never
       report_publish:
-        description: Whether this verdict is the answer of the playbook, which C(set_stats) publishes.
+        description: Whether to publish this verdict with C(set_stats) as the result of the playbook.
         type: bool
         default: false
       report_summary_template:
-        description: Your own template for C(summary.md), as the filter C(summary) takes it; empty for the standard one.
+        description: >-
+          The path of a custom template for C(summary.md). The filter C(summary) documents its variables. If empty,
+          the standard template is used.
         type: path
         default: ""

@@ -2,7 +2,7 @@
 galaxy_info:
   role_name: report
   author: WuKongIM triage harness authors
-  description: Judges a bundle and writes its reports
+  description: Classifies a bundle and writes its reports
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

@@ -1,10 +1,10 @@
 ---
-- name: Judge the bundle
+- name: Classify the bundle
   # A run in check mode leaves no bundle.
   when: not ansible_check_mode or report_bundle is not abs or report_bundle is exists
   run_once: true
   block:
-    # In one task, so that verdict, summary and page come from one reading of the bundle.
+    # One task writes the verdict, the summary and the HTML report, so the bundle is read only once.
     - name: Classify the bundle and write the reports
       wukongim.triage.wk_report:
         bundle: "{{ report_bundle }}"

@@ -1,4 +1,4 @@
 ---
 run_purpose: target
-# Names the boot of the hosts; role preflight tells it.
+# The boot id of the hosts, which role preflight sets. A reboot invalidates the baseline.
 run_boot_id: "{{ wk_boot_id | default('') }}"

@@ -2,7 +2,7 @@
 galaxy_info:
   role_name: run
   author: WuKongIM triage harness authors
-  description: Runs one scenario on one stack and gives a bundle
+  description: Runs one scenario and saves its evidence as a bundle.
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

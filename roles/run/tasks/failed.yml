@@ -1,10 +1,10 @@
 ---
-- name: Ask every host whether it answers
+- name: Check which hosts are reachable
   ansible.builtin.raw: "true"
   register: run_answer
   changed_when: false
 
-- name: Note what failed, and where
+- name: Record the failed task and its hosts
   wukongim.triage.wk_run:
     state: failed
     request: "{{ run_request }}"

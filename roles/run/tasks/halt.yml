@@ -1,7 +1,7 @@
 ---
-# Under load, every further task takes several times as long. Nothing waits for the processes here:
-# role stack does, when it removes them.
-- name: Check that the stacks are still ours
+# Signal the processes early, because every task is several times slower under load. Role stack waits for them to exit
+# when it removes them.
+- name: Check that the locks are still held
   wukongim.triage.wk_lock:
     state: kept
     request: "{{ run_each }}"

@@ -10,11 +10,11 @@
   run_once: true
 
 - name: Run the scenario, and keep its evidence whatever fails
-  # A host that is lost in the window costs its own evidence, and the verdict names it.
+  # If a host is lost during the measurement, only its evidence is missing, and the verdict names the host.
   ignore_unreachable: true
   block:
     - name: Start everything and watch the run
-      # Before the window there is nothing to lose yet: a host that fails ends the run on all.
+      # If a host fails before the measurement begins, the run ends on all hosts.
       any_errors_fatal: true
       block:
         - name: Create the stack
@@ -81,18 +81,18 @@
             workload_request: "{{ run_request }}"
           when: run_request.counters
 
-        - name: Begin to stop
+        - name: Start shutting down the stack
           ansible.builtin.import_tasks: halt.yml
           vars:
             run_requests: ["{{ run_request }}"]
   rescue:
-    - name: Note the failure
+    - name: Record the failure
       ansible.builtin.import_tasks: failed.yml
   always:
     - name: Fetch the evidence and take down the stack
       ansible.builtin.import_tasks: stop.yml
 
-    - name: Make the bundle
+    - name: Create the bundle
       ansible.builtin.import_tasks: pack.yml
 
     # This fails if the run did.

@@ -1,6 +1,6 @@
 ---
-# This takes a few seconds of CPU time, and several times as long beside a loaded cluster.
-- name: Make the bundle
+# Packing takes a few seconds of CPU time, and several times as long while a cluster is under load.
+- name: Create the bundle
   block:
     - name: Pack the evidence
       ansible.builtin.import_role:
@@ -10,5 +10,5 @@
       vars:
         evidence_request: "{{ run_request }}"
   rescue:
-    - name: Leave the run to the next command
+    - name: Leave the run for the next command to finish
       ansible.builtin.import_tasks: unfinished.yml

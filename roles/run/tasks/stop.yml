@@ -9,7 +9,7 @@
             request: "{{ run_request }}"
           register: run_lock
 
-        - name: Hand in
+        - name: Fetch the evidence from the hosts
           ansible.builtin.import_role:
             name: wukongim.triage.evidence
             tasks_from: hand_in
@@ -20,7 +20,7 @@
               {{ ansible_play_hosts_all | map('extract', hostvars) | map(attribute='run_lock.lost', default='')
                  | select | first | default('') }}
       always:
-        # Whatever becomes of the evidence, no node and no load goes on running.
+        # Always stop the nodes and the load, even if fetching the evidence failed.
         - name: Take down the stack
           ansible.builtin.import_role:
             name: wukongim.triage.stack
@@ -30,8 +30,8 @@
             stack_request: "{{ run_request }}"
           when:
             - not run_request.keep_stack
-            # What runs there now is somebody else's.
+            # If the lock was lost, the running stack may belong to someone else.
             - not run_lock.lost | default('')
   rescue:
-    - name: Leave the run to the next command
+    - name: Leave the run for the next command to finish
       ansible.builtin.import_tasks: unfinished.yml

@@ -10,7 +10,7 @@
     - run_request.verification.fault is defined
     - verifying_client_result.sending
   block:
-    - name: Wait for the window
+    - name: Wait for the measurement to start
       ansible.builtin.include_role:
         name: wukongim.triage.evidence
         tasks_from: await_window

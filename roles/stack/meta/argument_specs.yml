@@ -1,44 +1,46 @@
 ---
 argument_specs:
   main:
-    short_description: Bring the cluster under test into a state
+    short_description: Create, start or remove the cluster under test
     description:
-      - Drivers differ here and nowhere else. Each writes C(stack.json) (what the stack is) and
-        C(topology.json) (its nodes, how to reach them, and the verbs that act on them).
+      - >-
+        A stack consists of the nodes and their load generator. A driver decides how they run, for example in
+        containers or as processes. Every driver writes C(stack.json), which identifies the build and the
+        configuration, and C(topology.json), which lists the nodes, their addresses and the commands that control
+        them.
     options:
       stack_state:
         type: str
         required: true
         choices: [absent, identified, created, started]
         description:
-          - C(absent), stopped and removed, data kept.
-          - C(identified), its image or binaries are there and known.
-          - C(created), everything exists on the data that the mode asks for, and nothing runs.
-          - C(started), all nodes run. Role C(workload) starts the simulator.
+          - C(absent) stops and removes the stack, but keeps its data.
+          - C(identified) provides the image or the binaries and records their checksums.
+          - C(created) prepares the stack and its data directories without starting anything.
+          - C(started) starts all nodes. Role C(workload) starts the simulator.
       stack_request:
         type: dict
         required: true
-        description: The checked request.
+        description: The validated request, which role C(preflight) saves as C(wk_request).
       stack_work_dir:
         type: path
         default: ""
-        description: The harness's own folder of the run; empty for that of the request.
+        description: The run's work directory on the controller. If empty, it is derived from the request.
       stack_forget:
         type: bool
         default: false
-        description: >-
-          Whether what a driver keeps on the hosts for the next run goes, too (C(absent)): binaries
-          that were copied there.
+        description: Whether removing the stack also deletes the binaries that were copied to the hosts.
       stack_override_template:
         type: str
         default: ""
-        description: Driver compose, your own template in place of C(templates/compose/override.yml.j2).
+        description: >-
+          A custom template that replaces C(templates/compose/override.yml.j2). Only the compose driver uses it.
       stack_node_template:
         type: str
         default: ""
         description: >-
-          Driver processes, your own template in place of C(templates/processes/node.toml.j2). Containers use the
-          checkout's configuration.
+          A custom template that replaces C(templates/processes/node.toml.j2). Only the processes driver uses it.
+          Containers use the checkout's configuration.
       stack_preset_template:
         type: str
         default: ""
@@ -46,19 +48,19 @@ argument_specs:
       stack_replay_dir:
         type: path
         default: "{{ stack_request.host_dir }}/.replay/{{ stack_request.project }}"
-        description: Driver replay, where on each host the recording and the stand-in program lie.
+        description: The directory on each host for the recording and the replay server.
       stack_replay_address:
         type: str
         default: 127.0.0.1
-        description: Driver replay, where the stand-ins listen and the collector beside them finds them.
+        description: The address on which the replay servers listen.
       stack_replay_python:
         type: str
         default: "{{ ansible_python_interpreter | default('python3') }}"
-        description: Driver replay, the Python (3.8 or newer) that runs them on the hosts.
+        description: The Python interpreter (3.8 or newer) that runs the replay servers.
   describe:
     short_description: Show the version of WuKongIM and its features, without building or starting it
     options:
       stack_request:
         type: dict
         required: true
-        description: The checked request.
+        description: The validated request, which role C(preflight) saves as C(wk_request).

@@ -2,7 +2,7 @@
 galaxy_info:
   role_name: stack
   author: WuKongIM triage harness authors
-  description: Brings the cluster under test into a state
+  description: Creates, starts or removes the cluster under test.
   license: Apache-2.0
   min_ansible_version: "2.19"
   platforms:

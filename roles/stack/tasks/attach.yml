@@ -7,5 +7,5 @@
     hosts: "{{ [inventory_hostname] }}"
   register: stack_result
   run_once: true
-  # It is never started or stopped.
+  # An attached cluster is never started or stopped.
   when: stack_state in ['identified', 'created']

@@ -6,7 +6,7 @@
     preflight_extra_vars: "{{ triage_extra_vars }}"
     preflight_purpose: "{{ triage_purpose }}"
 
-- name: Ask for a healthy baseline
+- name: Require a healthy baseline
   ansible.builtin.include_role:
     name: wukongim.triage.baseline
   vars:
@@ -21,12 +21,12 @@
     run_purpose: "{{ triage_purpose }}"
   when: not (preflight_checked.needs_baseline and baseline_found.refused)
 
-- name: Judge the bundle and write the reports
+- name: Classify the bundle and write the reports
   ansible.builtin.include_role:
     name: wukongim.triage.report
   vars:
     report_bundle: "{{ wk_request.runs_dir }}/{{ wk_request.bundle_id }}"
     report_fail_on: "{{ triage_fail_on | default(wk_request.fail_on) }}"
-    # A run that a search has asked for is not its answer.
+    # A search publishes its own result instead of the verdicts of its runs.
     report_publish: "{{ triage_extra_vars is falsy }}"
   when: triage_judge

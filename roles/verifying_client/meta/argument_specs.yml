@@ -11,7 +11,7 @@ argument_specs:
       verifying_client_request: &request
         type: dict
         required: true
-        description: The checked request.
+        description: The validated request, which role C(preflight) saves as C(wk_request).
       verifying_client_gateways:
         type: dict
         default: {}

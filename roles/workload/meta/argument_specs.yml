@@ -11,7 +11,7 @@ argument_specs:
       workload_request: &request
         type: dict
         required: true
-        description: The checked request.
+        description: The validated request, which role C(preflight) saves as C(wk_request).
       workload_ready_seconds:
         type: int
         default: 60
@@ -23,8 +23,9 @@ argument_specs:
   stop:
     short_description: Stop the simulator, and then the nodes
     description:
-      - The nodes exit when their users have left, so that Go writes its coverage counters. Role C(evidence) must
-        have followed the run to its end.
+      - >-
+        The nodes are stopped cleanly after their users have disconnected, so that Go writes its coverage counters.
+        Call this after role C(evidence) has followed the run to its end.
     options:
       workload_request: *request
       workload_work_dir: *work_dir

@@ -1,5 +1,5 @@
 ---
-# Not `uri` with `until`: that starts Python for each node and try, beside nodes that need the CPU.
+# `uri` with `until` would start Python for every node and attempt, taking CPU from the starting nodes.
 - name: Wait for the nodes, and start dev-sim if the scenario uses it
   wukongim.triage.wk_ready:
     request: "{{ workload_request }}"

@@ -97,7 +97,7 @@ def _remarks(
         yield "They ran on different machines, so rates, latencies and CPU can't be compared."
     if len(real) > 1:
         yield f"{len(real)} settings differ, so an effect can't be attributed to one of them."
-    yield "These are single runs: a difference is a hint, not a proof."
+    yield "Each side has only one run, so a difference may be noise."
 
 
 def _text(value: Any) -> str:

@@ -99,8 +99,9 @@ def claim(runs_dir: Path, *, named: bool) -> None:
         return
     if not named and any(path.is_dir() for path in runs_dir.glob(".*")):
         raise UsageError(
-            f"{runs_dir} may be somebody else's, and runs start programs from there: go to "
-            "another directory, or if it is your own, name it once with --runs-dir"
+            f"{runs_dir} may belong to someone else, and a run would execute programs from it. "
+            "Change to another directory. If the directory is yours, pass it once with "
+            "--runs-dir."
         )
     receipts.keep(runs_dir, b"")
 

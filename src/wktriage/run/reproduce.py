@@ -104,7 +104,7 @@ def like(name: str, given: Mapping[str, Any]) -> tuple[dict[str, Any], list[str]
     The code is not that of the earlier run: this is how a change is tried. Raises UsageError.
     """
     if "scenario" in given:
-        raise UsageError("--like and --scenario both choose the load: leave one out")
+        raise UsageError("--like and --scenario both choose the load. Use only one of them.")
     place = runs_dir(given["runs_dir"]) if given.get("runs_dir") else None
     with opened(run_path(name, place)) as directory:
         old = Bundle.open(directory)
@@ -122,11 +122,11 @@ def like(name: str, given: Mapping[str, Any]) -> tuple[dict[str, Any], list[str]
     had = had if isinstance(had, Mapping) else {}
     own = Asked(given, work_dir(), benchmark_host=False).node_env()
     env = {k: v for k, v in had.items() if node_settings.is_known(k, v)} | own
-    notes = [f"Load and node settings are those of {name}."]
+    notes = [f"Using the load and node settings of {name}."]
     if left_out := [setting for setting in had if setting not in env]:
         notes.append(
-            f"Left out, since only known knobs are taken from a bundle: {ascii(left_out)[:400]}. "
-            "Add those that you trust with --node-env."
+            "These node settings of the bundle are not known to be safe, so they were ignored: "
+            f"{ascii(left_out)[:400]}. Add the ones that you trust with --node-env."
         )
     env = {k: v for k, v in env.items() if v != node_settings.UNSET}
     return {**values, **given, "node_env": env}, notes

@@ -338,7 +338,7 @@ class Watch:
         """Return the cluster's current status as one line."""
         steps = self._latest()
         if not steps:
-            return "no measurements yet, or no answer"
+            return "no measurements yet, or the nodes do not answer"
         seen = _signals(steps.values())
         times = [f"{name} {show(seen[s], 's')}" for name, s in TIMED.items() if s in seen]
 
@@ -391,7 +391,10 @@ class Watch:
         written = sum(now - then < HOUR for then in self._written)
         # Slow messages must leave room for failures.
         if written >= (self._an_hour if serious(subject) else max(1, self._an_hour // 2)):
-            return f"No bundle, after {written} in the last hour."
+            return (
+                f"No bundle is written because the hourly limit is reached ({written} in the "
+                "last hour)."
+            )
         self._written.append(now)
         self._writer = self._run.spawn("bundle", self._write, text)
         return "Writing a bundle."
@@ -449,8 +452,8 @@ class Watch:
         if new := sorted(lasting - self._missing.setdefault(node, set())):
             self._missing[node].update(new)
             self._news.append(
-                f"{self._names[node]} does not export {join(new)}. Problems that "
-                "would show there are not noticed: it may be another version of WuKongIM."
+                f"{self._names[node]} does not export {join(new)}, so related problems cannot be "
+                "detected. The node may run another version of WuKongIM."
             )
         scrape.damaged.update(missing)
         self._scrapes[node] = moment, scrape

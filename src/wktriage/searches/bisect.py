@@ -36,18 +36,18 @@ class Options(commits.Options, frozen=True):
 
     good: Annotated[str | None, described("A revision without the problem.")] = None
     bad: Annotated[str | None, described("A revision with the problem.")] = None
-    expect: Annotated[str | None, described("What only a good run shows: 'send_errors == 0'.")] = (
-        None
-    )
+    expect: Annotated[
+        str | None, described("A condition that only good runs meet, such as 'send_errors == 0'.")
+    ] = None
 
 
 class Bisect(Search[Options]):
     """Find the commit that caused a problem, or solved it.
 
-    Needs --good REF, --bad REF, --stack-build-command and --wukongim-checkout DIR. Either may
-    be the older one. Commits are compared by cost per message; or, with --expect and --scenario
-    NAME, by whether their runs meet that. Commits that don't build are skipped. If it is
-    interrupted, the same command continues.
+    Requires --good REF, --bad REF, --stack-build-command and --wukongim-checkout DIR. Either commit
+    may be the older one. Commits are compared by their cost per message. With --expect and
+    --scenario NAME, they are compared by whether their runs meet that condition. Commits that do
+    not build are skipped. After an interruption, run the same command to continue.
     Exit codes: 0 found, 2 refused, 3 the bad commit is as good as the good one, 4 undecided.
     """
 
@@ -59,9 +59,9 @@ class Bisect(Search[Options]):
         options, expect = self.options, self.options.expect
         if options.good is None or options.bad is None:
             raise UsageError(
-                "give a good and a bad commit: --good <ref> --bad <ref>. Add --expect … with a "
-                "condition that only the good one meets; without it, their cost per message is "
-                "compared"
+                "bisect needs a good and a bad commit. Add --good <ref> --bad <ref>. It compares "
+                "their cost per message, unless you add --expect with a condition that only the "
+                "good commit meets."
             )
         good, bad = self.bench.code(options.good), self.bench.code(options.bad)
         if expect is not None:
@@ -189,7 +189,10 @@ def _narrowed(
     notes = tuple(f"build failed, skipped: evidence/{SKIPPED}{name}.txt" for name in skipped)
     if len(suspects) == 1:
         return Answer("named", f"It was {suspects[0]}.", details=notes)
-    why = f"It is one of {len(suspects)} commits that can't be told apart."
+    why = (
+        f"The change is in one of {len(suspects)} commits. The search could not narrow it "
+        "down further."
+    )
     return Answer("undecided", why, details=(*suspects, *notes))
 
 

@@ -31,7 +31,7 @@ from wktriage.trials.designs import rates
 from wktriage.trials.engine import Plan
 from wktriage.verdict.judging import judge
 
-QUESTION = "How much can it take, and what is the bottleneck?"
+QUESTION = "Which message rate can the cluster sustain, and what is the bottleneck?"
 
 
 class Options(search.Options, frozen=True):
@@ -41,18 +41,20 @@ class Options(search.Options, frozen=True):
         {"mode", "incident", "bundle_id", "data_snapshot", "steps_up_to", "steps_confirm", P99}
     )
 
-    p99: Annotated[str, described("The limit for the p99 of sends, as clients see it.")] = "200ms"
+    p99: Annotated[str, described("The limit for p99 send latency, measured at the clients.")] = (
+        "200ms"
+    )
     max_rate: Annotated[
-        float, Meta(ge=1, le=1e7), described("The most messages per second that may be sent.")
+        float, Meta(ge=1, le=1e7), described("The highest rate to try, in messages per second.")
     ] = 100_000
     foreign_load: search.ForeignLoad = FOREIGN_LOAD
 
 
 class FindCapacity(search.Search[Options]):
-    """Find how many messages a second the cluster carries, and the bottleneck.
+    """Find the highest sustainable message rate and the bottleneck.
 
-    Varies the rate of a scenario of wkbench run (default: client-latency), and nothing else. A rate
-    passes if its messages are sent without errors, and within --p99.
+    Varies the message rate of a wkbench scenario (default: client-latency). A rate passes if its
+    messages are sent without errors and the p99 send latency stays within --p99.
     Exit codes: 0 found, 2 refused, 3 no rate passed, 4 no answer, or a slow load generator.
     """
 
@@ -106,10 +108,14 @@ def _answer(case: Case, result: rates.Measurements) -> Answer:
     if upper is None or failing is None:
         if lower is None:
             why = "The runs contradict each other, and no rate passed reliably."
-            return Answer("no_answer", why, ("Find out what else uses the machine.",), notes)
-        why = f"Carries at least {lower.rate:g} messages/s {within}."
+            return Answer(
+                "no_answer", why, ("Check which other programs use this machine.",), notes
+            )
+        why = f"The cluster sustains at least {lower.rate:g} messages/s {within}."
         if lower.rate >= found.max_rate:
-            return Answer("maximum_carried", f"{why} More was not allowed.", details=notes)
+            return Answer(
+                "maximum_carried", f"{why} To try higher rates, raise --max-rate.", details=notes
+            )
         return Answer("no_answer", f"{why} No higher rate failed reliably.", details=notes)
     failing = judged_bundle(failing.root)  # it has just been read for its own verdict
     passing = result.passing if result.passing and is_lighter(result.passing, failing) else None
@@ -121,13 +127,15 @@ def _answer(case: Case, result: rates.Measurements) -> Answer:
     action = tuple(filter(None, [verdict["next_experiment"]["action"]]))
     details = (*_bottleneck(failing, verdict, lower, upper), *notes)
     if verdict["category"] == rates.CLIENT:
-        carried = f"Carries at least {lower.rate:g} messages/s {within}. " if lower else ""
+        carried = (
+            f"The cluster sustains at least {lower.rate:g} messages/s {within}. " if lower else ""
+        )
         why = f"{carried}At {upper.rate:g} messages/s the load generator is the limit. {headline}"
         return Answer("load_generator_limit", why, action, notes)
     if lower is None:
-        why = f"Does not carry even {upper.rate:g} messages/s {within}. {headline}"
+        why = f"The cluster cannot sustain even {upper.rate:g} messages/s {within}. {headline}"
         return Answer("nothing_carried", why, action, details)
-    why = f"Carries {lower.rate:g} messages/s {within}, but not {upper.rate:g}."
+    why = f"The cluster sustains {lower.rate:g} messages/s {within}, but not {upper.rate:g}."
     return Answer("limit_found", f"{why} Bottleneck: {headline}", action, details)
 
 
@@ -141,7 +149,9 @@ def _bottleneck(
         stage = max(grown, key=lambda name: grown[name])
         before, after = (show(end.stages.get(stage, 0.0), "s") for end in (lower, upper))
         if grown[stage] > 0:
-            texts.append(f'The stage that grew most is "{STAGES[stage]}": {before}, then {after}.')
+            texts.append(
+                f'The stage that grew most is "{STAGES[stage]}", from {before} to {after}.'
+            )
     timed = (each for each in verdict["findings"] if each["kind"] not in GARBAGE)
     texts += [each["text"] for each in timed if each["text"] not in verdict["headline"]]
     if (cost := flaws.value(verdict, "cost_cpu")) is not None:
@@ -173,15 +183,15 @@ def _notes(found: Capacity, foreign: float | None) -> tuple[str, ...]:
         notes.append(f"Other programs used {used} of a host's CPU during the first run.")
     if found.recovered is not None:
         notes.append(
-            "The cluster recovered after the overload: it carried a lower rate again."
+            "The cluster recovered after the overload: it sustained a lower rate again."
             if found.recovered
             else "The cluster did not recover after the overload: lower rates kept failing."
         )
     if found.contradiction:
         passed, failed = found.contradiction
         notes.append(
-            f"The bracket is wide: one measurement passed at {passed:g} messages/s, and another "
-            f"failed at {failed:g}."
+            f"The result is imprecise: one measurement passed at {passed:g} messages/s, and "
+            f"another failed at {failed:g}."
         )
     return tuple(notes)
 

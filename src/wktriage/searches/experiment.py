@@ -18,8 +18,10 @@ from wktriage.trials.search import Search
 class ExperimentSearch(Search[Options]):
     """Test one change: run both sides several times.
 
-    Needs --control BUNDLE with --variable, --value and --expect, or with --proposal 1; or
-    --extend CASE. If it is interrupted, the same command continues.
+    Pass the run to start from with --control BUNDLE. Then define the change with --variable,
+    --value and --expect, or use --proposal 1 to test what the verdict proposes. To add runs to an
+    inconclusive experiment, use --extend CASE. After an interruption, run the same command to
+    continue.
     Exit codes: 0 supported, 2 refused, 3 refuted, 4 inconclusive, 5 stopped early.
     """
 
@@ -71,10 +73,15 @@ class ExperimentSearch(Search[Options]):
         )
         if (judged := last.judged) is not None:
             if judged.outcome != "inconclusive":
-                raise UsageError(f"experiment {number} is {judged.outcome}: register a new one")
+                raise UsageError(
+                    f"The result of experiment {number} is {judged.outcome}, so it cannot be "
+                    "extended. Start a new experiment."
+                )
             pairs = self.options.repeats or judged.more_pairs
             if pairs is None:
-                raise UsageError("add --repeats <pairs>: it is unknown how many more are needed")
+                raise UsageError(
+                    "The number of additional runs cannot be estimated. Add --repeats <pairs>."
+                )
             case.extend(number, pairs)
         return case
 

@@ -42,17 +42,18 @@ CLAIMS_SHOWN = 3
 class Options(commits.Options, frozen=True):
     """The options of ``history``."""
 
-    refs: Annotated[str | None, described("A range A..B, or revisions with commas.")] = None
+    refs: Annotated[
+        str | None, described("A range A..B, or a comma-separated list of revisions.")
+    ] = None
     every: Annotated[int, Meta(ge=1), described("Take every Nth commit.")] = 1
 
 
 class HistorySearch(Search[Options]):
     """Plot the cost per message of many revisions.
 
-    Needs --refs A..B or a list of revisions, --stack-build-command and
-    --wukongim-checkout DIR; --every N takes every Nth commit. Each is compared with the one
-    before; later calls only compare new ones. The page names the commits that changed a cost or
-    the latency.
+    Requires --refs A..B or a list of revisions, --stack-build-command and --wukongim-checkout DIR.
+    Each revision is compared with the previous one, and earlier comparisons are reused. The HTML
+    report names the commits that changed a cost or the latency.
     Exit codes: 0 changes found or ruled out, 2 refused, 4 too few revisions could be measured.
     """
 
@@ -65,7 +66,7 @@ class HistorySearch(Search[Options]):
         _revisions(options, self.bench)
         subject, question = (
             options.subject(self.bench, "history"),
-            "How did the cost per message develop?",
+            "How did the cost per message change over time?",
         )
         case = find_or_create(options.cases, options.case, subject, question, dry=dry)
         if case is not None and not dry:
@@ -162,7 +163,7 @@ def _answer(
             hints.append(f"Bisect it with {ends}")
     problems = [f'"{row.subject}": {row.problem}' for row in rows if row.problem][-1:]
     extent = f"{sum(bool(row.values) for row in rows)} of {counted(len(rows), 'revision')} measured"
-    outcome, why = "same", "no change between neighbours"
+    outcome, why = "same", "no change between consecutive revisions"
     if changed := sum(each.result.outcome in MOVED for each in compared):
         outcome, why = "changed", counted(changed, "change")
     elif details or not (rows[0].values and rows[-1].values):
@@ -174,7 +175,8 @@ def _revisions(options: Options, bench: Bench) -> list[git.Commit]:
     """Return the requested revisions in commit order. Raises UsageError."""
     if options.refs is None:
         raise UsageError(
-            "give the revisions: --refs A..B or --refs A,B,C; --every N takes every Nth"
+            "history needs a list of revisions. Add --refs A..B or --refs A,B,C. To measure only "
+            "every Nth commit of a range, add --every N."
         )
     hashes: list[str] = []
     for ref in options.refs.split(","):

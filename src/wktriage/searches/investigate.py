@@ -62,12 +62,13 @@ class Options(search.ComparisonOptions, frozen=True):
 
     bundle: Annotated[str | None, described("The run that shows the problem.")] = None
     function: Annotated[
-        str | None, described("A finding, or another function to make cheaper.")
+        str | None,
+        described("The function to investigate: a finding, or one you want to optimize."),
     ] = None
-    budget: Annotated[str, described("How long it may take.")] = BUDGET
-    may_change: Annotated[str, described("Any of settings, workload, configuration.")] = (
-        f"{SETTINGS},{WORKLOAD}"
-    )
+    budget: Annotated[str, described("The time limit, such as 45m.")] = BUDGET
+    may_change: Annotated[
+        str, described("What experiments may change: any of settings, workload, configuration.")
+    ] = f"{SETTINGS},{WORKLOAD}"
     seed: hypothesis.Seed = None
 
     @property
@@ -85,7 +86,9 @@ class Options(search.ComparisonOptions, frozen=True):
         for name in names:
             if name not in MAY_CHANGE:
                 hint = did_you_mean(name, MAY_CHANGE)
-                raise UsageError(f"may_change={name}: must be of {', '.join(MAY_CHANGE)}{hint}")
+                raise UsageError(
+                    f"may_change={name}: must be one or more of {', '.join(MAY_CHANGE)}{hint}"
+                )
         return tuple(name for name in MAY_CHANGE if name in names)
 
     def stored(self) -> dict[str, Any]:
@@ -103,8 +106,8 @@ class Options(search.ComparisonOptions, frozen=True):
         run = {**earlier.get("run", {}), **self.run}
         if hidden := [name for name, value in run.items() if HIDDEN in str(value)]:
             raise UsageError(
-                f"give {' and '.join(hidden)} again with -e: a case stores nothing that may "
-                "contain a secret"
+                f"Pass {' and '.join(hidden)} again with -e. A case does not store values that "
+                "may contain a secret."
             )
         return msgspec.convert({**earlier, **now, "run": run}, Options)
 
@@ -112,9 +115,9 @@ class Options(search.ComparisonOptions, frozen=True):
 class Investigate(Search[Options]):
     """Run experiments until the cause is confirmed.
 
-    Needs --scenario NAME, --bundle BUNDLE, or --case CASE to continue one, also that of scale.
-    --budget 45m limits the time, --may-change settings,workload,configuration what may be changed.
-    If it is interrupted, the same command continues.
+    Start with --scenario NAME or --bundle BUNDLE. Use --case CASE to continue an investigation or
+    to confirm a finding of scale. --budget limits the time, and --may-change limits what the
+    experiments may change. After an interruption, run the same command to continue.
     Exit codes: 0 cause confirmed or healthy, 2 refused, 3 nothing left to try, 4 time used up or
     undecided.
     """
@@ -137,15 +140,17 @@ class Investigate(Search[Options]):
             case = Case.load(options.cases, options.case)
             earlier = case.document.request
             if earlier.program == "scale" and case.document.growth is None:
-                raise UsageError(f"case {case.id} has no fit yet: finish wktriage scale first")
+                raise UsageError(
+                    f"Case {case.id} has no growth measurements yet. Finish wktriage scale first."
+                )
             # A colleague's case was begun on another machine in any event.
             if earlier.program in ("scale", "investigate") and not case.document.foreign:
                 case.require_same(earlier.inputs, self._inputs(earlier))
             return case
         if options.bundle is None and not {"scenario", "incident"} & set(options.run):
             raise UsageError(
-                "nothing to investigate: add --scenario <name>, --bundle <failed run>, or "
-                "--case <id> to continue"
+                "There is nothing to investigate. Add --scenario <name> or --bundle <failed "
+                "run>, or continue an investigation with --case <id>."
             )
         subject = Subject("investigate", asked=options.stored())
         subject = replace(subject, inputs=self._inputs(subject))
@@ -192,7 +197,7 @@ class Investigate(Search[Options]):
         if control and not repeat and (in_code := self._in_code(case, control, first)):
             return self._in_time(case, control, in_code)
         if first.category == HEALTHY:
-            hint = "To make one of its largest functions cheaper, add --function NAME."
+            hint = "To investigate one of the most expensive functions, add --function NAME."
             return Answer(
                 "healthy", "The run is healthy: there is nothing to investigate.", (hint,)
             )
@@ -205,13 +210,15 @@ class Investigate(Search[Options]):
             title = f"the same run again, for {window} s"
             return self._in_time(case, control, Plan.single(REPEAT, title, run))
         if repeat.category == HEALTHY and first.category == ABSTAIN:
-            return Answer("healthy", "The repeat could be classified, and it is healthy.")
+            return Answer(
+                "healthy", "The first run lacked evidence, and the repeated run is healthy."
+            )
         if repeat.category == HEALTHY:
             return Answer(
                 "not_again",
                 "The failure did not recur when the run was repeated, so experiments can't find "
                 "its cause.",
-                ("Repeat the run until it fails again, and start from that one.",),
+                ("Repeat the run until it fails again, then pass the failed run with --bundle.",),
             )
         if first.category == repeat.category == ABSTAIN:
             return Answer("unclassified", "Neither the run nor its repeat could be classified.")
@@ -329,13 +336,13 @@ def _isolated(case: Case, test: CallSiteTest | GrowthTest) -> Answer:
         regression_test="go test ./PACKAGE -run TEST",
         semantics="HOW_THE_FIX_KEEPS_THEM",
     )
-    then = f"Write a Go test or benchmark that fails because of {test.name}. Then put it in here:"
+    then = f"Write a Go test or benchmark that fails because of {test.name}. Then register it with:"
     return Answer("isolated", test.why, (then,), command=command)
 
 
 def _name(options: Options) -> str:
     if not (name := options.run.get("scenario") or options.run.get("incident")):
-        raise UsageError("this case has no run yet: add --scenario <name>")
+        raise UsageError("This case has no run yet. Add --scenario <name>.")
     return str(name)
 
 
@@ -434,8 +441,8 @@ def _change(proposal: Proposal) -> str:
 
 def _late(left: float, needed: float) -> Answer:
     minutes, needs = max(0, round(left / 60)), max(1, round(needed / 60))
-    why = f"Out of time: {minutes} min left, but the next step takes {needs} min."
-    return Answer(GOES_ON, why, ("The same command continues from here.",))
+    why = f"The time budget has {minutes} min left, but the next step takes {needs} min."
+    return Answer(GOES_ON, why, ("Run the same command again to continue.",))
 
 
 SEARCH = Investigate

@@ -27,7 +27,7 @@ from wktriage.trials.designs import commits
 from wktriage.trials.engine import Plan
 from wktriage.trials.search import Search
 
-NOISE = "How much do equal builds differ on this machine?"
+NOISE = "How much do identical builds differ on this machine?"
 
 
 class Options(commits.Options, frozen=True):
@@ -43,11 +43,12 @@ class Options(commits.Options, frozen=True):
 class Regress(Search[Options]):
     """Check whether a revision is slower or costs more per message.
 
-    Needs --base REF, and once --stack-build-command. A release, named by its version or its
-    archive, needs no build command: --base 3.0.0-beta.24 --head 3.0.0-beta.25. Base and head run
-    side by side until the answer is clear. Writes comparison.json, and comment.md for a pull
-    request, into the case. If it is interrupted, the same command continues. With one commit as
-    both --base and --head, it measures this machine's noise, so that later comparisons end sooner.
+    Requires --base REF. Git revisions also need --stack-build-command, which is saved for later
+    runs. Releases need no build: --base 3.0.0-beta.24 --head 3.0.0-beta.25. Base and head run in
+    parallel until the result is clear. The case directory then contains comparison.json, and
+    comment.md for a pull request. To measure this machine's noise, which shortens later
+    comparisons, pass the same commit as --base and --head. After an interruption, run the same
+    command to continue.
     Exit codes: 0 same or better, 2 refused, 3 worse, 4 too noisy to tell or not measured.
     """
 
@@ -58,7 +59,10 @@ class Regress(Search[Options]):
     def __init__(self, options: Options, *rest: Any) -> None:
         """Take the options. Raises UsageError if the run that ``like`` names can't be used."""
         if options.like == LATEST:
-            raise UsageError("give --like the id of a run: the latest changes with every pair")
+            raise UsageError(
+                "Give --like the id of a run. You cannot use 'latest' here, because the "
+                "comparison creates newer runs."
+            )
         if options.like is not None:
             taken, _ = reproduce.like(options.like, options.run)
             # A comparison has its own window and profiles.
@@ -70,8 +74,8 @@ class Regress(Search[Options]):
         options = self.options
         if options.base is None:
             raise UsageError(
-                "give the revision to compare with: --base <ref>. The other one is --head <ref>, "
-                "or else the working tree"
+                "regress needs a revision to compare with. Add --base <ref>. It is compared with "
+                "--head <ref>, or by default with the working tree."
             )
         named_head = options.head or codes.named_release(options.run)
         base, head = map(self.bench.revision, (options.base, named_head or git.WORKING_TREE))
@@ -83,7 +87,7 @@ class Regress(Search[Options]):
             # An archive can change while its path stays the same.
             subject = replace(subject, build=codes.digest(base.image + head.image))
         else:
-            self.bench.say(f"Both revisions are those of {head.repository}.")
+            self.bench.say(f"Both revisions come from the repository {head.repository}.")
         question = f"Is {named_head or 'the working tree'} worse than {options.base}?"
         if self._measures_noise(base.commit, head.commit):
             question = NOISE
@@ -139,7 +143,9 @@ class Regress(Search[Options]):
 def _with_noise(answer: Answer, pairs: costs.Pairs) -> Answer:
     """Return the answer for equal builds, with the standard deviation of each signal."""
     if answer.outcome in MOVED:
-        return Answer(costs.UNCLEAR, f"Equal builds were told apart. {answer.why}")
+        return Answer(
+            costs.UNCLEAR, f"Noise made two identical builds look different. {answer.why}"
+        )
     details = tuple(
         f"Noise of {signals.title(name)}: {show(math.sqrt(variance.value), 'share')}"
         for name, variance in costs.variances(pairs).items()

@@ -33,8 +33,8 @@ GROWS, AS_EXPECTED = "grows", "as_expected"
 EXTRAPOLATION_FACTOR = 25
 """By default, findings are extrapolated to so many times the largest size: 100 000 users."""
 HOW_TO_COUNT = (
-    f"Counts need nodes that stop cleanly, built with `go build {codes.COUNTER_FLAGS}`. "
-    "--stack-build-command gets these flags in $GOFLAGS."
+    f"To count executed statements, the nodes must be built with `go build {codes.COUNTER_FLAGS}` "
+    "and stop cleanly. --stack-build-command gets these flags in $GOFLAGS."
 )
 
 
@@ -43,9 +43,10 @@ class Options(search.Options, frozen=True):
 
     FIXED = RECORDED - {codes.CODE, "connect_rate"} | {"profile", "profile_seconds", "keep_stack"}
 
-    along: Annotated[Along | None, described("What gets larger. Default: users.")] = None
+    along: Annotated[Along | None, described("The dimension to increase. Default: users.")] = None
     sizes: Annotated[
-        str | None, described("At least three, such as 250,1000,4000. Default: what fits.")
+        str | None,
+        described("At least three sizes, such as 250,1000,4000. The default depends on --along."),
     ] = None
     at: Annotated[
         Annotated[int, Meta(ge=1, le=10**12)] | None, described("The size to extrapolate to.")
@@ -65,8 +66,8 @@ class Options(search.Options, frozen=True):
         apart = all(larger >= sizes.MIN_SIZE_RATIO * smaller for smaller, larger in pairwise(given))
         if len(given) < max(len(words), sizes.MIN_SIZES) or not apart or given[0] < dimension.least:
             raise UsageError(
-                f"sizes={self.sizes}: must be at least {sizes.MIN_SIZES} whole numbers from "
-                f"{dimension.least} on, each at least twice the one before, such as "
+                f"sizes={self.sizes}: must be at least {sizes.MIN_SIZES} whole numbers of "
+                f"{dimension.least} or more, each at least twice the one before, such as "
                 f"{','.join(map(str, dimension.sizes))}"
             )
         return tuple(given)
@@ -75,9 +76,10 @@ class Options(search.Options, frozen=True):
 class Scale(Search[Options]):
     """Find the code that grows faster than the cluster does.
 
-    Runs one build with more and more users, channels, members or history, at one message rate, in
-    about five minutes. It sees most if the server has Go's coverage counters: give a binary that
-    has them, or --stack-build-command. If it is interrupted, the same command continues.
+    Runs one build with an increasing number of users, channels, members or stored messages, at a
+    fixed message rate. This takes about five minutes. For the best results, pass a server that was
+    built with Go's coverage counters, or use --stack-build-command. After an interruption, run the
+    same command to continue.
     Exit codes: 0 fitted, 2 refused, 3 findings with --fail-on findings, 4 not enough evidence.
     """
 
@@ -165,7 +167,10 @@ class Scale(Search[Options]):
         """
         dimension, schedule = DIMENSIONS[along], self.options.schedule
         if schedule == "together" and dimension.is_time:
-            raise UsageError(f"runs along {along} differ in length: leave schedule out")
+            raise UsageError(
+                f"Runs along {along} differ in length, so they cannot run in parallel. Remove "
+                "--schedule."
+            )
         wanted = schedule == "together" or (planned == dimension.sizes and not dimension.is_time)
         return duet.possible(schedule, self.bench, "clean") and wanted
 
@@ -178,19 +183,19 @@ class Scale(Search[Options]):
             if limits:
                 return Answer(
                     sizes.UNCLEAR,
-                    f"No growth was seen {span}, but not all could be checked.",
+                    f"No growth was seen {span}, but some checks were not possible.",
                     then,
                     limits,
                 )
             return Answer(AS_EXPECTED, f"Nothing grows faster than it should {span}.")
         first, *others = fit.findings
         why = f"{first.name} grows faster with the {items} than it should"
-        why += f", the first of {len(fit.findings)} findings." if others else "."
+        why += f". This is the first of {len(fit.findings)} findings." if others else "."
         details = (growth.extrapolation(first), *limits)
         if drivers.named(self.bench.driver).replays:
             return Answer(GROWS, why, then, details)
         test = commands.line("wktriage", "investigate", case=case.id)
-        return Answer(GROWS, why, (*then, "Test it at a larger size:"), details, test)
+        return Answer(GROWS, why, (*then, "To confirm this at a larger size, run:"), details, test)
 
     def exit_code(self, answer: Answer) -> int | None:
         if answer.outcome == GROWS and self.options.run.get("fail_on") == "findings":

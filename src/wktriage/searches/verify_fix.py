@@ -47,20 +47,30 @@ class Options(commits.Options, frozen=True):
     fix_ref: Annotated[
         str | None, described("The revision with the fix. Default: the working tree.")
     ] = None
-    base: Annotated[str | None, described("The revision without it. Default: the test's.")] = None
-    expect: Annotated[
-        str | None, described("What only runs with the fix show. Default: the experiment's.")
+    base: Annotated[
+        str | None,
+        described(
+            "The revision without the fix. Default: the one on which the regression test failed."
+        ),
     ] = None
-    because: Annotated[str, described("A text that the test's failure must contain.")] = ""
+    expect: Annotated[
+        str | None,
+        described(
+            "A condition that only runs with the fix meet. Default: the experiment's expectation."
+        ),
+    ] = None
+    because: Annotated[str, described("Text that the output of the failing test must contain.")] = (
+        ""
+    )
 
 
 class VerifyFix(Search[Options]):
     """Check whether a fix solves the problem of a case.
 
-    Needs --case ID, --fix-ref REF, --stack-build-command and --wukongim-checkout DIR. The
-    regression test must pass with the fix, the scenario must improve by more than noise, and it,
-    smoke-default and sampled-correctness must be healthy. For a finding of scale, the exponent
-    must fall instead. If it is interrupted, the same command continues.
+    Requires --case ID, --stack-build-command and --wukongim-checkout DIR. With the fix, the
+    regression test must pass and the case's scenario must improve by more than the noise. That
+    scenario, smoke-default and sampled-correctness must also be healthy. For a finding of scale,
+    the growth exponent must fall instead. After an interruption, run the same command to continue.
     Exit codes: 0 verified, 2 refused, 3 not verified.
     """
 
@@ -71,7 +81,8 @@ class VerifyFix(Search[Options]):
     def begin(self, *, dry: bool) -> Case | None:
         if self.options.case is None:
             raise UsageError(
-                "give a case: --case <id>. The fix is --fix-ref <ref>, or the working tree"
+                "verify-fix needs a case. Add --case <id>. The fix is taken from --fix-ref "
+                "<ref>, or by default from the working tree."
             )
         if self.options.expect is not None:
             parse(self.options.expect, "expect")
@@ -86,12 +97,12 @@ class VerifyFix(Search[Options]):
         if inputs != case.document.verified_with:
             for trial in case.document.counted.trials:
                 if trial.series.startswith(OWN_SERIES):
-                    case.amend(trial, excluded="it had another stack or build command")
+                    case.amend(trial, excluded="it used a different stack or build command")
             case.save(comparisons=(), verified_with=inputs)
         for trial in case.document.counted.trials:
             single = trial.series.startswith(_series(fix, ""))
             if single and any(run.category in UNUSABLE or run.lacks_evidence for run in trial.runs):
-                case.amend(trial, excluded="it can't tell whether the fix is healthy")
+                case.amend(trial, excluded="it does not show whether the fix is healthy")
         return case
 
     def step(self, case: Case) -> Plan | Answer:
@@ -135,7 +146,7 @@ class VerifyFix(Search[Options]):
             wukongim_checkout=None if checkout == settings.checkout() else checkout,
         )
         why = f"{improved.why} {join(planned)} are healthy with the fix."
-        then = "Commit the fix with its test, and add the finding to WuKongIM's list:"
+        then = "Commit the fix with its test. To record the finding in your checkout, run:"
         return replace(improved, why=why, next=(then,), command=record)
 
     def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
@@ -186,7 +197,10 @@ class VerifyFix(Search[Options]):
         """Run the fix at the sizes of the case's fit: the finding must be gone, and no new one."""
         test = case.document.growth_test
         if test is None or case.document.proven is None:
-            return _no("No run at a larger size supports a finding: test one with investigate.")
+            return _no(
+                "No finding has been confirmed at a larger size. Run wktriage investigate on "
+                "this case first."
+            )
         values = sizes.like_control(
             growth, self.bench, self.bench.code(fix, counters=True).inputs()
         )
@@ -211,7 +225,7 @@ class VerifyFix(Search[Options]):
         case.save(growth_test=replace(test, fixed=tuple(fixed)))
         followed = dataclasses.replace(runs, followed=(cost.label, cost.function))
         if problem := sizes.still_grows(growth, cost, growth_words.fit(followed), fixed[-1]):
-            return _no(f"The fix is no improvement. {problem}")
+            return _no(f"The fix is not an improvement. {problem}")
         exponent = runs.exponent(fixed)
         now = "it no longer runs" if exponent is None else f"now it is {exponent:.2f}"
         why = f"{cost.name} no longer grows too fast: its exponent was {cost.exponent}, and {now}."
@@ -224,7 +238,10 @@ class VerifyFix(Search[Options]):
         site, expect = case.document.proven and case.document.call_site, self.options.expect
         if site is None and expect is None:
             if not case.experiments:
-                return _no("No experiment supports the call site, or says what to expect.")
+                return _no(
+                    "This case has no confirmed call site and no experiment. Run wktriage "
+                    "investigate first, or add --expect."
+                )
             expect = case.experiments[0].registration.expected
         own = () if expect else ("duration", "profile", "profile_seconds")
         run = {name: value for name, value in target.items() if name not in own}
@@ -235,7 +252,7 @@ class VerifyFix(Search[Options]):
         cause = site.location["kind"] if site and site.location["is_cause"] else None
         free = expect is None and cause in (*LEAKS, "error", "panic")
         if compared.result.outcome not in (("better", "same") if free else ("better",)):
-            return _no(f"The fix is no improvement. {compared.result.why}")
+            return _no(f"The fix is not an improvement. {compared.result.why}")
         fixed = case.document.series(compared.series).counted_runs(Side.TREATMENT)
         if bad := [run for run in fixed if run.category not in (categories.HEALTHY, *UNUSABLE)]:
             return _unhealthy(bad[0])

@@ -20,8 +20,8 @@ from wktriage.request.request import MAX_PORT, Asked, Request
 from wktriage.stack.reports import HostReport
 
 UNDECLARED = (
-    "not declared as a benchmark host in the inventory, so no load is run and no data is deleted "
-    "there: set wk_benchmark_host: true if it is one"
+    "not declared as a benchmark host in the inventory. To allow wktriage to run load and delete "
+    "data on this host, set wk_benchmark_host: true"
 )
 
 
@@ -101,7 +101,9 @@ def held_ports(holders: Mapping[str, str]) -> Iterator[str]:
 def shifted(port: int, offset: int) -> int:
     """Return a host port after ``port_offset``. Raises UsageError if there is no such port."""
     if port + offset > MAX_PORT:
-        raise UsageError(f"port_offset={offset} moves port {port} beyond {MAX_PORT}: use less")
+        raise UsageError(
+            f"port_offset={offset} moves port {port} beyond {MAX_PORT}. Use a smaller offset."
+        )
     return port + offset
 
 

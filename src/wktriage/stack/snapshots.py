@@ -70,7 +70,9 @@ def restore(
     facts = read_object(kept / FACTS)
     if facts is None:
         there = ", ".join(sorted(p.parent.name for p in kept.parent.glob(f"*/{FACTS}"))) or "none"
-        raise UsageError(f"no snapshot {name!r} beside {data_root}; there are: {there}")
+        raise UsageError(
+            f"There is no snapshot {name!r} of {data_root}. Available snapshots: {there}"
+        )
     roots.wipe(str(data_root), as_root=as_root)
     wk_data_root.prepare(str(data_root), (), project="")
     _fits(int(facts["bytes"]), data_root)

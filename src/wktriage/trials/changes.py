@@ -76,7 +76,7 @@ def lead(pairs: Pairs, runs_dir: Path) -> tuple[str, ...]:
     Raises TamperedError for an edited bundle.
     """
     found = _compared(pairs, runs_dir).changes if pairs else []
-    return tuple(f"lead, not yet proven: {text}" for text in _named(found, titled=True))
+    return tuple(f"unconfirmed result: {text}" for text in _named(found, titled=True))
 
 
 def _opened(run: Run, runs_dir: Path) -> Bundle:

@@ -43,7 +43,7 @@ def beside(bench: Bench, values: Mapping[str, Any]) -> dict[str, Any]:
     request = bench.check(values)
     if request.load:
         raise UsageError(
-            f"runs of {request.scenario} can't be side by side: add --schedule in-turn"
+            f"Runs of {request.scenario} cannot run in parallel. Add --schedule in-turn."
         )
     return {
         **values,
@@ -61,13 +61,13 @@ def possible(schedule: Schedule, bench: Bench, mode: str, fault: str | None = No
     """
     if fault:
         if schedule == "together":
-            raise UsageError("runs with a fault cannot run side by side: leave schedule out")
+            raise UsageError("Runs with a fault cannot run side by side. Remove --schedule.")
         return False
     can = mode == "clean" and drivers.named(bench.driver).runs_baselines
     if schedule == "together" and not can:
         raise UsageError(
-            "schedule=together needs mode=clean and a cluster that is started for the run, not a "
-            "replay or an attached one: leave schedule out"
+            "schedule=together needs mode=clean and a cluster that is started for the run. It "
+            "does not work with a replay or an attached cluster. Remove --schedule."
         )
     return can and schedule != "in-turn"
 

@@ -183,7 +183,10 @@ def too_disturbed(case: Case, trial: Trial) -> Answer | None:
     return Answer(
         DISTURBED,
         f"A run was disturbed {ATTEMPTS} times in a row. Last time: {trial.excluded}.",
-        ("Find out what else uses the machine. The same command continues from here.",),
+        (
+            "Check which other programs use this machine. Then run the same command again to "
+            "continue.",
+        ),
     )
 
 

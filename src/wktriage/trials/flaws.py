@@ -116,6 +116,6 @@ def checked(answer: Answer, supporting: Iterable[Run], trials: Iterable[Trial]) 
     told = " ".join((answer.why, *answer.details))
     if not flawed or (len(flawed) == 1 and flawed[0].bundle.bundle_id in told):
         return answer
-    others = f" {counted(len(flawed) - 1, 'earlier run')} failed or lacked evidence, too."
+    others = f" {counted(len(flawed) - 1, 'earlier run')} also failed or lacked evidence."
     text = f"{first(flawed[-1:])}{others if flawed[1:] else ''}"
     return replace(answer, details=(*answer.details, text))

@@ -26,7 +26,7 @@ from wktriage.trials.engine import Plan
 ForeignLoad = Annotated[
     float,
     Meta(gt=0, lt=1),
-    described("Share of the CPU that other programs may use during a run in turn."),
+    described("The share of the CPU that other programs may use when runs are sequential."),
 ]
 
 
@@ -58,7 +58,7 @@ class ComparisonOptions(Options, frozen=True):
     """The options of a search that compares two sides."""
 
     repeats: Annotated[
-        Annotated[int, Meta(ge=1, le=100)] | None, described("Runs on each side.")
+        Annotated[int, Meta(ge=1, le=100)] | None, described("The number of runs on each side.")
     ] = None
     schedule: Annotated[Schedule, described("Whether both sides run at the same time.")] = "auto"
     foreign_load: ForeignLoad = FOREIGN_LOAD

@@ -48,8 +48,8 @@ def variable_of(name: str, value: Any, inputs: Mapping[str, Any]) -> Variable:
             after = _checked(knob, text)
         elif HIDDEN in redact_text(f"{env}={text}"):
             raise UsageError(
-                f"the value of {env} contains a secret, and a case shows the value of its "
-                "variable: choose another value or variable"
+                f"The value of {env} contains a secret, which would be visible in the case. "
+                "Choose another value or variable."
             )
         before = (inputs.get("node_env") or {}).get(env)
         variable = Variable(knob.name if knob else name, "config", f"node_env.{env}", before, after)

@@ -237,8 +237,8 @@ def test_a_run_without_evidence_is_no_end_of_the_bracket_and_is_repeated(
 @pytest.mark.parametrize(
     ("driver", "asked", "says"),
     [
-        ("attach", {}, "never one that runs already"),
-        ("processes", {"scenario": "smoke-default"}, "no latency at the clients"),
+        ("attach", {}, "cluster that it starts itself"),
+        ("processes", {"scenario": "smoke-default"}, "not measure latency at the clients"),
         ("processes", {"p99": "200"}, "such as 200ms"),
         ("processes", {"max_rate": 100, "users": 5000}, "baseline"),
     ],

@@ -126,7 +126,7 @@ REFUSED: list[tuple[dict[str, Any], dict[str, Any], str]] = [
     ({}, {"expect": "achieved_rate_ratio <= 0.9"}, "already meets the expectation"),
     ({}, {"expect": "sent_rate >= 100"}, "no value for sent_rate"),
     ({}, {"stop_if": "achieved_rate_ratio < 0.9"}, "already meets the stop condition"),
-    ({}, {"variable": "gateway_workers", "value": "512"}, "workload before configuration"),
+    ({}, {"variable": "gateway_workers", "value": "512"}, "Change the workload first"),
     ({}, {"variable": "commit_sync", "value": "false"}, "no longer synced to disk"),
     ({}, {"profile_seconds": "0"}, "profile_seconds"),
     ({"hosts": ["old data"]}, {}, "Run both in the same mode"),

@@ -52,7 +52,7 @@ def test_a_check_names_all_that_is_missing_with_what_to_do(
     found = judged(drivers.check_request({}, only_check=True, **asked), {})
     with pytest.raises(UsageError) as said:
         found.settle()
-    for remedy in ("add --wukongim-checkout", "start Docker Desktop or the docker service"):
+    for remedy in ("Add --wukongim-checkout", "start Docker Desktop or the docker service"):
         assert remedy in str(said.value)
 
 

@@ -94,7 +94,7 @@ def test_what_cannot_be_placed_is_said(hosts: list[StackHost], says: str) -> Non
 
 
 def test_both_binaries_are_needed(tmp_path: Path, binaries: dict[str, str]) -> None:
-    with pytest.raises(UsageError, match="no wukongim binary: add --wukongim-binary FILE"):
+    with pytest.raises(UsageError, match=r"no wukongim binary\. Add --wukongim-binary FILE"):
         ask(tmp_path, here())
     with pytest.raises(UsageError, match="no wkbench or wkcli binary"):
         ask(tmp_path, here(), wukongim_binary=binaries["wukongim_binary"])
@@ -279,7 +279,7 @@ def test_what_is_copied_stays_for_the_next_run_and_goes_when_it_is_torn_down(
     top, ours = plan["directory"], plan["processes"]["localhost"]
     copied = Path(top).parent / ".binaries"
     copied.mkdir(parents=True)
-    with pytest.raises(wk_processes.wk_supervisor.ProcessError, match="only what wktriage made"):
+    with pytest.raises(wk_processes.wk_supervisor.ProcessError, match="it was not removed"):
         wk_processes.create(top, ours, {})
     shutil.rmtree(tmp_path / "runs")
     ours[0]["argv"][0] = str(copied / "0e5b" / "wukongim")

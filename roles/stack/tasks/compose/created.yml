@@ -58,7 +58,7 @@
     process: "{{ stack_plan.sim.name }}"
     config: "{{ lookup('ansible.builtin.template', stack_preset_source) }}"
 
-- name: Create the containers, with their data emptied or kept
+- name: Prepare the data directories and create the containers
   wukongim.triage.wk_compose:
     state: created
     project: "{{ stack_request.project }}"

@@ -7,5 +7,5 @@
     # A teardown must not report success if it has looked in the wrong directory.
     data_root: "{{ stack_request.data_root if stack_forget else '' }}"
   register: stack_result
-  # One that can't be reached keeps nothing running on the others.
+  # An unreachable host must not prevent stopping the processes on the other hosts.
   any_errors_fatal: false

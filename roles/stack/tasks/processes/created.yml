@@ -10,8 +10,8 @@
 - name: Render the templates
   ansible.builtin.import_tasks: render.yml
 
-# Not a `template` task for each file: that is two module calls a file, half of all in a run.
-- name: Replace an earlier stack with a new one, whose data is emptied or kept
+# A `template` task would need two module calls per file, which would double the calls of a run.
+- name: Prepare the data directories and replace any earlier stack
   wukongim.triage.wk_processes:
     state: created
     directory: "{{ stack_directory }}"
@@ -21,7 +21,7 @@
   register: stack_processes
   when: inventory_hostname in stack_plan.processes
 
-- name: Copy the binaries that are not there yet
+- name: Copy missing binaries
   ansible.builtin.copy:
     src: "{{ stack_copy.src }}"
     dest: "{{ stack_copy.dest }}"

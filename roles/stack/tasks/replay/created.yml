@@ -8,7 +8,7 @@
   register: stack_replay_plan
   run_once: true
 
-- name: Make the directory of the replay
+- name: Create the replay directory
   ansible.builtin.script:
     cmd: "{{ stack_replay_plan.placement.program | quote }} create --dir {{ stack_replay_dir | quote }}"
     executable: "{{ stack_replay_python | quote }}"

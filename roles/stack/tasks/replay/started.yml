@@ -7,7 +7,7 @@
     stack_replay_began: "{{ now().timestamp() }}"
   run_once: true
 
-- name: Let the stand-ins serve
+- name: Start the replay servers
   ansible.builtin.script:
     cmd: >-
       {{ stack_plan.program | quote }} begin --pidfile {{ (stack_replay_dir ~ '/replay.pid') | quote }}

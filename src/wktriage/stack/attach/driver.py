@@ -88,8 +88,8 @@ class AttachDriver(Driver):
         """Return the checked request. The workload is that of the cluster's simulator, if any."""
         if "fault" in asked.values:
             raise UsageError(
-                "faults are only injected into a cluster that wktriage has started itself: "
-                "leave out fault, or run without --attach"
+                "Faults are only injected into a cluster that wktriage has started itself. "
+                "Remove --fault, or run without --attach."
             )
         at_gateways = asked.values.get("scenario") == AT_GATEWAYS
         fixed = FIXED - {"scenario"} if at_gateways else FIXED
@@ -190,8 +190,8 @@ class AttachDriver(Driver):
             # The Compose files of v2 call their nodes wukongim, or wukongim1 and so on.
             _refuse_v2(_url(found[name], API_PORT) for name in found if "wukongim" in name)
             raise UsageError(
-                f"no Compose project {project!r} with services wk-node<N>: give --attach its "
-                "name (see docker compose ls), or the API URLs of the nodes"
+                f"There is no Compose project {project!r} with services wk-node<N>. Pass --attach "
+                "the name of the project (see docker compose ls), or the API URLs of the nodes."
             )
         runs = (found.get(SIM_SERVICE, {}).get("State") or {}).get("Running")
         if not runs or scenario == AT_GATEWAYS:
@@ -210,9 +210,9 @@ def _refuse_v2(urls: Iterable[str]) -> None:
                 return
             if "server_id" in http.get_object(url, "/varz", PROBE_SECONDS):
                 raise UsageError(
-                    "this cluster runs WuKongIM v2, which lacks the health checks and metrics that "
-                    "a verdict needs. Start with a node's log; the answer says how to get its "
-                    "profiles: wktriage classify FILE"
+                    "This cluster runs WuKongIM v2, which lacks the health checks and metrics "
+                    "that a verdict needs. You can analyze a node's log instead, and the output "
+                    "explains how to add profiles: wktriage classify FILE"
                 )
 
 

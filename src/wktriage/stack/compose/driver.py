@@ -58,9 +58,9 @@ from wktriage.stack.reports import Container, DockerProbe, HostReport
 PROJECT = "wktriage"
 STATUS_PORT = 21000
 NO_CHECKOUT = (
-    "no WuKongIM checkout: add --wukongim-checkout DIR once (to ansible-playbook: "
-    "-e wukongim_checkout=DIR), run a release with --wukongim-release VERSION, or show a recorded "
-    "incident with -i inventory/replay"
+    "There is no WuKongIM checkout to run. Add --wukongim-checkout DIR, which is saved for later "
+    "runs (with ansible-playbook: -e wukongim_checkout=DIR). You can also run a release with "
+    "--wukongim-release VERSION, or replay a recorded incident with -i inventory/replay."
 )
 NO_SNAPSHOTS = "snapshots of data only work with Docker on this machine: use mode=clean"
 KNOWN_PROGRAMS = f".image-binaries-{digest(str(versions.QUERY))}.json"
@@ -126,7 +126,7 @@ class ComposeDriver(Driver):
         buildable = not own.remote and _services(request)[own.nodes[0]].get("build")
         if buildable and request.stack_build != "never":
             return f"a build of the working tree of {request.checkout}"
-        return f"the image {_image(request)} as it is; nothing is built"
+        return f"the existing image {_image(request)}; nothing is built"
 
     def ports(self, request: Request) -> list[int]:
         """Return the host ports that the compose file publishes, and that of the load's status."""
@@ -387,7 +387,10 @@ def _check_remote(request: Request, asked: Asked) -> None:
     if request.data_snapshot is not None:
         raise UsageError(NO_SNAPSHOTS)
     if request.stack_build == "always":
-        raise UsageError("stack_build=always: no image is built on another machine; load it there")
+        raise UsageError(
+            "stack_build=always does not work on a remote host. Build the image here, and "
+            "load it on that host with docker load."
+        )
 
 
 def _missing_image(request: Request, host: str, findings: Findings) -> None:
@@ -397,7 +400,7 @@ def _missing_image(request: Request, host: str, findings: Findings) -> None:
         remedy = f"build it, and copy it there with `docker save {image} | ssh {host} docker load`"
         findings.add(host, UsageError(f"{missing}: {remedy}"))
     elif request.stack_build == "never":
-        remedy = f"docker compose build in {request.checkout}, or --stack-build auto"
+        remedy = f"run docker compose build in {request.checkout}, or add --stack-build auto"
         findings.errors.append(UsageError(f"{missing} and stack_build=never: {remedy}"))
     elif not _services(request)[own.nodes[0]].get("build"):
         findings.errors.append(UsageError(f"{missing} and the compose file can't build it"))
@@ -432,7 +435,7 @@ def _write_topology(request: Request, site: Site, containers: Mapping[str, Conta
     try:
         status = dict(yaml.safe_load(site.config(SIM_SERVICE).read_text("utf-8"))).get("status")
     except (TypeError, ValueError, yaml.YAMLError) as exc:
-        raise UsageError("stack_preset_template must make a mapping in YAML") from exc
+        raise UsageError("stack_preset_template must produce a YAML mapping.") from exc
     port = port_of((status or {}).get("listen"), 19091)
     url = _url(containers[SIM_SERVICE], port)
     status_at = f"http://127.0.0.1:{_status_port(request)}" if request.load else url

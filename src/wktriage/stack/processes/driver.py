@@ -96,8 +96,8 @@ class ProcessesDriver(Driver):
         chosen = asked.values.get(CODE) or asked.values.get(RELEASE)
         if chosen and SERVER in asked.values:
             raise UsageError(
-                f"{SERVER} would run in place of the build of {chosen}: "
-                "leave it out, in the inventory, too"
+                f"{SERVER} would run in place of the build of {chosen}. Remove that variable from "
+                "the command line and from the inventory."
             )
         if request.fault == "partition":
             raise UsageError(
@@ -137,7 +137,7 @@ class ProcessesDriver(Driver):
             return super().describe_code(request)
         server = Layout.from_request(request).programs[SERVER]
         where = " of their hosts" if server.on_hosts else ""
-        return f"the binary {server.file}{where} as it is; nothing is built"
+        return f"the existing binary {server.file}{where}; nothing is built"
 
     def ports(self, request: Request) -> list[int]:
         """Return the ports of all processes on all hosts."""
@@ -400,7 +400,9 @@ def _settings(request: Request, own: Layout, file: Path) -> dict[str, Any]:
     try:
         return tomllib.loads(text.replace(json.dumps(request.data_root)[1:-1] + "/", "/"))
     except tomllib.TOMLDecodeError as exc:
-        raise UsageError(f"stack_node_template makes no valid TOML for {file.name}: {exc}") from exc
+        raise UsageError(
+            f"stack_node_template produces invalid TOML for {file.name}: {exc}"
+        ) from exc
 
 
 DRIVER = ProcessesDriver()

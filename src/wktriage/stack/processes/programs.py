@@ -58,9 +58,10 @@ def requested(asked: Asked, code: Code | None) -> Programs:
             found[variable] = _named(variable, str(value))
         elif not asked.only_check:
             raise UsageError(
-                f"no {' or '.join(names)} binary: add {option(variable)} FILE once (to "
-                f"ansible-playbook: -e {variable}=FILE), or {ON_HOSTS}FILE if it is on the hosts. "
-                f"To download both programs instead, add {option(RELEASE)} VERSION"
+                f"There is no {' or '.join(names)} binary. Add {option(variable)} FILE, which is "
+                f"saved for later runs (with ansible-playbook: -e {variable}=FILE). Use "
+                f"{ON_HOSTS}FILE if the binary is on the hosts. To download both programs "
+                f"instead, add {option(RELEASE)} VERSION."
             )
     if generator := found.get(GENERATOR):
         versions.load_generator(generator.file, generator.binary)

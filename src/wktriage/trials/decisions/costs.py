@@ -93,7 +93,9 @@ def answer(pairs: Pairs, compared: Sequence[SignalChange], deciding: Collection[
     if run := next((run for pair in pairs for run in pair if not run.measured), None):
         what = run.flaw.text if run.flaw else f"has the verdict {run.category.replace('_', ' ')}"
         why = f"Run {run.bundle.bundle_id} can't be used: it {what}."
-        return Answer("not_measured", why, ("Mend that, and start again with a new --case <id>.",))
+        return Answer(
+            "not_measured", why, ("Fix that problem, and start again with a new --case <id>.",)
+        )
     carried = _carried(pairs)
     if deciding and carried:
         by_signals = _by_signals([row for row in compared if row.signal in deciding])
@@ -111,7 +113,7 @@ def answer(pairs: Pairs, compared: Sequence[SignalChange], deciding: Collection[
         return by_signals
     found = by_signals if by_signals.outcome == "worse" else _by_failures(pairs) or by_signals
     if found.outcome in ("same", "better") and (flaw := flaws.first(head for _, head in pairs)):
-        return Answer("flaky", f"Head fails now and then. {flaw}", _TRIAGE)
+        return Answer("flaky", f"Head fails intermittently. {flaw}", _TRIAGE)
     return found
 
 
@@ -181,7 +183,7 @@ def _by_signals(deciding: Sequence[SignalChange]) -> Answer:
     changes = {row.change for row in deciding}
     if changes == {"same"}:
         limits = [f"{row.title} {show(row.effect.min_effect, 'share')}" for row in deciding]
-        return Answer("same", f"Any change is smaller than this: {', '.join(limits)}.")
+        return Answer("same", f"Any change is below these limits: {', '.join(limits)}.")
     outcome: str = next((change for change in MOVED if change in changes), UNCLEAR)
     undecided = [row.effect for row in deciding if row.change == UNCLEAR]
     if outcome == "better" and any(e.high is None or e.high >= e.min_effect for e in undecided):

@@ -73,7 +73,7 @@ def evaluate(
         comparisons.append(comparison)
         parts.append(_measured(comparison, later, rises=rises))
     if level and all(falsified.evaluate(run).tri is Tri.YES for run in treatment):
-        why = f"{registration.falsified_if} in every treatment run."
+        why = f"The refuting condition {registration.falsified_if} was true in every treatment run."
         parts.insert(0, (Outcome.REFUTED, why, None))
     if not all(seen.treatment):
         parts.insert(0, (Outcome.INCONCLUSIVE, f"{seen}. {NO_MORE}", None))

@@ -76,7 +76,10 @@ def suspect(verdict: Verdict, function: str | None) -> CodeLocation | None:
     named = [site for site in large if function in site["function"]]
     if not named:
         listed = ", ".join(dict.fromkeys(p["function"].rpartition("/")[2] for p in large))
-        raise UsageError(f"function={function}: this run's largest are {listed or 'not known'}")
+        raise UsageError(
+            f"function={function} is not among the most expensive functions of this run, "
+            f"which are {listed or 'not known'}"
+        )
     return max(named, key=lambda site: site["share"])
 
 
@@ -198,12 +201,21 @@ def share_of(site: CodeLocation, bundle: Bundle) -> float | None:
 def _evaluated(test: CallSiteTest) -> CallSiteTest:
     kept = {None if share is None else share >= test.least_share for share in test.shares}
     shares = join([show(share, "share") for share in test.shares])
-    seen = f"Its share was {show(test.location['share'], 'share')}; at the light load, {shares}."
+    seen = (
+        f"Its share was {show(test.location['share'], 'share')} in the original run, and "
+        f"{shares} at the light load."
+    )
     if kept == {True}:
-        why = f"{test.name} costs every message, whatever the load. {seen}"
+        why = f"{test.name} is also expensive at a light load. {seen}"
         return replace(test, outcome=Outcome.SUPPORTED, why=why)
     if kept == {False}:
-        why = f"{test.name} only stands out under load, so it may be a consequence. {seen}"
+        why = (
+            f"{test.name} is only expensive under load, so it may be a consequence of the "
+            f"problem. {seen}"
+        )
         return replace(test, outcome=Outcome.REFUTED, why=why)
-    why = f"The runs disagree on {test.name}, lack evidence, or had a full host. {seen}"
+    why = (
+        f"The test of {test.name} is inconclusive: the runs disagree, lack evidence, or ran "
+        f"on a CPU-saturated host. {seen}"
+    )
     return replace(test, outcome=Outcome.INCONCLUSIVE, why=why)

@@ -53,7 +53,10 @@ class Options(search.ComparisonOptions, frozen=True):
     FIXED = frozenset({codes.CODE})
 
     noise_dir: Annotated[
-        str | None, described("Where this machine keeps its noise. Default: in the cache.")
+        str | None,
+        described(
+            "The directory for this machine's noise measurements. Default: in the user's cache."
+        ),
     ] = None
 
 
@@ -107,8 +110,8 @@ def _begin(
     request = bench.check(values, built=False)
     if request.fault and question.expect is None:
         raise UsageError(
-            "costs per message cannot be compared while nodes fail: leave fault out, or use "
-            "bisect with --expect and a recovery time or an anomaly count"
+            "Costs per message cannot be compared while nodes fail. Remove --fault, or use "
+            "bisect with an --expect condition on a recovery time or an anomaly count."
         )
     together = duet.possible(options.schedule, bench, request.mode, request.fault)
     # An expectation is about the scenario's whole load, and two such clusters may not fit.
@@ -150,7 +153,7 @@ def _probed(case: Case, current: Comparison) -> Comparison:
         )
         case.amend(probe, runs=tuple(runs))
     else:
-        case.amend(probe, excluded="its load did not fit the machine")
+        case.amend(probe, excluded="its load was too high or too low for this machine")
     return case.compare(replace(current, share=share, probes=(*current.probes, probe.number)))
 
 
@@ -208,7 +211,7 @@ def _plan(
         f"pair {len(series.pairs) + 1} at {workload.offered(load):.3g} messages/s"
     )
     if current.learning:
-        title += " (more are needed until this machine's noise is known)"
+        title += " (extra pairs are needed until this machine's noise is known)"
     least, at_most = (
         max(1, (2 * pairs - len(series.runs)) // len(sides)) for pairs in (question.fewest, most)
     )

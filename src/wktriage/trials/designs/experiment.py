@@ -49,8 +49,8 @@ def validated(options: Options, bench: Bench) -> tuple[Case | None, Registration
     """
     if options.control is None:
         raise UsageError(
-            "no control: add --control <bundle>, the run to start from, or --extend <case> to "
-            "continue an inconclusive experiment"
+            "The experiment has no control run. Add --control <bundle> with the run to start "
+            "from, or --extend <case> to continue an inconclusive experiment."
         )
     bundle = open_bundle(options.control, bench.runs_dir)
     control = Control(bundle, judge(bundle), signals.compute(bundle))
@@ -196,7 +196,7 @@ def _evaluation(experiment: Experiment, series: Series, bench: Bench) -> Evaluat
         equal_runs=list(islice(_equal_runs(experiment.registration, series, bench), most)),
     )
     if result.outcome is Outcome.SUPPORTED and (why := flaws.first(supporting(series))):
-        why = f"The expected change happened, but it does not count. {why}"
+        why = f"The expected change happened, but a run is invalid. {why}"
         return replace(result, outcome=Outcome.INCONCLUSIVE, why=why, more_pairs=None)
     return result
 

@@ -47,14 +47,20 @@ class Options(search.ComparisonOptions, frozen=True):
     control: Annotated[str | None, described("The run to start from.")] = None
     proposal: Annotated[
         Annotated[int, Meta(ge=1, le=1)] | None,
-        described("1 tests what the control's report proposes."),
+        described("Use 1 to run the experiment that the control run's verdict proposes."),
     ] = None
     variable: Annotated[str | None, described("The knob or WK_ setting to change.")] = None
-    value: Annotated[str, described("Its new value; an empty one removes the setting.")] = ""
-    expect: Annotated[str | None, described("What a good run shows: 'send_errors == 0'.")] = None
+    value: Annotated[
+        str, described("The variable's new value. An empty value removes the setting.")
+    ] = ""
+    expect: Annotated[
+        str | None, described("A condition that a good run meets, such as 'send_errors == 0'.")
+    ] = None
     min_effect: Annotated[str, described("The smallest effect that matters.")] = MIN_EFFECT
-    falsified_if: Annotated[str | None, described("What would refute the hypothesis.")] = None
-    stop_if: Annotated[str | None, described("What ends the experiment early.")] = None
+    falsified_if: Annotated[str | None, described("A condition that refutes the hypothesis.")] = (
+        None
+    )
+    stop_if: Annotated[str | None, described("A condition that stops the experiment early.")] = None
     statement: Annotated[str | None, described("The hypothesis in your words.")] = None
     question: Annotated[str | None, described("The question of the case in your words.")] = None
     cause: Annotated[str | None, described("The name of the cause that is tested.")] = None
@@ -78,8 +84,8 @@ def registration_of(options: Options, bench: Bench, control: Control) -> Registr
         expected = expected or str(proposal["expect"])
     elif options.variable is None or expected is None:
         raise UsageError(
-            f"define an experiment with {OWN}, or take the one that the verdict proposes with "
-            "--proposal 1"
+            f"Define an experiment with {OWN}, or add --proposal 1 to run the experiment that the "
+            "verdict proposes."
         )
     else:
         value = options.value
@@ -97,8 +103,8 @@ def registration_of(options: Options, bench: Bench, control: Control) -> Registr
     category = verdict["category"].replace("_", " ")
     if variable.knob == START_AT_ONCE and options.schedule == "together":
         raise UsageError(
-            "the loads of a pair start together, so both would wait for settled leaders: leave "
-            "schedule out"
+            "start_at_once cannot be tested in parallel runs, because both loads would wait for "
+            "settled leaders. Remove --schedule."
         )
     fault = recorded_options(inputs).get("fault")
     together = duet.possible(options.schedule, bench, str(inputs.get("mode")), fault) and (
@@ -106,7 +112,7 @@ def registration_of(options: Options, bench: Bench, control: Control) -> Registr
         or duet.has_room(control.signals, str(verdict["component"]), variable)
     )
     return Registration(
-        question=options.question or f"Why did {scenario} come out as {category}?",
+        question=options.question or f"Why was {scenario} classified as {category}?",
         statement=options.statement or statement or f"{variable.knob} causes it.",
         cause=options.cause or cause,
         control=BundleRef.from_bundle(control.bundle),

@@ -127,15 +127,15 @@ class RateSearch:
         """Raise UsageError if this stack can't do the search."""
         if drivers.named(self.bench.driver).attached:
             raise UsageError(
-                "capacity overloads a cluster that it starts itself, never one that runs already: "
-                "leave out --attach"
+                "capacity overloads the cluster, so it only works on a cluster that it starts "
+                "itself. Remove --attach."
             )
         request = self.bench.check(self._first_run(), built=self.run.get(codes.CODE) is None)
         usual = workload.offered(scenarios.effective_workload(baseline.BASELINE_SCENARIO, {}))
         if self.max_rate < usual and baseline.needed(request, baseline.COMPARISON):
             raise UsageError(
-                f"a load of this size needs a healthy baseline, which sends {usual:g} messages/s: "
-                "allow that with --max-rate, or use fewer users and members"
+                f"A load of this size needs a healthy baseline, which sends {usual:g} messages/s. "
+                "Raise --max-rate to that rate, or use fewer users and members."
             )
 
     def step(self, case: Case) -> Plan | Answer | Measurements:
@@ -151,7 +151,7 @@ class RateSearch:
     def _next(self, case: Case) -> Plan | Answer | Measurements:
         rules = Rules(varied=fingerprint.RATE)
         if not (runs := case.document.series(SERIES).runs):
-            return _plan("Short steps on one cluster", self._first_run(), rules)
+            return _plan("Searching for the limit in short steps", self._first_run(), rules)
         found = self._measured(case)
         if isinstance(found, Answer) or len(runs) >= MOST_RUNS:
             return found
@@ -172,9 +172,9 @@ class RateSearch:
         if len(runs) > 1 and reached_top:
             if (unproven := _unproven(found.capacity, runs)) is None:
                 return None
-            return f"A whole window at {unproven:g} messages/s", self._run_at(unproven)
+            return f"A full-length run at {unproven:g} messages/s", self._run_at(unproven)
         if len(runs) == 1 and any(point.passed for point in points):
-            return "Both ends on a clean cluster", self._run_at(last_rate, confirm=True)
+            return "Confirming the limit on a clean cluster", self._run_at(last_rate, confirm=True)
         # Nothing has passed yet, or the upper end did when it was profiled.
         raised = last_rate * BRACKET_RATIO ** (len(runs) - 1)
         rate = min(self.max_rate, float(f"{raised:.3g}"))
@@ -186,7 +186,9 @@ class RateSearch:
         name = str(self.run.get("scenario", scenario_file.SCENARIO if own_file else SCENARIO))
         if not scenarios.load(name).wkbench:
             usable = join(n for n in scenarios.names() if scenarios.load(n).wkbench)
-            raise UsageError(f"scenario {name} measures no latency at the clients: {usable} do")
+            raise UsageError(
+                f"Scenario {name} does not measure latency at the clients. Use one of {usable}."
+            )
         return self.bench.check(
             {"duration": FAILING_SECONDS, **self.run, "scenario": name}, built=False
         )
@@ -310,8 +312,13 @@ def _lost_a_worker(bundle: Bundle) -> bool:
 def _set_aside(case: Case, trial: Trial, bundle: Bundle) -> Answer:
     headline = flaws.first(trial.runs) or cached_verdict(bundle.root)["headline"]
     case.amend(trial, excluded=headline)
-    then = f"`wktriage open {bundle.bundle_id}` shows it. With --case {case.id}, it is repeated."
-    return Answer("no_answer", f"A run tells nothing about the capacity. {headline}", (then,))
+    then = (
+        f"Inspect the run with `wktriage open {bundle.bundle_id}`. To repeat it, add --case "
+        f"{case.id}."
+    )
+    return Answer(
+        "no_answer", f"One run cannot be used to measure the capacity. {headline}", (then,)
+    )
 
 
 # -- points ---------------------------------------------------------------------------------------

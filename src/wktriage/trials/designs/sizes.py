@@ -106,7 +106,7 @@ class Ladder:
                 carried[size] = run
         sizes = sorted(carried)
         if len(sizes) < (len(self.exactly) or MIN_SIZES):
-            why = f"Too few sizes carried their load. {failed[min(failed)]}"
+            why = f"The cluster sustained the load at too few sizes. {failed[min(failed)]}"
             return self._unclear(self._series(min(failed)), why)
         short = None
         if dimension.has_short_run:
@@ -172,12 +172,14 @@ class Ladder:
         return Plan(
             self._series(size, short=short),
             f"run {'the fix ' * bool(self.exactly)}with {size} {dimension.items}"
-            + ", too short for a verdict" * short,
+            + " (a short run without a verdict)" * short,
             {Side.TREATMENT: self._values(size, short=short)},
             Rules(earlier[0].bundle, varied=dimension.varied) if earlier else Rules(),
             left=(left, left),
             purpose=baseline.SCALE,
-            introduction=[f"no counts, so only profiles are fitted ({without})"]
+            introduction=[
+                f"statement counts are missing, so only profiles are analyzed ({without})"
+            ]
             if isinstance(without, str)
             else (),
             reported=len(earlier) >= MIN_SIZES - 1 and not short,
@@ -241,7 +243,9 @@ def finding(growth: Growth, function: str | None) -> GrowthEntry:
     )
     if found is None:
         names = join([cost.name for cost in findings]) or "none"
-        raise UsageError(f"no finding {function or 'to test'} in this case: it has {names}")
+        raise UsageError(
+            f"This case has no finding {function or 'to test'}. Its findings are: {names}."
+        )
     return found
 
 
@@ -268,7 +272,7 @@ def test(case: Case, growth: Growth, function: str | None, bench: Bench) -> Plan
         size_values = run_of(growth.along, registered.size, growth.planned[-1])
         return Plan(
             UNSEEN_SERIES,
-            f"run with {registered.size} {registered.items}, which the fit has not seen",
+            f"run with {registered.size} {registered.items} to test the prediction",
             {Side.TREATMENT: like_control(growth, bench)(size_values)},
             Rules(growth.control, varied=dimension.varied),
             purpose=baseline.SCALE,
@@ -292,10 +296,10 @@ def _evaluated(test: GrowthTest, run: Run, dimension: Dimension, bench: Bench) -
     exponent = math.log(measured / cost.values[-1], TEST_SIZE_FACTOR) if measured > 0 else 0.0
     grows = exponent >= cost.expected_exponent + EXCESS_EXPONENT
     why = (
-        f"{cost.name} {'keeps growing' if grows else 'has stopped growing like that'}: with "
+        f"{cost.name} {'keeps growing' if grows else 'has stopped growing too fast'}: with "
         f"{test.size} {test.items}, {amount(test.predicted, cost.unit)} were predicted and "
-        f"{amount(measured, cost.unit)} measured. That is an exponent of {exponent:.2f} from the "
-        f"largest size of the fit, where {cost.expected_exponent} is to be expected."
+        f"{amount(measured, cost.unit)} measured. The growth exponent since the previous size is "
+        f"{exponent:.2f}; the expected exponent is {cost.expected_exponent}."
     )
     outcome = Outcome.SUPPORTED if grows else Outcome.REFUTED
     return replace(test, measured=measured, outcome=outcome, why=why)
@@ -316,12 +320,15 @@ def still_grows(before: Growth, cost: GrowthEntry, after: Fit, value: float) -> 
     }
     for each in after.findings:
         if (each.function, each.label) == (cost.function, cost.label):
-            return f"Its exponent is {each.exponent}, and was {cost.exponent}. {each.text}"
+            return (
+                f"Its growth exponent is {each.exponent} with the fix, and was "
+                f"{cost.exponent} before. {each.text}"
+            )
         if cost.function in each.helpers:
             return f"It still grows, together with {each.name}. {each.text}"
         # A tenth, so that the same loop under another name is found, but no small one by chance.
         if (each.function, each.label) not in known and each.weight >= cost.weight / 10:
-            return f"The growth has moved. {each.text}"
+            return f"The growth has moved to other code. {each.text}"
     # Samples are noisy, so their fit can miss what it found before. Without the growth of the last
     # step, the cost would have fallen.
     smaller, larger = before.fit.sizes[-2:]
@@ -329,5 +336,8 @@ def still_grows(before: Growth, cost: GrowthEntry, after: Fit, value: float) -> 
         EXCESS_EXPONENT / 2
     ):
         now, then = (amount(each, cost.unit) for each in (value, cost.values[-1]))
-        return f"At the largest size, {cost.name} has {now}, and had {then}."
+        return (
+            f"At the largest size, {cost.name} costs {now} with the fix, compared with {then} "
+            "before."
+        )
     return None

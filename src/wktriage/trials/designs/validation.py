@@ -83,8 +83,8 @@ def refusals(
     found: dict[str, str | None] = {**other_class(then, {"inputs": treatment})}
     if verdict["category"] == ABSTAIN:
         found["unclassified"] = (
-            "The control could not be classified: its evidence is insufficient. "
-            "Repeat the run until it can be."
+            "The control could not be classified because its evidence is insufficient. Repeat "
+            "the run, and use a run with a verdict as the control."
         )
     found["baseline"] = without_baseline(control.bundle)
     checkout = bench.stack.get("wukongim_checkout")
@@ -125,8 +125,8 @@ def without_baseline(control: Bundle) -> str | None:
     if control.scenario in BASELINES or baseline.get("healthy") is True:
         return None
     return (
-        "The control ran without a healthy baseline of its stack. "
-        "Run smoke-default on this stack until it is healthy, then the control again."
+        "The control ran without a healthy baseline of its stack. Run smoke-default on this "
+        "stack until it is healthy, then repeat the control run."
     )
 
 
@@ -139,7 +139,10 @@ def other_inputs(
     unknown = [path for path in paths if at(inputs, path) is None and at(treatment, path) is None]
     if unknown:
         names = ", ".join(unknown)
-        return f"Unknown on both sides, so it may differ: {names}. Run the control again."
+        return (
+            f"These inputs are unknown on both sides, so they may differ: {names}. Run the "
+            "control again."
+        )
     changed = differing(paths, inputs, treatment)
     if changed == [variable.fingerprint_input]:
         return None
@@ -212,8 +215,9 @@ def _simpler_first(verdict: Verdict, registration: Registration, case: Case | No
     if cause in (registration.cause, *decided):
         return None
     return (
-        f"An experiment on {knob.name}, which the verdict proposes, could still explain it. "
-        "Try that first (--proposal 1): workload before configuration before code."
+        f"An experiment on {knob.name}, which the verdict proposes, could still explain the "
+        "problem. Try that first (--proposal 1). Change the workload first, then the "
+        "configuration, then the code."
     )
 
 
@@ -224,8 +228,9 @@ def _isolated_first(scenario: str, control: Mapping[str, Any], runs_dir: Path) -
     if not waiting:
         return None
     return (
-        f"{scenario} mixes several kinds of traffic, and one of them may be the cause. "
-        f"Run {' and '.join(waiting)} first: on the same stack, in the same mode, and to the end."
+        f"{scenario} mixes several kinds of traffic, and one of them may be the cause. Run "
+        f"{' and '.join(waiting)} first, on the same stack and in the same mode, without "
+        "interruption."
     )
 
 
