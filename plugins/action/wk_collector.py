@@ -38,7 +38,7 @@ OPENED = "window-opened"
 """File that marks the start of the window. If a host is lost later, the run continues."""
 
 RELEASE_SECONDS = 3
-"""A window with a fault ends so long after the recovery, when every host has been told."""
+"""Seconds from recovery to the end of a fault's window, so that all hosts are notified in time."""
 
 STATES = ("started", "opened", "followed", "collected")
 
@@ -175,7 +175,7 @@ class ActionModule(TriageAction):
 
         The host waits up to ``seconds`` for the end, since each connection is expensive.
         """
-        # Not a host task where it is asked every second, beside the cluster that is measured.
+        # Use cat for the polls every second. Starting Python would take CPU from the cluster.
         command, data = shlex.join(["cat", f"{self._out}/state.json"]), None
         if seconds:
             command, data = collector.host_task_command(
@@ -209,7 +209,7 @@ class ActionModule(TriageAction):
             return {"changed": False}
         # Never fetched twice: an interrupted removal may have left only a part on the host.
         arrived = not archive.exists() and self._fetch(archive, reason)
-        # Long after the run, a clock says nothing about it.
+        # A clock offset that is measured long after the run would not apply to its samples.
         if arrived and not self.paths.waiting_file.exists():
             self._read_clock("after")
         self._run_on_host(host_tasks.remove)

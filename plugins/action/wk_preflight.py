@@ -27,7 +27,7 @@ class ActionModule(TriageAction):
         for warning in findings.warnings:
             self._display.warning(warning)
         typed = typed_variables(self._loader)
-        # Not for each run of a search.
+        # Save the settings only for the first run of a search.
         if "preflight_result" not in task_vars:
             self.remember(typed, only_check=arguments["only_check"])
         return {

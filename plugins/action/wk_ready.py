@@ -14,7 +14,7 @@ from wktriage.run import collector, record
 from wktriage.run.record import RunPaths
 
 MODULE = "wk_members"
-"""One call of it waits and starts: a second one would take a second or two beside the nodes."""
+"""This module waits and starts in one call. A second call would take 1 to 2 s on a busy host."""
 
 
 class ActionModule(TriageAction):
@@ -36,7 +36,7 @@ class ActionModule(TriageAction):
             members += nodes
             if nodes and not request.start_at_once:
                 clusters.append(nodes)
-            # Only the controller hears what happens on other hosts.
+            # The controller relays a failed start to the other hosts through this file.
             failed[file] = RunPaths.from_request(request).failed_start
         # The collector measures the nodes without load first, if that was asked for.
         delay = self.request.idle_seconds and self.request.idle_seconds + 1
@@ -66,7 +66,7 @@ class ActionModule(TriageAction):
                 paths = RunPaths.from_request(from_dict(stack["request"]))
                 record.note_settling(paths, result["settling_seconds"], why)
         gave_up = self.paths.failed_start.exists()
-        # Their errors are evidence, too.
+        # Start the simulators even if nodes are not ready, because their errors are evidence.
         if waiting and simulators and (arguments["beside"] or not gave_up):
             asked = {"state": "started", "members": simulators, "delay": delay}
             result |= self.call_module(MODULE, asked, task_vars)

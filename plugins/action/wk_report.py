@@ -1,6 +1,6 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Writes the verdict, the summary and the page of a bundle."""
+"""Writes the verdict, the summary and the HTML report of a bundle."""
 
 from __future__ import annotations
 

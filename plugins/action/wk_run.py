@@ -85,7 +85,7 @@ class ActionModule(TriageAction):
         return {"changed": True}
 
     def _mention(self, runs: list[record.RunPaths]) -> set[str]:
-        """Say what hosts still have of these runs; return their names."""
+        """Report which hosts still hold evidence of these runs, and return their names."""
         left = [host for paths in runs for host in recovery.left_on_hosts(paths)]
         if left:
             # So that `wktriage runs fetch` finds it.
@@ -98,7 +98,7 @@ class ActionModule(TriageAction):
         document = planning.run_document(self.request, purpose=purpose, boot_id=boot_id)
         remote = [host.name for host in stack_hosts(task_vars) if host.in_play and not host.local]
         pid = os.getppid()
-        # For whoever has to make the bundle if this process can't.
+        # Another process needs these values to create the bundle if this process dies.
         document |= {"cwd": str(Path.cwd()), "secrets": read_secrets(arguments["secrets_file"])}
         record.begin(self.paths, document, pid=pid, remote=remote)
         if self.request.verification:

@@ -1,6 +1,6 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the module of the same name, and gives it the program that leads the load."""
+"""Runs the module of the same name, and passes it wkload, the program that controls the load."""
 
 from __future__ import annotations
 

@@ -250,7 +250,7 @@ class CallbackModule(DefaultCallback):
     # -- parts ---------------------------------------------------------------------------------
 
     def _refuse(self, message: str) -> NoReturn:
-        """End as a wrong request, where Ansible itself would end with exit code 0."""
+        """Exit with a usage error in cases where Ansible itself would exit with code 0."""
         self._keep_answer(answers.published(exit_code=UsageError.exit_code))
         self._say(f"        {message}", constants.COLOR_ERROR)
         raise SystemExit(UsageError.exit_code)
@@ -270,7 +270,7 @@ class CallbackModule(DefaultCallback):
         color = constants.COLOR_UNREACHABLE if how == "UNREACHABLE" else constants.COLOR_ERROR
         lines = console.cause_lines(result.result)
         if result.result.get("wrong_request") and not (ignored or self._display.verbosity):
-            # Its message says what to do. Which task has noticed it helps nobody.
+            # The message of a usage error is sufficient, so omit the name of the task.
             self._say(console.message(result.result), color)
             return
         how = "failed, ignored" if ignored else how

@@ -36,7 +36,7 @@ class InventoryModule(BaseInventoryPlugin):
     def parse(self, inventory: Any, loader: Any, path: str, cache: bool = True) -> None:
         sources = [inventories.default()]
         theirs = InventoryManager(loader, sources)
-        # Said here, since the first task of a playbook already connects to them.
+        # Print this now, because the first task of a playbook already connects to the hosts.
         if sources != [settings.inventory()]:
             line = "A release runs as processes on this machine. Use -i to choose other hosts."
             self.display.display(line, stderr=True)

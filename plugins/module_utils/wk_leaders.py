@@ -41,7 +41,8 @@ class Leaders:
         if len(terms) > len({slot["slot_id"] for slot in slots}):
             return "the nodes disagree on the leader of a slot"
         nodes = len({node for slot in slots for node in slot["replicas"]})
-        # A single turn may be in order by chance. The last slot of a second one adds nothing.
+        # One round of slots may look round-robin by chance, so require a second round. Its last
+        # slot is implied by the others.
         in_turn = len(set(leaders)) == nodes and len(leaders) >= 2 * nodes - 1
         in_turn = in_turn and leaders[nodes:] == leaders[:-nodes]
         if in_turn or now - self._changed_at >= UNCHANGED_SECONDS:

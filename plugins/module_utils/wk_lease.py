@@ -86,7 +86,7 @@ def write_holder(fd: int, holder: dict[str, Any]) -> None:
 
 
 def lock(path: str, holder: dict[str, Any]) -> int | None:
-    """Take a lock; return its descriptor, or None if this holder has it. Raises HeldError."""
+    """Take a lock; return its descriptor, or None if this holder has it. Raises LockHeldError."""
     began = time.monotonic()
     while True:
         fd = create(path, holder)
@@ -130,7 +130,8 @@ def take(files: list[str], holder: dict[str, Any], host_dir: str, project: str) 
     Creates the directory of the first lock. If the lease expires, the keeper stops the stack
     ``project`` and its collectors in ``host_dir``.
 
-    Raises HeldError if another controller has one of the locks, OSError if one can't be created.
+    Raises LockHeldError if another controller has one of the locks, OSError if one can't be
+    created.
     """
     taken: list[tuple[str, int]] = []
     os.makedirs(os.path.dirname(files[0]), exist_ok=True)

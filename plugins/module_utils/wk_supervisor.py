@@ -210,7 +210,7 @@ def write(path: str, text: str, mode: int = 0o644) -> None:
 
 
 def make_directory(top: str) -> None:
-    """Create a directory with our marker, which has the topmost parent that was created for it."""
+    """Create a directory with a marker file that names the topmost directory that was created."""
     first = os.path.abspath(top)
     while not os.path.lexists(os.path.dirname(first)):
         first = os.path.dirname(first)
@@ -274,7 +274,7 @@ def check_programs(ours: list[Process]) -> None:
 
 
 def start_all(ours: list[Process]) -> None:
-    """Start processes at the same time: once the first runs, it leaves the others little CPU.
+    """Start processes concurrently, because a running process would slow down later starts.
 
     Raises ProcessError if one can't be executed.
     """

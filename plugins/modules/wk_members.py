@@ -131,9 +131,9 @@ def find(
 
 
 def start(members: list[dict[str, Any]], delay: float, check_mode: bool) -> bool:
-    """Start those that don't run, after ``delay`` seconds; return whether there were any."""
+    """Start the stopped members after ``delay`` seconds, and return whether there were any."""
     due = time.monotonic() + delay
-    # All that is slow comes first, so that they start together.
+    # Do the slow checks first, so that all members start at the same time.
     processes, containers = find(members, running=False)
     wk_supervisor.check_programs(processes)
     changed = bool(processes or containers)

@@ -1,7 +1,7 @@
 #!/usr/bin/python
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Start the workers of wkbench on one host, and on the first load host the program that leads."""
+"""Start the wkbench workers of a host. On the first load host, also start wkload."""
 
 from __future__ import annotations
 

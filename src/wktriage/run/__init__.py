@@ -1,1 +1,1 @@
-"""One run from preflight to recovery."""
+"""The life cycle of a run: preflight checks, baseline, evidence collection and recovery."""

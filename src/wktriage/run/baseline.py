@@ -53,7 +53,7 @@ FIGURES = ("node_cpu_cores", "node_cpu_max_cores", "node_healthz_p99_ms", "send_
 """Signals of the baseline that the report's plots show as a band."""
 
 CANDIDATES = 20
-"""Most runs that are tried as a reference: after an upgrade, each must be judged again."""
+"""The maximum number of runs to try as a reference. After an upgrade, each is classified again."""
 
 Found = tuple[Path, Verdict]
 """A bundle and its verdict."""
@@ -131,9 +131,9 @@ def gate(request: Request, boot_id: str | None, ran: Sequence[str]) -> Gate:
 def needed(request: Request, purpose: str) -> bool:
     """Return whether a run needs a healthy baseline first.
 
-    The rule protects against high rates. A comparison with fewer users, messages and receivers than
-    the baseline is a way to diagnose it, and must work on a machine that the baseline would fill.
-    Runs of growing size have a low rate, and each only starts when a smaller one carried its load.
+    The baseline protects against running high rates on a broken stack. A comparison with a lighter
+    load is exempt, so that it can diagnose a failing baseline. Runs of ``scale`` may also have more
+    users, because their rate is low and their size increases gradually.
     """
     if request.scenario == BASELINE_SCENARIO and not request.fault:
         return False
@@ -190,8 +190,9 @@ def find_references(
 ) -> list[Path]:
     """Return the newest and the oldest healthy run with the same inputs and window, but other code.
 
-    There may be only one, or none. Beside the newest alone, steps of 10 % would never add up.
-    ``inputs`` are as in fingerprint.json. Runs of the lab and of searches don't count.
+    The list has zero to two entries. The oldest run reveals small regressions that add up over
+    time. ``inputs`` has the format of fingerprint.json. Runs of the fault lab and of searches are
+    ignored.
     """
 
     def fits(manifest: Mapping[str, Any], prints: Mapping[str, Any]) -> bool:
@@ -235,9 +236,9 @@ class EarlierRun:
 
 
 def earlier_runs(runs_dir: Path, fits: Fits, *, newest_first: bool = True) -> Iterator[EarlierRun]:
-    """Yield the runs that fit, by their age. Each is judged when it is reached."""
+    """Yield the matching runs in order of age. Each run is classified only when it is reached."""
     manifests = {path: read_object(path / MANIFEST) or {} for path in runs_dir.glob("[!.]*")}
-    # Not by id, which the user may choose. Times in UTC sort as text.
+    # Sort by creation time, because the user can choose any id. UTC timestamps sort as text.
     for bundle in sorted(
         manifests, key=lambda b: str(manifests[b].get("created")), reverse=newest_first
     ):

@@ -1,4 +1,4 @@
-"""The stack that runs are repeated and varied on, and the extra vars of such runs."""
+"""Builds and validates the extra vars that repeat or vary a run on the current stack."""
 
 from __future__ import annotations
 
@@ -189,7 +189,7 @@ def request_of(inputs: Mapping[str, Any]) -> dict[str, Any]:
     if name == scenarios.adjustable(name):
         request |= {key: (inputs.get("workload") or {}).get(key) for key in KEYS}
     load = inputs.get("load") or {}
-    # Only the text: a path in a bundle must not choose a file of this machine.
+    # Accept only inline content. A path in an untrusted bundle must not select a local file.
     if str(load.get("file")).startswith("{"):
         request |= {"wkbench_scenario": load["file"]}
     if steps := load.get("steps"):

@@ -90,10 +90,11 @@ class RunPaths:
 
 
 def claim(runs_dir: Path, *, named: bool) -> None:
-    """Note that a directory of runs is the user's. Raises UsageError if it may be a stranger's.
+    """Mark a runs directory as trusted. Raises UsageError if it may belong to someone else.
 
-    Its hidden folders have builds and other programs that runs start, and by default it may lie in
-    the current directory. So those must have been made here, or the user has ``named`` it.
+    Runs execute programs from its hidden subdirectories, and the default runs directory may be
+    inside the current directory. Existing subdirectories are therefore only trusted if this user
+    created them or passed the directory explicitly (``named``).
     """
     if runs_dir.parent == PROJECT or receipts.exists(runs_dir, b""):
         return

@@ -6,8 +6,8 @@ it finishes a run whose evidence is already on this machine. Evidence on other m
 with the teardown playbook. If the guard is gone, too (reboot), or hosts can't be reached, the next
 command finishes the run.
 
-If a host's evidence can't be fetched, the bundle says so and the run waits: every later command on
-that host asks again, and then makes and judges the bundle anew.
+If a host's evidence cannot be fetched, the bundle records that and the run is marked as waiting.
+Later commands that use the host try again, then rebuild and reclassify the bundle.
 """
 
 from __future__ import annotations
@@ -132,7 +132,7 @@ def close(paths: RunPaths) -> None:
 
 
 def _others(paths: RunPaths) -> dict[str, Path]:
-    """Write what a bundle takes along of its reference, and of its clean twin if it needs one.
+    """Write the summaries of the run's references and clean twin, and return their paths by name.
 
     A replay uses the twin of its recording.
     """
@@ -177,7 +177,7 @@ def finalise_all(
     Each gets a bundle with the evidence so far, marked as interrupted, and its stack is removed.
     Runs on other machines are skipped unless one of their hosts is in ``asked``, which means that
     its evidence was fetched. Only one process does this at a time, so that no stack is removed
-    during a new run. Bundles of waiting runs get what has arrived since, and are judged again.
+    during a new run. Bundles of waiting runs get what has arrived since, and are analyzed again.
     Raises TriageError when a run can't be finished; the next call tries again.
     """
     marks = runs_dir / ".pending"

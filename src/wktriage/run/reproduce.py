@@ -99,9 +99,10 @@ def request_of(old: Bundle, bench: Bench) -> dict[str, Any]:
 
 
 def like(name: str, given: Mapping[str, Any]) -> tuple[dict[str, Any], list[str]]:
-    """Return the extra vars of a run like an earlier one, but for those ``given``, and notes.
+    """Return extra vars that copy an earlier run's load and settings, and notes for the user.
 
-    The code is not that of the earlier run: this is how a change is tried. Raises UsageError.
+    Values in ``given`` take precedence. The earlier run's revision is not copied, so that a code
+    change can be tested under the same load. Raises UsageError.
     """
     if "scenario" in given:
         raise UsageError("--like and --scenario both choose the load. Use only one of them.")

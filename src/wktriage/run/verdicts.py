@@ -1,7 +1,7 @@
-"""Spares judging the same run again.
+"""Caches verdicts, so that an unchanged run is not classified again.
 
-Anybody can write a verdict.json. So it only counts if this user's cache has a receipt, which says
-that this code got exactly this verdict from exactly these files.
+A verdict.json can be forged. It is only reused if the user's cache contains a receipt, which
+records that this code produced this verdict from these files.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ _CAP = 16 << 20
 
 
 def cached_verdict(bundle: Path) -> Verdict:
-    """Return a bundle's verdict, from verdict.json if nothing changed since it was judged.
+    """Return a bundle's verdict, from verdict.json if nothing changed since it was analyzed.
 
     Raises UsageError if the directory is not a bundle.
     """
@@ -67,7 +67,7 @@ def _inputs(bundle: Path) -> bytes:
 
 
 def judged_bundle(directory: Path) -> Bundle:
-    """Open a bundle. If this process has just judged it, all that was read for that is kept.
+    """Open a bundle, reusing any parsed evidence that this process still has in memory.
 
     Raises UsageError if the directory is not a bundle.
     """

@@ -85,8 +85,11 @@ SETTINGS = {
 PROFILE_SECONDS = 3
 
 CLOCK_STEP = 1.0
-"""From this jump of the clock on (seconds), sampling starts anew: a node's start time follows the
-clock, and would look like a restart. NTP's gradual corrections are no jumps."""
+"""A clock jump of more than this many seconds restarts the sampling.
+
+A node's reported start time moves with the clock, so a jump would look like a restart of the node.
+Gradual NTP corrections do not count.
+"""
 
 ERRORS, DELIVERIES = "sendack_errors", "deliveries"
 TIMED = {"mean": "send_server_latency_mean", "p99": "send_server_latency_p99"}
@@ -111,8 +114,10 @@ KNOWN_MINUTES = 10
 """Minutes to observe before limits are learned from them."""
 
 LIMIT_FACTOR, MIN_LIMIT_SHARE = 5.0, 0.5
-"""A learned limit is LIMIT_FACTOR the value of quieter minutes (first quartile), but at least
-MIN_LIMIT_SHARE times the scenario's limit, as users don't notice less."""
+"""A learned limit is LIMIT_FACTOR times the first quartile of the per-minute values.
+
+It is at least MIN_LIMIT_SHARE times the scenario's limit, because users do not notice less.
+"""
 
 
 class Step(NamedTuple):
@@ -151,7 +156,7 @@ class RecentDeliveries:
             kept = [cut for cut in self._cuts[:-1] if message_counts.time_of(cut) >= since]
             self._cuts, self._round = [*kept, *self._cuts[-1:], self._round], {}
             found = self._find()
-            # Among the scrapes of days, one will be slow: only what shows twice in a row counts.
+            # A single slow scrape can cause a mismatch, so report only two in a row.
             self.trouble, self._last_found = self._last_found and found, found
 
     def _find(self) -> str | None:
@@ -306,7 +311,7 @@ class Watch:
         self._scrapes: dict[str, tuple[float, Scrape]] = {}
         self._deliveries = RecentDeliveries(len(self._run.nodes), self._request.duration)
         self._recent: dict[str, deque[Step]] = {}
-        # The signals with limits, over the time that a bundle judges, so that both agree.
+        # These signals cover the same period as a bundle, so that alerts and verdicts agree.
         self._seen: dict[str, float] = {}
         self._history: dict[str, dict[growth.Quantity, deque[tuple[float, float]]]] = {}
 
@@ -389,7 +394,7 @@ class Watch:
         """Start to write a bundle, unless there are too many; return what is done."""
         now = time.monotonic()
         written = sum(now - then < HOUR for then in self._written)
-        # Slow messages must leave room for failures.
+        # Latency alerts may use only half of the hourly limit. The rest is reserved for failures.
         if written >= (self._an_hour if serious(subject) else max(1, self._an_hour // 2)):
             return (
                 f"No bundle is written because the hourly limit is reached ({written} in the "
@@ -568,7 +573,7 @@ def serious(subject: str) -> int:
 
 
 class Problems:
-    """Tells new problems from those that go on, or follow from another."""
+    """Distinguishes new problems from ongoing ones and from the consequences of other problems."""
 
     def __init__(self) -> None:
         # When each was first and last seen.

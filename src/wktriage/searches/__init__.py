@@ -1,4 +1,6 @@
-"""One module for each question. Its ``SEARCH`` is a subclass of ``trials.search.Search``.
+"""Commands that answer a question with a series of runs, such as ``regress`` and ``capacity``.
+
+Each module exports ``SEARCH``, a subclass of ``trials.search.Search``.
 
 The module's name is that of its command, and what its playbook passes to ``wk_search``.
 """

@@ -112,7 +112,7 @@ class Bisect(Search[Options]):
         return answer
 
     def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
-        """Return the runs that passed; failed ones are expected in a bisection, and are no flaw."""
+        """Return only the runs that passed, because a bisection expects some runs to fail."""
         return (run for run in case.document.counted.runs if run.passed)
 
 
@@ -149,7 +149,10 @@ def _clearest(case: Case, whole: Comparison) -> Effect | None:
 
 
 def _like_bad(case: Case, compared: Comparison, whole: Comparison) -> bool | None:
-    """Return whether a commit fails like the bad one, or has most of its change; None: unclear."""
+    """Return whether a commit behaves like the bad commit, or None if that is unclear.
+
+    It does if it fails or passes in the same way, or shows over half of the change in cost.
+    """
     if compared.result.outcome in ("not_measured", "flaky"):
         return None
     if _fails(case, compared, Side.CONTROL) != _fails(case, whole, Side.CONTROL):

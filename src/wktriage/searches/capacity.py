@@ -1,4 +1,4 @@
-"""Answers how many messages a second a cluster carries, and the bottleneck."""
+"""Finds the highest message rate that a cluster sustains, and its bottleneck."""
 
 from __future__ import annotations
 
@@ -142,7 +142,7 @@ def _answer(case: Case, result: rates.Measurements) -> Answer:
 def _bottleneck(
     bundle: Bundle, verdict: Verdict, lower: RatePoint | None, upper: RatePoint
 ) -> list[str]:
-    """Say where the time of the failing side went, and who used the CPU."""
+    """Return sentences about the latency breakdown and the CPU usage at the failing rate."""
     texts = []
     if lower and lower.stages and upper.stages:
         grown = {name: s - lower.stages.get(name, 0.0) for name, s in upper.stages.items()}

@@ -30,7 +30,7 @@ class ExperimentSearch(Search[Options]):
     EXIT_CODES = {"supported": 0, "refuted": 3, "stopped": 5, "disturbed": 5}
 
     _number = 0
-    """Which of its case's experiments this command is about, from 1."""
+    """The number of the current experiment within its case, starting at 1."""
 
     def begin(self, *, dry: bool) -> Case | None:
         """Register the experiment, and return its case. Raises UsageError or BuildError."""

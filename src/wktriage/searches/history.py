@@ -36,7 +36,7 @@ from wktriage.trials.search import Search
 
 CLAIM = re.compile(r"^perf\b|optimi[sz]|faster", re.IGNORECASE)
 CLAIMS_SHOWN = 3
-"""Most claims to show for a change."""
+"""The maximum number of commit subjects that claim a speedup to show for one change."""
 
 
 class Options(commits.Options, frozen=True):
@@ -106,7 +106,7 @@ class HistorySearch(Search[Options]):
         return answer
 
     def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
-        """Return the runs that passed; a failing revision is a result, and voids no answer."""
+        """Return only the runs that passed. A failing revision does not invalidate the history."""
         return (run for run in case.document.counted.runs if run.passed)
 
 

@@ -143,7 +143,7 @@ class Investigate(Search[Options]):
                 raise UsageError(
                     f"Case {case.id} has no growth measurements yet. Finish wktriage scale first."
                 )
-            # A colleague's case was begun on another machine in any event.
+            # An imported case comes from another machine, so its inputs are expected to differ.
             if earlier.program in ("scale", "investigate") and not case.document.foreign:
                 case.require_same(earlier.inputs, self._inputs(earlier))
             return case
@@ -225,7 +225,7 @@ class Investigate(Search[Options]):
         return self._in_time(case, control, self._experiment(case, control))
 
     def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
-        """Return the runs that must be flawless for this answer: those of the deciding test."""
+        """Return the runs of the deciding test. They must be valid for the answer to count."""
         document = case.document
         if answer.outcome == "healthy":
             return document.series(REPEAT).runs or document.series(FIRST).runs

@@ -132,7 +132,7 @@ class Regress(Search[Options]):
         return answer
 
     def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
-        """Return the head's runs, which must be flawless. The base's may fail."""
+        """Return the runs of head, which must be valid. The runs of base may fail."""
         return case.document.counted.counted_runs(Side.TREATMENT)
 
     def _measures_noise(self, base: str, head: str) -> bool:

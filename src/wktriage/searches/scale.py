@@ -1,4 +1,4 @@
-"""Finds what grows with the size of a cluster, at one message rate."""
+"""Finds costs that grow too fast with the size of the workload, at a fixed message rate."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ from wktriage.verdict.wording import growth as growth_words
 DEFAULT = "users"
 GROWS, AS_EXPECTED = "grows", "as_expected"
 EXTRAPOLATION_FACTOR = 25
-"""By default, findings are extrapolated to so many times the largest size: 100 000 users."""
+"""The default extrapolation target as a multiple of the largest size, such as 100 000 users."""
 HOW_TO_COUNT = (
     f"To count executed statements, the nodes must be built with `go build {codes.COUNTER_FLAGS}` "
     "and stop cleanly. --stack-build-command gets these flags in $GOFLAGS."
@@ -162,8 +162,8 @@ class Scale(Search[Options]):
     def _together(self, along: str, planned: tuple[int, ...]) -> bool:
         """Return whether the two smallest sizes run side by side. Raises UsageError.
 
-        Only the default sizes are known to leave the host room. Runs of unequal length would wait
-        for each other.
+        Only the default sizes are known not to saturate the host. Runs of different lengths would
+        have to wait for each other.
         """
         dimension, schedule = DIMENSIONS[along], self.options.schedule
         if schedule == "together" and dimension.is_time:

@@ -34,9 +34,9 @@ from wktriage.verdict.wording import growth as growth_words
 FIX_TEST = "regression-fix.json"
 VERIFIED = "verified"
 OWN_SERIES = ("commits/", "fixed/", "scenario/")
-"""How the ids of the series that verify a fix begin."""
+"""The id prefixes of the series that verify a fix."""
 UNUSABLE = ("local_capacity", categories.ABSTAIN)
-"""A full host or missing evidence is no result of the fix, so the next command runs that again."""
+"""Verdict categories that say nothing about the fix. The next command repeats such runs."""
 
 
 class Options(commits.Options, frozen=True):
@@ -150,7 +150,7 @@ class VerifyFix(Search[Options]):
         return replace(improved, why=why, next=(then,), command=record)
 
     def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
-        """Return the runs of this fix, which must be flawless, unlike those of its base."""
+        """Return the runs of the fix, which must be valid. The runs of its base may fail."""
         fix = self._refs(case)[2]
         compared = {each.series for each in case.document.comparisons}
         return (
@@ -161,7 +161,7 @@ class VerifyFix(Search[Options]):
         )
 
     def keep(self, case: Case, answer: Answer | None) -> None:
-        """Save the answer as the case's verification, beside the answer of its investigation."""
+        """Save the answer as the case's verification, and keep the investigation's answer."""
         case.save(verification=answer)
 
     def _refs(self, case: Case) -> tuple[TestRun, str, str]:
@@ -248,7 +248,8 @@ class VerifyFix(Search[Options]):
         compared = commits.step(case, refs, commits.Question(run, expect), self.options, self.bench)
         if isinstance(compared, Plan):
             return compared
-        # A leak or a rare error costs nothing in a short window: the target has to show it.
+        # Fixing a leak or a rare error need not lower the cost in a short window. The later run of
+        # the case's own scenario verifies such a fix.
         cause = site.location["kind"] if site and site.location["is_cause"] else None
         free = expect is None and cause in (*LEAKS, "error", "panic")
         if compared.result.outcome not in (("better", "same") if free else ("better",)):

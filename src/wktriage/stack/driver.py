@@ -160,7 +160,7 @@ class Driver(ABC):
     """Whether ``node_env`` reaches a server. A replay only compares it with its recording."""
 
     remembers: tuple[str, ...] = ()
-    """The variables that are remembered from run to run. With any, the inventory is, too."""
+    """The variables to save for later runs. If there are any, the inventory is also saved."""
 
     runs_releases = False
     """Whether it can run the programs of a release."""
@@ -230,8 +230,8 @@ class Driver(ABC):
     def opens_window_at_once(self, request: Request) -> bool:
         """Return whether the window opens when the warm-up ends, or 10 s later with the counters.
 
-        Only a load that the run starts has such a moment. Counts of code cover the nodes' whole
-        life, so for them these 10 s are a part of the measurement.
+        An attached cluster has no warm-up. Coverage counters cover the whole life of a node, so a
+        run with counters includes these 10 s in its measurement.
         """
         return not self.attached and (request.load is not None or not request.counters)
 

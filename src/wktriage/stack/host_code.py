@@ -1,4 +1,4 @@
-"""What the controller does with the code of Ansible's modules, with errors of its own kind.
+"""Converts the errors of the shared Ansible module code into wktriage's error types.
 
 Package ``wkhost`` is ``plugins/module_utils``: a link in a checkout, a copy in the wheel.
 """

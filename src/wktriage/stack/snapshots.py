@@ -29,7 +29,7 @@ _BLOCK = 1024 * 1024
 
 
 def directory(data_root: Path) -> Path:
-    """Return the directory for snapshots: beside the data root, which `clean` empties."""
+    """Return the snapshot directory. It is outside the data root, which mode `clean` empties."""
     return data_root.with_name(f"{data_root.name}-snapshots")
 
 

@@ -1,4 +1,4 @@
-"""Traces a change between two sides to functions, and leaves the comment about it in the case."""
+"""Attributes a measured change to functions, and writes the pull request comment into the case."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from wktriage.trials.decisions.costs import Pairs
 from wktriage.verdict.changes import TITLES, short
 
 FUNCTIONS = 3
-"""Most functions that are named for a signal."""
+"""The maximum number of functions to list for one signal."""
 
 
 def publish(
@@ -98,7 +98,8 @@ def _compared(pairs: Pairs, runs_dir: Path) -> Compared:
 def _functions(row: SignalChange, compared: Compared) -> tuple[str, ...]:
     """Return the functions that changed in the direction of a signal, by no more than it did.
 
-    No profile counts calls or commits. But code that makes them allocates or computes, too.
+    Signals such as calls or commits have no profile of their own. For these, the functions whose
+    CPU time or allocations changed are returned instead.
     """
     whole = abs((row.effect.shift or 0.0) * fmean(known(row.effect.control) or [0.0]))
     whole *= -1 if row.change == "better" else 1
@@ -113,7 +114,7 @@ def _functions(row: SignalChange, compared: Compared) -> tuple[str, ...]:
 
 
 def _named(found: Iterable[tuple[Total, FunctionChange]], *, titled: bool) -> tuple[str, ...]:
-    """Return the first few functions with their change, ``titled`` with what it is a change of."""
+    """Describe the first few changed functions. With ``titled``, also name the changed cost."""
     texts: dict[str, str] = {}
     for total, change in found:
         title, unit = TITLES[total.name]

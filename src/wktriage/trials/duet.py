@@ -1,6 +1,6 @@
 """Runs both sides of a comparison at the same time (duet benchmarking, Bulej et al. 2020).
 
-Whatever the machine does then affects both alike. That only works at a load that leaves it room.
+Background load then affects both sides equally. This only works if the host is not CPU-saturated.
 """
 
 from __future__ import annotations
@@ -73,10 +73,11 @@ def possible(schedule: Schedule, bench: Bench, mode: str, fault: str | None = No
 
 
 def has_room(control: SignalSet, component: str, variable: Variable) -> bool:
-    """Return whether two runs like the control would leave each other alone.
+    """Return whether two runs like the control can run in parallel without interfering.
 
-    A treatment that helps sends all that is offered, and one on the workload may send any amount.
-    Both loads start together, so one can't wait for settled leaders without the other.
+    The estimate assumes the full offered rate, which a successful treatment would reach. The load
+    of a changed workload cannot be predicted. ``start_at_once`` is excluded because both loads
+    start together.
     """
     if variable.knob == START_AT_ONCE:
         return False
@@ -87,11 +88,11 @@ def has_room(control: SignalSet, component: str, variable: Variable) -> bool:
 
 
 def fitted(share: float, used: float, busy: float) -> float:
-    """Return the share of a workload to go on with after a probe.
+    """Return the fraction of the workload to use after a calibration pair that ran at ``share``.
 
-    ``used`` is the share of the CPU that both stacks took, ``busy`` that of all programs. Stacks
-    that others starve use little, too, so the load only grows into CPU that was free. It only
-    shrinks if the stacks themselves fill the host, with what kernel and hypervisor do for them.
+    ``used`` is the CPU share of both stacks, and ``busy`` is that of all programs. The load is only
+    raised if the host has idle CPU, because stacks that are starved by other programs also use
+    little. It is only lowered if the stacks themselves saturate the host.
     """
     if busy > FULL_CPU_SHARE and used > BUSY_CPU_SHARE * busy:
         return share * TARGET_CPU_SHARE / used

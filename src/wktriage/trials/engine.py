@@ -65,10 +65,10 @@ DISTURBED = "disturbed"
 class Plan:
     """The next trial of a search: the extra vars of one run, or of two that run side by side.
 
-    ``left`` is how many trials its series still needs, at least and at most. ``purpose`` tells the
-    baseline gate who chose the load. ``introduction`` is printed when the series begins. Runs that
-    are not ``reported`` are judged for the case, and get their page when ``wktriage open`` asks.
-    ``news`` is what the trials so far have shown.
+    ``left`` is the minimum and maximum number of remaining trials. ``purpose`` helps to decide
+    whether a baseline is needed. ``introduction`` is printed when the series begins, and ``news``
+    contains interim results. If ``reported`` is false, the HTML report is not written until
+    ``wktriage open`` needs it.
     """
 
     series: str
@@ -136,7 +136,7 @@ def record(case: Case, trial: Trial, bundles: Sequence[Bundle], bench: Bench) ->
     runs = []
     for bundle in bundles:
         verdict = cached_verdict(bundle.root)
-        # So that later steps don't judge it again, and `wktriage runs` has its category.
+        # Save the verdict, so that later steps and `wktriage runs` can reuse it.
         verdict_files.write(bundle.root, verdict)
         runs.append(_finished(bundle, verdict, rules.expect))
     # A cluster that never came up is a result. It has no window, and only some of its inputs.
@@ -168,7 +168,8 @@ def adopt(case: Case, series: str, title: str, bundle: Bundle, verdict: Verdict)
 def adopt_recording(case: Case, plan: Plan, bench: Bench) -> bool:
     """Add the run of a plan to the case if the stack has it recorded; return whether it has.
 
-    Played again, it would take minutes, and its work would no longer fit its length.
+    Replaying the recording would take minutes, and the recorded work would not match the duration
+    of the replay.
     """
     request = bench.check(next(iter(plan.runs.values())), built=False)
     if recording := drivers.named(bench.driver).recording(request):
@@ -193,12 +194,13 @@ def too_disturbed(case: Case, trial: Trial) -> Answer | None:
 def _finished(bundle: Bundle, verdict: Verdict, expect: str | None = None) -> Run:
     shown = {name: signal["value"] for name, signal in verdict["signals"].items()}
     category, flaw = verdict["category"], flaws.worst_flaw(verdict)
-    # Neither of these tells about the servers.
+    # Missing evidence and a slow load generator say nothing about the servers.
     measured = category not in (ABSTAIN, "client_bottleneck")
-    # A build that drops deliveries is cheap. Latency on a full host is only compared.
+    # A failure must count, because a build that drops deliveries would look cheap. High latency on
+    # a CPU-saturated host is compared instead of counting as a failure.
     failed = shown.get("run_failed") or category not in (HEALTHY, "local_capacity")
     failure = verdict["headline"] if measured and failed else None
-    # A full host explains errors, but no lost delivery.
+    # A CPU-saturated host explains errors, but not lost deliveries.
     lost = flaw and flaw.kind == "lost_deliveries" and category == "local_capacity"
     if measured and (lost or not failed) and flaw and flaw.kind != "missing_evidence":
         failure = f"It {flaw.text}."
@@ -210,7 +212,8 @@ def _finished(bundle: Bundle, verdict: Verdict, expect: str | None = None) -> Ru
         result = parse(expect, "expect").evaluate(signals.compute(bundle))
         seen = ", ".join(f"{leaf.signal} was {show(leaf.value)}" for leaf in result.leaves)
         measured, failure = result.tri is not Tri.UNKNOWN, seen if result.tri is Tri.NO else None
-    # A cluster that crashed has no receive errors, either: that meets no expectation.
+    # An invalid run cannot meet an expectation. For example, a crashed cluster also has zero
+    # receive errors.
     measured &= flaw is None or failure is not None
     counters = (name for name in LIMITS if name.startswith("cost_"))
     idle = {

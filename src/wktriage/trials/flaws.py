@@ -1,7 +1,7 @@
-"""Decides for all searches whether a run can support a passing answer.
+"""Decides whether a run is valid, which means that it can support a passing answer.
 
-A run with a crash, errors, lost deliveries or missing evidence can't. A run that is only slow can:
-whether latency or rate matter is the search's question.
+A *flaw* is a reason why a run is invalid: a crash, errors, lost deliveries or missing evidence. A
+run that is only slow is valid, because each search evaluates latency and rate itself.
 """
 
 from __future__ import annotations
@@ -81,7 +81,7 @@ def _anomaly(verdict: Verdict) -> Flaw | None:
 
 
 def _flaw_after_fault(verdict: Verdict) -> Flaw | None:
-    """Return the flaw of a run with a requested fault. Errors and a slow recovery are none."""
+    """Return why a run with a requested fault is invalid. Errors and slow recovery are allowed."""
     if verdict["component"] == "node_process":
         return Flaw("crash", "had a node that crashed apart from the requested fault")
     lacking = verdict["category"] == ABSTAIN

@@ -1,4 +1,4 @@
-"""A search: its options, and a function from the trials so far to the next one or the answer."""
+"""The base class and the common options of all searches."""
 
 from __future__ import annotations
 
@@ -84,7 +84,10 @@ OptionsT = TypeVar("OptionsT", bound=Options)
 class Search(ABC, Generic[OptionsT]):
     """The base of commands that answer a question with a series of runs, such as ``regress``.
 
-    The docstring of a subclass is the help of its command.
+    The docstring of a subclass is the help text of its command.
+
+    A new object is created for every step, so state must be stored in the case. The exceptions are
+    ``last``, the trial that has just finished, and ``elapsed``, the command's run time in seconds.
 
     A new object is made for every step, so all that it knows of earlier steps is in the case, but
     for ``last``, the trial that has just finished, and the ``elapsed`` seconds of this command.
@@ -93,12 +96,12 @@ class Search(ABC, Generic[OptionsT]):
     OPTIONS: type[OptionsT]
     PLAYBOOK: ClassVar[str]
     EXIT_CODES: ClassVar[Mapping[str, int]]
-    """By outcome. Any other is inconclusive (4)."""
+    """The exit code of each outcome. Other outcomes are inconclusive and exit with 4."""
 
     def __init__(
         self, options: OptionsT, bench: Bench, last: Trial | None = None, elapsed: float = 0.0
     ) -> None:
-        """Give the bench the user's variables for the stack."""
+        """Store the options, and apply their stack variables to ``bench``."""
         self.options = options
         self.bench = bench.with_options(options)
         self.last = last
@@ -116,9 +119,10 @@ class Search(ABC, Generic[OptionsT]):
         """Return the next trial, or the answer."""
 
     def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
-        """Return the runs that an answer with exit code 0 rests on. None of them may have a flaw.
+        """Return the runs that must be valid for an answer with exit code 0.
 
-        By default, those are all that count. Leave out only runs whose failure the answer is about.
+        The default is every run that was not excluded. A subclass should only omit runs whose
+        failure is part of the answer.
         """
         return case.document.counted.runs
 
@@ -131,7 +135,7 @@ class Search(ABC, Generic[OptionsT]):
         return self.EXIT_CODES.get(answer.outcome)
 
     def lines(self, case: Case, answer: Answer) -> list[Row]:
-        """Return the result as rows of a screen."""
+        """Return the result as rows of terminal output."""
         return case_text.answer_lines(case, answer)
 
     def figures(self, case: Case) -> dict[str, Any]:

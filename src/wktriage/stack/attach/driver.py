@@ -52,7 +52,7 @@ DATA_TARGET = "/var/lib/wukongim"
 API_PORT, STATUS_PORT = 5001, 19091
 
 PROBE_SECONDS = 2.0
-"""How long a node may take to show its version. One that is slower is looked at all the same."""
+"""The timeout in seconds for detecting a node's version. A slower node is still observed."""
 
 _PEER = re.compile(rb'^addr *= *"wk-node(\d{1,9}):', re.MULTILINE)
 

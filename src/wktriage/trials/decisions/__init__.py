@@ -1,1 +1,1 @@
-"""What the values of trials mean: statistics, and the error rates that they keep."""
+"""Statistical tests that evaluate trials with bounded error rates."""

@@ -1,8 +1,8 @@
 """Decides from pairs of runs whether head is worse than base, better, or the same.
 
-Equal builds are called worse or better in at most 5 %, and a change as large as its limit is called
-the same or better in at most 10 %, with every look and every signal counted.
-``python -m tools.noise.error_rates`` simulates that.
+Identical builds are reported as worse or better in at most 5 % of comparisons. A regression as
+large as its signal's limit is reported as the same or better in at most 10 %. These rates cover all
+signals and all interim evaluations. ``python -m tools.noise.error_rates`` simulates them.
 """
 
 from __future__ import annotations
@@ -45,15 +45,20 @@ REQUIRED = ("cost_cpu", LATENCY)
 CHANGE_ALPHA = (0.05 - waits.ALPHA) / len(LIMITS)
 """Any signal and the test of waits can report a change, so they share the 5 % (Bonferroni)."""
 SAME_ALPHA = 0.2
-"""Two-sided, so 10 % at the end that matters. "Same" needs all signals at once, which takes no
-correction (Berger 1982)."""
+"""The two-sided significance level for "same", which gives a 10 % risk of missing a regression.
+
+All signals must pass, so no correction for multiple tests is needed (Berger 1982).
+"""
 WEAK_LIMIT = 0.1
 
 MIN_FAILED_PAIRS = 3
-"""Pairs in which one side must fail alone. Equal builds that fail half of the time do that in
-2 of 64 comparisons, and at any other rate less often."""
+"""The number of pairs in which only one side must fail before that side is blamed.
+
+In the worst case, identical builds fail half of the time. They then produce this pattern in 2 of 64
+comparisons.
+"""
 FISHER_ALPHA = 0.002
-"""The level of each later look at a side that fails most of the time: 2 % for ten of them."""
+"""The significance level of each later test of failure rates. Ten tests add up to 2 %."""
 _HOW_TO_MEASURE = {
     TAIL: "The p99 is not used if over 1 % of the sends create a channel. Use a longer --warmup.",
     DELIVERY: (

@@ -1,7 +1,7 @@
-"""What a machine has learned about its own noise: how much the pairs of a comparison vary.
+"""Stores the variance of past comparisons on this machine, so that later ones need fewer runs.
 
-Each comparison leaves the variance of its pairs around their own mean, so it doesn't matter whether
-its builds were equal. One file for each, so that two commands can write at the same time.
+Each comparison saves the variance of its pairs around their own mean, so its builds need not be
+identical. It writes a separate file, so that concurrent commands do not conflict.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ Noise = Mapping[str, Variance]
 """The variance of log ratios within pairs, by signal."""
 
 REMEMBERED_DEGREES = 30
-"""Degrees of freedom to estimate from, newest first: the noise is then known to 13 %."""
+"""The degrees of freedom to pool from the newest comparisons, for a standard error of 13 %."""
 
 TRUSTED_DEGREES = 8
 """Degrees of freedom that this estimate counts for at most, since a machine's noise changes from
@@ -34,7 +34,7 @@ day to day. With more, a machine that got twice as noisy raises too many false a
 (``python -m tools.noise.error_rates``)."""
 
 SIMILAR_RATE_FACTOR = 2.0
-"""Comparisons at up to this many times the rate, or as many times less, have a similar noise."""
+"""Comparisons whose message rates differ by at most this factor are assumed to be equally noisy."""
 
 
 class NoiseSample(msgspec.Struct, frozen=True):

@@ -1,1 +1,1 @@
-"""Series of trials that several searches use: two commits, a hypothesis, a line of code."""
+"""Experimental designs that several searches share, such as the comparison of two commits."""

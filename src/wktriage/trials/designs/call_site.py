@@ -1,7 +1,7 @@
 """Tests a call site by running the same build at a light load.
 
-On a saturated cluster, innocent code shows up in profiles, because work queues up in front of it. A
-defect costs every message, so it is still there when nothing is saturated.
+On a saturated cluster, correct code can dominate a profile because work queues up in front of it. A
+real defect adds cost to every message, so it is still visible at a light load.
 """
 
 from __future__ import annotations
@@ -39,18 +39,23 @@ from wktriage.verdict import queries
 
 RUNS, WINDOW_SECONDS = 2, 30
 MIN_REMAINING_SHARE = 1 / 3
-"""The part of its share that a call site must keep. Idle work and the usual steps of a send weigh
-up to three times as much at a light load."""
+"""The fraction of its original share that a call site must still have at a light load.
+
+The share shrinks because idle work and the normal steps of a send weigh up to three times as much.
+"""
 LEAST_SHARE = 0.05
-"""A function that the user names must have this share: no comparison could verify less."""
+"""The minimum share of a function that the user names. Smaller gains are too small to verify."""
 SHOWN_BY: Mapping[Kind, tuple[Kind, ...]] = {
     "heap_leak": ("heap",),
     "goroutine_leak": WAITS,
     "error": (),
     "panic": (),
 }
-"""A healthy run has no call sites of these kinds. Call sites of the listed kinds (or of any)
-show that its evidence would have had them."""
+"""For kinds of call site that a healthy run lacks, the kinds that prove that they were measured.
+
+For example, any heap call site shows that a heap leak would have been visible. An empty tuple
+accepts any kind.
+"""
 
 
 def suspect(verdict: Verdict, function: str | None) -> CodeLocation | None:
@@ -157,7 +162,7 @@ def step(case: Case, test: CallSiteTest, bench: Bench) -> Plan | CallSiteTest:
 
 
 def supporting(case: Case) -> list[Run]:
-    """Return the runs of a call site's test that must be flawless for it to count.
+    """Return the runs that must be valid for the test of a call site to count.
 
     Those that only repeat the failure under investigation are left out.
     """
@@ -168,7 +173,8 @@ def supporting(case: Case) -> list[Run]:
 
 
 def _share(site: CodeLocation, run: Run, bench: Bench) -> float | None:
-    # Without free CPU, goroutines queue up whatever the load is. Only a sleep is none of that.
+    # On a CPU-saturated host, goroutines queue at any load. Sleeping and stuck goroutines are not
+    # caused by queueing.
     queues = site["kind"] in set(WAITS) - {"sleep", "stuck"}
     busy = run.values.get("host_cpu_busy", 1.0) >= BUSY_CPU_SHARE
     if run.category == categories.ABSTAIN or (queues and busy):
@@ -179,7 +185,8 @@ def _share(site: CodeLocation, run: Run, bench: Bench) -> float | None:
 def share_of(site: CodeLocation, bundle: Bundle) -> float | None:
     """Return the share of a call site's function in another run; None if that lacks such profiles.
 
-    Waits count alike: where nobody queues for a lock any more, its holder still takes its time.
+    All kinds of wait are treated as one. At a light load, the contention for a lock may disappear
+    while its holder is still slow.
     """
     found = detectors.find(bundle, signals.compute(bundle))
     # The call site may have been found in samples or on the critical path, so both are searched.

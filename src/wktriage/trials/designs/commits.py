@@ -40,8 +40,11 @@ WINDOW = {"duration": 20, "mode": "clean"}
 PROFILE_SECONDS = 5
 """The length of the CPU profile after a window, if the sides run in turn."""
 FEWEST_PAIRS, MOST_PAIRS = 2, 12
-"""Each side has been in both places after two pairs. Twelve decide half of the comparisons on a
-machine with twice our noise (``python -m tools.noise.error_rates``)."""
+"""The minimum and the default maximum number of pairs.
+
+After two pairs, each build has run on both stacks. Twelve pairs decide half of the comparisons on a
+machine with twice our measured noise (``python -m tools.noise.error_rates``).
+"""
 MOST_PROBES = 2
 IDLE_SECONDS = 4
 """How long the clusters of the first pair are measured without load."""
@@ -146,7 +149,8 @@ def _probed(case: Case, current: Comparison) -> Comparison:
     if share == current.share:
         return current
     if share < current.share and not failures:
-        # Costs compare as well on a full host. Latency there is queueing, which hides a wait.
+        # Costs remain comparable on a CPU-saturated host. Latencies do not, because queueing
+        # dominates them.
         runs = (
             replace(run, values={k: v for k, v in run.values.items() if k not in LATENCIES})
             for run in probe.runs

@@ -202,7 +202,7 @@ def _evaluation(experiment: Experiment, series: Series, bench: Bench) -> Evaluat
 
 
 def supporting(series: Series) -> list[Run]:
-    """Return the runs that must have no flaw. The control may fail: it shows the problem."""
+    """Return the runs that must be valid. Control runs may fail, but must not lack evidence."""
     blind = (run for run in series.counted_runs(Side.CONTROL) if run.lacks_evidence)
     return [*series.counted_runs(Side.TREATMENT), *blind]
 

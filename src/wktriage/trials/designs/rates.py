@@ -72,7 +72,7 @@ PASSING_SECONDS, FAILING_SECONDS = 12, 22
 """Windows long enough for one and for two updates of the load's counters, which come every 10 s."""
 PROFILE_SECONDS = 10
 MOST_RUNS = 5
-"""Runs after which a search ends with what it has."""
+"""The maximum number of runs in one search."""
 CLIENT = "client_bottleneck"
 
 
@@ -235,7 +235,7 @@ class RateSearch:
             recovered = True  # in time for its window
         bundles, failing, failed_at = {passing.bundle_id: passing}, None, math.inf
         flawed_rates = []
-        # After an overload, errors may be what is left of that.
+        # Errors only count if no step overloaded the cluster, because they could be aftereffects.
         if run.flaw and not run.lacks_evidence and all(point.passed for point in points):
             window = _window_point(cached_verdict(passing.root), passed=False)
             points.append(replace(window, clean=False))
@@ -250,7 +250,8 @@ class RateSearch:
             passed_as_step = any(
                 p.passed and p.step and p.rate == window.rate for p in steps or points
             )
-            # A slight miss may have no cause that shows. Missing evidence is another matter.
+            # A narrow miss without a visible cause still counts. A run that lacks evidence does
+            # not.
             undecided = verdict["category"] == ABSTAIN and verdict["symptom"]["kind"] != CAPACITY
             undecided |= each.lacks_evidence and bool(passed or passed_as_step)
             if passed is None or undecided or _lost_a_worker(bundle):
@@ -285,7 +286,7 @@ def _plan(title: str, values: dict[str, Any], rules: Rules) -> Plan:
 def supporting(runs: Sequence[Run]) -> Sequence[Run]:
     """Return the runs that a reported capacity rests on: those without errors or crashes.
 
-    If there are none, all are returned, so that their flaws keep the answer from passing.
+    If no run is valid, all runs are returned, so that the answer is rejected.
     """
     return [run for run in runs if run.flaw is None] or runs
 

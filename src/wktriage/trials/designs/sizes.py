@@ -1,4 +1,4 @@
-"""Runs one build at several sizes, and tests what grows at a size that the fit has not seen."""
+"""Fits the costs of one build at several sizes, and tests the fit's prediction at a larger size."""
 
 from __future__ import annotations
 
@@ -35,9 +35,9 @@ from wktriage.trials import flaws
 from wktriage.trials.engine import Plan
 
 MIN_SIZES = 3
-"""Sizes of a fit. Two always lie on a line."""
+"""The minimum number of sizes for a fit, because any two points lie on a line."""
 MIN_SIZE_RATIO = 2
-"""Each size is at least so many times the one before, or chance would decide the exponent."""
+"""The minimum ratio of consecutive sizes. With closer sizes, noise would dominate the exponent."""
 
 UNCLEAR = "unclear"
 
@@ -193,7 +193,7 @@ def not_carried(bundle: Bundle) -> str | None:
         flaw = flaws.worst_flaw(verdict)
         return f"run {bundle.bundle_id} {flaw.text}." if flaw else None
     why = f"{short} ({bundle.bundle_id})."
-    # Some windows are too short for a verdict, which is not why their load was not carried.
+    # The headline would only say that evidence is missing, which does not explain the shortfall.
     if verdict["category"] == ABSTAIN:
         busy = flaws.value(verdict, "host_cpu_busy")
         return why if busy is None else f"{why} The host was {show(busy, 'share')} busy."
@@ -326,7 +326,8 @@ def still_grows(before: Growth, cost: GrowthEntry, after: Fit, value: float) -> 
             )
         if cost.function in each.helpers:
             return f"It still grows, together with {each.name}. {each.text}"
-        # A tenth, so that the same loop under another name is found, but no small one by chance.
+        # A tenth of the weight detects the same loop under a new name, but ignores small findings
+        # that are due to noise.
         if (each.function, each.label) not in known and each.weight >= cost.weight / 10:
             return f"The growth has moved to other code. {each.text}"
     # Samples are noisy, so their fit can miss what it found before. Without the growth of the last
