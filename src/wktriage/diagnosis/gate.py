@@ -1,4 +1,4 @@
-"""Answers the first question about a red run of WuKongIM's gate: who is at fault?"""
+"""Decides whether the servers, the machine or the load generator made WuKongIM's gate fail."""
 
 from __future__ import annotations
 
@@ -12,12 +12,13 @@ from wktriage.diagnosis.document import Party
 _CAUSES_IN_MACHINE = frozenset(
     {"data_device", "stuck_device", "disk_full", "read_only_disk", "gate_standstill"}
 )
-"""Causes that show in a part of the servers, although the machine brings them about."""
+"""Causes that appear in a server component but originate in the machine."""
 
 CHANGED_FACTOR = 1.5
 """CPU time per message varies by up to half between equal runs (docs/explanation/accuracy.md)."""
 LEAST_CHANGE_S = 0.05
-"""A stage that changed by less can't decide a limit of 400 ms or more."""
+"""The minimum reported change of a stage, in seconds. Smaller changes matter little, because the
+gate's limits are 400 ms or more."""
 _COMPARED_TIMES = (
     "gate_time_outside_servers",
     "dispatch_wait_mean",
@@ -29,7 +30,7 @@ _COMPARED_TIMES = (
 
 
 class ChangedTime(NamedTuple):
-    """A signal with its seconds in the reference and in this run."""
+    """The value of a signal, in seconds, in the reference run and in this run."""
 
     signal: str
     before: float
@@ -39,8 +40,8 @@ class ChangedTime(NamedTuple):
 def at_fault(diagnosis: Diagnosis, signals: SignalSet, reference: SignalSet | None) -> Party:
     """Return who is to blame: the servers, the machine, the load generator, nobody, or unknown.
 
-    A bad disk or a standstill is the machine's fault. So is a full host, unless the servers need
-    clearly more CPU time for the same load than in the ``reference``.
+    A bad disk or a stalled process is attributed to the machine. So is a CPU-saturated host, unless
+    the servers need clearly more CPU time for the same load than in the ``reference``.
     """
     if diagnosis.category in (HEALTHY, ABSTAIN):
         return "nobody" if diagnosis.category == HEALTHY else "unknown"
@@ -61,7 +62,7 @@ def _needs_more_cpu(signals: SignalSet, reference: SignalSet) -> bool:
 
 
 def changed_times(signals: SignalSet, reference: SignalSet) -> list[ChangedTime]:
-    """Return the stages of a send whose mean differs clearly, by the largest factor first."""
+    """Return the send stages whose mean latency clearly changed, largest factor first."""
     factors = {}
     for name in _COMPARED_TIMES:
         before, now = reference.number(name), signals.number(name)

@@ -1,4 +1,4 @@
-"""What was understood of loose logs, dumps and profiles, which may come from any Go program."""
+"""Analyzes standalone logs, goroutine dumps and profiles, which may come from any Go program."""
 
 from __future__ import annotations
 
@@ -45,17 +45,20 @@ _PROGRAMS = {
         r"|WuKongIM/(?:pkg/raft|internal/(?:server|api|user|channel|eventbus|pusher|manager))\b"
     ),
 }
-"""What only the logs and packages of WuKongIM's main branch have, and those of its releases."""
+"""Patterns in logs and package names that identify WuKongIM's main branch or its v2 releases."""
 
 _PATHS = {
     "delivery_path": re.compile(r"(?i)deliver|push|recv"),
     "send_path": re.compile(r"(?i)send|append"),
 }
-"""Words in the names of WuKongIM's functions that put them on a message's way."""
+"""Words in WuKongIM's function names that indicate the delivery path or the send path."""
 
 
 def decide(bundle: Bundle, observed: Observations, *, has_traces: bool) -> Decision:
-    """Decide about pasted files. With traces and no crash, the critical path says what to fix."""
+    """Return the decision for standalone files.
+
+    If there are execution traces and no crash, the findings to fix come from the critical path.
+    """
     diagnosis = _classified(rules.decide(observed))
     if has_traces and not any(finding.kind == "panic" for finding in observed.findings):
         on_path = filter(is_on_path, observed.findings)
@@ -72,7 +75,7 @@ def choose_hypothesis(decision: Decision) -> str:
 
 
 def _classified(diagnosis: Diagnosis) -> Diagnosis:
-    """Set a pasted crash's category from the function names in its stack, for lack of a symptom."""
+    """Derive the category from the function names in the stack, because there is no symptom."""
     if diagnosis.code is None:
         return diagnosis
     ours = [frame.function for frame in diagnosis.code.frames if frame.function.startswith(MODULE)]
@@ -82,7 +85,7 @@ def _classified(diagnosis: Diagnosis) -> Diagnosis:
 
 
 def understood(bundle: Bundle, findings: Sequence[Finding]) -> list[Finding]:
-    """Return the ranked findings in the order in which they answer whoever pasted the files.
+    """Rank the findings of standalone files, starting with the most relevant to the user.
 
     Raises UsageError if there is no profile or trace, and no line that was understood.
     """
@@ -91,7 +94,7 @@ def understood(bundle: Bundle, findings: Sequence[Finding]) -> list[Finding]:
     if nothing and not (bundle.budget.left_out or bundle.execution_traces or bundle.scrapes):
         raise UsageError(f"{counted(lines.total(), 'line')} read, none understood: give {KINDS}")
     findings = [_of_one_process(f) if f.kind == "panic" else f for f in findings]
-    # Whoever sends a heap profile asks what holds the memory, not what made garbage.
+    # A user who provides a heap profile usually wants to see live memory before allocations.
     return ranked(findings, lead=next((f for f in findings if f.kind == "heap"), None))
 
 
@@ -101,13 +104,13 @@ def is_on_path(finding: Finding) -> bool:
 
 
 def _of_one_process(crash: Finding) -> Finding:
-    """Adapt a crash to pasted files: it names no node, and is the cause if it is in own code."""
+    """Remove the nodes from a crash, and make it the cause if it is in the program's own code."""
     facts = msgspec.structs.replace(crash.facts[0], nodes=()), *crash.facts[1:]
     return replace(crash, facts=facts, proof=Proof.FIRM if crash.frame.own else Proof.NONE)
 
 
 def lines_read(bundle: Bundle) -> Counter[str]:
-    """Count the lines that were read one by one, by what they were read as; blank ones are not."""
+    """Count the parsed lines by their recognized format. Blank lines are not counted."""
 
     def count() -> Counter[str]:
         kinds = Counter(dict.fromkeys((LOG, STACK, TABLE, BENCHMARK, UNKNOWN), 0))
@@ -129,7 +132,7 @@ def lines_read(bundle: Bundle) -> Counter[str]:
 
 
 def only_searched(bundle: Bundle) -> bool:
-    """Return whether a text has more lines than are read one by one."""
+    """Return whether a file is so long that its end was only searched instead of parsed."""
     return any(any(islice(bundle.lines(file), traces.IN_FULL, None)) for file in bundle.texts)
 
 
@@ -139,7 +142,7 @@ def profile_count(bundle: Bundle) -> int:
 
 
 def program_of(bundle: Bundle, findings: Sequence[Finding]) -> str:
-    """Return whose files these are: WuKongIM's "main" branch, its "v2", or "other"."""
+    """Return the program that wrote the files: WuKongIM "main", WuKongIM "v2", or "other"."""
     functions = " ".join(frame.function for finding in findings for frame in finding.frames)
     texts = [functions, *(bundle.read_text(file, _START) or "" for file in bundle.texts[:20])]
     known = (name for name, signs in _PROGRAMS.items() if any(map(signs.search, texts)))

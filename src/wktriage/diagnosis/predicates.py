@@ -196,7 +196,7 @@ def _evaluate(p: Predicate, signals: SignalSet, node: str | None) -> PredicateRe
     parts = [_evaluate(child, signals, node) for child in p.children]
     leaves = tuple(leaf for part in parts for leaf in part.leaves)
     if p.form == "not":
-        # No nodes: the inner predicate holds for them, not its negation.
+        # Return no nodes, because they match the inner predicate and not its negation.
         return PredicateResult(~parts[0].tri, leaves, undecided=parts[0].undecided)
     if p.form == "seen":
         return PredicateResult(Tri.from_bool(parts[0].tri is Tri.YES), leaves, parts[0].nodes)

@@ -1,4 +1,4 @@
-"""Takes the steps of a diagnosis: signals, detectors, decision, advice.
+"""Runs the steps of a diagnosis: signals, detectors, decision and advice.
 
 Each step takes values and returns one: ``Bundle`` -> ``SignalSet`` and findings -> ``Observations``
 -> ``Decision`` -> ``Advice``.
@@ -48,14 +48,14 @@ class Reading:
 def read(bundle: Bundle, reference: Bundle | None = None) -> Reading:
     """Run all steps of the diagnosis. A ``reference`` replaces the one that the bundle has.
 
-    Raises UsageError if no pasted line is understood.
+    Raises UsageError if nothing in a set of standalone files is recognized.
     """
     signal_set = signals.compute(bundle)
     paths = summary.paths_beside_reference(bundle, reference)
     compared, since_oldest = comparison.with_references(bundle, reference)
     found = detectors.find(bundle, signal_set, compared, paths)
     if signal_set.value("fault_took_effect"):
-        # The costs, waits and errors of such a run are those of the fault.
+        # An injected fault distorts costs, waits and errors, so only panics are reported.
         found = [finding for finding in found if finding.kind == "panic"]
         paths = compared = since_oldest = None
     observed = _observe(bundle, signal_set, found)
@@ -96,7 +96,7 @@ def _observe(bundle: Bundle, signal_set: SignalSet, found: Sequence[Finding]) ->
 
 
 def decide(bundle: Bundle, observed: Observations, paths: TracedPair | None) -> Decision:
-    """Return the decision about a run or about pasted files, whichever the bundle holds."""
+    """Return the decision for the run or the standalone files in a bundle."""
     if isinstance(bundle, PastedFiles):
         return pasted.decide(bundle, observed, has_traces=paths is not None)
     return result.decide(bundle, observed)

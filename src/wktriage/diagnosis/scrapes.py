@@ -1,9 +1,11 @@
-"""Splits a send's time by stage, and finds the queues, in scrapes of /metrics alone.
+"""Computes stage latencies and queue lengths from scrapes of /metrics alone.
 
-Counters only grow, so two scrapes of one process give what happened between them: if the sum of the
-commits' time went from 10 s to 70 s and their count from 2000 to 2500, a commit took 120 ms. One
-scrape gives the same since the process started. Unlike the signals of a run, this needs no window,
-and reads excerpts, too. So it never concludes anything from a series that is absent.
+The difference between two scrapes of a process shows what happened between them. For example, if
+the total commit time rose from 10 s to 70 s and the count from 2000 to 2500, a commit took 120 ms
+on average. A single scrape gives the average since the process started.
+
+This module needs no measurement window and also accepts excerpts, so it never draws a conclusion
+from a missing series.
 """
 
 from __future__ import annotations
@@ -24,13 +26,16 @@ from wktriage.diagnosis.signals import metrics
 from wktriage.diagnosis.signals.catalogue import MetricSource, sources
 
 SLOW_COMMIT_S = 0.015
-"""From this mean on, commits are slow, as in the cause data_device. Healthy: up to 7 ms."""
+"""The mean latency, in seconds, at which commits are slow. The cause data_device uses the same
+threshold. Healthy commits take up to 7 ms."""
 LEAST_WAIT_S = 0.02
-"""Least mean wait of a queue that is named. That for commits has 10 ms on a healthy, busy host."""
+"""The minimum mean wait, in seconds, at which a queue is reported. On a healthy but busy host, the
+wait in the commit queue is 10 ms."""
 SERIES_CAP = 20_000
-"""Most series that are read of a file. A node has about 2000 of these kinds."""
+"""The maximum number of series read from a file. A node has about 2000 relevant series."""
 MOST_UNNAMED_NODES = 9
-"""Most processes that are told apart without a node_id. Each takes a pass over all scrapes."""
+"""The maximum number of processes distinguished without a node_id. Each needs a pass over all
+scrapes."""
 
 _STAGE_SIGNALS = {
     "send": "send_server_latency_mean",
@@ -47,12 +52,15 @@ _POOL_WAIT = "wukongim_runtime_pool_wait_duration_seconds"
 _QUEUE_LENGTH = re.compile(r"_(?:depth|backlog|queue_length|queue_size)$")
 _WANTED = (b"_sum", b"_count", b"_total", b"_depth", b"_backlog", b"_queue_", b"process_start")
 _COPIES = "wukongim_channel_"
-"""Each family with this prefix repeats one that begins with wukongim_channelv2_."""
+"""Each family with this prefix duplicates a family that begins with wukongim_channelv2_."""
 
 
 @dataclass(frozen=True, eq=False)
 class _Scrape:
-    """One node's series at one moment. ``name`` is its file, with the line if that has several."""
+    """One node's series at one time.
+
+    ``name`` is the file name, with a line number if the file contains several scrapes.
+    """
 
     file: str
     name: str
@@ -66,7 +74,7 @@ class _Scrape:
 
     @cached_property
     def counters(self) -> dict[str, float]:
-        # The names of some gauges end in _count, too.
+        # Match _seconds_count, because the names of some gauges also end in _count.
         endings = ("_seconds_count", "_seconds_sum", "_total")
         return {p.series: p.value for p in self.points.values() if p.name.endswith(endings)}
 
@@ -80,7 +88,7 @@ class _Scrape:
         return max(self._names) if any(name.startswith("go_") for name in self._names) else ""
 
     def covers(self, point: Point) -> bool:
-        """Return whether a series would be in here, had it counted anything by then."""
+        """Return whether this scrape would contain the series if the node had exported it."""
         return point.name in self._names or point.name < self._whole_until
 
     def cite(self, bundle: Bundle, point: Point) -> Citation:
@@ -110,7 +118,7 @@ class _Interval(NamedTuple):
 
 
 class Timer(NamedTuple):
-    """How often something happened, and its mean seconds on all nodes and on each."""
+    """The count and mean duration (seconds) of an operation, overall and by node."""
 
     name: str
     observations: float
@@ -131,12 +139,16 @@ class Queue(NamedTuple):
 
 @dataclass(frozen=True)
 class ScrapedTimes:
-    """What scrapes show. Lists have the longest first.
+    """The latencies and queues in a set of scrapes, each sorted with the longest first.
 
-    ``stages`` are those of a send that we know, ``waits`` are in the queues of worker pools, and
-    ``timers`` are all histograms of seconds. ``since_start`` are the nodes without an earlier
-    scrape of the same process, and ``partial`` those whose two scrapes share only some series.
-    ``unused`` names those of all the ``scrapes`` that are in none of these figures.
+    Attributes:
+        since_start: The nodes without an earlier scrape of the same process.
+        stages: The latencies of the known stages of a message.
+        timers: The duration histograms, except for waits in worker pools.
+        waits: The waits in the queues of worker pools.
+        scrapes: The number of scrapes that were read.
+        partial: The nodes whose two scrapes have only some series in common.
+        unused: The names of the scrapes that contributed to no result.
     """
 
     nodes: Sequence[str]
@@ -152,7 +164,7 @@ class ScrapedTimes:
 
 
 def of_pasted(bundle: Bundle) -> ScrapedTimes:
-    """Return stage times and queues from loose scrapes, of any nodes and in any order."""
+    """Return stage latencies and queues from standalone scrapes of any nodes, in any order."""
     return bundle.once("scraped times", lambda: _measure(bundle, bundle.scrapes))
 
 
@@ -218,7 +230,7 @@ def _read(bundle: Bundle, file: str) -> Iterator[_Scrape]:
     if not (points and fits):
         yield _Scrape(file, name, "", {}, {})
         return
-    parts = [part for moment in _moments(points) for part in _by_node(moment).items()]
+    parts = [part for moment in _split_scrapes(points) for part in _by_node(moment).items()]
     for node, own in parts:
         yield _Scrape(
             file,
@@ -231,8 +243,8 @@ def _read(bundle: Bundle, file: str) -> Iterator[_Scrape]:
         yield _Scrape(file, f"{name}:{number}", "", {}, {})
 
 
-def _moments(points: Mapping[int, Point]) -> Iterator[dict[int, Point]]:
-    """Split a file's points, by line, wherever a series comes again: a scrape has each once."""
+def _split_scrapes(points: Mapping[int, Point]) -> Iterator[dict[int, Point]]:
+    """Split a file's points into scrapes. A new scrape begins where a series repeats."""
     moment, seen = dict[int, Point](), set[str]()
     for number, point in points.items():
         if point.series in seen:
@@ -244,7 +256,7 @@ def _moments(points: Mapping[int, Point]) -> Iterator[dict[int, Point]]:
 
 
 def _by_node(points: Mapping[int, Point]) -> dict[str, dict[int, Point]]:
-    """Split points by node_id. One without it goes with those above it, or with the first node."""
+    """Split points by node_id. Unlabelled points belong to the preceding or the first node."""
     ids = {number: point.labels.get("node_id", "") for number, point in points.items()}
     named = {number: f"wk-node{id_[:18]}" for number, id_ in ids.items() if id_.isdecimal()}
     node, parts = next(iter(named.values()), ""), defaultdict[str, dict[int, Point]](dict)
@@ -257,7 +269,8 @@ def _by_node(points: Mapping[int, Point]) -> dict[str, dict[int, Point]]:
 def _intervals(scrapes: Iterable[_Scrape]) -> Iterator[_Interval]:
     """Yield the interval of each node's latest process.
 
-    Scrapes without a node_id that can't be of one process count as nodes, named after their files.
+    Scrapes without a node_id are treated as separate nodes if they cannot come from the same
+    process. Such nodes are named after their files.
     """
     by_node = defaultdict(list)
     for scrape in (each for each in scrapes if each.points):
@@ -270,7 +283,7 @@ def _intervals(scrapes: Iterable[_Scrape]) -> Iterator[_Interval]:
 
 
 def _processes(scrapes: Iterable[_Scrape]) -> Iterator[tuple[_Scrape | None, _Scrape]]:
-    """Yield the first scrape (if it has two) and the last of each process, the latest first."""
+    """Yield (first, last) scrapes per process, newest first. With one scrape, first is None."""
     left = sorted(scrapes, key=lambda each: (each.started, sum(each.counters.values())))
     while left:
         first = last = left.pop()
@@ -296,7 +309,7 @@ def _precedes(first: _Scrape, last: _Scrape) -> bool:
 
 
 def _name(point: Point) -> str:
-    """Return a series as one would search for it: its pool, or its family with the stage."""
+    """Return a searchable name for a series: its pool, or its family and stage."""
     if "pool" in point.labels and "component" in point.labels and "task" not in point.labels:
         return f"{point.labels['component']}/{point.labels['pool']}"
     family = point.name.removesuffix("_sum")
@@ -307,8 +320,8 @@ def _name(point: Point) -> str:
 def _timers(bundle: Bundle, sums: Mapping[str, list[tuple[_Interval, Point]]]) -> list[Timer]:
     """Return the mean duration for each group of histograms, the longest first.
 
-    That is the growth of their sums over that of their counts. Groups that counted nothing are left
-    out.
+    The mean is the increase of the sums divided by the increase of the counts. Groups without
+    observations are omitted.
     """
     timers = []
     for name, group in sums.items():

@@ -21,7 +21,7 @@ def clean(value: object, cap: int = TEXT_CAP) -> str:
 
 
 def worded(value: object, cap: int = TEXT_CAP) -> str:
-    """Like :func:`clean`, for our own sentences, whose quotations were cleaned one by one."""
+    """Like :func:`clean`, but for our own sentences, in which quoted evidence is already clean."""
     return _one_line(value, cap, redact_sentence)
 
 
@@ -32,8 +32,8 @@ def _one_line(value: object, cap: int, redact: Callable[[str], str]) -> str:
 
 
 LIKELY, POSSIBLE = 0.85, 0.5
-"""Least confidence of a verdict that is called likely, and of one called possible. The results of
-the fault lab don't justify a finer scale (docs/explanation/accuracy.md)."""
+"""The minimum confidence for the words "likely" and "possible". The results of the fault lab do not
+justify a finer scale (docs/explanation/accuracy.md)."""
 
 
 def confidence_word(confidence: float) -> str:
@@ -74,7 +74,7 @@ def rough_percent(share: float) -> str:
 
 
 def counted(number: float, one: str, many: str = "") -> str:
-    """Return a number with its noun: ``1 send``, ``290 sends``. ``many`` is ``one`` with an s."""
+    """Return a number with its noun, such as ``290 sends``. ``many`` is an irregular plural."""
     return f"{show(number)} {one if number == 1 else many or one + 's'}"
 
 

@@ -27,12 +27,12 @@ def decode(raw: object, where: str) -> Verdict:
 
 
 def from_variable(value: object, where: str) -> Verdict:
-    """Like ``decode``, for a variable of Ansible, whose containers are lazy and values tagged."""
+    """Like ``decode``, but for an Ansible variable, which has lazy containers and tagged values."""
     return decode(json.loads(json.dumps(value, default=str)), where)
 
 
 def read(file: Path) -> Verdict:
-    """Return the verdict in a file. Raises UsageError if it is missing or has none."""
+    """Return the verdict in a file. Raises UsageError if the file is missing or invalid."""
     return decode(read_object(file), str(file))
 
 
@@ -72,7 +72,7 @@ def write(directory: Path, verdict: Verdict, *, dry: bool = False) -> bool:
 def target(bundle: Path, out: Path | None, runs_dir: Path) -> Path:
     """Return the directory for generated files: ``out``, or the bundle if it is the user's own run.
 
-    Nothing is written into other bundles: for these, it raises UsageError without ``out``.
+    Raises UsageError if ``out`` is None and the bundle is not a directory inside ``runs_dir``.
     """
     if out is not None:
         return out
@@ -87,7 +87,7 @@ def target(bundle: Path, out: Path | None, runs_dir: Path) -> Path:
 def is_ours(bundle: Path, runs_dir: Path) -> bool:
     """Return whether a bundle is really inside the directory of runs.
 
-    Its content is not trusted for this.
+    Only the resolved path is checked, because a bundle's content is untrusted.
     """
     try:
         return runs_dir.resolve(strict=True) in bundle.resolve(strict=True).parents

@@ -1,6 +1,6 @@
-"""Fix eligibility: the first of five conditions for changing server code.
+"""Checks the first of the five conditions that must be met before server code is changed.
 
-The others can't be checked in a bundle: ``case/eligibility.py`` does that later.
+The other conditions need more than one bundle, so ``case/eligibility.py`` checks them.
 """
 
 from __future__ import annotations
@@ -10,5 +10,8 @@ from wktriage.diagnosis.text import POSSIBLE
 
 
 def names_failing_part(category: str, component: str, confidence: float, *, in_code: bool) -> bool:
-    """Return whether a verdict names a part of the server, or with ``in_code`` a line of it."""
+    """Return whether a verdict identifies a server component with enough confidence.
+
+    ``in_code`` means that the verdict names a line of code, which also counts as a component.
+    """
     return (in_code or (category in SERVERS and component != "none")) and confidence >= POSSIBLE

@@ -1,6 +1,6 @@
-"""The hard stops that a verdict states: what must not be done after this run.
+"""Finds the hard stops of a verdict: rules about what the user must not do after this run.
 
-Those that refuse a run or an experiment are in ``run/baseline.py`` and
+The hard stops that refuse to start a run or an experiment are in ``run/baseline.py`` and
 ``trials/designs/validation.py``.
 """
 
@@ -18,7 +18,7 @@ CITATIONS_PER_SIGNAL = 2
 
 
 class Stop(NamedTuple):
-    """A hard stop. ``needs_clean_run``: it asks for a comparison with a run that was not made."""
+    """A hard stop. ``needs_clean_run`` is true if a clean run is needed for comparison."""
 
     name: StopName
     citations: list[Citation]
@@ -30,8 +30,8 @@ def applicable(
 ) -> list[Stop]:
     """Return the hard stops that apply to a run.
 
-    ``client_limited``: the simulator was at a limit, even if the verdict names another cause.
-    ``isolate``: the isolated scenarios are the next thing to run.
+    Set ``client_limited`` if the simulator was at a limit, even if the verdict names another cause.
+    Set ``isolate`` if the isolated scenarios must run next.
     """
     if signals.value("fault_took_effect"):
         return []  # Errors are expected, and such a run is neither a baseline nor a load test.

@@ -1,4 +1,4 @@
-"""What was run, as far as a bundle says: the next experiment starts from that."""
+"""Reads the inputs of a run from its bundle, as the starting point for the next experiment."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ ATTACHED = "attached"
 """The mode of a run with the attach driver, on a cluster with its own load."""
 
 SCENARIO_CAP = 20_000
-"""Largest scenario in a bundle, in characters; the project's own have up to 900."""
+"""The maximum length of a scenario in a bundle, in characters. Shipped ones have up to 900."""
 
 SHORTEST_WINDOW_S = 20
 """Shortest window to propose, in seconds: two updates of the simulator's counters."""
@@ -35,7 +35,7 @@ _REFUSED_SETTING = re.compile(r"unknown config env:? \"?(WK_[A-Z0-9_]{1,80})")
 
 @dataclass(frozen=True)
 class RunInputs:
-    """What was run. ``duration`` is the length of the window in seconds.
+    """The inputs of a run. ``duration`` is the length of the measurement window in seconds.
 
     ``connect_rate`` is in users per second, None for the simulator's default.
     """
@@ -56,15 +56,15 @@ class RunInputs:
     start_at_once: bool = False
     verifying_client: bool = False
     has_fingerprint: bool = False
-    """Whether ``bundle`` says how it was run, so that a command can refer to it."""
+    """Whether the bundle records its inputs, so that a command can repeat it with ``--like``."""
     builds: tuple[CodeVersion, CodeVersion] = (CodeVersion(), CodeVersion())
-    """The code of its reference, and its own."""
+    """The code versions of the reference run and of this run."""
     carried: scenarios.Scenario | None = None
     """The scenario in the bundle; None uses the installation's scenario with that name."""
 
     @property
     def repeatable(self) -> bool:
-        """Whether ``investigate`` can run its build again."""
+        """Whether ``investigate`` can repeat this run."""
         return bool(self.bundle) and self.mode != ATTACHED and not self.replayed
 
     @property
@@ -76,7 +76,7 @@ class RunInputs:
 
     @property
     def isolates(self) -> tuple[str, ...]:
-        """The scenarios that each have one part of its traffic, if it names any."""
+        """The names of the scenarios that each run one part of this scenario's traffic."""
         return tuple(self.definition.isolates) if self.definition else ()
 
     @property
@@ -85,13 +85,13 @@ class RunInputs:
         return self.count("person_channels") > 0 < self.count("group_channels")
 
     def count(self, key: str) -> int:
-        """Return a whole number of the workload; 0 if it has none."""
+        """Return an integer workload value, or 0 if it is missing or not an integer."""
         value = self.workload.get(key, 0)
         return value if type(value) is int else 0
 
 
 def read_inputs(bundle: Bundle, signal_set: SignalSet, *, attached: bool = False) -> RunInputs:
-    """Return what was run. ``attached``: it is known that this tool did not start it."""
+    """Return a run's inputs. Set ``attached`` if wktriage did not start the cluster."""
     scenario = scenario_of(bundle)
     accumulated = signal_set.value("mode_accumulated")
     seconds = signal_set.value("window_seconds")
@@ -124,7 +124,7 @@ def read_inputs(bundle: Bundle, signal_set: SignalSet, *, attached: bool = False
 
 
 def scenario_of(bundle: Bundle) -> scenarios.Scenario:
-    """Return the scenario in the bundle; if it has none, use this installation's and note that."""
+    """Return the bundle's scenario, or fall back to an installed one and record the fallback."""
     return bundle.once("scenario", lambda: _scenario(bundle))
 
 

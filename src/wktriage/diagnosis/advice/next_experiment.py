@@ -23,9 +23,9 @@ from wktriage.request.workload import INTEGERS
 
 UNEXPLAINED = "unexplained"
 SHIPPED = "shipped_setting"
-"""The hypothesis that a setting is the cause which differs from the shipped configuration."""
+"""The hypothesis that the cause is a setting that differs from the shipped configuration."""
 OWN = "own_workload"
-"""The hypothesis that a workload value is the cause which differs from the scenario's."""
+"""The hypothesis that the cause is a workload value that differs from the scenario."""
 
 SYMPTOMS = (
     "send_error_ratio <= 0.001",
@@ -36,8 +36,8 @@ SYMPTOMS = (
     "deliveries_lost_ratio == 0",
     "deliveries_repeated_ratio == 0",
 )
-"""General expectations, worst symptom first, for hypotheses without an expectation, or with one
-that the run meets already."""
+"""Fallback expectations, worst symptom first. They are used if a hypothesis has no expectation, or
+if the run already meets it."""
 
 RECUR = "the same run again"
 BASELINES = frozenset({"smoke-default", "accumulated-data"})
@@ -58,11 +58,16 @@ class Variation(NamedTuple):
 
 @dataclass(frozen=True)
 class ProposedStep:
-    """A hypothesis of ``knobs/hypotheses.yml``, by its name, with the experiment that tests it.
+    """A hypothesis with the experiment that tests it.
 
-    ``by`` says who does it. What a person does shows in the next run by the condition ``check``.
-    Otherwise, ``experiment`` is a command that runs all of it, turns the ``knob``, and tests the
-    condition ``expect``. ``isolated_run`` runs the parts of mixed traffic, which come first.
+    Attributes:
+        hypothesis: The name of an entry in ``knobs/hypotheses.yml``.
+        by: Who makes the change.
+        check: For a manual change, the condition that confirms it in the next run.
+        experiment: The command that runs the whole experiment.
+        knob: The setting that the experiment changes.
+        expect: The condition that the experiment tests.
+        isolated_run: The command that runs each kind of traffic alone, if that must come first.
     """
 
     hypothesis: str
@@ -103,16 +108,17 @@ def propose(
     parts = [_command(run, scenario=scenario) for scenario in run.isolates] or [
         _command(run, change={kind: 0}) for kind in ("group_channels", "person_channels")
     ]
-    # A run that fails ends the line, as the stop condition asks.
+    # Joining with && stops at the first failed run, as the stop condition requires.
     return ProposedStep(name, run, step.setting, step.change, isolated_run=" && ".join(parts))
 
 
 def step_of(
     name: str, run: RunInputs, suspect: Setting | None, seen: SignalSet | None, function: str
 ) -> ProposedStep:
-    """Return the experiment of exactly this hypothesis, which may be about a ``function``.
+    """Return the experiment for the hypothesis ``name``, without considering other hypotheses.
 
-    ``seen`` are the run's signals: the run itself must not meet the expectation.
+    ``function`` is the suspected function, or "". ``seen`` has the run's signals, which are used to
+    choose an expectation that the run does not meet yet.
     """
     entry = knobs.hypotheses()[name]
     plan = entry.experiment
@@ -143,7 +149,7 @@ def must_isolate(run: RunInputs) -> bool:
 
 
 def investigation(run: RunInputs, function: str | None = None) -> str:
-    """Return the command that tests a run's cause in the code, or else ``function``."""
+    """Return the command that tests ``function``, by default the run's cause in the code."""
     return commands.line("wktriage", "investigate", bundle=run.bundle, function=function)
 
 
@@ -161,7 +167,7 @@ def regression(run: RunInputs) -> str:
         "wktriage",
         "regress",
         base=base.commit[:12] if base.commit else "REVISION",
-        # Otherwise it takes the working tree.
+        # Without --head, the command uses the working tree.
         head=head.commit[:12] if head.commit and not head.edited else None,
         **load,
     )
@@ -303,7 +309,7 @@ def _command(
     workload: dict[str, Any] = {}
     adjustable = scenarios.adjustable(name)
     if change or (scenario is None and run.definition is None) or name == adjustable:
-        # Only such a scenario can have another workload, and it needs all values.
+        # Only an adjustable scenario accepts another workload, and it needs all values.
         name, workload = adjustable, workloads.valid({**run.workload, **(change or {})})
     kept = {k: v for k, v in run.node_env.items() if k != unset and node_settings.is_known(k, v)}
     usual = scenarios.load(name if name in scenarios.names() else scenarios.CUSTOM)

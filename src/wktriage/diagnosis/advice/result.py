@@ -18,14 +18,14 @@ from wktriage.diagnosis.findings.evidence import Compared
 from wktriage.diagnosis.findings.finding import WAITS
 
 MIN_STAGE_SHARE = 0.1
-"""From this share of the latency on, a stage is part of the symptom."""
+"""The minimum share of the latency at which a stage is part of the symptom."""
 
 _HYPOTHESIS_BY_STAGE = {
     "gateway": "gateway_workers",
     "followers": "replication_rpc",
     drilldown.DELIVERY: "delivery_workers",
 }
-"""For a slow stage without a proven cause: the hypothesis about the setting that governs it."""
+"""The hypothesis to test for a slow stage without a confirmed cause."""
 
 
 _KINDS_WITHOUT_SETTING = ("run", "event", "link")
@@ -43,7 +43,7 @@ class Advice:
     differing: Sequence[settings.Setting]
     """The settings that differ from the defaults, or from the scenario's workload."""
     suspect_settings: Sequence[settings.Setting]
-    """Those of the differing settings that may be the cause, the likeliest first."""
+    """The differing settings that may be the cause, most likely first."""
     isolate: bool
     """Whether each kind of traffic has to be run alone, since a mixed load is the problem."""
     next_step: next_experiment.ProposedStep
@@ -79,7 +79,7 @@ def advise(decision: Decision, run: inputs.RunInputs, hypothesis: str) -> Advice
 
 
 def choose_hypothesis(decision: Decision, run: inputs.RunInputs, compared: Compared | None) -> str:
-    """Return the name of the hypothesis to test; without a cause, one about the slow stage."""
+    """Return the hypothesis to test. Without a cause, it is chosen by the slow stage."""
     diagnosis = decision.diagnosis
     if diagnosis.code is not None:
         return "code_wait" if diagnosis.code.kind in WAITS else f"code_{diagnosis.code.kind}"
@@ -114,9 +114,9 @@ def _suspect_settings(
     ]
     reach = {diagnosis.component, *(breakdown.COMPONENTS[stage] for stage in stages)}
     if diagnosis.kind in ("anomaly", "recovery"):
-        reach = {diagnosis.component}  # The latency of the stages has nothing to do with these.
+        reach = {diagnosis.component}  # Stage latencies are irrelevant to these causes.
     elif observed.symptom.kind == symptom.MISCOUNTED:
-        reach = {"delivery", "presence"}  # Sends are fine, wherever their time goes.
+        reach = {"delivery", "presence"}  # Sends meet their criteria, so ignore their stages.
     if observed.symptom.missed[symptom.FAILED_RECEIVES] is Tri.YES:
         reach |= {"delivery", "presence", "connections"}
     return settings.suspects(differing, diagnosis.component, reach, by_load=diagnosis.by_load)

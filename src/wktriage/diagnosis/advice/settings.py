@@ -14,15 +14,16 @@ from wktriage.request import knobs, scenarios
 from wktriage.request.workload import KEYS
 
 VALUE_CHARACTERS = 60
-"""Characters that are shown of a value."""
+"""The maximum number of characters shown for a name or value."""
 
 
 @dataclass(frozen=True)
 class Setting:
     """A setting that differs from the shipped configuration, or from the scenario's workload.
 
-    ``shipped`` is the value there, None if unknown. ``kind`` is config (of the nodes) or workload.
-    ``components`` are those that it affects, empty if unknown.
+    ``shipped`` is the default value, or None if it is unknown. ``kind`` is "config" for a node
+    setting, or "workload". ``components`` lists the affected components, and is empty if they are
+    unknown.
     """
 
     name: str

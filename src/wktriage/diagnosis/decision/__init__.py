@@ -1,1 +1,1 @@
-"""Finds one path from the symptom to its cause, and how sure that is. See ``rules.py``."""
+"""Follows a symptom to its cause and estimates the confidence. Start with ``rules.py``."""

@@ -1,10 +1,11 @@
-"""The latency breakdown: how many seconds a message spends in each stage, in all and by node.
+"""Splits the mean send latency into stages, for the cluster and for each node.
 
-The total is the clients' time, if the load generator measures it. Else it is the time inside the
-servers, or if the simulator can't send as fast as it should,
-the whole cycle of a message (Little's law: messages in flight / rate). Time that no histogram
-covers has its own stages, so that all stages sum up to the total. A stage without evidence is
-unknown, never zero, and so are stages that are computed from it.
+The total is the latency at the clients if the load generator measures it. If the simulator cannot
+keep up with the offered rate, the total is estimated by Little's law (messages in flight / rate).
+Otherwise, it is the latency in the servers.
+
+Time that no histogram covers is assigned to remainder stages, so that the stages sum to the total.
+A stage without evidence is unknown, not zero, and so is any stage computed from it.
 
 The stages and their order are from WuKongIM's docs/development/PERF_TRIAGE.md.
 """
@@ -49,8 +50,8 @@ COMPONENTS: Mapping[str, ComponentName] = {
 """The component that each stage belongs to."""
 
 MIN_STAGE_RATIO = 0.2
-"""Shortest stage that can explain slow messages, as a share of the largest one.
-Without a smaller one, messages would be hardly faster."""
+"""The minimum duration of a stage that can explain slow messages, relative to the slowest stage.
+Removing a shorter stage would barely reduce the latency."""
 
 _MEASURED = {
     "gateway": "dispatch_wait_mean",
@@ -116,7 +117,7 @@ class Breakdown:
         return sorted((s for s in known if known[s] >= least), key=lambda s: -known[s])
 
     def holds_most(self, stage: str) -> bool:
-        """Return whether a message spends most of its time in the servers in this stage."""
+        """Return whether this stage takes more than half of the server-side latency."""
         seconds, client = (self.cluster.stages.get(s) or 0.0 for s in (stage, "client"))
         return seconds > ((self.cluster.whole or 0.0) - client) / 2
 
@@ -146,8 +147,8 @@ def latency_breakdown(
 
     ``baseline`` has the shares of its baseline as recorded in the bundle; invalid ones are ignored.
     """
-    beside = (baseline or {}).items()
-    shares = {s: float(v) for s, v in beside if isinstance(v, int | float) and 0 <= v <= 1}
+    recorded_shares = (baseline or {}).items()
+    shares = {s: float(v) for s, v in recorded_shares if isinstance(v, int | float) and 0 <= v <= 1}
     if shares:
         # Older baselines lack this stage; it is 0, as their channels existed already.
         shares.setdefault("create", 0.0)
@@ -160,7 +161,7 @@ def latency_breakdown(
 
 
 def sources_of(stage: str) -> tuple[str, ...]:
-    """Return the signals from which the time of a stage is measured, or computed as a rest."""
+    """Return the names of the signals from which the time of a stage is computed."""
     if stage in _MEASURED:
         return (_MEASURED[stage],)
     return "send_server_latency_mean", "send_cycle_time" if stage == "client" else "append_mean"
@@ -170,8 +171,8 @@ def _account(signal_set: SignalSet, node: str | None) -> Account:
     measured = {stage: signal_set.number(name, node) for stage, name in _MEASURED.items()}
     servers = signal_set.number("send_server_latency_mean", node)
     append = signal_set.number("append_mean", node)
-    # Little's law needs a simulator that always has the maximum in flight: only one that can't keep
-    # up does. Otherwise the share is only known where the clients measured their time.
+    # Little's law only applies if the simulator is always at its in-flight limit, which means that
+    # it cannot keep up. Otherwise, this share needs a latency measured by the clients.
     outside = signal_set.number("cycle_share_outside_servers")
     cycle = signal_set.number("send_cycle_time") if outside is not None else None
     client = None
@@ -182,17 +183,17 @@ def _account(signal_set: SignalSet, node: str | None) -> Account:
         "client": client,
         "gateway": measured["gateway"],
         "create": measured["create"],
-        "route": _rest(servers, [measured["gateway"], measured["create"], append]),
+        "route": _remainder(servers, [measured["gateway"], measured["create"], append]),
         "append_pool": measured["append_pool"],
         "own_store": measured["own_store"],
         "followers": measured["followers"],
-        "append_rest": _rest(append, inside),
+        "append_rest": _remainder(append, inside),
     }
     whole = servers if client is None else servers + client if servers is not None else None
     return Account(node, whole, stages)
 
 
-def _rest(whole: float | None, parts: Iterable[float | None]) -> float | None:
+def _remainder(whole: float | None, parts: Iterable[float | None]) -> float | None:
     """Return the total minus its parts, None if any of them is unknown."""
     known = list(parts)
     if whole is None or any(part is None for part in known):

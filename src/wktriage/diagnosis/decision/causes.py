@@ -33,8 +33,8 @@ from wktriage.request import knobs, scenarios
 DIRECTORY = PROJECT / "causes"
 
 KINDS = ("run", "anomaly", "recovery", "client", "event", "limit", "link", "start", "wait")
-"""Reasons why the run can't be judged come first, then what the verifying client proved. Limits of
-the simulator follow, as servers are not blamed when the simulator is the bottleneck. Recorded
+"""The order in which causes are checked. Invalid runs come first, then the verifying client's
+results. Simulator limits follow, so that servers are not blamed for a client bottleneck. Recorded
 events come before conclusions from measurements, and causes of slow stages come last."""
 
 
@@ -146,7 +146,7 @@ class State:
 
     @property
     def disrupts_clients(self) -> bool:
-        """Whether the cause can make sends fail, or lose or repeat live deliveries."""
+        """Whether the cause can make sends fail, or lose or duplicate live deliveries."""
         return self.cause.kind in ("event", "link") or self.component == "presence"
 
     @property
@@ -158,7 +158,7 @@ class State:
 
     @property
     def moments(self) -> list[tuple[str, str]]:
-        """For each comparison that holds, the latest and earliest time that it began (ISO, UTC)."""
+        """The latest and earliest possible start (ISO, UTC) of each comparison that holds."""
         holding = (leaf for leaf in self.evaluation.leaves if leaf.result is Tri.YES)
         mine = (leaf for leaf in holding if leaf.node is None or leaf.node in self.nodes)
         return [(leaf.since, leaf.since_not_before or leaf.since) for leaf in mine if leaf.since]

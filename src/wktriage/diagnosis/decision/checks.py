@@ -31,25 +31,26 @@ from wktriage.diagnosis.signals.verification import OVER_LIMIT
 SENDS = (metrics.SENDACKS, metrics.SEND, metrics.DISPATCH_WAIT)
 DELIVERIES = (metrics.DELIVERY, metrics.DELIVERY_QUEUE, metrics.DELIVERED, metrics.UNACKNOWLEDGED)
 CONNECTIONS = (metrics.ACTIVE, metrics.STARTED)
-"""The metric families that these checks need of every node."""
+"""The metric families that every node must export for these checks."""
 
 MIN_SAMPLED_SECONDS = leaks.SHORTEST_LEAK_S + 10
-"""Shortest window (s) that must have enough samples to show a leak. The first and the last
-one of the goroutines may each be 5 s away from its ends."""
+"""The shortest window, in seconds, for which leak detection is required. The extra 10 s allow the
+first and last goroutine samples to be 5 s from the ends of the window."""
 
 STATUS_END_SECONDS = 5.0
-"""The simulator's status must be known until so many seconds before the end of the window. That is
-half the time between two updates of its counters."""
+"""The last status sample may be at most this many seconds before the end of the window. This is
+half the interval at which the simulator updates its counters."""
 
 _NOT_SERVED = re.compile(r"HTTP 40[134]\b")
 _OfNode = Callable[[str], "Lack | None"]
-_AWAY = ("node_unreachable", "node_never_up", "node_host_silent", "node_restarted")
+_DOWN_SIGNALS = ("node_unreachable", "node_never_up", "node_host_silent", "node_restarted")
 
 
 class Lack(NamedTuple):
     """Why something is unknown; ``verdict/wording/gaps.yml`` has a template for each ``code``.
 
-    ``names`` are files, metric families or functions. ``have`` falls short of ``want``.
+    ``names`` lists the affected files, metric families or functions. ``have`` is the actual amount,
+    and ``want`` is the required amount.
     """
 
     code: str
@@ -61,10 +62,10 @@ class Lack(NamedTuple):
 
 @dataclass(frozen=True)
 class Gap:
-    """A check that was not made, on these ``nodes`` or (without any) for the whole run.
+    """A check that did not pass on these ``nodes``, or for the whole run if there are none.
 
-    ``due`` means that the run can't be healthy without it; only :func:`gaps` sets that.
-    ``may_hide`` means that it could have shown another cause.
+    ``due`` means that a healthy verdict requires the check. Only :func:`gaps` sets it. ``may_hide``
+    means that the check could have revealed another cause.
     """
 
     check: Check
@@ -75,7 +76,7 @@ class Gap:
 
 
 def gaps(bundle: Bundle, signal_set: SignalSet) -> list[Gap]:
-    """Return the checks that did not pass; first those that "healthy" requires."""
+    """Return the checks that did not pass, starting with those required for a healthy run."""
     results = _run_checks(_Evidence(bundle, Metrics.from_bundle(bundle), signal_set))
     found = [
         replace(gap, due=requirements.forbids_healthy(bundle, gap.check, gap.why.code))
@@ -98,12 +99,12 @@ def _run_checks(evidence: _Evidence) -> dict[Check, list[Gap]]:
 
     def of_nodes(check: Check, lacks: _OfNode, *, may_hide: bool = True) -> None:
         results.setdefault(check, [])
-        whys = {node: why for node in bundle.nodes if (why := lacks(node))}
-        # That a failed node left no evidence is the finding, not a doubt about it.
-        present = [node for node in whys if not evidence.was_away(node)]
-        if whys:
-            why, doubt = whys[(present or list(whys))[0]], may_hide and bool(present)
-            results[check].append(Gap(check, why, tuple(whys), may_hide=doubt))
+        reasons = {node: why for node in bundle.nodes if (why := lacks(node))}
+        # A failed node is expected to leave no evidence, so that does not reduce the confidence.
+        present = [node for node in reasons if not evidence.was_down(node)]
+        if reasons:
+            why, doubt = reasons[(present or list(reasons))[0]], may_hide and bool(present)
+            results[check].append(Gap(check, why, tuple(reasons), may_hide=doubt))
 
     if run := gate.read(bundle):
         results["gate_files"] = [Gap("gate_files", why, may_hide=True) for why in _unusable(run)]
@@ -112,7 +113,7 @@ def _run_checks(evidence: _Evidence) -> dict[Check, list[Gap]]:
         of_run("run", evidence.record(), may_hide=True)
         of_nodes("logs", evidence.node_log, may_hide=False)
         return results
-    of_run("run", evidence.failed_by_own_account())
+    of_run("run", evidence.load_generator_failure())
     of_run("run", evidence.record(), may_hide=True)
     of_run("sends", evidence.clients(), may_hide=True)
     if bundle.only_clients:
@@ -205,17 +206,17 @@ def missing_metrics(bundle: Bundle) -> dict[str, list[str]]:
 class _Evidence:
     """Checks each kind of a bundle's evidence for completeness.
 
-    Each method returns what is missing, or why it can't be expected; None if all is there.
+    A check returns a ``Lack`` that describes what is missing, or None if the evidence is complete.
     """
 
     bundle: Bundle
     scrapes: Metrics
     signal_set: SignalSet
 
-    def was_away(self, node: str) -> bool:
-        return any(self.signal_set.value(signal, node) for signal in _AWAY)
+    def was_down(self, node: str) -> bool:
+        return any(self.signal_set.value(signal, node) for signal in _DOWN_SIGNALS)
 
-    def failed_by_own_account(self) -> Lack | None:
+    def load_generator_failure(self) -> Lack | None:
         if (run := gate.read(self.bundle)) and run.failure:
             return Lack("gate_failed", detail=run.failure)
         failed = (self.bundle.read_json("load.json") or {}).get("failed") is True
@@ -232,7 +233,7 @@ class _Evidence:
         account, run = read_deliveries(self.bundle).account, gate.read(self.bundle)
         if account and account.miscounts:
             return None
-        # The gate's clients check the deliveries themselves, and their retries spoil our account.
+        # The gate's clients verify deliveries themselves, and their retries distort our counts.
         if account is None and not (run and run.retried):
             return Lack("no_account")
         measured = ("delivery_delay", "deliveries_unacknowledged_ratio")
@@ -283,7 +284,7 @@ class _Evidence:
         ends = (scrapes.ends(node, family) for family in needed)
         if why := next((why for why in ends if isinstance(why, str)), ""):
             return Lack("unreadable_scrape", detail=why)
-        # Scrapes from inside the window stand in for those at its ends, but cover only a part.
+        # Periodic scrapes can replace the first and last scrape, but miss part of the window.
         if scrapes.after(node) is None:
             return self._lost(scrapes.file(node))
         if scrapes.before(node) is None and not self.bundle.scraped_once:
@@ -295,7 +296,7 @@ class _Evidence:
 
     def other_metrics(self, node: str) -> Lack | None:
         if self.scrapes.after(node) is None:
-            return None  # The checks that were due say so.
+            return None  # The required checks already report the missing scrape.
         elsewhere = (*SENDS, *DELIVERIES, *CONNECTIONS, *families.load().descriptive)
         return self.unread(sorted(set(metrics.FAMILIES).difference(elsewhere)), node)
 
@@ -316,7 +317,8 @@ class _Evidence:
     def why_no_heap_trend(self) -> Lack | None:
         if why := self.why_no_profiles():
             return why
-        # WuKongIM's script has no such input, and our versions without heap profiles had a boolean.
+        # WuKongIM's script does not record this input. Older versions of wktriage recorded a
+        # boolean, and did not sample the heap.
         if not isinstance(self._profiled, str) or gate.read(self.bundle):
             return Lack("heap_not_sampled")
         if self._seconds < MIN_SAMPLED_SECONDS:
@@ -349,7 +351,7 @@ class _Evidence:
         if taken.cpu is None:
             return self._lost(f"pprof/{key}-cpu.pb.gz")
         if not taken.samples or (
-            taken.samples == [taken.dump] and self._cut(taken.samples[0].files[0])
+            taken.samples == [taken.dump] and self._is_truncated(taken.samples[0].files[0])
         ):
             return self._lost(f"pprof/{key}-goroutine.txt")
         return None
@@ -361,7 +363,7 @@ class _Evidence:
                 continue
             last = self._last_row(file)
             # Events have no sample time: there may be none for a long while.
-            if last is None or self._early(parse_time(last.get("sample_time"))):
+            if last is None or self._ends_early(parse_time(last.get("sample_time"))):
                 damaged.append(file)
         return _damaged(damaged)
 
@@ -373,7 +375,7 @@ class _Evidence:
             return Lack("damaged", ["logs/"])
         if len(files) < collected:
             return Lack("few_logs", have=len(files), want=collected)
-        cut = [file for file in files if file.endswith(".log") and self._cut(file)]
+        cut = [file for file in files if file.endswith(".log") and self._is_truncated(file)]
         return Lack("log_cut", cut) if cut else None
 
     def node_log(self, node: str) -> Lack | None:
@@ -392,7 +394,7 @@ class _Evidence:
 
     @property
     def _sampled(self) -> bool:
-        """Whether the collector followed goroutines and heap through the window, or tried to."""
+        """Whether the collector tried to sample goroutines and the heap during the window."""
         return "goroutine-series" in self.bundle.collected
 
     @property
@@ -400,7 +402,7 @@ class _Evidence:
         start, end = self.bundle.window or (0.0, 0.0)
         return end - start
 
-    def _early(self, last: float | None) -> bool:
+    def _ends_early(self, last: float | None) -> bool:
         """Return whether samples that end at this time miss the second half of the window.
 
         It is false if a time is unknown, or the window is shorter than ``MIN_SAMPLED_SECONDS``.
@@ -412,14 +414,14 @@ class _Evidence:
 
     def _scrape_series(self, node: str) -> Lack | None:
         last = max((time for time, _ in self.scrapes.series(node)), default=0.0)
-        if "metrics-series" in self.bundle.collected and self._early(last):
+        if "metrics-series" in self.bundle.collected and self._ends_early(last):
             return Lack("no_late_scrape")
         return None
 
     def _last_row(self, file: str) -> Mapping[str, Any] | None:
         return parse_object((self.bundle.tail(file) or b"").rstrip().rpartition(b"\n")[2])
 
-    def _cut(self, file: str) -> bool:
+    def _is_truncated(self, file: str) -> bool:
         return (self.bundle.tail(file) or b"\n")[-1:] != b"\n"
 
     def _lost(self, file: str) -> Lack | None:

@@ -1,8 +1,8 @@
 """Estimates the probability that a diagnosis is right.
 
-It starts from the kind of cause, is capped where the evidence allows another explanation, and
-shrinks with the share of the evidence that is damaged. For example, a bad link starts at 0.9, is
-capped at 0.8 on a host without spare CPU, and ends at 0.72 if a tenth of the files is missing.
+The estimate starts from a value for the kind of cause. It is capped if the evidence allows another
+explanation, and reduced by the share of damaged evidence. For example, a bad link starts at 0.9, is
+capped at 0.8 on a CPU-saturated host, and ends at 0.72 if a tenth of the files is missing.
 """
 
 from __future__ import annotations
@@ -25,11 +25,11 @@ CONFIDENCE |= {"code": 0.9, "link": 0.9, "start": 0.85, "wait": 0.85, "recovery"
 """How often a verdict is right if no evidence is missing, by the kind of its cause."""
 CONFIDENCE_UNEXPLAINED, CONFIDENCE_ON_FULL_HOST, MIN_CONFIDENCE = 0.4, 0.8, 0.05
 CONFIDENCE_OF_STEP = 0.9
-"""For the step at which deliveries are lost or repeated, which is counted and not inferred."""
+"""The confidence in the step that loses or duplicates deliveries, which counters show directly."""
 CONFIDENCE_IF_CONTESTED = 0.7
-"""If the evidence fits both a line of code and a slow disk, link or host."""
+"""The maximum confidence if the evidence fits both a line of code and a slow disk, link or host."""
 CONFIDENCE_IF_HIDDEN = 0.7
-"""If evidence is missing that could have shown another cause: possible, but not likely."""
+"""The maximum confidence if missing evidence could have revealed another cause."""
 
 
 def estimate(
@@ -41,7 +41,7 @@ def estimate(
         return MIN_CONFIDENCE
     if kind == "anomaly":
         return CONFIDENCE[kind]  # The history proves it, whatever else is missing.
-    # Without a known cause, most of the time must pass in the part that is named.
+    # Without a known cause, the verdict is only "possible" if its stage dominates the latency.
     where = diagnosis.stage if diagnosis.cause is None else ""
     unexplained = POSSIBLE if observed.breakdown.holds_most(where) else CONFIDENCE_UNEXPLAINED
     confidence = CONFIDENCE.get(kind or diagnosis.category, unexplained)
@@ -51,12 +51,12 @@ def estimate(
     full = busy is not None and busy >= FULL_CPU_SHARE
     inferred = kind in ("link", "start", "wait") or (cause and cause.cause.entry.inferred)
     by_host = diagnosis.category == "local_capacity"
-    # Missing routes are counted, however slow the host is.
+    # Missing routes are counted directly, so a slow host does not make them less certain.
     counted = diagnosis.component == "presence"
     doubtful = _may_hide_a_defect(observed, diagnosis, listed) if by_host else full
     if inferred and not counted and doubtful:
         confidence = min(confidence, CONFIDENCE_ON_FULL_HOST)
-    # Times since the nodes started are a mix of the window and what came before it.
+    # A single scrape covers the node's whole uptime, not only the window.
     if kind == "wait" and bundle.scraped_once:
         confidence = min(confidence, POSSIBLE)
     if diagnosis.contested:
@@ -79,9 +79,9 @@ def _may_hide_a_cause(observed: Observations, diagnosis: Diagnosis) -> bool:
     guessed = observed.symptom.kind == "unknown" and "sends" in doubts
     if guessed and cause is not None and ANY not in cause.cause.entry.category:
         return True
-    # Only another event comes before a recorded one, and no profile or other metric shows that.
+    # Only another event can outrank a recorded event, and profiles cannot reveal events.
     if kind == "event" and cause is not None and not cause.cause.entry.inferred:
-        # What happened to a node's process stays true if another node restarted unseen.
+        # A recorded process failure remains valid even if we missed another node's restart.
         restarts = set() if diagnosis.component == "node_process" else {"connections"}
         return bool(doubts & {"run", "samples", "logs", *restarts})
     return bool(doubts)
@@ -90,10 +90,11 @@ def _may_hide_a_cause(observed: Observations, diagnosis: Diagnosis) -> bool:
 def _may_hide_a_defect(
     observed: Observations, diagnosis: Diagnosis, listed: Sequence[Finding]
 ) -> bool:
-    """Return whether a run that is blamed on a busy host might fail with enough CPU, too.
+    """Return whether a run that is blamed on a busy host might also fail with enough CPU.
 
-    That is only unlikely if the load itself fills the host, no send fails, and the CPU was
-    profiled and no function stands out. Beside other programs, every wait is long anyway.
+    A hidden defect is only unlikely if the workload itself saturates the host, no send fails, and
+    the CPU profile shows no unusually expensive function. Background load makes all waits long, so
+    it can always hide a defect.
     """
     listed = [finding for finding in listed if not finding.changed]
     return (
@@ -105,21 +106,21 @@ def _may_hide_a_defect(
 
 
 def _damaged_share(bundle: Bundle, signals: SignalSet, diagnosis: Diagnosis) -> float:
-    """Return how much of the evidence is missing or damaged (0 to 1).
+    """Return the share of the evidence that is missing or damaged (0 to 1).
 
-    It adds up the shares of unreadable status rows and of lost evidence, and a penalty for the
-    bundle's problems. Nothing counts as lost if the load never ran, or on a blamed node's silent
-    host.
+    The result is the share of unreadable status rows, plus the share of lost evidence, plus a
+    penalty for each problem in the bundle. Evidence does not count as lost if the load never ran,
+    or if it belongs to the unreachable host of a node at fault.
     """
     invalid = signals.number("status_unreadable_rows") or 0.0
     samples = signals.number("status_samples") or 0.0
     unreadable = invalid / (invalid + samples) if invalid else 0.0
-    # If load or nodes never started, missing scrapes are no damage.
+    # Scrapes are expected to be missing if the load or the nodes never started.
     never_ran = diagnosis.kind == "run" or signals.value("sim_ever_running") is False
-    # That the host of a blamed node delivered nothing is the finding, not a doubt about it.
+    # Missing evidence from the unreachable host of a node at fault supports the diagnosis.
     silent = [node for node in diagnosis.nodes if signals.value("node_host_silent", node)]
     gone = 0.0 if never_ran else bundle.lost(silent)
-    # Notes and other files that somebody put beside the evidence take nothing away from it.
+    # Notes and other files that a user added do not damage the evidence.
     notes = sum(not layout.is_evidence(file) for file in bundle.added)
     problems = min(0.2 * (len(bundle.problems) + len(bundle.mismatches) - notes), 0.6)
     return min(1.0, unreadable + gone + problems)

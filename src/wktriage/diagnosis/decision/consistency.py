@@ -77,7 +77,7 @@ class Interval:
     def changes(self, node: str, name: str) -> list[float] | None:
         """Return the change of each series of a counter; None if that is unknown."""
         counter, first, last = _COUNTERS[name], self.first[node], self.last[node]
-        # Only the scrapes at the ends of the window are parsed in full.
+        # Only the first and last scrapes of the window are parsed in full.
         in_full = (
             self.scrapes.before(node) is first.scrape and self.scrapes.after(node) is last.scrape
         )
@@ -108,7 +108,7 @@ class Interval:
                 yield counter.family
 
     def frozen(self, node: str) -> Iterator[str]:
-        """Yield the node's metric families that stood still although they had to move."""
+        """Yield the node's metric families that should have increased but did not."""
         for witness, name in _WITNESSES_ON_NODE:
             if (self.growth(witness, node) or 0) >= MIN_WITNESSED and self.growth(name, node) == 0:
                 yield _COUNTERS[name].family

@@ -1,7 +1,7 @@
 """Follows a symptom to its cause: first to the slow stage, then to a resource or a line of code.
 
-This is drill-down analysis (Gregg, *Systems Performance*). For example: a send takes 900 ms, of
-which 800 ms pass in the queue of the append pool, whose workers are all busy.
+This is drill-down analysis (Gregg, *Systems Performance*). For example, a send takes 900 ms. It
+spends 800 ms in the queue of the append pool, because all of the pool's workers are busy.
 
 The rules in ``rules.py`` get :class:`Observations`, and return a :class:`Diagnosis`.
 """
@@ -52,16 +52,17 @@ MIN_COVERED_SHARE = 0.8
 """Share of the window that the simulator's counters must cover before a run is called healthy."""
 
 LATE_S = 10.0
-"""An event that starts so many seconds after the symptom did not cause it. Less can be normal: a
-stopped node refuses sends for up to 10 s before it ends (the container engine's timeout)."""
+"""An event that starts more than this many seconds after the symptom did not cause it. A shorter
+delay is normal, because a stopping node refuses sends for up to 10 s before it exits (the container
+engine's timeout)."""
 
 
 OUTSIDE_P99_RATIO = 2.5
-"""From this ratio of the clients' p99 to the servers', most of it passes outside the servers.
-Theirs is read from buckets whose limits are up to 2.5 times apart."""
+"""If the clients' p99 is at least this multiple of the servers' p99, most of the latency is outside
+the servers. The bounds of the servers' histogram buckets are up to 2.5 times apart."""
 
 USUAL_CREATION_S = 0.75
-"""WuKongIM's gate creates channels on purpose. In its green runs, that takes 0.55 s each."""
+"""The longest normal channel creation in WuKongIM's gate. Passing runs take 0.55 s on average."""
 
 DELIVERY = "delivery"
 """The stage after the sendack: from the commit to the receiver."""
@@ -84,12 +85,17 @@ class Hop:
 
 @dataclass(frozen=True)
 class Diagnosis:
-    """The answer of a rule: its ``path``, which ends at a ``cause``, at ``code``, or open.
+    """The result of a decision rule.
 
-    A node that crashed has both: the event, and the line that panicked. ``others`` are other causes
-    that hold, in their order. ``contested``: the evidence fits both code and a resource.
-    ``miscounted``: it is open, but the step that loses or repeats deliveries is known.
-    ``rule`` is the name of the rule that decided.
+    Attributes:
+        cause: The known cause, if one was found.
+        others: The other detected causes, in the order in which they were checked.
+        code: The line of code at fault, if one was found. A crash has both ``cause`` and ``code``.
+        path: The steps from the symptom towards the cause.
+        contested: Whether the evidence fits both a line of code and a resource.
+        miscounted: Whether the cause is unknown, but counters show which step loses or duplicates
+            deliveries.
+        rule: The name of the rule that decided.
     """
 
     category: str
@@ -117,10 +123,11 @@ class Diagnosis:
 
     @property
     def other_failures(self) -> tuple[State, ...]:
-        """Failures of further nodes, each node once: one dead node must not hide another.
+        """The failures of other nodes, so that one failed node does not hide another.
 
-        There are only any beside a cause of the kind "run" or "event" that does not hold on all
-        nodes, and none if they may just follow from a failed or interrupted start.
+        Each node appears once. Failures are only listed if the cause is of the kind "run" or
+        "event" and does not affect all nodes. They are omitted if a failed or interrupted start
+        explains them.
         """
         if self.cause is None or self.kind not in ("run", "event") or self.cause.everywhere:
             return ()
@@ -155,12 +162,14 @@ class Diagnosis:
 
 @dataclass(frozen=True)
 class Observations:
-    """All that was measured and found in a bundle, before anything is decided.
+    """The measurements and findings of a bundle, which are the input of the decision rules.
 
-    ``states`` says of each known cause whether it holds, in the order in which causes are tried.
-    ``findings`` are lines of code, the most important first. ``gaps`` are checks that could not be
-    made. ``changes`` are functions that cost more than in the reference run: they are worth fixing,
-    but never the cause, since one pair of runs proves nothing.
+    Attributes:
+        states: The result of each known cause's condition, in the order in which they are checked.
+        findings: The suspicious lines of code, most important first.
+        gaps: The checks that did not pass.
+        changes: The functions that cost more than in the reference run. They are never reported as
+            the cause, because a single comparison can be wrong.
     """
 
     symptom: Symptom
@@ -173,7 +182,7 @@ class Observations:
 
     @property
     def all_checked(self) -> bool:
-        """Whether every check could be made that this kind of run requires."""
+        """Whether all checks that this kind of run requires have passed."""
         return not any(gap.due for gap in self.gaps)
 
     @cached_property
@@ -188,7 +197,7 @@ class Observations:
 
     @property
     def slow(self) -> bool:
-        """Whether a latency criterion is missed, unless most of the p99 is outside the servers."""
+        """Whether a latency criterion is not met, and the delay is not outside the servers."""
         outside = (self.signals.number("client_p99_vs_servers") or 0.0) >= OUTSIDE_P99_RATIO
         return self.symptom.missed[SLOW] is Tri.YES and not outside
 
@@ -196,8 +205,8 @@ class Observations:
     def fast(self) -> bool:
         """Whether no slow stage can explain the symptom.
 
-        That needs a measured time in the servers, sends that are not :attr:`slow`, and a symptom
-        other than capacity.
+        This is true if the server-side latency is known, sends are not :attr:`slow`, and the
+        symptom is not a lack of capacity.
         """
         timed = self.signals.value("send_server_latency_mean") is not None
         return self.symptom.kind != CAPACITY and timed and not self.slow
@@ -218,16 +227,16 @@ class Observations:
 
     @property
     def is_whole(self) -> bool:
-        """Whether there is enough evidence to call a run healthy that meets its criteria.
+        """Whether the evidence is complete enough for a healthy verdict.
 
-        The simulator's counters must cover ``MIN_COVERED_SHARE`` of the window; without a
-        simulator, each node's failed sends must be known. A last error or a panic rules it out.
-        After a requested fault, the simulator does not matter.
+        The simulator's counters must cover ``MIN_COVERED_SHARE`` of the window. Without a
+        simulator, each node's failed sends must be known. The result is false after a simulator
+        error or a panic, and always true after a requested fault.
         """
         if self.signals.value("fault_took_effect"):
             return True
         covered = self.signals.value("publication_coverage")
-        # None means that there was no simulator. Then only each node knows about its own users.
+        # Without a simulator, failed sends are only visible in each node's own metrics.
         if covered is None:
             seen = all(
                 self.signals.value("sendack_errors", n) is not None for n in self.signals.nodes
@@ -243,10 +252,10 @@ class Observations:
         """
         kinds: set[SymptomKind] = {self.symptom.kind if self.symptom.kind != "none" else NO_IMPACT}
         if self.symptom.kind == DELIVERIES:
-            # The simulator's limits are no reason for the servers to deliver late.
+            # A limit of the simulator cannot make the servers deliver late.
             kinds = {NO_IMPACT if state.cause.kind == "client" else CAPACITY}
         if self.symptom.kind == MISCOUNTED and state.category(MISCOUNTED) is None:
-            # An event can lose deliveries, and so can a link that they cross. Limits only delay.
+            # Events and bad links on the delivery path can lose deliveries. Limits only delay them.
             crossed = self.signals.value("step_of_loss") in ("bound", "received")
             loses = state.cause.kind == "event" or (state.cause.kind == "link" and crossed)
             kinds = {FAILED_RECEIVES if loses else NO_IMPACT}
@@ -274,21 +283,22 @@ class Observations:
         )
 
     def _fills_host(self, finding: Finding) -> bool:
-        """Return whether a function takes the CPU of a host that the cluster itself keeps busy."""
+        """Return whether this is a CPU finding, and the cluster itself keeps the host busy."""
         ours, whole = (self.signals.number(n) for n in ("containers_cpu_of_host", "host_cpu_busy"))
         return finding.kind == "cpu" and (ours or whole or 0.0) >= BUSY_CPU_SHARE
 
     def _explained_by(self, finding: Finding) -> bool:
         """Return whether a line of code can account for the symptom.
 
-        It needs a proof, and must fit: a panic always does, an error if messages fail, and a leak
-        only if none fail or are late. Waits and CPU time never explain lost or repeated deliveries.
+        The finding needs at least weak proof. A panic explains any symptom, and an error explains
+        failed messages. A leak only counts if no messages fail or are late. Waits and CPU time
+        never explain lost or duplicate deliveries.
         """
         kind = self.symptom.kind
         if not finding.proof or finding.kind == "panic":
             return bool(finding.proof)
         if finding.kind in LEAKS:
-            # While messages are held up, they and their goroutines add up without any leak.
+            # Delayed messages accumulate memory and goroutines even without a leak.
             return kind in ("none", MISCOUNTED)
         if finding.kind == "error":
             return kind in (FAILED_SENDS, FAILED_RECEIVES)
@@ -298,14 +308,15 @@ class Observations:
             return True
         if finding.kind == "cpu":
             return kind in (CAPACITY, DELIVERIES)
-        # Sends are fast enough: only a wait that is not part of their time can be the reason.
+        # Sends are fast enough, so only a wait outside the send path can be the cause.
         send = self.signals.number("send_server_latency_mean")
         return bool(send and finding.per_message and finding.per_message > 2 * send)
 
     def to_resource(self, state: State, stage: str = "", panic: Finding | None = None) -> Diagnosis:
         """Return the diagnosis that blames a known cause: an event, a limit or a resource.
 
-        ``stage`` is the stage of a message that it slows down, if any; ``panic`` the crashed line.
+        ``stage`` is the stage that the cause slows down, if any. ``panic`` is the finding for the
+        line that crashed.
         """
         measure = state.cause.entry.seconds
         seconds = self.signals.number(measure) if measure else None
@@ -342,7 +353,7 @@ class Observations:
     def open(self) -> Diagnosis:
         """Return a diagnosis without a cause: only the symptom and the slowest stage.
 
-        It abstains if capacity falls short although the servers are not slow.
+        The diagnosis is inconclusive if the send rate is too low although the servers are fast.
         """
         kind, stage = self.symptom.kind, self.server_stage
         if kind == CAPACITY and not self.slow:

@@ -19,7 +19,7 @@ from wktriage.diagnosis.document import Check
 InputKind = Literal[
     "own_stack", "replay", "attached", "script", "benchmark", "gate", "prometheus", "fault"
 ]
-"""Where the evidence of a run comes from. Standalone files are no run, and are never healthy."""
+"""The source of a run's evidence. Standalone files are not a run, and are never called healthy."""
 
 _ALWAYS: Set[Check] = {"run", "sends", "deliveries", "connections", "counters"}
 _LEAKS: Set[Check] = {"goroutine_leaks", "heap_leaks"}
@@ -54,7 +54,7 @@ WAIVED: Mapping[str, Set[InputKind]] = {
     # These tools copy a log while the node is writing it.
     "log_cut": {"script", "gate"},
 }
-"""The reasons (``Lack.code``) that excuse a required check, each with the inputs that it is for."""
+"""For each reason (``Lack.code``), the kinds of input for which it waives a required check."""
 
 RECORD = (
     layout.MANIFEST,
@@ -65,11 +65,11 @@ RECORD = (
 )
 """The files that say how a run was set up."""
 _ONLY_OURS = (*RECORD, "clocks.json", "redaction.json")
-"""Files that no other tool writes. With any of them, a bundle was assembled by us."""
+"""Files that only wktriage writes. Any of them identifies a bundle that wktriage assembled."""
 
 
 def kind_of(bundle: Bundle) -> InputKind:
-    """Return where a run's evidence comes from. A bundle that does not say is our own stack's."""
+    """Return the source of a run's evidence. The default is "own_stack"."""
     hosts = {node.host for node in bundle.topology.nodes}
     if (fault := requested_fault(bundle)) and fault.took_effect:
         return "fault"
@@ -93,5 +93,5 @@ def required(bundle: Bundle) -> Set[Check]:
 
 
 def forbids_healthy(bundle: Bundle, check: Check, reason: str) -> bool:
-    """Return whether a check that did not pass for this reason (``Lack.code``) is decisive."""
+    """Return whether a check that failed for this ``Lack.code`` rules out a healthy verdict."""
     return check in required(bundle) and kind_of(bundle) not in WAIVED.get(reason, ())

@@ -1,4 +1,4 @@
-"""Decides about a run: the diagnosis, where and since when, and what is worth fixing."""
+"""Builds the decision for a run: the diagnosis, its nodes and start time, and the findings."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ class Decision:
     listed: Sequence[Finding]
     """All findings that the verdict shows, including those that are worth fixing."""
     unchecked: Sequence[Gap]
-    """The required checks that were not made, if only they keep the run from being healthy."""
+    """The required checks that did not pass, if nothing else prevents a healthy verdict."""
     failed_baseline: Mapping[str, Any]
     """The verdict of the baseline run if its failure is the cause, or else empty."""
 
@@ -49,7 +49,7 @@ class Decision:
 
 
 def decide(bundle: Bundle, observed: Observations) -> Decision:
-    """Apply the rules to the observations of a run, and return all that follows from them."""
+    """Apply the decision rules to a run's observations, and return the complete decision."""
     diagnosis = rules.decide(observed)
     to_fix = worth_fixing.select(diagnosis, [*observed.changes, *observed.findings])
     return conclude(bundle, observed, diagnosis, to_fix)
@@ -92,16 +92,16 @@ def _listed(
 
 
 def _failed_baseline(bundle: Bundle, diagnosis: Diagnosis) -> Mapping[str, Any]:
-    """Return the bundle's copy of its baseline's verdict, if the cause is that this run failed."""
+    """Return the baseline's verdict if the cause is a failed baseline, and otherwise {}."""
     cause = diagnosis.cause
     failed = cause is not None and cause.element == "baseline_failed"
     return (bundle.read_json(BASELINE) or {}) if failed else {}
 
 
 def _component(bundle: Bundle, diagnosis: Diagnosis, failed_baseline: Mapping[str, Any]) -> str:
-    """Return the part that is at fault; after a failed baseline, the one that its verdict names.
+    """Return the component at fault. After a failed baseline, use the baseline's verdict.
 
-    It is "none" if there is only the clients' evidence, and no known cause.
+    The result is "none" if there is only client-side evidence and no known cause.
     """
     if bundle.only_clients and diagnosis.cause is None:
         return "none"
@@ -112,9 +112,9 @@ def _component(bundle: Bundle, diagnosis: Diagnosis, failed_baseline: Mapping[st
 def _nodes(
     bundle: Bundle, diagnosis: Diagnosis, failed_baseline: Mapping[str, Any]
 ) -> tuple[str, ...]:
-    """Return the nodes at fault; after a failed baseline, those that its verdict names.
+    """Return the nodes at fault. After a failed baseline, use the baseline's verdict.
 
-    For lost or repeated deliveries without a cause, they are those whose counters don't add up.
+    For lost or duplicate deliveries without a cause, return the nodes whose counters disagree.
     """
     named = failed_baseline.get("nodes")
     if isinstance(named, list):
@@ -135,7 +135,7 @@ def _since(observed: Observations, diagnosis: Diagnosis) -> tuple[str | None, st
     if diagnosis.kind in ("anomaly", "recovery") and observed.symptom.client:
         began = sign.since if (sign := observed.signals.get(observed.symptom.client[0])) else None
         return began, began
-    # A mean has no start, and the worst interval need not be the first that fell short.
+    # A mean has no start time, and the worst interval may not be the first slow interval.
     signs = [
         observed.signals.get("intervals_below_offer_ratio" if "achieved_rate" in name else name)
         for name in observed.symptom.signs or observed.symptom.deliveries
@@ -151,7 +151,7 @@ def _since(observed: Observations, diagnosis: Diagnosis) -> tuple[str | None, st
 
 
 def _unchecked(observed: Observations, diagnosis: Diagnosis) -> list[Gap]:
-    """Return the required checks that were not made, if nothing else speaks against the run."""
+    """Return the failed required checks, if nothing else prevents a healthy verdict."""
     undecided = diagnosis.category == ABSTAIN and diagnosis.cause is None
     return [
         gap for gap in observed.gaps if gap.due and undecided and observed.symptom.kind == "none"

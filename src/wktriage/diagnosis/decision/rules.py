@@ -1,7 +1,9 @@
-"""Which cause wins: the first of :data:`RULES` that applies decides.
+"""Chooses the cause of a run. The first rule in :data:`RULES` that applies decides.
 
-A rule's name goes into the verdict, and its docstring into ``wktriage explain`` and the reference
-page. There is no cause by elimination: if nothing is proven, the path ends where the time is.
+A rule's name is stored in the verdict. Its docstring is shown by ``wktriage explain`` and on the
+reference page. A cause is never chosen by elimination: without direct evidence, the verdict only
+names the slowest stage.
+
 ``python -m tools.accuracy.ablation`` shows which recordings each rule decides.
 """
 
@@ -18,10 +20,10 @@ from wktriage.diagnosis.decision.symptom import CAPACITY, DELIVERIES, FAILED_SEN
 from wktriage.diagnosis.findings.finding import Finding, Proof
 
 Exclusion = Callable[[Observations, State], bool]
-"""Says whether a cause that holds is out of the question."""
+"""A function that returns whether a detected cause must be ignored."""
 
 Rule = Callable[[Observations, Sequence[State]], Diagnosis | None]
-"""Gets the causes that hold and are not excluded, in their order; None if it does not apply."""
+"""A function that receives the remaining causes in order, and returns None if it does not apply."""
 
 
 def other_symptom(observed: Observations, cause: State) -> bool:
@@ -160,8 +162,8 @@ def _firm(observed: Observations) -> list[Finding]:
 def _slows_down(finding: Finding, nodes: tuple[str, ...]) -> bool:
     """Return whether a line of code can explain why these nodes seem to have a slow network.
 
-    It must be on just these nodes, or use up the CPU of all. A cut link makes goroutines wait on
-    both of its sides, and only the peers spin and retry.
+    The finding must affect exactly these nodes, or be a CPU finding on all nodes. A broken link
+    looks different: goroutines wait on both sides, and only the peers spend CPU time on retries.
     """
     if not finding.nodes:
         return finding.kind == "cpu" and bool(nodes)

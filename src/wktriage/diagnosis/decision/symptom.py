@@ -62,7 +62,7 @@ CAPACITY: Final = "capacity"
 DELIVERIES: Final = "deliveries"
 """Sends meet their criteria, but the servers deliver them late."""
 MISCOUNTED: Final = "miscounted_deliveries"
-"""Sends meet their criteria and deliveries are in time, but some are lost or repeated."""
+"""Sends meet their criteria and deliveries are on time, but some are lost or duplicated."""
 ANOMALY: Final = "anomaly"
 """The load meets its criteria, but the verifying client found an anomaly."""
 RECOVERY: Final = "recovery"
@@ -96,32 +96,36 @@ _KINDS = {
 _HALF = 0.5
 
 _DELIVERY_CRITERIA = (
-    # What can be in flight is not part of these two.
+    # These two signals already exclude deliveries that may be in flight.
     {"signal": LOST, "op": "==", "value": 0},
     {"signal": REPEATED, "op": "==", "value": 0},
-    # Healthy: 5 ms, and up to 0.2 s on a full host.
+    # A healthy cluster needs 5 ms, or up to 0.2 s on a CPU-saturated host.
     {"signal": "delivery_delay", "op": "<=", "value": LATE_SECONDS},
-    # Healthy: under 0.01, which are on their way.
+    # In a healthy cluster, less than 1 % of the deliveries await their acknowledgement.
     {"signal": "deliveries_unacknowledged_ratio", "op": "<=", "value": 0.1},
 )
 _ALL_ROUTED = {"signal": UNROUTED, "op": "<=", "value": STRAY_SHARE}
 _ANY_RECEIVER = {"signal": "deliveries_per_message", "op": ">=", "value": 0.5}
-"""These stand in where lost deliveries can't be counted. A simulator's messages have receivers."""
+"""Fallback criteria for runs in which lost deliveries cannot be counted. Every message of the
+simulator has at least one receiver."""
 
 MISCOUNTS = frozenset({LOST, REPEATED, UNROUTED, "deliveries_per_message"})
-"""The signals whose criteria show that deliveries were lost or repeated."""
+"""The signals whose criteria show that deliveries were lost or duplicated."""
 
 
 @dataclass(frozen=True)
 class Symptom:
     """The symptom of a run.
 
-    ``missed`` says for each kind whether one of its criteria was missed, ``shares`` the affected
-    share of the offered messages (None if unknown). ``dominant`` says whether failed_sends,
-    failed_receives or capacity accounts for most of the symptom. ``signs`` are the signals with a
-    missed criterion. ``at_gateways`` means that there is no simulator: only the gateways' view of
-    the clients is known. ``deliveries`` are the signals that miss :func:`delivery_criteria`.
-    ``client`` are the signals that miss :func:`client_criteria`.
+    Attributes:
+        criteria: Whether the scenario's success criteria are met.
+        missed: For each kind of symptom, whether one of its criteria is not met.
+        shares: For each kind, the affected share of the offered messages, or None if unknown.
+        dominant: For failed_sends, failed_receives and capacity, whether it is the main symptom.
+        signs: The signals that do not meet the scenario's criteria.
+        at_gateways: Whether there is no simulator, so that only the gateways' metrics are known.
+        deliveries: The signals that do not meet :func:`delivery_criteria`.
+        client: The signals that do not meet :func:`client_criteria`.
     """
 
     criteria: Tri
@@ -139,8 +143,8 @@ class Symptom:
     def kind(self) -> SymptomKind:
         """The main kind of symptom; ``unknown`` if none is known to dominate.
 
-        If the scenario's criteria are met, it is that of late or miscounted deliveries, that of
-        the verifying client, or ``none``.
+        If the scenario's criteria are met, the delivery criteria and the verifying client determine
+        the kind. It is ``none`` if they also show no problem.
         """
         if self.criteria is Tri.YES:
             if MISCOUNTS.intersection(self.deliveries) and "delivery_delay" not in self.deliveries:
@@ -178,8 +182,8 @@ def find_symptom(signal_set: SignalSet, success: Mapping[str, Any]) -> Symptom:
     }
     at_gateways = any(leaf["signal"] == "sendack_errors" for leaf in _leaves(success))
     shares = (_shares_at_gateways if at_gateways else _shares)(missed, signal_set)
-    failures, capacity = _families(missed, shares)
-    receives = _receives(missed, signal_set)
+    failures, capacity = _dominant_group(missed, shares)
+    receives = _receives_dominate(missed, signal_set)
     onset = signal_set.get("onset_seen")
     dated = onset if onset is not None and onset.value is True else None
     return Symptom(
@@ -225,7 +229,7 @@ def client_criteria(signal_set: SignalSet, success: Mapping[str, Any]) -> dict[s
 
 
 def delivery_criteria(signal_set: SignalSet) -> dict[str, Any]:
-    """Return the criteria for the way from commit to receiver, which hold for every scenario.
+    """Return the criteria for deliveries, which apply to every scenario.
 
     If lost deliveries can't be counted, criteria for routes and receivers are added in their place.
     """
@@ -271,7 +275,7 @@ def _shares(missed: Mapping[str, Tri], signal_set: SignalSet) -> dict[str, float
     not_sent: float | None = 0.0
     if missed[NOT_SENT] is not Tri.NO:
         not_sent = None if gap is None or displaced is None else gap - displaced
-        # The offer is met on average: count only what is missing in the worst interval.
+        # If the mean rate is sufficient, count the shortfall of the worst interval.
         worst = signal_set.number("worst_achieved_rate_ratio")
         intervals = signal_set.number("counter_intervals")
         if not_sent is not None and not_sent < 0.05 and worst is not None and intervals:
@@ -324,13 +328,13 @@ def _displaced(
     # The gate sends at its rate however many messages are in flight.
     if holding == 0 or gap == 0 or signal_set.value("gate_passed") is not None:
         return 0.0
-    offered, limit, beside = (
+    offered, limit, lower_bound = (
         signal_set.number(name)
         for name in ("offered_rate", "in_flight_limit", "unsent_beside_failures_ratio")
     )
     if offered is None or not limit:
         return None
-    return min(gap, max(holding * SENDACK_TIMEOUT_S * offered / limit, beside or 0.0))
+    return min(gap, max(holding * SENDACK_TIMEOUT_S * offered / limit, lower_bound or 0.0))
 
 
 def _slow(
@@ -342,12 +346,14 @@ def _slow(
     share = signal_set.number("sends_slow_share")
     if share is None or sent is None:
         return None
-    # Sends that time out are slow, too, but count as failed.
+    # Sends that time out are also slow, but they already count as failed.
     return max(0.0, share * sent - (failed or 0.0))
 
 
-def _families(missed: Mapping[str, Tri], shares: Mapping[str, float | None]) -> tuple[Tri, Tri]:
-    """Return whether the symptom is mainly failed messages, and whether mainly slow or unsent."""
+def _dominant_group(
+    missed: Mapping[str, Tri], shares: Mapping[str, float | None]
+) -> tuple[Tri, Tri]:
+    """Return whether failures dominate the symptom, and whether slow or unsent messages do."""
     errors = kleene_or([missed[FAILED_SENDS], missed[FAILED_RECEIVES]])
     other = kleene_or([missed[NOT_SENT], missed[SLOW]])
     if errors is Tri.YES and other is Tri.YES:
@@ -359,7 +365,7 @@ def _families(missed: Mapping[str, Tri], shares: Mapping[str, float | None]) -> 
     return errors, kleene_and([~errors, other])
 
 
-def _receives(missed: Mapping[str, Tri], signal_set: SignalSet) -> Tri:
+def _receives_dominate(missed: Mapping[str, Tri], signal_set: SignalSet) -> Tri:
     """Return whether the failures are mainly of receives, and not of sends.
 
     Their counts are only compared if the criteria of both may have been missed.
@@ -373,8 +379,8 @@ def _receives(missed: Mapping[str, Tri], signal_set: SignalSet) -> Tri:
 def _failures_dominate(shares: Mapping[str, float | None]) -> Tri:
     """Return whether failures are at least half of the impact on users.
 
-    Unknown shares are tried with 0 and with all that is left of the offered messages. If both give
-    the same answer, it is known.
+    Each unknown share is tried at its minimum and its maximum. The result is only known if both
+    extremes give the same answer.
     """
     left = max(0.0, 1 - exact_sum(share for share in shares.values() if share is not None))
 

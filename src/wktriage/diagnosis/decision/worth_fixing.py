@@ -17,38 +17,40 @@ from wktriage.diagnosis.findings.finding import (
 from wktriage.diagnosis.findings.ranking import merged, stands_out
 
 MOST_FINDINGS = 5
-"""Most of them that a verdict lists."""
+"""The maximum number of findings that a verdict lists as worth fixing."""
 
 
 def select(diagnosis: Diagnosis, findings: Sequence[Finding]) -> list[Finding]:
-    """Return those ranked findings that are worth fixing and no mere consequence, the cause first.
+    """Return up to ``MOST_FINDINGS`` findings that are worth fixing, starting with the cause.
 
-    Findings about the same work count once, and ``MOST_FINDINGS`` are kept. There are none if the
-    verdict abstains, or if a known cause other than load or missing routes disturbs the servers:
-    profiles then show its consequences. If other programs fill the host, only findings that a lack
-    of CPU can't explain are kept.
+    Findings about the same work count once. The result is empty if the verdict is inconclusive. It
+    is also empty if a known cause other than load or missing routes disturbs the servers, because
+    profiles then show only side effects. Under heavy background load, only findings that a lack of
+    CPU cannot explain are kept.
     """
     cause, state = diagnosis.code, diagnosis.cause
-    crowded = state is not None and state.element == "other_processes"
-    # Missing routes only make the servers do less.
-    disturbed = state and not diagnosis.by_load and not crowded and state.component != "presence"
+    contended = state is not None and state.element == "other_processes"
+    # Missing routes only reduce the servers' work, so the profiles remain valid.
+    disturbed = state and not diagnosis.by_load and not contended and state.component != "presence"
     if diagnosis.category == ABSTAIN or disturbed:
         return []
-    # An error or a panic counts only in a failed run that it is not known to explain.
+    # Errors and panics are only listed for a failed run without a known cause in the code.
     if cause or diagnosis.category == HEALTHY:
         findings = [finding for finding in findings if finding.kind not in ("error", "panic")]
     first = cause if cause and cause.gain and cause in findings else None
     if cause:
-        # Behind a defect, messages wait at many call sites, and hold their memory meanwhile.
+        # A defect makes messages wait at many other call sites, where they also hold memory.
         findings = [f for f in findings if f.kind not in (*WAITS, *LEAKS) or f.proof is Proof.FIRM]
-    groups = merged(filter(_despite_crowd, findings) if crowded else findings, first)
+    groups = merged(
+        filter(_valid_under_background_load, findings) if contended else findings, first
+    )
     return [group[0] for group in groups[:MOST_FINDINGS]]
 
 
-def _despite_crowd(finding: Finding) -> bool:
-    """Return whether a finding still counts on a host whose CPU other programs are using up.
+def _valid_under_background_load(finding: Finding) -> bool:
+    """Return whether a finding is still valid when background load saturates the CPU.
 
-    A lack of CPU makes all waits longer, so small waits don't.
+    A lack of CPU makes all waits longer, so small waits are ignored.
     """
     if finding.proof or finding.changed or finding.kind == "sleep":
         return True

@@ -1,6 +1,6 @@
-"""Detectors: each module here has one function, ``find``, from ``Evidence`` to findings.
+"""The detectors. Each module has a function ``find`` that turns ``Evidence`` into findings.
 
-A detector knows no other one, ranks nothing, and makes no sentence.
+Detectors are independent of each other. The final ranking and the wording happen elsewhere.
 """
 
 from __future__ import annotations

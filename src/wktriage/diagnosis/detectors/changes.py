@@ -1,4 +1,4 @@
-"""Finds the functions that cost a message more than in the reference, a run of other code."""
+"""Finds the functions whose cost per message is higher than in the reference run."""
 
 from __future__ import annotations
 
@@ -21,8 +21,9 @@ class Grew(Fact, frozen=True):
 def find(evidence: Evidence) -> Iterator[Finding]:
     """Yield one finding for each function that costs more than in the reference run.
 
-    None of them counts as a proven cause, since it rests on one pair of runs. Waits on the critical
-    path are left to its own detector, and a reference with the same code yields nothing.
+    These findings are unconfirmed, because they come from a single pair of runs. Waits on the
+    critical path are reported by ``critical_path.py``. Nothing is yielded if the reference run has
+    the same code.
     """
     compared = evidence.compared
     if compared is None or not compared.other_code:

@@ -20,13 +20,14 @@ from wktriage.profiles import pprof, stacks
 from wktriage.profiles.stacks import Frame, Stack
 
 LEAST_DELAY_S = 1.0
-"""Some lock has most of the delay in any profile. With less, it ranks below all other findings."""
+"""The minimum total delay, in seconds, of significant contention. A share alone is not enough,
+because some lock dominates every profile. Smaller delays rank below all other findings."""
 
 _RELEASES = ("Unlock", "unlock", "unlockSlow", "_LostContendedRuntimeLock")
 
 
 class Contended(Fact, frozen=True):
-    """Goroutines waited so many ``seconds`` at this line, or for the lock that it ``holds``."""
+    """The ``seconds`` that goroutines waited at this line, or for a lock that it ``holds``."""
 
     seconds: float
     holds: bool

@@ -22,13 +22,13 @@ from wktriage.profiles.consumers import DOMINANT_SHARE, Consumer
 from wktriage.profiles.stacks import Frame
 
 MOST_FUNCTIONS = 30
-"""The largest functions of each kind that are examined."""
+"""The maximum number of functions that are examined for each kind of cost."""
 
 BUSY_CORE_SHARE = 0.6
-"""Utilisation of one core from which a single goroutine's work queues up (M/M/1)."""
+"""The utilization of one core at which a single goroutine's work starts to queue (M/M/1 model)."""
 
 MIN_SIBLINGS = 3
-"""Fewest methods of one type that are added up, if none of them has half of their sum."""
+"""The minimum number of methods of one type that are grouped into one finding."""
 
 SAMPLE_TYPES: dict[str, CostKind] = {
     pprof.CPU: "cpu",
@@ -39,10 +39,11 @@ SAMPLE_TYPES: dict[str, CostKind] = {
 
 
 class Consumes(Fact, frozen=True):
-    """The fact that a function uses much CPU time or memory; the finding has its share.
+    """A function uses a large share of the CPU time or memory.
 
-    That share includes its callees if ``with_callees``, and so many ``siblings``, which are other
-    methods of its type. ``since_start``: the profile covers the whole life of the process.
+    The finding's share includes callees if ``with_callees`` is true. ``siblings`` is the number of
+    other methods of the same type that it includes. ``since_start`` means that the profile covers
+    the whole uptime of the process.
     """
 
     with_callees: bool
@@ -52,7 +53,7 @@ class Consumes(Fact, frozen=True):
 
 
 class CallsConsumer(Fact, frozen=True):
-    """Most of the function's cost is that of ``callee``, which works mostly for it."""
+    """The function spends most of its cost in ``callee``, and is that function's main caller."""
 
     callee: Frame
 
@@ -83,7 +84,7 @@ def _table_findings(bundle: Bundle, file: str) -> Iterator[Finding]:
     for row in dict.fromkeys([*first, *largest]):
         calls = row in first and row.flat < DOMINANT_SHARE * row.cum
         share = row.cum if calls else row.flat
-        # The program's own function answers for the largest one.
+        # The largest entry is attributed to the program's own function.
         most = max(share, largest[0].flat) if row in first else share
         if share:
             yield Finding(
@@ -135,7 +136,7 @@ def _caller(evidence: Evidence, cost: ClusterProfile, callee: Finding) -> Iterat
             > 0
         ):
             found = _finding(evidence, cost, caller, [])
-            # No more than what the callee costs can be saved by calling it less often.
+            # Calling the callee less often saves at most the callee's cost.
             yield replace(
                 found.noting(CallsConsumer(callee.frame)), proof=Proof.NONE, gain=callee.gain
             )
@@ -221,10 +222,10 @@ def _gain(
     """
     if cost.kind == "cpu":
         return Gain("cpu_time", share, per_message, value / pprof.CPU_PERIOD)
-    # What was allocated since the start has the start in it.
+    # A profile that covers the whole uptime also contains the allocations of the startup.
     if cost.kind == "heap" or cost.seconds <= 0:
         return None
-    # Samples are taken by bytes, so one of a small object stands for thousands of allocations.
+    # Go samples by bytes, so one sample of a small object represents thousands of allocations.
     period = max(s.profile.period for s in cost.sources.values()) or pprof.DEFAULT_PERIOD
     if cost.kind == "allocated_bytes":
         return Gain("allocated_bytes", share, per_message, value / period)

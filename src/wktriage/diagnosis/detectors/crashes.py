@@ -18,23 +18,24 @@ from wktriage.profiles.dumps import CRASHES_CAP
 from wktriage.profiles.stacks import Frame, Frames
 
 MOST_CRASH_SITES = 20
-"""Most different lines whose crashes are weighed."""
+"""The maximum number of distinct crash sites that are reported."""
 
 RACE = "data race"
 """The ``error`` of the two findings of a race."""
 
 UNREACHABLE = re.compile(r"\bdial (?:tcp|udp|unix)|connection refused|no such host")
 _STORAGE = re.compile(r"/(?:b?bolt|pebble|badger|goleveldb|wal)\b")
-_OF_A_DEFECT = re.compile(r"runtime error|^fatal error|^SIG|concurrent|\bnil\b|channel|reflect")
+_DEFECT_MESSAGE = re.compile(r"runtime error|^fatal error|^SIG|concurrent|\bnil\b|channel|reflect")
 """Messages of Go's runtime, and of libraries that are used wrongly."""
 
 _NOWHERE = Frame("", "", 0, False)
 
 
 class Crashed(Fact, frozen=True):
-    """A panic or fatal error on these ``nodes``; pasted files have none.
+    """A panic or fatal error on these ``nodes``, which are empty for standalone files.
 
-    ``exited``: the program ended itself. ``raised_in`` is a dependency that the line had called.
+    ``exited`` means that the program exited deliberately. ``raised_in`` is the function of a
+    dependency in which the failure started, if any.
     """
 
     nodes: tuple[str, ...]
@@ -51,7 +52,7 @@ class Raced(Fact, frozen=True):
 
 
 class Repeated(Fact, frozen=True):
-    """The number of crashes at this line; ``capped`` if more were not read."""
+    """The number of crashes at this line. If ``capped`` is true, there may have been more."""
 
     times: int
     capped: bool
@@ -64,7 +65,7 @@ def find(evidence: Evidence) -> Iterator[Finding]:
     for node in bundle.nodes:
         for crash in traces.crashes(bundle, node):
             if bundle.sha256(crash.file):
-                # gin names a function differently than a logger does, but not its file.
+                # Group by file and line, because gin and loggers format function names differently.
                 line = "".join(f"{frame.file}:{frame.line}" for frame in crash.frames[:1])
                 by_line[line][node].append(crash)
 
@@ -77,7 +78,7 @@ def find(evidence: Evidence) -> Iterator[Finding]:
         firsts = [crashes[0] for crashes in by_node.values()][:MAX_CITATIONS]
         message = RACE if firsts[0].origin == "race" else clean(firsts[0].message, 300)
         exited = firsts[0].origin == "exit"
-        facts = _what(firsts[0], message, tuple(by_node)), *_how_often(by_node)
+        facts = _crash_fact(firsts[0], message, tuple(by_node)), *_repetition_facts(by_node)
         for frames in (firsts[0].frames, *filter(None, [firsts[0].other])):
             frame = frames[0] if frames else _NOWHERE
             yield Finding(
@@ -86,7 +87,7 @@ def find(evidence: Evidence) -> Iterator[Finding]:
                 1.0,
                 facts,
                 tuple(bundle.cite(crash.file, line=crash.line) for crash in firsts),
-                # What made a node give up is the cause, not the line that says so.
+                # After a deliberate exit, the line only reports the cause.
                 Proof.FIRM if frame.own and not exited else Proof.NONE,
                 nodes=evidence.affected(dict.fromkeys(by_node, 1.0)),
                 frames=frames,
@@ -97,7 +98,7 @@ def find(evidence: Evidence) -> Iterator[Finding]:
 
 
 def _remedy(crash: Crash, message: str) -> str:
-    """Name what to do about a crash that is no defect in the code; "" if it is one."""
+    """Return the name of the remedy for a crash, or "" if the crash is a defect in the code."""
     starting = any(frame.function == "main.main" or ".init." in frame.name for frame in crash.stack)
     if remedy := log_entries.remedy(message):
         return remedy
@@ -105,7 +106,7 @@ def _remedy(crash: Crash, message: str) -> str:
         return "unreachable"
     if crash.origin == "exit":
         return "gave_up"
-    if crash.origin == "race" or _OF_A_DEFECT.search(message):
+    if crash.origin == "race" or _DEFECT_MESSAGE.search(message):
         return ""
     # A storage engine panics when its files contradict each other.
     raised = stacks.blamed(_called(crash), message) or crash.frames
@@ -120,19 +121,21 @@ def _called(crash: Crash) -> Frames:
     return tuple(takewhile(lambda frame: frame not in crash.frames[:1], crash.stack))
 
 
-def _what(crash: Crash, message: str, nodes: tuple[str, ...]) -> Fact:
+def _crash_fact(crash: Crash, message: str, nodes: tuple[str, ...]) -> Fact:
     if crash.origin == "race":
         return Raced(nodes, crash.frames[:1] + crash.other[:1])
     inside = stacks.blamed(_called(crash), message)[:1]
-    raised = inside and not inside[0].own and not stacks.panics(inside) and not _logs(inside[0])
+    raised = (
+        inside and not inside[0].own and not stacks.panics(inside) and not _is_logger(inside[0])
+    )
     return Crashed(nodes, crash.origin == "exit", bool(crash.stack), inside[0] if raised else None)
 
 
-def _logs(frame: Frame) -> bool:
+def _is_logger(frame: Frame) -> bool:
     return any(name in frame.package for name in ("/zap", "logrus", "zerolog", "klog", "glog"))
 
 
-def _how_often(by_node: dict[str, list[Crash]]) -> list[Fact]:
+def _repetition_facts(by_node: dict[str, list[Crash]]) -> list[Fact]:
     # One crash may be in several files, and be printed by the logger and again by Go.
     counts = [
         Counter((c.file, c.origin, c.frames[:1]) for c in crashes) for crashes in by_node.values()

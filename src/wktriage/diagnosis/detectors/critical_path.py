@@ -21,8 +21,8 @@ from wktriage.profiles.path_costs import (
 )
 
 LEAST_SHARE = 0.05
-"""Without a reference, a wait is named from this share of a message's time on. A trace measures
-it exactly, so it may be a third of what samples need."""
+"""The minimum share of the latency at which a wait is reported without a reference run. Traces are
+exact, so this threshold is a third of the one for sampled waits."""
 
 _BUDGETS: Mapping[Journey, Budget] = {"send": "send_time", "delivery": "delivery_time"}
 _KINDS: Mapping[PieceKind, Kind] = {
@@ -49,8 +49,9 @@ class OnPath(Fact, frozen=True):
 def find(evidence: Evidence) -> Iterator[Finding]:
     """Yield the waits that grew since the reference, and the largest timers, locks and queues.
 
-    The former need a reference whose code may differ. The latter need traces that account for the
-    run's latency, or loose traces without a reference.
+    Waits that grew are only reported if the reference may have different code. The largest waits
+    are reported if the traces explain the run's latency, or if they are standalone traces without a
+    reference.
     """
     paths, compared = evidence.paths, evidence.compared
     if paths is None:
@@ -82,10 +83,11 @@ def _largest(evidence: Evidence, paths: TracedPair) -> Iterator[Finding]:
 
 
 def _proof(journey: Journey, wait: PathChange, typical: PathGroup) -> Proof:
-    """Return whether a wait can be why messages are slow, and whether only the code explains it.
+    """Return how strongly a wait shows that the code makes messages slow.
 
-    A timer is late by at most what the host's scheduler adds. A lock is also held for longer on a
-    slow disk or host, and a queue only shows that its server is busy.
+    A timer is firm proof if it is still long after subtracting the host's scheduling delay. A lock
+    is weak proof, because a slow disk or host also prolongs it. A queue proves nothing, because it
+    only shows that its consumer is busy.
     """
     whole = wait.now if wait.measure == "tail" else typical.latency.mean
     # A large part of a fast delivery, or of a fast tail, can't be why sends are slow.

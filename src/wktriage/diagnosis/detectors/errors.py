@@ -21,23 +21,23 @@ from wktriage.profiles import stacks
 from wktriage.profiles.stacks import Frame
 
 LEAST_ERRORS = 5
-"""Least number of equal errors that prove anything."""
+"""The minimum number of identical errors that count as proof."""
 
 MAX_LOGS_PER_FAILURE = 2
 """How often one call site may log the error of a single message."""
 
 MOST_ERRORS = 30
-"""Most messages of standalone logs that become findings."""
+"""The maximum number of messages from standalone logs that become findings."""
 
 _CONSEQUENCE = re.compile(
     r"(?i)deadline|time ?out|timed out|cancel|connection|dial|EOF|broken pipe|closed|stopped"
     r"|busy|backpressur|\bfull\b|too many|not ready|unavailable|leader|quorum|stale|expire"
 )
-"""Errors that report a delay, an overload or a missing peer. What caused that is not in them."""
+"""Errors that report a delay, an overload or a missing peer, but do not name its cause."""
 
 
 class Logged(Fact, frozen=True):
-    """The error was logged ``count`` times in a run with so many ``failures``, if any."""
+    """The error was logged ``count`` times. ``failures`` is the number of failed messages."""
 
     count: int
     failures: float | None
@@ -50,7 +50,7 @@ class Occurs(Fact, frozen=True):
 
 
 def find(evidence: Evidence) -> Iterator[Finding]:
-    """Yield the errors grouped by their text: those in the logs of nodes, and in loose texts."""
+    """Yield the errors in node logs and standalone logs, grouped by their text."""
     yield from _by_failures(evidence)
     yield from _in_standalone_logs(evidence.bundle)
 
@@ -60,10 +60,10 @@ def _by_failures(evidence: Evidence) -> Iterator[Finding]:
     bundle, context = evidence.bundle, Context(evidence.bundle)
     counts = map(evidence.signals.number, ("send_errors", "sendack_errors", "recv_errors"))
     failures = max((count for count in counts if count), default=None)
-    # If messages fail without any wait, their error is the best lead, whatever it says.
+    # If messages fail without waiting, any error is relevant, regardless of its text.
     send = evidence.send
     refused = failures and send is not None and send <= SLOW_S
-    # Servers that are starved of CPU fail with errors of all kinds, whatever they are called.
+    # Servers that lack CPU fail with all kinds of errors, so an error proves less there.
     proof = Proof.WEAK if evidence.host_busy and send is not None and send > SLOW_S else Proof.FIRM
 
     def lines(template: Template) -> int:

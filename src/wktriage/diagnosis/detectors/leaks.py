@@ -31,29 +31,34 @@ LEAK_TREND = Trend(parts=4, last_step=MIN_FINAL_SPEED_SHARE)
 """A window has only about a dozen samples."""
 
 SHORTEST_LEAK_S = 15.0
-"""Least seconds of growth for a leak: timeouts keep work alive for up to 10 s."""
+"""The minimum duration of growth for a leak, in seconds. Timeouts keep work alive for up to 10
+s."""
 
 MIN_LEAKED_GOROUTINES, MIN_LEAKED_BYTES = 100, 16e6
-"""Least growth on a node. That is a worker pool, or 32 samples at the default rate of Go."""
+"""The minimum growth on a node. 100 goroutines are about one worker pool, and 16 MB are about 32
+heap samples at Go's default sampling rate."""
 
 MIN_SIGMAS, MIN_BYTES_PER_MESSAGE = 4, 1000
-"""A smaller leak fails no run, but is a finding from this many standard deviations above the noise,
-and bytes per message. The caches of unchanged code keep up to 300 while they fill."""
+"""Thresholds for smaller leaks, which are reported but do not fail a run. The growth must exceed
+the noise by this many standard deviations, and a heap leak must retain this many bytes per message.
+In unchanged code, caches retain up to 300 bytes per message while they fill."""
 
 CROWD_GOROUTINES = 1000
-"""Least goroutines in one function of a single dump. A healthy node has about 600 in all."""
+"""The minimum number of goroutines in one function that is reported from a single dump. A healthy
+node has about 600 goroutines in total."""
 
 
 class GoroutinesGrow(Fact, frozen=True):
-    """The line gained goroutines in the window (``added``), and keeps gaining."""
+    """The goroutines at this line grew by ``added`` in the window, and are still growing."""
 
     added: float
 
 
 class ManyGoroutines(Fact, frozen=True):
-    """``count`` of a dump's ``total`` goroutines are here; ``at_first`` in an earlier dump.
+    """Of the ``total`` goroutines in a dump, ``count`` are at this line.
 
-    ``inside`` is the function of a dependency that they have called.
+    ``at_first`` is their number in the first dump, if there are several. ``inside`` is the function
+    of a dependency that they called.
     """
 
     count: float
@@ -72,8 +77,8 @@ class HeapGrows(Fact, frozen=True):
 def find(evidence: Evidence) -> Iterator[Finding]:
     """Yield leaks of goroutines and heap, and lines with very many goroutines in a dump.
 
-    Leaks need a window of ``SHORTEST_LEAK_S``. They are not sought on nodes whose connections grew
-    by over a tenth, since those need memory, too.
+    Leak detection needs a window of at least ``SHORTEST_LEAK_S``. It skips nodes whose connections
+    grew by more than 10 %, because new connections also use memory.
     """
     bundle, nodes = evidence.bundle, []
     for node in bundle.nodes:
@@ -81,13 +86,13 @@ def find(evidence: Evidence) -> Iterator[Finding]:
         if not connections or connections[-1] <= 1.1 * connections[0]:
             nodes.append(node)
     seconds = bundle.window[1] - bundle.window[0] if bundle.window else 0.0
-    yield from _crowds(evidence)
+    yield from _large_goroutine_groups(evidence)
     if seconds >= SHORTEST_LEAK_S:
         yield from _goroutines(evidence, nodes, seconds)
         yield from _heap(evidence, nodes, seconds)
 
 
-def _least(growth: float, evidence: Evidence) -> float:
+def _threshold(growth: float, evidence: Evidence) -> float:
     """Return the threshold for a leak: ``growth``, or ten times that while sends are slow.
 
     Messages that are held up keep memory and goroutines alive without any leak.
@@ -95,10 +100,10 @@ def _least(growth: float, evidence: Evidence) -> float:
     return 10 * growth if evidence.is_slow else growth
 
 
-def _beyond_chance(before: float, after: float, evidence: Evidence) -> bool:
+def _exceeds_noise(before: float, after: float, evidence: Evidence) -> bool:
     """Return whether a count grew by more than four standard deviations of Poisson noise.
 
-    It is never true while sends are slow, since waiting messages make counts grow, too.
+    The result is false while messages are slow, because waiting messages also raise the count.
     """
     return not evidence.is_slow and after - before > MIN_SIGMAS * math.sqrt(
         max(0.0, before + after)
@@ -124,8 +129,8 @@ def _goroutines(evidence: Evidence, nodes: list[str], seconds: float) -> Iterato
                     counts.setdefault(frame, [0.0] * len(samples))[position] += stack.value
                     call_paths[frame] = stack.frames
         for frame, series in counts.items():
-            large = series[-1] - series[0] >= _least(MIN_LEAKED_GOROUTINES, evidence)
-            grew = large or _beyond_chance(series[0], series[-1], evidence)
+            large = series[-1] - series[0] >= _threshold(MIN_LEAKED_GOROUTINES, evidence)
+            grew = large or _exceeds_noise(series[0], series[-1], evidence)
             if grew and LEAK_TREND.growth([*enumerate(series)]):
                 grown[frame][node] = series[-1] - series[0]
     for frame, by_node in grown.items():
@@ -148,11 +153,11 @@ def _goroutines(evidence: Evidence, nodes: list[str], seconds: float) -> Iterato
         )
 
 
-def _crowds(evidence: Evidence) -> Iterator[Finding]:
-    """Yield the line with most goroutines of a node that has only one dump, if they are many.
+def _large_goroutine_groups(evidence: Evidence) -> Iterator[Finding]:
+    """Yield the function with the most goroutines in a node's dump, if it has very many.
 
-    They may be idle workers or serve one connection each, so that is no proof. Of several dumps
-    that are no samples of a window, the last is compared with the first.
+    This does not prove a leak, because the goroutines may be idle workers or may each serve one
+    connection. With several standalone dumps, the last is compared with the first.
     """
     for node, taken in profiles.read(evidence.bundle).items():
         if not taken.samples or (taken.samples[1:] and evidence.bundle.window):
@@ -167,22 +172,22 @@ def _crowds(evidence: Evidence) -> Iterator[Finding]:
             key=lambda name: (grown[name] >= MIN_LEAKED_GOROUTINES, now[name].value),
             default="",
         )
-        crowd, more = now.get(name, Consumer()), grown.get(name, 0)
-        at_first = crowd.value - more if taken.samples[1:] else None
-        if more >= MIN_LEAKED_GOROUTINES or crowd.value >= max(
-            _least(CROWD_GOROUTINES, evidence), dump.total / 2
+        group, more = now.get(name, Consumer()), grown.get(name, 0)
+        at_first = group.value - more if taken.samples[1:] else None
+        if more >= MIN_LEAKED_GOROUTINES or group.value >= max(
+            _threshold(CROWD_GOROUTINES, evidence), dump.total / 2
         ):
-            called = takewhile(lambda frame: not frame.own, crowd.heaviest.frames)
+            called = takewhile(lambda frame: not frame.own, group.heaviest.frames)
             inside = next((frame for frame in called if frame.third_party), None)
             yield Finding(
                 "goroutine_leak",
-                crowd.frame,
-                crowd.value / dump.total,
-                (ManyGoroutines(crowd.value, dump.total, at_first, inside),),
-                cite_function(evidence.bundle, files, crowd.frame),
-                nodes=evidence.affected(crowd.nodes),
-                frames=crowd.heaviest.frames,
-                gain=Gain("goroutines", crowd.value / dump.total),
+                group.frame,
+                group.value / dump.total,
+                (ManyGoroutines(group.value, dump.total, at_first, inside),),
+                cite_function(evidence.bundle, files, group.frame),
+                nodes=evidence.affected(group.nodes),
+                frames=group.heaviest.frames,
+                gain=Gain("goroutines", group.value / dump.total),
             )
 
 
@@ -199,7 +204,7 @@ def _heap(evidence: Evidence, nodes: list[str], seconds: float) -> Iterator[Find
                 heaps, Metrics.from_bundle(evidence.bundle).levels(node, HEAP), seconds
             )
         for consumer, speed in growing:
-            if speed * seconds < _least(MIN_LEAKED_BYTES, evidence):
+            if speed * seconds < _threshold(MIN_LEAKED_BYTES, evidence):
                 continue
             speeds[consumer.frame.declaration][node] = speed
             holders[consumer.frame.declaration] = consumer
@@ -248,14 +253,14 @@ def _on_all_nodes(heaps: Mapping[str, Sequence[Source]], evidence: Evidence) -> 
     found = {}
     for consumer, speed in _by_profiles(whole):
         before = start.get(consumer.frame.declaration, Consumer()).value / sample
-        grew = _beyond_chance(before, before + consumer.value / sample, evidence)
+        grew = _exceeds_noise(before, before + consumer.value / sample, evidence)
         if grew and speed >= MIN_BYTES_PER_MESSAGE * (evidence.rate or 0.0):
             found[consumer.frame.declaration] = consumer
     return found
 
 
 def _by_profiles(heaps: Mapping[str, Sequence[Source]]) -> Iterator[tuple[Consumer, float]]:
-    """Yield what grew in the window and went on growing after it, with its bytes per second.
+    """Yield each function whose heap grew during and after the window, with its bytes/s.
 
     Each node has three profiles: from the window's start, from its end, and a later one. Memory in
     third-party libraries is left out.

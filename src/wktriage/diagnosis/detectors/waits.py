@@ -1,10 +1,10 @@
 """Finds the lines at which messages wait, from snapshots of all goroutines.
 
-This is off-CPU analysis by sampling. By Little's law, the mean number of goroutines at a line (a
-*call site*), divided by the messages per second, is how long a message waits there. The largest
-group is often a victim, though: it waits for a future, a call or a lock whose server is slow. So
-waits are followed as in a wait-for graph, and only the end of a chain has a *gain*: time that a fix
-there could save.
+This is off-CPU analysis by sampling. By Little's law, the time that a message waits at a line (a
+*call site*) is the mean number of goroutines there, divided by the message rate. However, the
+largest group is often only a *victim*: it waits for a future, an RPC or a lock that slower code
+must complete or release. The detector therefore follows waits as in a wait-for graph. Only the end
+of a chain has a *gain*, which is the time that a fix could save.
 
 For example, at 100 messages a second, a send takes 250 ms:
 
@@ -13,13 +13,14 @@ For example, at 100 messages a second, a send takes 250 ms:
     Append waits for a mutex                19        190 ms   a victim of the mutex's holder
     flush sleeps, holding the mutex          1         10 ms   the end of the chain
 
-``flush`` is charged with its own wait and that of the goroutines behind its lock: 200 ms, or 80 %
-of a send. From 30 % on, a wait can be the cause. That *proof* is firm for a sleep or a deadlock,
-which no slow machine produces, and weak for waits that a slow disk or host would prolong, too.
+``flush`` is charged with its own wait and with the wait for its lock. That is 200 ms, or 80 % of
+the send latency. A wait of at least 30 % can be the cause. The *proof* is firm for a sleep or a
+deadlock, which a slow machine cannot produce. It is weak for waits that a slow disk or host would
+also prolong.
 
-Stacks don't say who waits for whom. That is inferred from line numbers and the sizes of the groups;
-``profiles/waiting.py`` drops idle workers and finds the holders of locks. If execution traces cover
-the run, its critical path is exact, and only what that can't show is reported here.
+Stacks do not show which goroutine waits for which, so this is inferred from line numbers and group
+sizes. ``profiles/waiting.py`` removes idle workers and finds lock holders. If execution traces
+cover the run, this detector only reports what the critical path cannot show.
 """
 
 from __future__ import annotations
@@ -46,31 +47,31 @@ from wktriage.profiles.stacks import Frame
 from wktriage.profiles.waiting import PASSIVE, Activity, CallSite
 
 MOST_CALL_SITES = 60
-"""Most call sites that are examined; a node has about 20 with work."""
+"""The maximum number of call sites that are examined. A node has about 20 that are not idle."""
 
 LEAST_GOROUTINES = 8
-"""Least number of goroutines in all samples together that prove anything."""
+"""The minimum number of goroutines, summed over all samples, that counts as proof."""
 
 STUCK_SAMPLES = 4
-"""A goroutine that waits at one line in so many samples in a row is stuck. On a busy host, where
-locks are contended, it takes two more."""
+"""A goroutine is stuck if it waits at one line in this many consecutive samples. A busy host needs
+two more samples, because its locks are more contended."""
 
 BATCHING_TIME_SHARE = 0.1
-"""Workers that spend less of their time in a wait in their loop just give a batch time to fill.
-In a healthy server they spend 1 to 8 % there."""
+"""If workers spend less than this share of their time at a wait in their loop, they are probably
+collecting a batch. In a healthy server, they spend 1 to 8 % there."""
 
 _TOTAL_GAIN = Gain("worker_time", 1.0)
 """The gain of removing a wait that never ends."""
 
 MIN_CONTENTION_GAIN = 2 * LEAST_GAIN
-"""The gain that a contended lock or channel gets at least in a pasted dump, so that it is reported.
-The dump may be an excerpt, in which shares of goroutines mean little."""
+"""The minimum gain of a contended lock or channel in a standalone dump, which ensures that it is
+reported. The dump may be an excerpt, so shares of goroutines are unreliable."""
 
 _POLLS = re.compile(r"^(?:unix|syscall)\.(?:EpollWait|Kevent)")
 
 _HANDS_OVER = re.compile(r"(?i)future|call|rpc|submit|enqueue|poll|\.(a?wait)$")
-"""How Go programmers name what hands work to another goroutine, or waits for its result. Without
-traces, as in a goroutine dump, such a name keeps a victim from being blamed. It never blames."""
+"""Common names of functions that pass work to another goroutine or wait for its result. Without
+traces, a match marks a call site as a victim. A name is never used to blame a call site."""
 
 _WAIT_GROUP = "sync.(*WaitGroup).Wait"
 
@@ -84,9 +85,10 @@ _KINDS: dict[Activity, Kind] = {
 
 
 class Waited(Fact, frozen=True):
-    """The fact that so many ``goroutines`` are blocked at a line on average.
+    """The mean number of ``goroutines`` that are blocked at a line.
 
-    ``latency`` is the seconds of a whole send, or of a delivery if ``of_deliveries``.
+    ``latency`` is the total send latency in seconds, or the delivery latency if ``of_deliveries``
+    is true.
     """
 
     activity: Activity
@@ -96,7 +98,7 @@ class Waited(Fact, frozen=True):
 
 
 class WaitedInDumps(Fact, frozen=True):
-    """How many goroutines wait here in each of the pasted dumps."""
+    """The number of goroutines that wait at this line in each standalone dump."""
 
     activity: Activity
     counts: tuple[float, ...]
@@ -110,13 +112,13 @@ class WorkersWait(Fact, frozen=True):
 
 
 class Stuck(Fact, frozen=True):
-    """The number of goroutines that never get a lock whose holder is not in sight."""
+    """The number of goroutines that stay blocked on a lock whose holder was not found."""
 
     goroutines: float
 
 
 class StuckOnChannel(Fact, frozen=True):
-    """A worker never gets past a full channel."""
+    """A worker stays blocked on a full channel."""
 
 
 class MayBeStuck(Fact, frozen=True):
@@ -151,10 +153,10 @@ class Holder(Fact, frozen=True):
 
 
 def find(evidence: Evidence) -> Iterator[Finding]:
-    """Yield a finding for each of the fullest lines at which goroutines with work are blocked.
+    """Yield findings for the call sites with the most blocked goroutines, except idle workers.
 
-    A lock's holder in the same function as its waiters is reported with them. If execution traces
-    cover the run, only what its critical paths can't show is yielded.
+    If a lock's holder and waiters are in the same function, they become one finding. If execution
+    traces cover the run, findings that the critical paths already show are omitted.
     """
     waits = _Waits(evidence) if evidence.bundle.window else _Dumps(evidence)
     for site in waits.examined:
@@ -168,8 +170,8 @@ def find(evidence: Evidence) -> Iterator[Finding]:
 def _adds_to_paths(finding: Finding, site: CallSite, waits: _Waits) -> bool:
     """Return whether samples show something that the critical paths of the same run don't.
 
-    That is a goroutine which never finishes, or what blocks at a line that the paths pass: the
-    holder of its lock, a full channel, a system call. Who waits for whom is not guessed then.
+    Samples can add a goroutine that never finishes. For a line on a critical path, they can also
+    add the reason why it blocks: a lock holder, a full channel or a system call.
     """
     paths = waits.evidence.paths
     if paths is None or finding.gain == _TOTAL_GAIN:
@@ -187,7 +189,7 @@ def _adds_to_paths(finding: Finding, site: CallSite, waits: _Waits) -> bool:
 
 @dataclass(frozen=True)
 class _Waits:
-    """The call sites with work of one run, and how they wait for each other."""
+    """The non-idle call sites of one run, and how they wait for each other."""
 
     evidence: Evidence
 
@@ -198,7 +200,7 @@ class _Waits:
 
     @cached_property
     def holders(self) -> list[tuple[CallSite, CallSite]]:
-        """The waiters for a lock or semaphore whose holder is in sight, each with the holder."""
+        """The (waiters, holder) pairs for each lock or semaphore whose holder was found."""
         found = (
             (site, waiting.holder(site, self.examined))
             for site in self.examined
@@ -226,8 +228,8 @@ class _Waits:
     def ends(self) -> list[CallSite]:
         """The ends of the chains of waits: call sites that don't wait for another goroutine.
 
-        Waits inside a library count as ends. So does a larger group than any of these that nobody
-        seems to serve.
+        Waits inside a library count as ends. The result of ``_unserved`` also counts if it has more
+        goroutines than every other end.
         """
         found = [
             site
@@ -241,16 +243,17 @@ class _Waits:
     def _waits_for_nobody(self, site: CallSite) -> bool:
         """Return whether a select or receive seems to wait for a timer or semaphore.
 
-        Its stack does not say. The sign is that the goroutine has not started its real work yet.
+        The stack does not show this directly. It is assumed if the goroutine has not yet started
+        its real work.
         """
         depth = 1 if _hands_over(site) else HELPER_DEPTH
         return not _in_wait_group(site) and self._comes_before_work(site, depth)
 
     def _comes_before_work(self, site: CallSite, depth: int) -> bool:
-        """Return whether this wait is a gate that goroutines pass before their real work.
+        """Return whether goroutines pass this wait before they start their real work.
 
-        It is if others were seen waiting at a later line of one of its ``depth`` innermost
-        functions.
+        This is assumed if other goroutines wait at a later line in one of the site's ``depth``
+        innermost functions.
         """
         own = [frame for frame in site.frames if frame.own][:depth]
         later = sum(
@@ -265,9 +268,10 @@ class _Waits:
     def _unserved(self) -> CallSite | None:
         """Return a site with more waiters than any visible work could be serving, or None.
 
-        Along a chain of waits, the groups get smaller. So a group that is larger than all smaller
-        ones together probably waits for a timer. That is not concluded if a few busy workers may
-        serve it in batches, or on a busy host, where its servers may just lack CPU.
+        Groups of goroutines get smaller along a chain of waits. A group that is larger than all
+        smaller groups together therefore probably waits for a timer. This does not apply if a few
+        busy workers may serve the group in batches, or if the host is so busy that the workers may
+        lack CPU.
         """
         for position, site in reversed(list(enumerate(self.examined))):
             if (
@@ -325,7 +329,7 @@ class _Waits:
         if finding.gain and finding.gain.share >= MIN_CAUSE_SHARE and seen_enough:
             proof = self._proof(site, next(iter(inside), None), finding.gain)
         elif inside and inside[0].activity == "sleep" and _sightings(site) >= LEAST_GOROUTINES:
-            # No load makes a holder sleep, even if a full host hides how much that costs.
+            # Load cannot make a lock holder sleep, even if a saturated host hides the cost.
             proof = Proof.WEAK
         elif self.queued and site.activity == "full_channel" and _stuck(site, self.evidence):
             finding, proof = (
@@ -345,7 +349,7 @@ class _Waits:
             by_messages = gain.budget != "worker_time"
             return Proof.FIRM if site.activity == "sleep" and by_messages else Proof.WEAK
         if site.in_library or _HANDS_OVER.search(site.frame.name):
-            # It may wait for the disk, or for room in a queue whose server is slow.
+            # The site may wait for the disk, or for space in a queue with a slow consumer.
             return Proof.NONE
         others = _goroutines_at(self.examined) - site.goroutines
         alone = others < LEAST_GAIN * site.goroutines or self._comes_before_work(site, 1)
@@ -354,12 +358,12 @@ class _Waits:
     def _as_message_time(self, together: list[CallSite]) -> Finding:
         """Return a finding with the seconds that a message waits at these sites (Little's law).
 
-        It is about the first site; the others hold or wait for the same lock.
+        The finding is for the first site. The other sites hold or wait for the same lock.
         """
         site, evidence = together[0], self.evidence
         goroutines = _goroutines_at(together)
         seconds = goroutines / evidence.rate if evidence.rate else None
-        # A wait belongs to the sends, unless they are too fast for it.
+        # Attribute the wait to sends, unless it is far longer than the send latency.
         delivers = bool(
             seconds
             and evidence.send
@@ -367,7 +371,7 @@ class _Waits:
             and min(seconds, evidence.delivery) > 2 * evidence.send
         )
         whole = evidence.delivery if delivers else evidence.send
-        # The holder's time is a part of a message's, but the holder is no waiter.
+        # The holder's time is part of the latency, but the holder does not count as a waiter.
         waiters = [s for s in together if s is site or not _same_function(site, s)]
         facts = [self._waited(waiters, delivers, whole)]
         if not _same_function(site, together[-1]):
@@ -377,7 +381,7 @@ class _Waits:
         else:
             # Without metrics, the most goroutines at one line estimate the messages in flight.
             share = min(1.0, goroutines / max(self.examined[0].goroutines, LEAST_GOROUTINES))
-        # Replicas and connections work at the same time, but all gains add up to one message.
+        # Replicas and connections wait in parallel, so cap the sum of all gains at 100 %.
         own = min(share, goroutines / max(goroutines, _goroutines_at(self.ends)))
         if len(together) == 1 and site.depth < waiting.LOOP_DEPTH:
             own *= min(1.0, _worker_share(site) / BATCHING_TIME_SHARE)
@@ -406,7 +410,7 @@ class _Waits:
             stuck = Stuck(sum(counts[-1] for counts in site.counts.values()))
             return replace(finding, kind="stuck", facts=(stuck,), proof=proof, gain=_TOTAL_GAIN)
         if self.queued and _lone_waiter(site):
-            # The best lead, but too little to be worth fixing.
+            # This gain ranks first among minor findings, but is not enough to be worth fixing.
             lead = Gain("worker_time", LEAST_GAIN)
             return replace(
                 finding.noting(MayBeStuck()), share=min(1.0, _worker_share(site)), gain=lead
@@ -415,18 +419,18 @@ class _Waits:
 
 
 class _Dumps(_Waits):
-    """The analysis of waits for pasted goroutine dumps, which are few and may be excerpts."""
+    """The wait analysis for standalone goroutine dumps, which are few and may be excerpts."""
 
     @cached_property
     def examined(self) -> list[CallSite]:
-        """The fullest call sites, without event loops that idle in epoll or kevent."""
+        """The largest call sites, without event loops that are idle in epoll or kevent."""
         return [site for site in super().examined if not _polls(site)]
 
     def measure(self, site: CallSite) -> Finding:
         """Return the finding for a call site, ranked higher if a lock or channel is contended.
 
-        It is if several goroutines are blocked there, or one has been for minutes. Workers that may
-        just be idle get no gain.
+        A site is contended if several goroutines are blocked there, or if one has been blocked for
+        minutes. Workers that may be idle get no gain.
         """
         finding = super().measure(site)
         if Unserved() in finding.facts and self._may_idle(site):
@@ -437,16 +441,16 @@ class _Dumps(_Waits):
             for outer in islice((f for f in same if f.declaration != site.frame.declaration), 1):
                 facts = tuple(fact for fact in finding.facts if fact != MayBeStuck())
                 finding = replace(finding, facts=(*facts, MayHoldItself(outer)))
-        held_up = site.minutes or any(counts[-1] > 1 for counts in site.counts.values())
-        jam = Gain("worker_time", MIN_CONTENTION_GAIN + LEAST_GAIN * finding.share)
-        larger = finding.gain and finding.gain.sure > jam.sure
-        jammed = site.activity in ("lock", "full_channel") and held_up and not larger
-        return replace(finding, gain=jam) if jammed else finding
+        blocked = site.minutes or any(counts[-1] > 1 for counts in site.counts.values())
+        contention_gain = Gain("worker_time", MIN_CONTENTION_GAIN + LEAST_GAIN * finding.share)
+        larger = finding.gain and finding.gain.sure > contention_gain.sure
+        contended = site.activity in ("lock", "full_channel") and blocked and not larger
+        return replace(finding, gain=contention_gain) if contended else finding
 
     def _may_idle(self, site: CallSite) -> bool:
         """Return whether the goroutines at a site may just be idle workers.
 
-        They may if they wait at the top of their loop, and are not the dump's largest group.
+        This is possible if they wait at the top of their loop and are not the largest group.
         """
         samples = (
             recorded.samples[-1]
@@ -512,17 +516,17 @@ def _lone_waiter(site: CallSite) -> bool:
 
 
 def _never_leave(site: CallSite, samples: int) -> bool:
-    """Return whether a node had goroutines here in all its last ``samples``, without a decrease."""
+    """Return whether a node's goroutines stayed here, without a decrease, in the last samples."""
     endings = (list(takewhile(bool, reversed(counts))) for counts in site.counts.values())
     return any(len(last) >= samples and last == sorted(last, reverse=True) for last in endings)
 
 
 def _stuck(site: CallSite, evidence: Evidence) -> Proof:
-    """Return how sure it is that goroutines never leave a line.
+    """Return the strength of the evidence that goroutines are stuck at a line.
 
-    It is firm if a dump shows a wait of minutes, or their number never fell in the last samples. It
-    is weak if single dumps of several nodes have one waiter each, while messages are slow on a host
-    that is not busy.
+    The proof is firm if a dump shows a wait of minutes, or if the number of goroutines never fell
+    in the last samples. It is weak if several nodes have one waiter in their only dump, messages
+    are slow, and the host is not busy.
     """
     if site.minutes or _never_leave(site, STUCK_SAMPLES + 2 * evidence.host_busy):
         return Proof.FIRM

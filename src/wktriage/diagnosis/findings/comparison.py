@@ -36,11 +36,11 @@ from wktriage.profiles.changes import (
 from wktriage.profiles.path_costs import COUNTS, PathChange, PathCosts
 
 TOLERANCES: Mapping[ProfileKind, Tolerance] = {
-    # CPU time per message moves by up to half between runs, and system calls more than the rest.
+    # CPU time per message varies by up to 50 % between runs, and more for system calls.
     "cpu": Tolerance(1.25, drift=2.0),
-    # Other programs make every wait up to twice as long.
+    # Background load makes every wait up to twice as long.
     "wait": Tolerance(2.0),
-    # What is in flight at that moment is live, too.
+    # The live heap also includes the messages that happen to be in flight.
     "heap": Tolerance(1.25, least=SMALL_CHANGE_SHARE),
     # Totals of equal builds differ by up to 3 %, as batches grow on a busy host.
     "allocated_bytes": Tolerance(1.1),
@@ -48,20 +48,21 @@ TOLERANCES: Mapping[ProfileKind, Tolerance] = {
 }
 
 OTHER_FOREIGN_SHARE = 0.25
-"""Runs are unlike if other programs used this much more of the host in one of them. Batches and
-background work then differ between equal builds."""
+"""A comparison gets a caveat if the background load differs by more than this share of the host's
+CPU. Batch sizes and periodic work then differ even between identical builds."""
 
 LATENCY_NOISE = {SEND: 1.35, SEND_TAIL: 2.5, TRACED_DELIVERY: 1.5, DELIVERY: 4.0}
-"""A latency that no wait explains rose if it grew by this factor. On a quiet host, most pairs of
-runs of one build differed by less; the machine's speed alone can exceed it."""
+"""The factor by which a latency must grow to count as higher if no wait explains it. On a quiet
+host, most pairs of runs of one build differ by less. A slower machine can still exceed it."""
 
 
 def with_references(
     bundle: Bundle, reference: Bundle | None
 ) -> tuple[Compared | None, Compared | None]:
-    """Compare a run with its reference, and with the oldest run that fits; None for a missing one.
+    """Compare a run with its reference and with the oldest comparable run.
 
-    A given ``reference`` replaces both. Loose files have no costs per message to compare.
+    A result is None if that run is missing. If ``reference`` is given, only that run is compared.
+    Standalone files have no costs per message, so both results are None for them.
     """
     if isinstance(bundle, PastedFiles):
         return None, None
@@ -74,14 +75,14 @@ def with_references(
 
 
 def compare(before: Sequence[Summary], now: Sequence[Summary]) -> Compared:
-    """Compare one or more pairs of runs, in what all of them have measured."""
+    """Compare one or more pairs of runs, using the measurements that all runs have."""
     runs = [*before, *now]
     totals = {
         name: Total(name, fmean(r.totals[name] for r in before), fmean(r.totals[name] for r in now))
         for name in TOTALS
         if all(name in run.totals for run in runs)
     }
-    # At another rate, background work costs a message more or less without any change.
+    # Periodic work is divided among the messages, so a different rate changes the cost per message.
     rates = totals[RATE][1:3] if RATE in totals else (1.0,)
     kinds = [kind for kind in TOLERANCES if all(kind in run.profiles for run in runs)]
     unmatched = _functions(before, kinds) ^ _functions(now, kinds)
@@ -92,7 +93,7 @@ def compare(before: Sequence[Summary], now: Sequence[Summary]) -> Compared:
     ]
     pairs = [pair for pair in pairs if pair.compared]
     if pairs and all(map(_is_traced, runs)):
-        kinds = [kind for kind in kinds if kind != "wait"]  # Samples would only guess at it.
+        kinds = [kind for kind in kinds if kind != "wait"]  # Traces are more exact than samples.
     for kind in kinds:
         tolerance = TOLERANCES[kind]
         one, other = (pooled([run.profiles[kind] for run in side]) for side in (before, now))
@@ -116,9 +117,10 @@ def compare(before: Sequence[Summary], now: Sequence[Summary]) -> Compared:
 
 
 def _with_paths(latency: Total, on_paths: Sequence[tuple[str, FunctionChange]] | None) -> Total:
-    """Add to a latency the waits that changed on its critical path, and whether it rose.
+    """Return a latency with its changed critical-path waits and with ``rose`` set.
 
-    ``on_paths`` is None if no paths were compared. They replace the samples of the same function.
+    ``on_paths`` is None if no paths were compared. A traced wait replaces a sampled wait in the
+    same function.
     """
     waits = [change for name, change in on_paths or () if name == latency.name]
     traced = {change.function for _, change in on_paths or ()}
@@ -146,7 +148,7 @@ def _is_traced(run: Summary) -> bool:
 
 
 def _path_changes(pairs: Sequence[TracedPair]) -> list[tuple[str, FunctionChange]]:
-    """Return the waits that changed alike in at least half of the pairs, each with its latency."""
+    """Return (latency name, change) for each wait change that at least half of the pairs show."""
     found: dict[tuple[str, bool], tuple[str, FunctionChange]] = {}
     votes: Counter[tuple[str, bool]] = Counter()
     for pair in pairs:
@@ -159,7 +161,7 @@ def _path_changes(pairs: Sequence[TracedPair]) -> list[tuple[str, FunctionChange
 
 
 def _as_function_change(wait: PathChange, before: PathCosts, now: PathCosts) -> FunctionChange:
-    """Express a changed wait in seconds per message, even if its count showed it."""
+    """Convert a changed wait to seconds per message, even if it was detected by its count."""
     groups = (side.slowest if wait.measure == "tail" else side.typical for side in (before, now))
     old, new = (group.at(wait.place) for group in groups)
     grew = wait.now > wait.before
@@ -186,10 +188,11 @@ def _functions(runs: Sequence[Summary], kinds: Sequence[ProfileKind]) -> set[str
 def _delays(
     latency: Total, latencies: Sequence[Total], waits: Iterable[FunctionChange]
 ) -> list[FunctionChange]:
-    """Return the changed waits that are attributed to this one of the ``latencies``.
+    """Return the changed waits that belong to ``latency``, which is one of ``latencies``.
 
-    Each wait goes to the latency whose change is closest to its own, and together they are capped
-    at that change. A wait for a result is a victim, and only counts if it is new or gone.
+    Each wait is assigned to the latency that changed by the most similar amount. The sum of the
+    waits is capped at that change. A wait for another goroutine's result only counts if it appeared
+    or disappeared.
     """
     own = (
         wait
@@ -199,7 +202,7 @@ def _delays(
     )
     found = []
     for wait in within(own, latency.now - latency.before):
-        # Stuck goroutines wait for longer than the messages that got through took.
+        # Stuck goroutines can wait longer than the latency of the completed messages.
         least = min(wait.before, wait.now, latency.before, latency.now)
         ends = least, least + abs(wait.amount)
         before, now = ends if wait.amount > 0 else reversed(ends)
@@ -208,7 +211,7 @@ def _delays(
 
 
 def within(changes: Iterable[FunctionChange], whole: float) -> Iterator[FunctionChange]:
-    """Yield the changes with the sign of the total change ``whole``, capped in sum at it."""
+    """Yield the changes that have the same sign as ``whole``, until they sum to ``whole``."""
     for change in changes:
         if change.amount * whole > 0:
             amount = min(change.amount, whole, key=abs)

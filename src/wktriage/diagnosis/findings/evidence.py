@@ -24,17 +24,18 @@ from wktriage.profiles.waiting import CallSite
 
 CostKind = Literal["cpu", "allocated_bytes", "allocations", "heap"]
 ProfileKind = Literal["cpu", "wait", "heap", "allocated_bytes", "allocations"]
-"""In the order in which the changes of one function are listed: time before memory."""
+"""The kinds of profiles, in the order in which a function's changes are listed."""
 
 MAX_CITATIONS = 4
-"""Most citations of a finding."""
+"""The maximum number of citations per finding."""
 
 
 class Total(NamedTuple):
-    """What a message costs in two runs, and the ``changes`` that a ``kind`` of profile shows of it.
+    """One cost per message in two runs.
 
-    ``resolution`` is the least that a new function must cost to be seen; None if it is unknown.
-    A latency ``rose`` if it is higher by more than equal builds differ.
+    ``changes`` lists the functions that changed in the profile of this ``kind``. ``resolution`` is
+    the smallest cost at which a new function is detected, or None if it is unknown. For a latency,
+    ``rose`` is true if the increase is significant.
     """
 
     name: str
@@ -62,10 +63,11 @@ class Compared(NamedTuple):
 
     @property
     def changes(self) -> list[tuple[Total, FunctionChange]]:
-        """All changes, each function's together: growth before gains, the likely cause first.
+        """All changes, grouped by function, with increases before decreases.
 
-        That is a wait on the critical path, and then the function with the strongest evidence. But
-        code that computes more makes queues, too, so beside it these come last.
+        The most likely cause comes first: waits on the critical path, then functions by the
+        strength of their evidence. If a function uses more CPU, queueing waits come last, because
+        they are probably a side effect.
         """
         found = [(total, change) for total in self.totals for change in total.changes]
         computes_more = any(total.kind == "cpu" and change.amount > 0 for total, change in found)
@@ -106,12 +108,12 @@ class Evidence:
 
     @property
     def send(self) -> float | None:
-        """The mean seconds of a send in the servers."""
+        """The mean send latency in the servers, in seconds."""
         return self.signals.number("send_server_latency_mean")
 
     @property
     def delivery(self) -> float | None:
-        """The mean seconds of a delivery."""
+        """The mean delivery latency in seconds."""
         return self.signals.number("delivery_delay")
 
     @property
@@ -121,7 +123,7 @@ class Evidence:
 
     @property
     def is_traced(self) -> bool:
-        """Whether critical paths account for the time of the window's sends and deliveries."""
+        """Whether the critical paths explain the measured send and delivery latency."""
         return self.paths is not None and covers(self.paths.now, self.send, self.delivery)
 
     @property
@@ -131,7 +133,7 @@ class Evidence:
         return any(share is not None and share >= BUSY_CPU_SHARE for share in usage)
 
     def affected(self, by_node: Mapping[str, float]) -> tuple[str, ...]:
-        """Return the nodes with at least a tenth of the largest value; none if that is all."""
+        """Return the nodes with at least 10 % of the largest value, or () if all nodes qualify."""
         least = max(by_node.values(), default=0.0) / 10
         nodes = tuple(node for node in self.bundle.nodes if by_node.get(node, 0.0) >= least)
         return nodes if len(nodes) < len(self.bundle.nodes) else ()
@@ -161,7 +163,7 @@ class ClusterProfile:
 
     @property
     def seconds(self) -> float:
-        """How long the profiles were taken; 0 for the heap, or if they count since the start."""
+        """The duration of the profiles, or 0 for the heap and for cumulative profiles."""
         return min((source.profile.duration for source in self.sources.values()), default=0.0)
 
     def per_message(self, value: float, rate: float | None) -> float | None:
@@ -195,7 +197,7 @@ def usage(bundle: Bundle) -> dict[CostKind, ClusterProfile]:
 
 
 def call_sites(bundle: Bundle) -> list[CallSite]:
-    """Return the lines at which goroutines were seen, without idle workers; the fullest first."""
+    """Return the call sites of non-idle goroutines, starting with the largest group."""
 
     def find() -> list[CallSite]:
         nodes = profiles.read(bundle)

@@ -21,8 +21,8 @@ GARBAGE: tuple[Kind, ...] = ("allocated_bytes", "allocations")
 MeterKind = Literal["statements", "allocated_bytes", "cpu", "waiting", "calls", "commits", "heap"]
 
 MIN_CAUSE_SHARE = 0.3
-"""From this share of a message's time or of a node's CPU on, one line can be the cause. In a
-healthy server, the largest function has up to half of that."""
+"""The minimum share of the latency or of a node's CPU time at which one line can be the cause. In a
+healthy server, the largest function has at most half of this share."""
 
 
 _COMPONENTS = {
@@ -39,7 +39,7 @@ _COMPONENTS = {
     "channel": "channel_append",
     "message": "channel_append",
 }
-"""Words in the path of a source file, and its component; the first one that it has counts."""
+"""Maps words in the path of a source file to components. The first match is used."""
 
 
 class Proof(IntEnum):
@@ -55,10 +55,10 @@ class Proof(IntEnum):
 
 
 class Gain(NamedTuple):
-    """The most that fixing a finding could save: a share (0 to 1) of a budget.
+    """The maximum saving from fixing a finding, as a share (0 to 1) of the cost ``budget``.
 
-    ``amount`` is that for one message, in seconds, bytes or a count; None if it is unknown.
-    ``samples`` is how often a profiler saw the line; None if it was counted, not sampled.
+    ``amount`` is the saving per message in seconds, bytes or a count, or None if it is unknown.
+    ``samples`` is the number of profiler samples at the line, or None for an exact measurement.
     """
 
     budget: Budget
@@ -68,18 +68,22 @@ class Gain(NamedTuple):
 
     @property
     def sure(self) -> float:
-        """A cautious estimate of the share: less one standard deviation of its sampling error."""
+        """A conservative estimate: the share minus one standard deviation of sampling error."""
         if self.samples is None:
             return self.share
         return self.share * (1 - 1 / math.sqrt(max(1.0, self.samples)))
 
 
 class PowerLaw(NamedTuple):
-    """How one kind of cost grows with the size of a cluster: ``values`` has one for each size.
+    """How one kind of cost grows with the size of a cluster.
 
-    ``label`` is the service or store of a counter. Counts of work that goes on are scaled to a run
-    of so many ``seconds``. ``blocks`` has the counts of a function's blocks, by first and last
-    line. ``bundles`` has the run of each of the finding's citations.
+    Attributes:
+        expected: The normal exponent for this cost.
+        values: The cost at each size.
+        label: The service or store, if the cost comes from a metric.
+        seconds: The run duration to which counts of recurring work are scaled.
+        blocks: The first and last line of each basic block, with its count at each size.
+        bundles: The id of the run for each of the finding's citations.
     """
 
     kind: MeterKind
@@ -101,14 +105,21 @@ class Fact(msgspec.Struct, frozen=True):
 class Finding:
     """A line of code with its measurement.
 
-    ``share`` (0 to 1) is of a message's time, of the CPU, of the memory or of the failures,
-    depending on ``kind``. ``per_message`` is in seconds, bytes or a count. ``nodes`` is empty if
-    all are affected. ``frames`` is the most frequent path to the line. For an error, ``frame`` is
-    where it was logged, and ``error`` its text. ``gain`` is None if the line only shows the
-    consequences of another one, or if removing it saves nothing per message. ``remedy`` names what
-    to do about an error that is no defect in the code (``verdict/wording/pasted.yml``).
-    ``law`` says how a finding of the kind "growth" grows; its ``frames`` end with its helpers.
-    ``changed`` is its place among the changes since the reference, from 1; 0 if it is none.
+    Attributes:
+        frame: The line. For an error, this is where it was logged.
+        share: The fraction (0 to 1) of the latency, CPU time, memory or failures, depending on
+            ``kind``.
+        per_message: The cost per message in seconds, bytes or a count.
+        nodes: The affected nodes. Empty means all nodes.
+        frames: The most frequent call path to the line. For the kind "growth", the line is followed
+            by the functions that grow with it.
+        error: The text of the error.
+        gain: The possible saving. It is None if the finding is a side effect of another line, or if
+            a fix saves nothing per message.
+        remedy: The name of the advice for an error that is not a defect in the code.
+        law: The fitted growth, for the kind "growth".
+        changed: The rank among the changes since the reference run, starting at 1. It is 0 if the
+            finding is not a change.
     """
 
     kind: Kind

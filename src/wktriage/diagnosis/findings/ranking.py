@@ -1,4 +1,4 @@
-"""Ranks and merges the findings of all detectors, which only measure what a fix could gain."""
+"""Ranks and merges the findings of all detectors by how much a fix could save."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from wktriage.profiles.consumers import HELPER_DEPTH
 class Rank(NamedTuple):
     """How a kind of finding ranks: by its ``tier``, then by its gain times ``worth``.
 
-    ``least`` is the gain, as a share of its budget, from which it is worth fixing.
+    A finding is worth fixing if the share that a fix could save exceeds ``least``.
     """
 
     tier: int
@@ -24,8 +24,8 @@ class Rank(NamedTuple):
 
 
 LEAST_GAIN = 0.15
-"""In runs of unchanged code, no function has more than 10 % of the CPU time, and the waits for
-the disk and for a batch to fill have about as much of a send."""
+"""The share above which a finding is worth fixing. In unchanged code, no function uses more than 10
+% of the CPU time. Disk and batching waits take a similar share of the send latency."""
 
 CHANGES_TIER = 1
 """Functions that cost more than in the reference run rank last in this tier: after crashes and
@@ -36,18 +36,18 @@ MINOR_TIER = 3
 
 TABLE: Mapping[Kind, Rank] = {
     "panic": Rank(0, 0.0),
-    # It grows without end, however small it is so far.
+    # These costs grow without limit, so even a small one is worth fixing.
     **dict.fromkeys((*LEAKS, "growth"), Rank(1, 0.0)),
     **dict.fromkeys(("error", "cpu", *WAITS), Rank(2, LEAST_GAIN)),
     # Garbage only costs time indirectly. The largest source in unchanged code has 22 % of the
     # bytes, which ranks below the smallest finding that is measured in time.
     **dict.fromkeys(GARBAGE, Rank(2, LEAST_GAIN, 2 / 3)),
-    # One cache may well be the whole heap.
+    # It is normal for one cache to hold most of the heap.
     "heap": Rank(MINOR_TIER, 1.0),
 }
 
 LISTED_PER_KIND, MIN_LISTED_SHARE = 3, 0.01
-"""Most findings of each kind that a verdict lists, and the smallest share of one."""
+"""The maximum number of listed findings per kind, and the minimum share of a listed finding."""
 
 
 def ranked(findings: Iterable[Finding], lead: Finding | None = None) -> list[Finding]:
@@ -63,7 +63,7 @@ def ranked(findings: Iterable[Finding], lead: Finding | None = None) -> list[Fin
         # A wait or an error without a gain is only a consequence.
         share = finding.gain.sure if finding.gain else finding.share * (finding.kind in GARBAGE)
         tier = rank.tier if is_worth_fixing(finding) else MINOR_TIER
-        # Without a gain, what happened to messages says more than who holds memory.
+        # On a tie, errors and waits come first, because they affect messages directly.
         return tier, finding is not lead, -share * rank.worth, finding.kind not in ("error", *WAITS)
 
     return sorted(findings, key=order)
@@ -72,8 +72,9 @@ def ranked(findings: Iterable[Finding], lead: Finding | None = None) -> list[Fin
 def merged(findings: Iterable[Finding], cause: Finding | None = None) -> list[list[Finding]]:
     """Group the ranked findings that are worth fixing by the work that they measure.
 
-    The first of a group stands for it: the cause, a change, a measurement in time before one in
-    allocations, and an exact count before samples of the same function. The cause's group is first.
+    The first finding of a group represents it. The cause is preferred, then a change since the
+    reference run, then time over allocations. For the same function, an exact count is preferred
+    over samples. The group of the cause comes first.
     """
     groups = [[cause]] if cause else []
     worth = filter(is_worth_fixing, findings)
@@ -113,14 +114,14 @@ def first_of(findings: Sequence[Finding], *groups: Sequence[Kind]) -> list[Findi
 
 
 def is_worth_fixing(finding: Finding) -> bool:
-    """Return whether a finding's gain is above the least for its kind, or it is a change."""
+    """Return whether a finding is a change, or its gain exceeds the threshold for its kind."""
     if finding.changed:
         return True
     return finding.gain is not None and finding.gain.sure > TABLE[finding.kind].least
 
 
 def stands_out(finding: Finding) -> bool:
-    """Return whether a finding is a leak or a panic, or clearly more than unchanged code has."""
+    """Return whether a finding is a leak, a panic, or clearly larger than in unchanged code."""
     rank = TABLE[finding.kind]
     return finding.gain is not None and finding.gain.sure * rank.worth > 1.5 * rank.least
 
@@ -128,8 +129,8 @@ def stands_out(finding: Finding) -> bool:
 def _same_work(one: Finding, other: Finding) -> bool:
     """Return whether two findings measure one function, or a function and its helper.
 
-    Errors never match another finding, and leaks only leaks. Waits and leaks must be in the very
-    same function. Two growths must be of different kinds of cost.
+    An error matches no other finding, and a leak only matches another leak. Waits and leaks must be
+    in exactly the same function. Two "growth" findings must measure different kinds of cost.
     """
 
     def callers(finding: Finding) -> list[str]:

@@ -1,6 +1,6 @@
-"""What a message costs in a run, by function: all that a comparison needs of that run.
+"""Summarizes a run's costs per message by function, for comparison with other runs.
 
-That of its reference goes into a bundle, so that the verdict can be made again anywhere.
+A bundle contains the summary of its reference run, so its verdict can be reproduced anywhere.
 """
 
 from __future__ import annotations
@@ -60,11 +60,11 @@ BUDGETS: Mapping[str, Budget] = {
     DELIVERY: "delivery_time",
     TRACED_DELIVERY: "delivery_time",
 }
-"""What a finding saves a share of, if it is a part of this total."""
+"""The ``Gain.budget`` of a finding that belongs to each total."""
 PARKED = "runtime.gopark"
 """The callee of a function that waits for another goroutine, a timer or the network."""
 TOTALS = (RATE, *LATENCIES, *COSTS.values(), "cost_calls")
-"""All but the live heap are signals."""
+"""The names of the compared totals. All except the live heap are signals."""
 
 
 class Summary(NamedTuple):
@@ -82,7 +82,7 @@ class Summary(NamedTuple):
 
 
 def summarize(bundle: Bundle, signal: Callable[[str], float | None] | None = None) -> Summary:
-    """Return the summary of a run. ``signal`` has the values of its signals, if at hand."""
+    """Return the summary of a run. Pass ``signal`` to look up already computed signals."""
     return bundle.once(
         "summary", lambda: _summary(bundle, signal or signals.compute(bundle).number)
     )
@@ -90,7 +90,7 @@ def summarize(bundle: Bundle, signal: Callable[[str], float | None] | None = Non
 
 def _summary(bundle: Bundle, signal: Callable[[str], float | None]) -> Summary:
     known = {name: signal(name) for name in (*TOTALS, FOREIGN_LOAD) if name != HEAP}
-    # A cluster with its own load has no simulator that counts.
+    # An attached cluster has no simulator, so use the rate that the servers counted.
     known[RATE] = known[RATE] or signal("sendack_rate")
     totals = {
         name: value for name, value in known.items() if value and _MIN_AMOUNT < value < _MAX_AMOUNT
@@ -103,10 +103,10 @@ def _summary(bundle: Bundle, signal: Callable[[str], float | None]) -> Summary:
 
     for kind, cost in usage(bundle).items():
         if kind == "heap" and gate.read(bundle):
-            continue  # It is taken at any moment of the run, so even equal builds differ.
+            continue  # The gate profiles the heap at an arbitrary time, so runs are not comparable.
         total = sum(cost.totals.values())
         whole = total if kind == "heap" else cost.per_message(total, rate)
-        # Without a node, or with the start in it, a profile would differ from any other.
+        # Profiles are not comparable if a node is missing or if they include the startup.
         if whole and len(cost.sources) == len(bundle.nodes):
             totals.setdefault(COSTS[kind], whole)
             samples = _cpu(cost, calls) if kind == "cpu" else _memory(bundle, cost, calls)
@@ -145,7 +145,7 @@ def _memory(bundle: Bundle, cost: ClusterProfile, calls: Calls) -> Iterator[Path
             size = max(1.0, of_node.object_sizes.get(frames, 0.0))
             weight = (1 if counts else size) / -math.expm1(-size / period)
             if cost.kind == "heap" and any(frame.third_party for frame in frames[:1]):
-                weight = value  # a storage engine fills and frees its tables all at once
+                weight = value  # A storage engine allocates and frees whole tables at once.
             if value > 0:
                 yield PathCost(calls(frames), value, value * weight, 0.0, frames)
         if cost.kind != "heap":
@@ -156,9 +156,9 @@ def _memory(bundle: Bundle, cost: ClusterProfile, calls: Calls) -> Iterator[Path
 def _waiting(bundle: Bundle, rate: float) -> Sampled | None:
     """Return the seconds that a message waits in each function, by Little's law.
 
-    The goroutines of one snapshot are not independent, so it counts as one sample. Snapshots from
-    before the window, and passive waits inside libraries, are left out. None if a node has no
-    snapshot, or none has two.
+    The goroutines in one snapshot are not independent, so a snapshot counts as one sample.
+    Snapshots from before the window and passive waits inside libraries are ignored. Returns None if
+    any node has no snapshot, or if no node has two.
     """
     taken = {
         node: [n for n, sample in enumerate(recorded.samples) if "/before-" not in sample.files[0]]
@@ -196,8 +196,8 @@ _Row = tuple[_Calls, _Amount, _Amount, Annotated[float, Meta(ge=0, le=_MAX_AMOUN
 class _Stored(msgspec.Struct):
     """The JSON form of a run's summary. Call paths are stored as indexes into ``functions``.
 
-    Each name is wrapped in its own list. In a flat one, redaction would hide the name that follows
-    a function with "key" in its name, taking it for a secret.
+    Each name is wrapped in its own list. In a flat list, redaction would treat the entry after a
+    name that contains "key" as a secret.
     """
 
     schema_version: Literal[1]
@@ -257,9 +257,9 @@ def carried(bundle: Bundle, file: str = REFERENCE) -> Summary | None:
 
 
 def paths_beside_reference(bundle: Bundle, reference: Bundle | None) -> TracedPair | None:
-    """Return a bundle's critical paths with those of ``reference``, or of the one that it carries.
+    """Return the critical paths of a bundle and its reference, or None without traces.
 
-    It is None without execution traces.
+    If ``reference`` is None, the reference summary stored in the bundle is used.
     """
     if not bundle.execution_traces:
         return None

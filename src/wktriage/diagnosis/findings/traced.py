@@ -1,4 +1,4 @@
-"""The critical paths in a bundle's execution traces, alone and beside those of a reference."""
+"""Compares the critical paths in a bundle's execution traces with those of a reference run."""
 
 from __future__ import annotations
 
@@ -16,23 +16,26 @@ from wktriage.profiles.critical_path import Journey
 from wktriage.profiles.path_costs import PathChange, PathCosts
 
 COVERED_SHARE = 0.6
-"""Paths stand for a run if their known part is this share of the latency in its window. The traced
-seconds are others than the window's, and between those, unchanged code differs by a third."""
+"""Critical paths represent a run if they explain at least this share of its latency. Traces cover a
+different period than the window, and latency varies by a third between such periods."""
 
 LINK_SHARE_TOLERANCE = 0.2
-"""Paths are not compared if the shares of their time that end at links differ by more."""
+"""Paths are only compared if the shares of latency that could not be followed across nodes differ
+by at most this much."""
 
 RATE_TOLERANCE = 1.5
-"""Nor if one side has so many times the messages per second: batches and queues follow the load."""
+"""Paths are only compared if the message rates differ by at most this factor, because batch sizes
+and queue lengths depend on the load."""
 
 Mismatch = Literal["nodes", "messages", "links", "load"]
 
 
 def covers(traced: Traced, send: float | None, delivery: float | None) -> bool:
-    """Return whether paths account for the mean seconds of a ``send`` and a ``delivery`` in a run.
+    """Return whether the paths explain the mean ``send`` and ``delivery`` latency (seconds).
 
-    They don't if the problem ended with the window, if messages take longer than the trace or
-    queue up before their handler, or if much of their time ends at links to other hosts.
+    The paths can fall short for several reasons: the problem ended before tracing, messages take
+    longer than the trace, messages queue before their handler, or they cannot be followed to other
+    hosts.
     """
     known = {name: costs.mean * (1 - costs.unknown_share) for name, costs in traced.costs.items()}
     late = delivery if delivery and delivery > SLOW_S else 0.0
@@ -50,7 +53,7 @@ class TracedPair:
 
     @cached_property
     def mismatch(self) -> Mismatch | None:
-        """Why the traces of the two runs can't be compared; None if nothing speaks against it."""
+        """The reason why the traces of the two runs cannot be compared, or None."""
         now, before = self.now, self.reference
         if before is None:
             return None
@@ -58,8 +61,8 @@ class TracedPair:
             return "nodes"
         if not self._in_both:
             return "messages"
-        # A much slower build gets through fewer messages, and shifts the shares of their time.
-        # Neither effect may hide it.
+        # A much slower build handles fewer messages and has different latency shares. These effects
+        # must not prevent the comparison that would reveal the regression.
         slowed = any(path_costs.is_slower(*pair) for pair in self._in_both.values())
         took_longer = any(new.mean > old.mean for old, new in self._in_both.values())
         same_links = (now.one_clock, now.simultaneous) == (before.one_clock, before.simultaneous)
@@ -71,12 +74,12 @@ class TracedPair:
 
     @property
     def compared(self) -> Mapping[Journey, tuple[PathCosts, PathCosts]]:
-        """The costs before and now, of the journeys that can be compared."""
+        """The costs before and now for sends and deliveries, if they are comparable."""
         return {} if self.mismatch else self._in_both
 
     @property
     def slower(self) -> list[Journey]:
-        """The journeys whose typical latency rose beyond its scatter."""
+        """The journeys (send, delivery) whose typical latency rose by more than the noise."""
         return [journey for journey, pair in self.compared.items() if path_costs.is_slower(*pair)]
 
     @property
@@ -92,14 +95,14 @@ class TracedPair:
     @cached_property
     def grown(self) -> list[tuple[Journey, PathChange]]:
         """The functions in which messages wait more, each once, the likely cause first."""
-        return _each_once(
+        return _unique_by_function(
             (journey, c) for journey, (more, _) in self._changes.items() for c in more
         )
 
     @cached_property
     def shrunk(self) -> list[tuple[Journey, PathChange]]:
         """The functions in which messages wait less, each once."""
-        return _each_once(
+        return _unique_by_function(
             (journey, c) for journey, (_, less) in self._changes.items() for c in less
         )
 
@@ -126,7 +129,9 @@ def _without_order(costs: PathCosts) -> PathCosts:
     return replace(costs, typical=replace(costs.typical, in_a_row=[]))
 
 
-def _each_once(found: Iterable[tuple[Journey, PathChange]]) -> list[tuple[Journey, PathChange]]:
+def _unique_by_function(
+    found: Iterable[tuple[Journey, PathChange]],
+) -> list[tuple[Journey, PathChange]]:
     first: dict[str, tuple[Journey, PathChange]] = {}
     for journey, change in sorted(found, key=lambda each: each[1].rank):
         first.setdefault(change.place.function, (journey, change))

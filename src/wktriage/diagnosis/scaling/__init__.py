@@ -33,14 +33,15 @@ from wktriage.diagnosis.signals.metrics import SENDACKS, Metrics
 from wktriage.request.dimensions import Dimension
 
 EXPECTED_COSTS_SHOWN = 3
-"""Number of costs with the expected exponent that are shown beside the findings."""
+"""The number of normally growing costs that are shown for comparison with the findings."""
 
 MIN_CARRIED_SHARE = 0.8
-"""A run is fitted if this share of its load was acknowledged: 0.16 of an exponent at most."""
+"""A run is only used in a fit if at least this share of its load was acknowledged. The shortfall
+then changes an exponent by at most 0.16."""
 
 MIN_FUNCTIONS_SHARE = 0.8
-"""Runs of one build execute much the same functions, whatever their size: in six real searches,
-their number differed by less than 2 %."""
+"""Coverage counts are incomplete if a run executed less than this share of the functions of another
+run. In six real searches, the number of functions differed by less than 2 %."""
 
 
 class Scaling(NamedTuple):
@@ -97,8 +98,8 @@ def value_of(
 def fit(runs: Runs) -> Scaling:
     """Return the costs that grow too fast with the size in these runs.
 
-    A cost that only shoots up at the largest size is listed as unknown unless the host had spare
-    CPU there, since an overload makes retries and queues shoot up, too.
+    A cost that only jumps at the largest size is listed as unknown unless the host had spare CPU,
+    because an overload also causes a jump in retries and queue lengths.
     """
     found = _fit(runs)
     if not runs.jumps:
@@ -121,8 +122,8 @@ def _fit(runs: Runs) -> Scaling:
     nodes = [each for each in read if not isinstance(each, str)]
     statements = Statements(runs, nodes) if len(nodes) == len(read) else None
     found = list(statements.findings()) if statements else []
-    whys = [each for each in read if isinstance(each, str)]
-    unknown = [Lack("not_counted", want=window.LEAST_SHARE, detail=why) for why in whys[:1]]
+    reasons = [each for each in read if isinstance(each, str)]
+    unknown = [Lack("not_counted", want=window.LEAST_SHARE, detail=why) for why in reasons[:1]]
     functions = [sum(len(node.rows) for node in run) for run in nodes]
     if statements and min(functions) < MIN_FUNCTIONS_SHARE * max(functions):
         unknown.append(Lack("counts_incomplete", have=min(functions), want=max(functions)))

@@ -1,4 +1,4 @@
-"""What a case stores of a fit, as ``diagnosis/document.py`` has what a verdict stores."""
+"""The types in which a case stores the result of a scaling fit."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ class GrowthEntry(msgspec.Struct, frozen=True):
 
     @property
     def name(self) -> str:
-        """Function and line for a sentence, or else what is counted."""
+        """The function and line for display, or the metric's label if there is no function."""
         position = f"{self.file.rpartition('/')[2]}:{self.line}"
         return f"{self.function.rpartition('/')[2]} ({position})" if self.function else self.label
 

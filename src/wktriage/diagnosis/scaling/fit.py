@@ -40,17 +40,19 @@ from wktriage.request import workload
 from wktriage.request.dimensions import TEST_SIZE_FACTOR, Dimension
 
 EXCESS_EXPONENT = 0.5
-"""An exponent is too high from so much above the expected one on: halfway to the next power."""
+"""An exponent is too high if it exceeds the expected one by this much (halfway to the next
+power)."""
 
 LAST_SLOPE_MARGIN = 0.05
-"""If the last step is this much steeper than the whole fit, its slope is the exponent. With 0.15,
-the exponents of five repeats differed by 0.23."""
+"""If the last step is this much steeper than the whole fit, its slope is used as the exponent. A
+margin of 0.15 is too large: it makes the exponents of five repeated searches differ by 0.23."""
 
 MAX_SLOPE_RISE = 1.5
-"""A slope that rises by more than this in one step is a jump. From linear to quadratic is 1."""
+"""A slope that rises by more than this in one step is a jump. For comparison, a change from linear
+to quadratic growth raises the slope by 1."""
 
 MAX_EXPONENT = 3.0
-"""The exponent of a jump is cut off here. Work that begins at some size is no power at all."""
+"""The upper limit of a fitted exponent. Work that only begins at some size follows no power law."""
 
 
 @dataclass(frozen=True)
@@ -120,7 +122,7 @@ def _slope(points: Sequence[tuple[int, float]]) -> float:
 
 
 def offered(bundle: Bundle) -> float:
-    """Return the messages per second that a run was to send; 0 if that is unknown."""
+    """Return a run's offered rate in messages per second, or 0 if it is unknown."""
     asked = workload.valid(bundle.workload)
     return workload.offered(asked) if len(asked) == len(workload.KEYS) else 0.0
 
@@ -149,9 +151,9 @@ def finding(
 ) -> Finding:
     """Build the finding for a cost that grows too fast with the size of the cluster.
 
-    ``frames`` are its line, then the functions that grow with it. ``share`` is its part of all work
-    now, and ``cited`` has citations by run. The gain of a fix is the part that this cost would have
-    at four times the largest size.
+    ``frames`` has the line, followed by the functions that grow with it. ``share`` is its current
+    fraction of all work, and ``cited`` has the citations by run. The gain is the fraction that this
+    cost would have at four times the largest size.
     """
     grown = share * TEST_SIZE_FACTOR ** round(law.exponent, 2)
     return Finding(

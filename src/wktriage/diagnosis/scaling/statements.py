@@ -48,22 +48,23 @@ from wktriage.profiles.stacks import Frame, Frames
 from wktriage.request.dimensions import Dimension
 
 NOISE_COUNT, LEAST_COUNT = 20, 300
-"""Counts up to the first are mostly noise; below the second, at the largest size, they cost
-nothing."""
+"""Counts up to NOISE_COUNT are treated as noise. A block is ignored if it runs fewer than
+LEAST_COUNT times at the largest size."""
 
 SUPERLINEAR_MARGIN = 0.3
-"""Counts are exact, so they need less excess than samples: only more than the 0.2 that the
-logarithm in the cost of sorting or of a tree adds at these sizes."""
+"""A count is superlinear if its exponent exceeds 1 by this margin. Counts are exact, so the margin
+only has to exceed the 0.2 that an n log n algorithm adds at these sizes."""
 
 LEAST_STATEMENT_SHARE = 1e-4
-"""A finding has this share of all statements, at least. Quadratic work then needs a hundred
-times the size to cost as much as the rest."""
+"""The minimum share of all executed statements for a finding. Quadratic work with this share costs
+as much as all other work at 100 times the size."""
 
 MAX_CALLS_PER_METRIC = 1.4
-"""Coverage counts may be this many times a metric of the same calls, which is scraped earlier."""
+"""A coverage count may exceed a metric of the same calls by this factor, because the metric is
+scraped earlier."""
 
 SAME_CALLS_TOLERANCE = 0.03
-"""Counts that differ by less are taken for the same calls. Other callers add a few."""
+"""Two counts within this relative tolerance are assumed to count the same calls."""
 
 
 class StatementsGrow(Fact, frozen=True):
@@ -100,9 +101,11 @@ class Function:
 class GrowingBlock:
     """The basic block of a function whose execution count grows most with the cluster's size.
 
-    ``values`` has its count for each size. ``steady``: it runs all the time, not once for each
-    item. ``loops``: each call does more at a larger size. ``suspect``: it grows more than it
-    should.
+    Attributes:
+        values: The execution count at each size.
+        steady: Whether the block runs repeatedly, instead of once per item.
+        loops: Whether each call of the function does more work at a larger size.
+        suspect: Whether the count grows faster than expected.
     """
 
     function: Function
@@ -173,8 +176,8 @@ class Statements:
         )
         too_fast = too_fast and not self._is_branch(function, block)
         if too_fast:
-            # If 10 % more items happen to be there, a quadratic count is 21 % higher, which may
-            # look like steady work. The calls of the function vary less, so they have to agree.
+            # With 10 % more items, a quadratic count is 21 % higher and may look like steady work.
+            # The number of calls varies less, so it must also be steady.
             steady = steady and self._is_steady(function.calls)
         values = self._by_size(counts, steady=steady)
         if not runs.exceeds(values, EXCESS_EXPONENT, NOISE_COUNT):
@@ -203,8 +206,8 @@ class Statements:
     def _is_steady(self, counts: Sequence[int]) -> bool:
         """Return whether work repeats while the cluster runs, instead of being done once.
 
-        It does if its count is clearly higher in the long run than in the short one of equal size.
-        Without a short run, no work counts as steady.
+        Work repeats if its count is clearly higher in the long run than in the short run of the
+        same size. Without a short run, no work counts as steady.
         """
         if self._runs.short is None:
             return False
@@ -247,8 +250,8 @@ class Statements:
     def _visits_all_items(self, function: Function, counts: Sequence[int]) -> bool:
         """Return whether a block repeatedly scans all users or channels.
 
-        It does if it runs more often than their own events, such as heartbeats, explain, or if each
-        call goes through more than half of a node's items.
+        This is assumed if the block runs more often than per-item events such as heartbeats
+        explain, or if each call visits more than half of a node's items.
         """
         size, largest = self._runs.sizes[-1], self._largest
         if counts[largest] - counts[-1] > self._runs.dimension.events * size:
@@ -256,7 +259,7 @@ class Statements:
         each_call = counts[largest] / max(1, function.calls[largest])
         return self._is_steady(function.calls) and each_call > size / len(self._nodes[largest]) / 2
 
-    # -- who calls whom: counts don't say, but profiles do for some
+    # -- callers, which only profiles record
 
     @cached_property
     def _by_file(self) -> dict[str, list[Frame]]:
@@ -359,7 +362,7 @@ class Statements:
             return max(ranked, key=lambda entry: entry[0])[1]
         if helper.function in self._callers or not helper.steady:
             return None
-        # It is too small for any profile. Guess the largest steady work with a similar exponent.
+        # The function is in no profile. Choose the largest steady work with a similar exponent.
         seen = (other for other in suspects if other.steady and other.function in self._callers)
         return next(
             (o for o in seen if abs(o.exponent - helper.exponent) < EXCESS_EXPONENT / 2), None
@@ -381,7 +384,7 @@ class Statements:
             chain = [growth]
             while (caller := self._caller(chain[-1], suspects)) and caller not in chain:
                 chain.append(caller)
-            # If the guessed callers form a circle, the largest function in it stands for all.
+            # If the guessed callers form a cycle, its largest function represents the group.
             first = min(chain[chain.index(caller) :], key=order.index) if caller else chain[-1]
             helpers = groups[first]
             if first is not growth:
@@ -405,7 +408,7 @@ class Statements:
             self._by_size(calls, steady=growth.steady), 1 + EXCESS_EXPONENT, NOISE_COUNT
         ):
             return True
-        # Messages find colder caches among more channels, but that doesn't grow in proportion.
+        # More channels cause more cache misses, but that growth is less than linear.
         in_proportion = (
             runs.exponent(self._by_size(calls, steady=True)) or 0
         ) >= 1 - EXCESS_EXPONENT / 2
@@ -419,8 +422,9 @@ class Statements:
     def making(self, totals: Sequence[float], words: Sequence[str]) -> list[Frame]:
         """Guess which functions perform the RPCs or commits that a metric counts.
 
-        They were called about as often as its ``totals`` at each size, and have all ``words`` of
-        its label in their names. If a growing loop calls one of them, that loop comes first.
+        A function matches if its call count is close to ``totals`` at each size, and its name
+        contains all ``words`` of the metric's label. If a growing loop calls a matching function,
+        that loop comes first.
         """
         named = [
             function

@@ -1,6 +1,7 @@
-"""Fits what profiles and the servers' own counters show in the windows of the runs.
+"""Fits power laws to the costs that profiles and server metrics show during each run.
 
-These see what statements don't: the work of libraries, and calls that take long but execute little.
+These sources reveal costs that statement counts miss: work in libraries, and slow calls that
+execute few statements.
 """
 
 from __future__ import annotations
@@ -25,25 +26,24 @@ from wktriage.request.dimensions import HEARTBEAT_SECONDS, Dimension
 COMMITS = P + "storage_commit_batch_duration_seconds"
 
 LEAST_SHARE = 0.05
-"""Below this part of its kind at the largest size, a sampled cost is too uncertain to fit."""
+"""The minimum share of a sampled cost at the largest size. Smaller costs are too noisy to fit."""
 
 MIN_SAMPLES = 30
-"""Fewest samples at the largest size; the noise of their count is then below a fifth (Poisson)."""
+"""The minimum number of samples at the largest size, which keeps Poisson noise below 20 %."""
 
 FOLLOWED_SAMPLES = MIN_SAMPLES // 3
-"""Fewest samples of a cost that was a finding before; noise doesn't take MIN_SAMPLES down to
-this."""
+"""The lower minimum for a cost that was already a finding, so that noise cannot make it vanish."""
 
 Blame = Callable[[Frames], Frame]
-"""Returns the frame of a stack that a wait is counted for."""
+"""A function that returns the stack frame to which a wait is attributed."""
 
 
 @dataclass
 class MeasuredCost:
     """One kind of cost in one run, on all nodes: by function, or by the label of a counter.
 
-    ``sample`` is the value of one observation. ``frames`` has a function's line, and then what it
-    calls there. ``totals`` has a counter's value since the start.
+    ``sample`` is the value that one observation represents. ``frames`` has each function's line,
+    followed by its callees. ``totals`` has each counter's value since the process started.
     """
 
     values: dict[str, float] = field(default_factory=lambda: defaultdict(float))
@@ -72,10 +72,10 @@ class CostGrows(Fact, frozen=True):
 def _profiled(
     bundle: Bundle, source: Callable[[NodeProfiles], Source | None], *, rate: bool
 ) -> MeasuredCost | None:
-    """Add up one profile of each node by function; as a ``rate``, per second.
+    """Sum one profile of each node by function. With ``rate``, the values are per second.
 
-    Without ``rate``, it is the live heap. Memory inside libraries is left out, as for leaks: the
-    storage engine's tables have a limit, but take minutes to fill up.
+    Without ``rate``, the profile is the live heap. Memory in libraries is then ignored, because the
+    storage engine's tables are bounded but take minutes to fill.
     """
     measured = MeasuredCost()
     for node, of_node in profiles.read(bundle).items():
@@ -146,7 +146,7 @@ def _counted(
 
 @dataclass(frozen=True)
 class Meter:
-    """One kind of cost, and how it is read. Its words are in ``verdict/wording/growth.yml``."""
+    """One kind of cost and its reader. ``verdict/wording/growth.yml`` has its messages."""
 
     kind: MeterKind
     unit: str
@@ -196,7 +196,8 @@ def expected_exponent(kind: MeterKind, runs: Runs) -> int:
 def findings(meter: Meter, runs: Runs, statements: Statements | None) -> list[Finding] | None:
     """Return the costs of one kind that grow faster than they should; None if a run lacks them.
 
-    Costs are left out if they are too small to fit, or below half as high in the short run.
+    A cost is ignored if it is too small to fit, or if it is less than half as high in the short
+    run.
     """
     blame: Blame = statements.responsible if statements else lambda frames: frames[0]
     read = [meter.read(bundle, blame) for bundle in (*runs.bundles, runs.short) if bundle]
@@ -217,15 +218,15 @@ def _growing(
         values = [max(each.values.get(name, 0.0), each.sample) for each in by_size]
         least = max(LEAST_SHARE * total, MIN_SAMPLES * largest.sample)
         large = value >= (FOLLOWED_SAMPLES * largest.sample if name in runs.followed else least)
-        # Heartbeats are only in the longer window.
-        goes_on = measured[-1].values.get(name, 0.0) >= value / 2
+        # Exclude the cost of heartbeats, which only occur in the longer window.
+        recurring = measured[-1].values.get(name, 0.0) >= value / 2
         if runs.dimension.of_users and name in largest.totals:
-            # When connecting takes long, the short one has them, too. Each may make one call.
-            goes_on &= (value - values[0]) * HEARTBEAT_SECONDS > runs.sizes[-1]
-        if not (large and goes_on and runs.exceeds(values, expected + EXCESS_EXPONENT)):
+            # If connecting is slow, the short run also has heartbeats. Allow one call for each.
+            recurring &= (value - values[0]) * HEARTBEAT_SECONDS > runs.sizes[-1]
+        if not (large and recurring and runs.exceeds(values, expected + EXCESS_EXPONENT)):
             continue
         known = largest.frames.get(name)
-        frames = known or _making(name, by_size, statements)
+        frames = known or _functions_for_label(name, by_size, statements)
         exponent, label = runs.exponent(values) or 0.0, "" if known else name
         yield finding(
             tuple(frames),
@@ -236,7 +237,9 @@ def _growing(
         )
 
 
-def _making(label: str, by_size: list[MeasuredCost], statements: Statements | None) -> list[Frame]:
+def _functions_for_label(
+    label: str, by_size: list[MeasuredCost], statements: Statements | None
+) -> list[Frame]:
     """Guess from coverage counts which functions make the RPCs or commits with a metric's label."""
     totals = [each.totals.get(label, 0.0) for each in by_size]
     words = re.findall("[a-z]+", label.lower())

@@ -1,8 +1,11 @@
-"""Accounts for every message: what was acknowledged is owed to its receivers, once.
+"""Checks that every acknowledged message is delivered to each receiver exactly once.
 
-This is a conservation check, like Jepsen's total-queue, but on counters. Between two cuts through
-the counters of all nodes, each step must pass on what it got, apart from what is in flight. With
-as many messages to groups of ten as to persons, a message has (9 + 1) / 2 = 5 receivers:
+This is a conservation check like Jepsen's total-queue, but it uses counters. A *cut* is one reading
+of the counters of all nodes. Between two cuts, each step must pass on everything that it received,
+except for messages in flight. The steps are: expected (``owed``), passed to delivery (``handed``),
+resolved to users (``recipients``), assigned to a session (``bound``), sent to the client
+(``written``), and acknowledged by the client (``received``). For example, if half of the messages
+go to groups of ten, a message has (9 + 1) / 2 = 5 receivers on average:
 
     step         counted                             as deliveries   difference
     owed         3000 acknowledged messages                  15000
@@ -12,9 +15,9 @@ as many messages to groups of ten as to persons, a message has (9 + 1) / 2 = 5 r
     written      12250                                       12250            0
     received     12246                                       12246           -4
 
-In a window of 30 s, that is 500 deliveries a second. The tolerance is 0.1 s of them, two messages
-to a group, and the queues: about 70. So 2749 deliveries, 18 %, were lost before they were bound to
-a session, and the other differences mean nothing.
+In a window of 30 s, the rate is 500 deliveries per second. The tolerance is about 70 deliveries:
+0.1 s of traffic, two group messages, and the queue contents. So 2749 deliveries (18 %) were lost
+before they were assigned to a session. The other differences are within the tolerance.
 """
 
 from __future__ import annotations
@@ -40,34 +43,36 @@ from wktriage.diagnosis.signals.message_counts import (
 STEPS: Sequence[DeliveryStep] = ("owed", "handed", "recipients", "bound", "written", "received")
 
 SCRAPE_SECONDS = 0.1
-"""A node reads its counters one after the other. With free CPU, a scrape takes 30 to 50 ms."""
+"""The time allowed for a node to read all its counters. With spare CPU, it takes 30 to 50 ms."""
 
 LATE_SECONDS = 1.0
-"""The limit for the time of a delivery, as generous as that for the p99 of sends."""
+"""The limit for the delivery latency, in seconds. It equals the limit for the p99 of sends."""
 
 RECONNECT_SECONDS = 2.0
-"""A user who reconnects is owed nothing for so long: a login, and the next update of the routes.
-This is an estimate, not a measurement."""
+"""No deliveries are expected for this many seconds after a user reconnects, which allows for a
+login and the next route update. This is an estimate, not a measurement."""
 
 MIX_SHORTFALL_SHARE = 0.05
-"""If the sends miss their offer by more, it is unknown how many of them went to groups."""
+"""If the send rate differs from the offered rate by more than this share, the split between person
+and group messages is unknown."""
 
 COARSE_SHARE = 0.05
-"""A step counts as not checked if so much can be in flight: ten times as much as is usual."""
+"""A step counts as unchecked if its tolerance reaches this share, which is ten times the usual."""
 
 UNEVEN_USERS_FACTOR = 2.0
-"""Some users may be owed so many times their share of the deliveries: they are in more groups.
-This is an estimate, not a measurement."""
+"""Users in many groups may expect up to this multiple of the average number of deliveries. This is
+an estimate, not a measurement."""
 
 MAIN_SHARE = 0.8
-"""A node is named if it holds this share of a difference, and no other more than the rest."""
+"""A node is blamed if it accounts for at least this share of a difference, and no other node
+accounts for more than the remainder."""
 
 UNEVEN_NODES_SHARE = 0.02
-"""A healthy node's deliveries may be off its users' share by up to so much of all.
+"""A healthy node's share of all deliveries may differ from its share of the users by this much.
 This is an estimate, not a measurement."""
 
 PERIOD_SHARE = 0.95
-"""The seconds of a miscount are the shortest period that holds this share of it."""
+"""The reported period of a miscount is the shortest one that contains this share of it."""
 
 
 class Traffic(NamedTuple):
@@ -101,9 +106,9 @@ class Traffic(NamedTuple):
 class Delays(NamedTuple):
     """The delays, in seconds, by which counters may lag behind each other without any loss.
 
-    ``delivery`` is the time to deliver a message, ``client`` the time to acknowledge it, and
-    ``scrapes`` the time between the scrapes of different nodes. If that is None, it is estimated
-    from the nodes' own clocks, which lag on a node without spare CPU.
+    ``delivery`` is the time to deliver a message, and ``client`` is the time to acknowledge it.
+    ``scrapes`` is the time between the scrapes of different nodes. If ``scrapes`` is None, it is
+    estimated from the nodes' own clocks, which lag on a node without spare CPU.
     """
 
     delivery: float = 0.0
@@ -112,16 +117,16 @@ class Delays(NamedTuple):
 
 
 class StepTolerance(NamedTuple):
-    """How many deliveries ``fewer`` or ``more`` than the step before it a step may count.
+    """The number of deliveries by which a step's count may be below or above the previous step's.
 
-    Messages in flight explain that much. It is infinite if their number is unknown.
+    The tolerance allows for messages in flight. It is infinite if their number is unknown.
     """
 
     fewer: float
     more: float
 
     def exceeded_by(self, difference: float) -> bool:
-        """Return whether a difference in counts is too large: a real loss or repetition."""
+        """Return whether a difference is large enough to show lost or duplicate deliveries."""
         return not -self.fewer <= difference <= self.more
 
 
@@ -129,7 +134,8 @@ class StepTolerance(NamedTuple):
 class Miscount:
     """A ``step`` that counted ``difference`` more deliveries than ``previous``; negative if fewer.
 
-    ``share`` is of all deliveries, ``step_share`` of what the step got. Times are epoch seconds.
+    ``share`` is relative to all deliveries, and ``step_share`` to the count of ``previous``. Times
+    are epoch seconds.
     """
 
     previous: DeliveryStep
@@ -187,7 +193,7 @@ class Balance:
 
     @property
     def acknowledged(self) -> float:
-        """The messages whose senders were told that they are stored."""
+        """The number of messages that were acknowledged to their senders."""
         return self.grown.get("acknowledged", 0.0)
 
     # -- what each step counted -------------------------------------------------------------------
@@ -196,7 +202,8 @@ class Balance:
     def _known_mix(self) -> Traffic | None:
         """The offered load, if its split into person and group messages can be trusted, or None.
 
-        With both kinds, it can't if the acknowledged messages are more than 5 % off the offer.
+        For mixed traffic, the split is unknown if the acknowledged messages differ from the offered
+        messages by more than 5 %.
         """
         traffic = self.traffic
         if traffic is None or not (traffic.person_rate and traffic.group_rate):
@@ -209,22 +216,21 @@ class Balance:
     def _handed(self) -> float | None:
         """The number of messages that were passed on to delivery; None if it is unknown.
 
-        It is unknown without the counter, or if that seems to count pages of a large group's
-        members. Paging is inferred, if the load is known, from a surplus: the counter exceeds the
-        stored messages by over a tenth of the acknowledged ones, without the extra recipients that
-        real repetitions would add.
+        The number is unknown if the counter is missing, or if it seems to count pages of a large
+        group's members. Paging is assumed if the counter exceeds the stored messages by more than
+        10 % of the acknowledged messages, without the extra recipients that duplicates would add.
         """
         handed, members = self.grown.get("handed"), self.grown.get("recipients")
         if handed is None or members is None or self.traffic is None:
             return handed
-        # A large group is handed over in pages. Unlike a repetition, a page adds no members.
+        # A large group is processed in pages. Unlike a duplicate, a page adds no members.
         surplus = handed - self.grown.get("stored", self.acknowledged)
         due = self.acknowledged * (self.traffic.receivers(self.traffic.members) + 1)
         return None if surplus > self.acknowledged / 10 and members - due < surplus else handed
 
     @cached_property
     def _recipients(self) -> float | None:
-        """The receivers that the servers resolved, less those that the load keeps offline."""
+        """The number of receivers that the servers resolved, excluding offline members."""
         if "recipients" not in self.grown:
             return None
         senders = self.acknowledged if self._handed is None else self._handed
@@ -237,7 +243,7 @@ class Balance:
 
     @cached_property
     def _fanout(self) -> float:
-        """The mean receivers of a message: by the load if possible, else by the servers."""
+        """The mean receivers per message, from the workload or else from server counters."""
         if not self._known_mix and self._recipients and self._recipients > 0 and self.acknowledged:
             return self._recipients / (self._handed or self.acknowledged)
         return self.traffic.receivers(self.traffic.online) if self.traffic else 1.0
@@ -246,9 +252,9 @@ class Balance:
     def _bound(self) -> float | None:
         """The number of deliveries that were assigned to a client's session; None if unreliable.
 
-        Revisions of July 2026 leave some out, which looks like a loss and a repetition that cancel
-        out. So if more was written than bound, the pushes that the nodes took have to confirm the
-        counter.
+        Server revisions from July 2026 undercount this step, which looks like a loss followed by an
+        equal number of duplicates. If more deliveries were written than bound, the counter is
+        therefore only used if the nodes' push counters confirm it.
         """
         bound, written = self.grown.get("bound"), self.grown.get("written", 0.0)
         if bound is None or written - bound <= self._slack:
@@ -262,13 +268,13 @@ class Balance:
 
     @cached_property
     def deliveries(self) -> dict[DeliveryStep, float]:
-        """What each step counted, as deliveries, without the steps that are unknown."""
-        # Clients need not acknowledge at all. The criterion for open acknowledgements judges that.
+        """The count of each step, converted to deliveries. Unknown steps are omitted."""
+        # Some clients never acknowledge. deliveries_unacknowledged_ratio covers that case.
         acknowledging = total(self.last, "received") or not self.grown.get("written")
         counted: dict[DeliveryStep, float | None] = {
             "owed": self.acknowledged * self._fanout,
             "handed": None if self._handed is None else self._handed * self._fanout,
-            # Without a count of the messages, the senders among the members are unknown.
+            # Senders can only be subtracted from the members if the message count is known.
             "recipients": self._recipients if "handed" in self.grown else None,
             "bound": self._bound,
             "written": self.grown.get("written"),
@@ -313,28 +319,29 @@ class Balance:
 
     @property
     def all_online(self) -> bool:
-        """Whether the load's users were all connected, so that each delivery was owed."""
+        """Whether all users of the workload were connected, so that all deliveries are expected."""
         return self.traffic is not None and not self._absent_users
 
     @cached_property
-    def _missed_by_leavers(self) -> float:
-        """The most deliveries that were meant for users without a connection."""
+    def _missed_while_offline(self) -> float:
+        """An upper bound for the deliveries to users who were not connected."""
         before, after = (_level(cut, "connections") for cut in (self.first, self.last))
         closed = max(0.0, self.grown.get("opened", 0.0) + before - after)
-        # The routes of a node that was killed outlive its connections, and still draw deliveries.
+        # The routes of a killed node outlive its connections, so deliveries still go to them.
         stale = max(_level(self.first, "routes") - before, _level(self.last, "routes") - after, 0)
         away = UNEVEN_USERS_FACTOR * max(stale, self._absent_users)
         receivers = min(before, after, self.traffic.seats if self.traffic else inf)
         return self._rate / max(receivers, 1.0) * (closed * RECONNECT_SECONDS + away * self.seconds)
 
     def _in_delivery(self, cut: Cut, other: Cut) -> float:
-        """Return at most how many more deliveries are pending at ``cut`` than at ``other``.
+        """Return an upper bound for the extra pending deliveries at ``cut`` over ``other``.
 
-        Both are readings of all counters. It is infinite if the length of the queues is unknown.
+        The result is infinite if the queue lengths are unknown.
         """
         if (queued := total(cut, "queued")) is None:
             return inf
-        # Equally long queues only differ in their messages to groups, by three standard deviations.
+        # Queues of equal length can hold different numbers of group messages. Allow three standard
+        # deviations for that.
         in_both = min(queued, _level(other, "queued"))
         batches = queued - in_both + min(in_both, 3 * sqrt(in_both / 2)) + _level(cut, "delivering")
         return batches * self._largest_fanout
@@ -342,18 +349,18 @@ class Balance:
     def _in_handover(self) -> StepTolerance:
         """Return the tolerance between acknowledging messages and handing them to delivery.
 
-        At either end of the period, a stored message may have done only one of the two.
+        At either end of the period, a stored message may have completed only one of these steps.
         """
         fewer, more = _unanswered(self.first), _unanswered(self.last)
         if self.grown.get("stored"):
             # Most unanswered sends are not stored yet, so they can't have been handed over.
             ahead = self.grown["stored"] - self.acknowledged
             fewer, more = min(fewer, max(0.0, -ahead)), min(more, max(0.0, ahead))
-        # A send that timed out may be stored and delivered all the same.
+        # A send that timed out may still be stored and delivered.
         more += max(0.0, self.grown.get("answered", 0.0) - self.acknowledged)
         fewer += _level(self.last, "awaiting_handover")
         more += _level(self.first, "awaiting_handover")
-        # Other senders than ours may use the HTTP API, which no gateway counts.
+        # Unknown senders may use the HTTP API, which no gateway counts.
         return StepTolerance(fewer * self._fanout, more * self._fanout if self.traffic else inf)
 
     def _mix_error(self) -> float:
@@ -368,34 +375,34 @@ class Balance:
             return 0.0
         messages = self.acknowledged if self._handed is None else self._handed
         unsure = abs(traffic.rate * self.seconds - messages)
-        # A stream that was behind at the start catches up, and hides as much of a shortfall.
+        # A stream that catches up on an initial backlog hides a shortfall of the same size.
         unsure += unsure + max(_unanswered(self.first), _unanswered(self.last))
         return unsure * max(self._fanout - 1, self._largest_fanout - self._fanout)
 
     @cached_property
     def _in_flight(self) -> Mapping[DeliveryStep, StepTolerance]:
-        """For each step, by how much messages in flight can make it differ from the one before."""
+        """The tolerance of each step for messages in flight, relative to the previous step."""
         queued_before = self._in_delivery(self.first, self.last)
         queued_after = self._in_delivery(self.last, self.first)
-        left, mix = self._missed_by_leavers, self._mix_error()
-        # Who is offline is only known for each kind of channel.
+        left, mix = self._missed_while_offline, self._mix_error()
+        # The number of offline receivers depends on the mix of person and group messages.
         offline = mix if self._online_share < 1 else 0.0
         at_clients = self._rate * self.delays.client + left
         # Without the load, the pages of a large group make the number of recipients inexact.
         inexact = COARSE_SHARE * abs(self._recipients or 0.0) if self.one_device else inf
-        # A lost delivery may also stay pending, so that excuses nothing at the end of the window.
+        # Lost deliveries may also stay pending, so only interim cuts tolerate pending ones.
         pending = _level(self.last, "pending") - _level(self.first, "pending")
         held_back = max(0.0, pending) if self.interim else 0.0
         return {
             "handed": self._in_handover(),
             "recipients": StepTolerance(mix, mix),
-            # Other users than ours may be offline, or have several devices.
+            # If the workload is unknown, users may be offline or have several devices.
             "bound": StepTolerance(
                 queued_after + left + offline if self.traffic else inf,
                 queued_before + (offline if self.traffic else inexact),
             ),
             "written": StepTolerance(left + held_back, max(0.0, -pending)),
-            # To acknowledge twice, or to catch up, is the client's affair.
+            # Clients may acknowledge twice or catch up, which is not a server defect.
             "received": StepTolerance(at_clients if self.traffic else inf, inf),
         }
 
@@ -447,7 +454,7 @@ class Balance:
         pushes_known &= not failed
         if previous != "recipients" or self._handed is None or not pushes_known:
             return {}
-        # A node has to bind what it resolved and was pushed, less what it pushed to others.
+        # A node must bind the deliveries that it resolved or received, minus those it forwarded.
         return {
             node: grown[step][node]
             - (grown["recipients"][node] - grown["handed"][node]) * self._online_share
@@ -457,11 +464,11 @@ class Balance:
 
     @cached_property
     def miscounts(self) -> list[Miscount]:
-        """The steps that lose or repeat deliveries, in their order, without their times.
+        """The steps that lose or duplicate deliveries, in pipeline order and without times.
 
-        If only the whole way from owed to written exceeds its tolerance, the step that contributes
-        most gets all of the difference. A loss and a repetition on different nodes are both listed
-        if they cancel out.
+        If only the total difference from ``owed`` to ``written`` exceeds its tolerance, it is
+        attributed to the step that contributes most. Losses and duplicates on different nodes are
+        listed even if they cancel out.
         """
         links = list(pairwise(self.deliveries))
         found = [miscount for link in links for miscount in self._miscounts_at(*link)]
@@ -472,7 +479,7 @@ class Balance:
             largest = max(before_clients, key=lambda link: self.difference(*link) * overall)
             return [self._miscount(*largest, overall, None)]
         if [each.step for each in found if each.step in ("handed", "recipients")] == ["handed"]:
-            # The messages that went astray need not have had the mean number of receivers.
+            # The affected messages may have more or fewer receivers than the average.
             exact = self.difference("owed", "recipients")
             if exact * found[0].difference > 0:
                 share = abs(exact) / max(self.deliveries["owed"], 1.0)
@@ -489,7 +496,7 @@ class Balance:
                 node = _main_node(self._against_fair_share(previous, step), difference)
             yield self._miscount(previous, step, difference, node)
             return
-        # One node's loss and another's repetition cancel out.
+        # Losses on one node and duplicates on another can cancel out in the total.
         beyond = {node: part for node, part in by_node.items() if tolerance.exceeded_by(part)}
         if beyond and min(beyond.values()) < 0 < max(beyond.values()):
             yield from (self._miscount(previous, step, part, node) for node, part in beyond.items())
@@ -515,7 +522,7 @@ class Balance:
 
 
 class MessageAccount(NamedTuple):
-    """The check of a run for lost or repeated deliveries: all counts, and those that disagree.
+    """The result of checking a run for lost or duplicate deliveries.
 
     ``write_delays`` has each node's longest ``Balance.write_delay``, if the counts agree.
     """
@@ -531,7 +538,7 @@ class MessageAccount(NamedTuple):
 
     @property
     def repeated(self) -> list[Miscount]:
-        """The repetitions, the largest first."""
+        """The miscounts with duplicate deliveries, the largest first."""
         return sorted((m for m in self.miscounts if m.difference > 0), key=lambda m: -m.difference)
 
     @property
@@ -543,7 +550,7 @@ class MessageAccount(NamedTuple):
         balance, checked = self.balance, {"owed"}
         for previous, step in pairwise(balance.deliveries):
             unseen = balance.tolerance(previous, step).fewer / max(balance.deliveries[previous], 1)
-            # Clients may only be that late at the very end, so it hides no steady loss.
+            # This allowance only applies at the end of the window, so it hides no steady loss.
             unseen -= LATE_SECONDS / balance.seconds if step == "received" else 0.0
             if unseen < COARSE_SHARE:
                 checked.update(STEPS[STEPS.index(previous) + 1 : STEPS.index(step) + 1])
@@ -554,10 +561,10 @@ class MessageAccount(NamedTuple):
 def account_for(
     cuts: Sequence[Cut], traffic: Traffic | None, delays: Delays, *, one_device: bool = False
 ) -> MessageAccount | None:
-    """Check for lost and repeated deliveries, given two or more readings of all nodes' counters.
+    """Check for lost and duplicate deliveries, given at least two readings of all counters.
 
-    None if a node restarted, which resets its counters, if no message was acknowledged, or if the
-    written deliveries were not counted.
+    Returns None if a node restarted (which resets its counters), if no message was acknowledged, or
+    if the deliveries sent to clients were not counted.
     """
     first, last = cuts[0], cuts[-1]
     if any(restarted(first[node], last[node]) for node in last):
@@ -576,17 +583,17 @@ def account_for(
 
 
 def _cancelled_later(partial: Sequence[Balance], whole: Balance) -> list[Miscount]:
-    """Return the first miscount of the servers that shows partway, if the totals agree.
+    """Return the first server-side miscount that appears mid-run although the totals agree.
 
-    It must show in two readings in a row, since one slow scrape looks the same. If over half of it
-    is gone by the end, its opposite is returned, too: a repetition made up for a loss, or the
-    reverse.
+    The miscount must appear in two consecutive readings, because one slow scrape looks the same. If
+    more than half of it has disappeared by the end, losses and duplicates cancelled out, and the
+    opposite miscount is also returned.
     """
     for earlier, later in pairwise(partial):
         before = {(each.step, each.difference > 0) for each in earlier.miscounts}
         for each in later.miscounts:
             undone = abs(whole.difference(each.previous, each.step)) < abs(each.difference) / 2
-            # Clients catch up, and so does either stream of the load.
+            # Skip the steps at which clients or a lagging stream of the load can catch up.
             by_servers = each.step not in ("recipients", "received")
             if by_servers and (each.step, each.difference > 0) in before:
                 part = later.acknowledged / whole.acknowledged
@@ -634,7 +641,7 @@ def _interpolated(
 
 
 def _main_node(by_node: Mapping[str, float], difference: float) -> str | None:
-    """Return the one node of several that holds nearly all of a difference, if there is one."""
+    """Return the single node that accounts for nearly all of a difference, or None."""
     involved = [n for n, part in by_node.items() if abs(part / difference) > 1 - MAIN_SHARE]
     alone = len(by_node) > 1 and len(involved) == 1
     return involved[0] if alone and by_node[involved[0]] / difference >= MAIN_SHARE else None

@@ -35,16 +35,21 @@ def title(name: str) -> str:
 
 
 class MetricSource(Declared, frozen=True):
-    """The metric for a signal: ``from`` in catalogue.yml.
+    """The definition of a signal that is read from a metric (``from`` in catalogue.yml).
 
-    ``value`` says what to compute from the metric ``family``: for a histogram its mean, p99, the
-    share of slow observations, or the growth of its count (``counted``); for a counter its growth;
-    for a gauge its highest or last value. ``labels`` selects series, ``without`` excludes some.
-    ``behind`` is the histogram of a wait before the measured time, which is added. ``over`` is a
-    gauge with the capacity, by which the value is divided. ``summed`` adds up all series of a
-    gauge. ``cluster`` says how to combine the nodes' values. ``per_message`` divides the growth by
-    the number of sends that all nodes acknowledged. ``plus`` is a signal that is added to the
-    growth, for events that the family does not count.
+    Attributes:
+        value: What to compute. A histogram has "mean", "p99", "slow" (the share of slow
+            observations) and "counted" (the increase of its count). A counter has "growth". A gauge
+            has "highest" and "last".
+        family: The name of the metric family.
+        labels: The label values of the series to include.
+        without: The label values of the series to exclude.
+        behind: A histogram of the wait that precedes the measured time and is included in it.
+        over: A gauge with the capacity by which the value is divided.
+        plus: A signal that is added to the growth, for events that the family does not count.
+        summed: Whether to sum all series of a gauge.
+        per_message: Whether to divide the growth by the sends that all nodes acknowledged.
+        cluster: How to combine the values of the nodes.
     """
 
     value: Literal["mean", "p99", "slow", "growth", "counted", "highest", "last"]

@@ -1,4 +1,4 @@
-"""Signals of load.json: what the workers of ``wkbench run`` measured, as clients."""
+"""Signals from load.json, which has the client-side measurements of ``wkbench run``."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ MOST_WORKERS = 10
 
 
 def reports_at_end(sample: Sample) -> bool:
-    """Return whether an answered status is that of a load generator which leaves load.json."""
+    """Return whether a status sample comes from a load generator that writes load.json."""
     return "measuring" in sample.row.data["status"]
 
 
@@ -25,7 +25,7 @@ def measured(ctx: Context, pointer: str) -> Seen:
 
 
 def totals(ctx: Context) -> dict[str, Seen]:
-    """Return the signals of the counters from their totals, if no status was sampled at all."""
+    """Compute rates and errors from the totals in load.json, if there are no status samples."""
     sent, seconds, unsent = (measured(ctx, name) for name in ("sent", "seconds", "unsent"))
     count, failed = number(sent.value), measured(ctx, "send_errors")
     if ctx.samples or count is None:

@@ -28,7 +28,7 @@ from wktriage.diagnosis.signals.catalogue import catalogue
 from wktriage.diagnosis.signals.metrics import Metrics
 
 CITE_MAX = 6
-"""Citations kept for one signal: enough to check it, few enough to read."""
+"""The maximum number of citations that are kept for one signal."""
 
 MISSING = "the evidence is missing"
 _DAMAGE = (ValueError, KeyError, IndexError, TypeError, ArithmeticError, AttributeError, OSError)
@@ -37,8 +37,8 @@ _DAMAGE = (ValueError, KeyError, IndexError, TypeError, ArithmeticError, Attribu
 class Seen(NamedTuple):
     """A value with its citations, and the latest and earliest time (epoch seconds) of its start.
 
-    None is unknown, and a value without citations counts as unknown, too. ``fact`` has typed
-    details for the wording, such as a forecast.
+    A value is unknown if it is None or has no citations. ``fact`` has structured details for
+    messages, such as a forecast.
     """
 
     value: Value
@@ -49,7 +49,8 @@ class Seen(NamedTuple):
 
 
 Found = Seen | str | Mapping[str, Seen | str]
-"""The result of a function: one for all its signals, or by name. A text says why it is unknown."""
+"""The result of a signal function: one value for all its signals, or values by signal name. A
+string is the reason why a value is unknown."""
 
 
 F = TypeVar("F", bound=Callable[..., Found])
@@ -67,7 +68,7 @@ _OF_GATE: dict[str, _Reader] = {}
 
 
 def of_run(*names: str, why: str = MISSING) -> Callable[[F], F]:
-    """Register a function of the context for these signals of the run.
+    """Register a function ``f(ctx)`` that computes these cluster-wide signals.
 
     ``why`` is the reason to show if it finds no value.
     """
@@ -81,7 +82,7 @@ def of_run(*names: str, why: str = MISSING) -> Callable[[F], F]:
 
 
 def of_nodes(*names: str, cluster: str = "", why: str = MISSING) -> Callable[[F], F]:
-    """Register a function of the context and a node's name for these signals of the node.
+    """Register a function ``f(ctx, node)`` that computes these per-node signals.
 
     ``cluster`` says how to combine the nodes' values for the cluster: sum, max, min or "" (never).
     """
@@ -96,9 +97,9 @@ def of_nodes(*names: str, cluster: str = "", why: str = MISSING) -> Callable[[F]
 
 
 def of_gate(*names: str, why: str = MISSING) -> Callable[[F], F]:
-    """Register a function for these signals in a run of WuKongIM's gate, in place of any other.
+    """Register a function that overrides these signals for runs of WuKongIM's gate.
 
-    It gets the context, the gate's account of its run, and a node's name or "".
+    The function receives the context, the ``GateRun``, and a node's name ("" for the cluster).
     """
 
     def register(read: F) -> F:
@@ -112,7 +113,8 @@ def of_gate(*names: str, why: str = MISSING) -> Callable[[F], F]:
 def of_known(ctx: Context, name: str, how: str) -> Seen | str:
     """Return the sum, max or min of the known values, or why all are unknown.
 
-    So a sum can be too low, but one dead node does not hide the values of the others.
+    Nodes with unknown values are skipped. A sum can therefore be too low, but one failed node does
+    not hide the values of the others.
     """
     signals = [ctx.signal(name, node) for node in ctx.nodes]
     known = [ctx.seen(name, s.node) for s in signals if s.value is not None]
@@ -382,7 +384,7 @@ def ratio(part: float | None, whole: float | None) -> float | None:
 def beside(values: Mapping[str, float], *, best: bool = False) -> dict[str, float]:
     """Return for each name the median of all other values, or with ``best`` the lowest.
 
-    For service times, use the lowest: if two of three nodes are slow, the median is affected, too.
+    Use ``best`` for service times, because two slow nodes out of three also raise the median.
     """
     ordered, middle = sorted(values.values()), (len(values) - 2) // 2
     found = {}

@@ -1,4 +1,4 @@
-"""Signals about lost and repeated deliveries, and about users without a presence route."""
+"""Signals about lost and duplicate deliveries, and about users without a presence route."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ class Deliveries(NamedTuple):
 
 
 def read_deliveries(bundle: Bundle, ctx: Context | None = None) -> Deliveries:
-    """Return the account and the missing routes of a bundle; they are computed only once."""
+    """Return the delivery counts and missing routes of a bundle. The result is cached."""
     return bundle.once("deliveries", lambda: _read(ctx or Context(bundle)))
 
 
@@ -77,10 +77,10 @@ def _read(ctx: Context) -> Deliveries:
         client=ctx.number("send_server_latency_p99") or 0.0,
         scrapes=_scrapes_apart(ctx.bundle, interval),
     )
-    # The last scrape of a node that is gone still has its users, but the others took its slots.
+    # A failed node's last scrape still lists its users, although peers took over its slots.
     complete = cuts if all(ctx.metrics.after(node) for node in ctx.nodes) else cuts[:-1]
     outage = presence.find_outage(complete, ctx.bundle.topology.capabilities)
-    # The gate repeats a send that times out. It is then acknowledged twice, but delivered once.
+    # The gate retries a send that times out. It is then acknowledged twice but delivered once.
     gate_run = gate.read(ctx.bundle)
     account = None
     if not (gate_run and gate_run.retried):
@@ -88,8 +88,8 @@ def _read(ctx: Context) -> Deliveries:
         generated = ctx.number("messages_sent") is not None
         account = account_for(cuts, _traffic(ctx), delays, one_device=generated)
     if outage and outage.only_at_start and not ctx.number("recv_errors"):
-        # Users may have connected just before the first scrape, as those of wkbench do. Then only
-        # a loss that ends with the outage tells missing routes from a gauge that is behind.
+        # Users may have connected just before the first scrape, as in wkbench, so the route gauge
+        # may only be lagging. Require a loss that ends together with the outage.
         ended = (outage.back or inf) + interval
         confirmed = account is not None and any(each.until <= ended for each in account.lost)
         later = [
@@ -100,16 +100,16 @@ def _read(ctx: Context) -> Deliveries:
 
 
 def _scrapes_apart(bundle: Bundle, interval: float) -> float | None:
-    """Return the most seconds between the nodes' scrapes at the window's ends; None if unknown."""
+    """Return the maximum skew (s) between the nodes' first or last scrapes, or None if unknown."""
     if any(node.host == layout.PROMETHEUS for node in bundle.topology.nodes):
-        return interval  # It spreads its scrapes over the interval.
+        return interval  # Prometheus spreads its scrapes over the interval.
     phases = pointed(bundle.read_json("window.json"), "/phases")
     took = [
         (parse_time(phase.get("end")) or inf) - (parse_time(phase.get("start")) or 0.0)
         for phase in (phases if isinstance(phases, list) else ())
         if pointed(phase, "/name") in ("before-scrape", "after-scrape")
     ]
-    # The collector asks all nodes at once, and notes their answers for a second.
+    # The collector scrapes all nodes at once, so ignore the skew if that took under a second.
     return 0.0 if len(took) == 2 and max(took) < 1 and bundle.replay_of is None else None
 
 
@@ -131,7 +131,7 @@ def _counts_of_node(ctx: Context, node: str) -> list[NodeCounts]:
 
 
 def _traffic(ctx: Context) -> Traffic | None:
-    """Return the load; None if it is not ours, or a scenario file has channels of any shape."""
+    """Return the offered load, or None if it is external or comes from a wkbench scenario file."""
     shape = pointed(ctx.bundle.read_json("fingerprint.json"), "/inputs/load")
     if not ctx.value("sim_ever_running") or pointed(shape, "/file"):
         return None
@@ -144,12 +144,12 @@ def _traffic(ctx: Context) -> Traffic | None:
     members = (number(ctx.asked("group_members")) or 0.0) if group_rate else 2.0
     online = members * (number(pointed(shape, "/members_online")) or 1.0)
     seats = channels["person"] + channels["group"] * online
-    # The first scrape of a quiet window waits for the heap profiles, on a busy host for seconds.
+    # In a quiet window, the first scrape waits for the heap profiles, which can take seconds.
     quiet = ctx.document("fingerprint.json", "/inputs/quiet_window")[0]
     sent_rate = ctx.number("sent_rate") if quiet else None
     traffic = Traffic(users, person_rate, group_rate, members, online, seats, sent_rate)
     plausible = users > 0 and 0 < traffic.rate < 1e9 and 2 <= online <= members < 1e9
-    # How wkbench rounds a fraction of a member is its own affair.
+    # We do not know how wkbench rounds a fractional number of online members.
     if not (plausible and round(online, 6).is_integer()):
         return None
     return client_load.added_to(traffic, ctx.bundle)

@@ -1,4 +1,4 @@
-"""Tells a metric family that a server no longer has from one that counted nothing yet."""
+"""Distinguishes a removed or renamed metric family from one that has no observations yet."""
 
 from __future__ import annotations
 
@@ -37,13 +37,14 @@ def load() -> Families:
 def missing(
     wanted: Iterable[str], scrape: Scrape, text: bytes, earlier: Scrape | None
 ) -> dict[str, str]:
-    """Return the wanted metric families that a node should export but doesn't, as after a rename.
+    """Return the wanted metric families that a node should export but does not.
 
-    Each maps to what is absent: the family, or its series for success. ``text`` is the raw scrape.
+    Each family maps to the missing name, which is the family itself or its series for successful
+    operations. ``text`` is the raw scrape.
     """
     if scrape.cut or not scrape.whole:
         return {}
-    # A scrape that was cut at the end of a line would not end like another one.
+    # If two scrapes end with the same family, this one was not truncated at a line break.
     complete = earlier is not None and earlier.last_family == scrape.last_family
     found, known = {}, load()
     for family in wanted:
@@ -63,7 +64,8 @@ def expected(family: str, scrape: bytes) -> bool:
     witnesses = load().after_first_event.get(family)
     if witnesses is None:
         return True
-    # Each subsystem exports something from the start. If nothing is left, its witnesses are gone.
+    # Every subsystem exports some metrics from the start. If none exist, the whole subsystem was
+    # renamed or removed, including the metrics that would show its first event.
     subsystem = "_".join(family.split("_")[:2])
     return f"\n{subsystem}_".encode() not in scrape or any(
         re.search(witness.encode(), scrape) for witness in witnesses

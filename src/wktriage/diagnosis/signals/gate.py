@@ -18,7 +18,7 @@ from wktriage.diagnosis.text import join
 RECEIVE_ERRORS = ("losses", "duplicates", "corruptions", "sequence_regressions")
 JIFFIES_PER_SECOND = 100
 SHARED_BOUND_S = 1.0
-"""The one bound near the gate's limits at which a bucket of both clients and servers ends."""
+"""The only bucket bound near the gate's limits that client and server histograms have in common."""
 
 _HISTOGRAM_KEYS = {"hot": "hot_sendack", "cold": "cold_first_create_sendack", "sync": "full_sync"}
 _NO_REPORT = f"the gate's {gate.FINAL} or {gate.WARMED_UP} can't be used"
@@ -64,7 +64,8 @@ def _over_limits(ctx: Context, run: GateRun, _node: str) -> Found:
 def _at_clients(ctx: Context, run: GateRun, _node: str) -> Found:
     """Return the clients' share of slow sends, mean latency, and time outside the servers.
 
-    Slow is above the gate's limit for the p95 or p99. Times are per attempt, like the servers' own.
+    A send is slow if it exceeds the gate's p95 or p99 limit. Latencies are per attempt, as in the
+    servers' metrics.
     """
     hot, cold, unwritten, unanswered = map(
         run.latencies, ("hot", "cold", "unwritten", "unanswered")
@@ -98,7 +99,7 @@ def _late_at_clients(ctx: Context, run: GateRun, _node: str) -> Found:
 def _errors(ctx: Context, run: GateRun, _node: str) -> Found:
     """Return the counts and ratios of failed sends and receives, including the warm-up's.
 
-    A failure in the warm-up fails the gate, too. A send only counts once it has failed for good.
+    A failure in the warm-up also fails the gate. A send only counts as failed after its last retry.
     """
     if run.final is None and not run.cuts:
         return {}
@@ -120,7 +121,7 @@ def _rates(ctx: Context, run: GateRun, _node: str) -> Found:
     if run.result is None or len(run.cuts) < 2:
         return {}
     (first, last), offered = run.cuts, run.result.offered_rate_per_second
-    # After a drain, the warm-up's last sends are acknowledged, too, and the gate leaves them out.
+    # After a drain, the last warm-up sends are also acknowledged. The gate excludes them.
     before = "sent" if last.kind == "terminal" else "send_acknowledged"
     acknowledged = max(0, last.messages.send_acknowledged - getattr(first.messages, before))
     seconds = last.time - first.time
@@ -182,10 +183,12 @@ def _exited(ctx: Context, run: GateRun, node: str) -> Found:
 def _standstill(ctx: Context, _run: GateRun, node: str) -> Found:
     """Return for how many seconds a node did not run, from the timer ticks that it missed.
 
-    Nobody probes the nodes, but each gives its channel reactors a tick 20 times a second, and Go
-    drops the ticks of a process that does not run. The gate scrapes all nodes at once. So if the
-    peers count 660 and 662 ticks in 33 s and this node 580, it lacks 80. The peers' own difference
-    of 2 is taken off as noise, which leaves about 4 s.
+    The gate does not probe the nodes. However, each node sends 20 ticks per second to its channel
+    reactors, and Go drops ticks while a process is not running. The gate scrapes all nodes at once,
+    so their counts are comparable.
+
+    For example, the peers count 660 and 662 ticks in 33 s, and this node counts 580, which is 80
+    fewer. The peers' difference of 2 is subtracted as noise. The remaining 78 ticks are about 4 s.
     """
     ticks, cites = {}, []
     for name in sorted(ctx.nodes, key=lambda name: name != node):
@@ -195,7 +198,7 @@ def _standstill(ctx: Context, _run: GateRun, node: str) -> Found:
         ticks[name] = grown[0]
         cites += ctx.metrics.cite_counter(name, ADMISSIONS, grown[1])[:2]
     own, fewest, most = ticks.pop(node), min(ticks.values()), max(ticks.values())
-    # On a full host all nodes miss some, so only what exceeds the peers' own difference counts.
+    # All nodes miss ticks on a CPU-saturated host, so subtract the spread among the peers.
     missed = max(0.0, fewest - own - (most - fewest))
     return Seen(missed / most * (ctx.metrics.seconds(node) or 0.0), cites)
 
@@ -209,9 +212,9 @@ def _created_on_purpose(_ctx: Context, _run: GateRun, _node: str) -> Found:
 def _hot_creations(ctx: Context, run: GateRun, _node: str) -> Found:
     """Return which share of the slow hot sends must have waited for a channel's creation.
 
-    The gate counts the first send to a group as hot. If 1055 creations took longer than the hot
-    limit but only 940 cold sends did, then 115 of those who waited were hot sends. The mean seconds
-    of a creation are returned, too.
+    The gate counts the first send to a group as hot. If 1055 creations exceeded the hot limit but
+    only 940 cold sends did, the other 115 creations delayed hot sends. The result also has the mean
+    creation time in seconds.
     """
     labels = {"stage": CREATION, "result": "ok"}
     by_node = [ctx.metrics.histogram(node, APPEND_STAGE, labels) for node in ctx.nodes]
@@ -221,7 +224,7 @@ def _hot_creations(ctx: Context, run: GateRun, _node: str) -> Found:
     hot, cold, limit = run.latencies("hot"), run.latencies("cold"), run.limit("hot")
     answered = (ctx.number("sendack_rate") or 0.0) * (ctx.number("window_seconds") or 0.0)
     if hot and cold and limit and answered and (slow_hot := _count_slow(run, "hot")):
-        # Servers and clients have other buckets. Each bound is lowered, so that every cold send
+        # Servers and clients use different buckets. Round each bound down, so that every cold send
         # with a slow creation is subtracted.
         bound = _bound_up_to(created, limit)
         # The clients begin to count up to a second before the nodes are scraped.
@@ -248,7 +251,7 @@ def _host_values(ctx: Context, files: str, metric: str) -> list[tuple[float, Cit
 
 @of_gate("host_cpu_busy", why="the gate has no sample of its host")
 def _host_busy(ctx: Context, run: GateRun, _node: str) -> Found:
-    """Return the busy share of the host's CPU: the median of the gate's samples.
+    """Return the host's CPU utilization, as the median of the gate's samples.
 
     It is at least ``FULL_CPU_SHARE`` if the gate's report counts half of its samples or more as
     high. The scrapes before and after are left out: they mostly measure the script's own work.

@@ -28,11 +28,11 @@ from wktriage.profiles import consumers
 from wktriage.profiles.stacks import Profile, difference
 
 SLOW_GROWTH = Trend(parts=8, every_step=0.25)
-"""In random data, eight minimums all rise in one of 40 000 cases. Steps of very different size mean
-a cache that fills up, or random changes."""
+"""Random data has eight rising minimums in only one of 40 000 cases. The steps must also be similar
+in size, which excludes noise and a cache that is filling."""
 
 SHORTEST_GROWTH_S = 600.0
-"""Shortest window for growth, in seconds: before that, it may just be warm-up."""
+"""The minimum duration of growth, in seconds. Shorter growth may be part of the warm-up."""
 
 HORIZON_SECONDS = 30 * 86_400.0
 """Growth is only reported if the limit is reached within this time, in seconds."""
@@ -61,9 +61,9 @@ LOAD = (Quantity("", "count", ACTIVE), Quantity("", "1/s", SENDACKS))
 
 
 class Forecast(NamedTuple):
-    """How much a quantity grows in an hour, in its unit, and the moment at which that matters.
+    """The growth of a quantity per hour, and the time at which it becomes a problem.
 
-    At ``due`` it reaches its limit if it ``has_limit``, or else twice its present value.
+    At ``due``, the quantity reaches its limit. If ``has_limit`` is false, it has doubled by then.
     """
 
     quantity: Quantity
@@ -101,9 +101,9 @@ def forecasts(
 ) -> dict[str, Forecast]:
     """Return a forecast for each quantity that grows steadily, by the name of its signal.
 
-    ``room_left`` is the result of :func:`room`. If the load grows, too, quantities that rise with
-    it are left out. So are those that take longer than ``HORIZON_SECONDS`` to reach their limit, or
-    without one to double.
+    ``room_left`` is the result of :func:`room`. If the load also grows, load-dependent quantities
+    are omitted. A quantity is also omitted if it needs more than ``HORIZON_SECONDS`` to reach its
+    limit, or to double if it has no limit.
     """
     loaded = any(steady(history[each]) for each in LOAD if each in history)
     found = {}
@@ -122,7 +122,8 @@ def forecasts(
 def holder(before: Profile | None, after: Profile | None) -> str:
     """Return the functions that hold most of the memory added between two heap profiles.
 
-    Each has at least a fifth of it; "" if that is unknown.
+    The names of functions with at least 20 % of the added memory are joined with "and". The result
+    is "" if a profile is missing.
     """
     if before is None or after is None:
         return ""
@@ -144,7 +145,7 @@ def room(scrape: Scrape, memory: float | None, disks: object) -> dict[Quantity, 
 
 
 def _largest_gain(ctx: Context, series: Sequence[Source], *, in_libraries: bool) -> Seen:
-    """Return the most that one function gained from the first profile to the last."""
+    """Return the largest increase of any function between the first and the last profile."""
     if len(series) < 2:
         return Seen(None)
     added = consumers.by_function({"": difference(series[0].profile, series[-1].profile).stacks})

@@ -31,10 +31,10 @@ from wktriage.diagnosis.signals.metrics import MCACHE_IN_USE, MCACHE_SYS, MOST_F
 from wktriage.diagnosis.text import clean, join
 
 BUSY_CPU_SHARE = 0.8
-"""From this usage of the host's CPU on, work waits longer for one of two CPUs than it runs (M/M/2).
-That also holds if the stack alone uses as much."""
+"""The CPU utilization at which a host is busy. On two CPUs, work then waits longer than it runs
+(M/M/2 model). The threshold also applies to the usage of the nodes and the simulator alone."""
 FULL_CPU_SHARE = 0.9
-"""From this usage on, the host has no CPU left, and times say little about a single node."""
+"""The CPU utilization at which a host is saturated. Latencies then say little about one node."""
 
 COMPOSE_CAP = 1024 * 1024
 NO_CPU = "no CPU samples in the window"
@@ -46,10 +46,10 @@ MCACHE_LEAST, MCACHE_MOST = 1088, 3000
 """Limits for the size of an mcache, in bytes: its 136 pointers to spans, and a generous maximum."""
 
 FEW_SEGMENTS = 100
-"""Least number of TCP segments to compute the share of retransmitted ones."""
+"""The minimum number of TCP segments for computing a retransmission ratio."""
 
 WORTH_NAMING = 0.05
-"""Least CPU usage of another program to name it, in cores."""
+"""The minimum CPU usage, in cores, at which a background program is listed."""
 
 NAME_MAX = 80
 MOST_HOSTS = 10
@@ -60,7 +60,7 @@ Reader = Callable[[Context, str], Found]
 def _of_each(name: str, *, cluster: str = "max", why: str = MISSING) -> Callable[[Reader], Reader]:
     """Register a function for a signal of each node (node_...) and of the simulator (sim_...).
 
-    Of several workers, the one with the highest value stands for the simulator.
+    If the load generator has several workers, the highest value is used for the simulator.
     """
 
     def register(read: Reader) -> Reader:
@@ -164,7 +164,7 @@ def _of_limit(ctx: Context, entity: str) -> Found:
 
 @_of_each("throttled_ratio", why="throttling is not recorded")
 def _throttled(ctx: Context, entity: str) -> Found:
-    """Return throttled periods over periods in the window."""
+    """Return the share of CPU periods in the window in which the process was throttled."""
     inside = [s for s in _samples(ctx, entity) if None not in (s.periods, s.throttled_periods)]
     if len(inside) < 2:
         return Seen(None)
@@ -281,14 +281,14 @@ def _busy(ctx: Context) -> Found:
 def _other_programs(ctx: Context) -> Found:
     """Return the programs outside the stack with the highest CPU usage on the busiest host."""
     busiest = max(ctx.hosts, key=lambda host: host.busy() or 0.0, default=None)
-    looks = [
+    snapshots = [
         (row, seconds)
         for row in (busiest.rows if busiest else [])
         if isinstance(seconds := row.data.get("cpu_seconds_by_name"), dict)
     ]
-    if len(looks) < 2:
+    if len(snapshots) < 2:
         return Seen(None)
-    (before, first), (after, last) = looks[0], looks[-1]
+    (before, first), (after, last) = snapshots[0], snapshots[-1]
     span = (after.time or 0.0) - (before.time or 0.0)
     cores = {
         clean(name, NAME_MAX): ((number(used) or 0.0) - (number(first.get(name)) or 0.0)) / span
@@ -424,7 +424,7 @@ def _device_share(ctx: Context, node: str) -> Found:
 
 
 def _device(row: Row, directory: object) -> dict[str, Any] | None:
-    """Return the disk with a directory; if there is only one disk, return that."""
+    """Return the disk that contains a directory, or the only disk if there is just one."""
     devices = row.data.get("devices")
     known = [d for d in devices if isinstance(d, dict)] if isinstance(devices, list) else []
     mine = [d for d in known if isinstance(d.get("paths"), list) and directory in d["paths"]]
@@ -440,9 +440,9 @@ def _retransmitted(ctx: Context, entity: str) -> Found:
     if _shared_network(ctx, entity):
         return SHARED
     inside = _samples(ctx, entity, *names)
-    again, sent = (_growth(inside, name) for name in names)
+    retransmitted, sent = (_growth(inside, name) for name in names)
     # OutSegs does not include retransmitted segments (RFC 4022).
-    share = again / (sent + again) if sent >= FEW_SEGMENTS else None
+    share = retransmitted / (sent + retransmitted) if sent >= FEW_SEGMENTS else None
     return Seen(share, ctx.cite_usage(entity, inside))
 
 
@@ -454,31 +454,32 @@ def _growth(samples: Sequence[UsageSample], counter: str) -> float:
 
 @of_nodes("peer_resets", why=NOT_COUNTED)
 def _peer_resets(ctx: Context, node: str) -> Found:
-    # The simulator counts the resets of its connections, too: it is at their other end.
+    # The simulator also counts the resets of client connections, so they can be subtracted.
     counter = "tcp_established_resets"
-    return _if_most(ctx, node, counter, 0.9, _growth(_samples(ctx, SIM, counter), counter))
+    return _if_dominant(ctx, node, counter, 0.9, _growth(_samples(ctx, SIM, counter), counter))
 
 
 @of_nodes("lone_retransmits", why=NOT_COUNTED)
 def _lone_retransmits(ctx: Context, node: str) -> Found:
-    # On a bad link between nodes, both ends send again.
-    return _if_most(ctx, node, "tcp_segments_retransmitted", 10)
+    # On a bad link between nodes, both ends retransmit.
+    return _if_dominant(ctx, node, "tcp_segments_retransmitted", 10)
 
 
 @of_nodes("peer_connects", why=NOT_COUNTED)
 def _peer_connects(ctx: Context, node: str) -> Found:
-    # It is not at fault if its peers report that it is another node that can't be reached.
+    # This node is not at fault if the peers report that a different node is unreachable.
     share = "peer_reported_failure_share"
     if any((ctx.number(share, other) or 0) >= 0.8 for other in ctx.nodes if other != node):
         return Seen(0, ctx.cites(share, node))
-    # Only the end that opens a connection counts it, so none of the simulator's are among them.
-    return _if_most(ctx, node, "tcp_connects", 5)
+    # Only the side that opens a connection counts it, so client connections are not included.
+    return _if_dominant(ctx, node, "tcp_connects", 5)
 
 
-def _if_most(ctx: Context, node: str, counter: str, times: float, clients: float = 0) -> Found:
+def _if_dominant(ctx: Context, node: str, counter: str, times: float, clients: float = 0) -> Found:
     """Return the increase of a node's network counter if it stands out among the nodes, or 0.
 
-    It must be at least ``times`` that of all others together. ``clients`` is subtracted from each.
+    The increase must be at least ``times`` the sum of all other nodes. ``clients`` is first
+    subtracted from each node's increase.
     """
     if any(_shared_network(ctx, name) for name in ctx.nodes):
         return SHARED
@@ -503,7 +504,7 @@ def _ports_used(ctx: Context, entity: str) -> Found:
         sockets, waiting, low, high = (sample.counters[name] for name in names)
         return (sockets + waiting) / max(1.0, high - low + 1)
 
-    return _most(ctx, entity, _samples(ctx, entity, *names), share)
+    return _peak(ctx, entity, _samples(ctx, entity, *names), share)
 
 
 @_of_each("descriptors_used", why=NOT_COUNTED)
@@ -517,7 +518,7 @@ def _descriptors_used(ctx: Context, entity: str) -> Found:
     def share(sample: UsageSample) -> float:
         return sample.counters[names[0]] / max(1.0, sample.counters[names[1]])
 
-    readings = [_most(ctx, entity, _samples(ctx, entity, *names), share)]
+    readings = [_peak(ctx, entity, _samples(ctx, entity, *names), share)]
     # A node without free descriptors can't answer scrapes, so use the higher of both values.
     for scrape in ctx.metrics.scrapes(entity, OPEN_FILES) if entity not in ctx.senders else ():
         used, allowed = scrape.first(OPEN_FILES), scrape.first(MOST_FILES)
@@ -527,7 +528,7 @@ def _descriptors_used(ctx: Context, entity: str) -> Found:
     return max(readings, key=lambda reading: float(reading.value or 0))
 
 
-def _most(
+def _peak(
     ctx: Context, entity: str, inside: list[UsageSample], of: Callable[[UsageSample], float]
 ) -> Seen:
     top = max(inside, key=of, default=None)
@@ -537,7 +538,8 @@ def _most(
 def _shared_network(ctx: Context, entity: str) -> bool:
     """Return whether a process shares its network namespace with others of the stack.
 
-    Then the counters are those of all of them. A namespace's inode number is only unique on a host.
+    In a shared namespace, the network counters include all its processes. A namespace's inode
+    number is only unique within one host.
     """
     return entity in ctx.bundle.once("shared networks", lambda: _sharing(ctx))
 

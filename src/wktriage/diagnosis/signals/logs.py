@@ -15,7 +15,7 @@ SHORTAGES = {
     "too many open files": "file descriptors",
     "cannot assign requested address": "ports",
 }
-"""What a program has run out of when the kernel refuses it a connection with such an error."""
+"""Maps a socket error to the resource that the program has run out of."""
 
 WRITE_READINESS = "component=cluster_write_ready"
 """Marks the template of a failed start after 30 s without a writable cluster (lifecycle.go)."""
@@ -39,7 +39,7 @@ for _name, _entry in catalogue().items():
 
 @of_run("sim_socket_shortage", why="neither logs nor answers of the simulator are in the bundle")
 def _socket_shortage(ctx: Context) -> Found:
-    """Search everything, also from before the window: the simulator may never start to send."""
+    """Search the whole recording, because the simulator may fail before the window starts."""
     logs = ctx.logs[SIM]
     for error, short in SHORTAGES.items():
         failed = [s for s in ctx.answered if error in s.last_error]

@@ -19,7 +19,7 @@ class SeriesSum(NamedTuple):
     suffix: str = ""
 
     def points(self, scrape: Scrape) -> list[Point]:
-        """Return those that the scrape has."""
+        """Return the matching series in a scrape."""
         chosen = scrape.points(self.family, **self.labels)
         return [point for point in chosen if point.name.endswith(self.suffix)]
 
@@ -29,7 +29,7 @@ COUNTERS = {
     "submitted": SeriesSum(metrics.SUBMITTED),
     "answered": SeriesSum(metrics.SENDACKS),
     "acknowledged": SeriesSum(metrics.SENDACKS, {"reason": "success"}),
-    # Messages and the members of their channels, with the sender, on the channel's leader.
+    # Counted on the channel's leader: messages, and channel members including the sender.
     "stored": SeriesSum(metrics.EFFECT_ITEMS, {"stage": "append", "result": "ok"}, "_sum"),
     "handed": SeriesSum(metrics.HANDED),
     "recipients": SeriesSum(metrics.RECIPIENTS),
@@ -60,8 +60,8 @@ FAMILIES = tuple(series.family for series in SERIES.values())
 class NodeCounts:
     """A node's ``values`` of :data:`SERIES` at a ``time`` (epoch s), without the unknown ones.
 
-    ``pushed`` has the deliveries that it pushed without an error, by the id of the receiver's node.
-    The additional value ``refused`` counts submitted sends that the gateway's queue did not admit.
+    ``pushed`` has the successfully pushed deliveries by the id of the target node. The additional
+    value ``refused`` counts submitted sends that the gateway's queue did not admit.
     """
 
     time: float
@@ -87,7 +87,7 @@ def read_counts(time: float, scrape: Scrape, missing: Container[str] = ()) -> No
     node_id = next((point.labels.get("node_id", "") for point in pushes), "")
     admissions = scrape.points(metrics.ADMISSIONS)
     values["refused"] = exact_sum(p.value for p in admissions if metrics.is_refused_send(p.labels))
-    # A float counts exactly up to 2**53. Any other value is damage.
+    # A float counts exactly up to 2**53. Negative or larger values indicate a damaged scrape.
     sound = {name: value for name, value in values.items() if 0 <= value < 2**53}
     return NodeCounts(time, sound, node_id, pushed, scrape)
 

@@ -89,7 +89,8 @@ copies of the channelv2_ families: one of them is exported, but always empty."""
 
 _IN_SERIES = (*SERIES_FAMILIES, ADMISSIONS)
 _AT_ENDS = (*FAMILIES, ADMISSIONS, *versions.PRESENCE_RECOVERY.families)
-"""All families that are parsed there, including those that a server need not have."""
+"""All families parsed in periodic scrapes and in the first and last scrape, including optional
+ones."""
 
 NEEDLES = {
     ADMISSIONS: b'pool="(reactor_0",priority="low|async_send)"',
@@ -98,7 +99,8 @@ NEEDLES = {
     P + "runtime_pool_wait_duration_seconds": b'result="ok"',
 }
 SERIES_MAX = 120
-"""Most scrapes to read per node (20 minutes at 10 s); in a longer window they are evenly spaced."""
+"""The maximum number of scrapes read per node (20 minutes at 10 s). In a longer window, evenly
+spaced scrapes are chosen."""
 
 _SERIES = re.compile(r"^metrics/series/([^/]+)/(\d{10,16})\.prom(?:\.gz)?$")
 
@@ -205,9 +207,10 @@ class Metrics:
         return [(time, scrape) for time, scrape in loaded if scrape is not None]
 
     def _missing(self, node: str) -> Mapping[str, str]:
-        """Return what a node should export but does not, by family: that is unknown, not zero.
+        """Return the families that a node should export but does not. They count as unknown.
 
-        Only its last scrape counts. An earlier one may have caught a first message halfway.
+        Only the last scrape is checked. During an earlier scrape, the first message may not have
+        reached all counters yet.
         """
         last = self.after(node) or next((s for _, s in reversed(self.series(node))), None)
         if last is None:
@@ -265,7 +268,7 @@ class Metrics:
             return window[1] - window[0] if window else None
         if after is None or (started := _start_time(after)) is None:
             return None
-        # The script scrapes each node only after it has profiled the one before.
+        # WuKongIM's script scrapes each node only after it has profiled the previous node.
         scraped = max([window[1], *(point.value for point in after.points(prom.LAST_GC))])
         return scraped - started if scraped > started else None
 

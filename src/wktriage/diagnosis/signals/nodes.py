@@ -39,7 +39,7 @@ PROBE_STALLED_S = 0.5
 does no checks and no I/O."""
 
 FROZEN_STALLS = 3
-"""Least number of stalls of a node, while its peers answer, to count as frozen."""
+"""A node is frozen if it stalls at least this many times while its peers answer."""
 
 IDLE_CORES = 0.005
 
@@ -47,14 +47,14 @@ BUSY_CORES = 0.05
 """A running node uses at least 2 % of a core for Raft; below IDLE_CORES it is frozen."""
 
 IDLE_SHARE = 0.1
-"""Least share of samples without CPU usage, while peers are busy, to count as frozen."""
+"""A node is frozen if it uses no CPU in at least this share of samples while a peer is busy."""
 
 RECENT_S = 300.0
-"""A start at most so many seconds before the window is recent. That is the longest pause of
-Kubernetes between two restarts, so that a crash loop can't hide between two windows."""
+"""A start is recent if it was at most this many seconds before the window. This is Kubernetes'
+maximum restart backoff, so a crash loop cannot go unnoticed."""
 
 TOGETHER_S = 60.0
-"""Nodes that start within so many seconds were started together: a node waits 30 s for its peers
+"""Nodes that start within this many seconds were started together. A node waits 30 s for its peers
 (lifecycle.go), and may need a second attempt."""
 
 NOT_PROBED = "the node was neither probed nor scraped"
@@ -73,14 +73,14 @@ for _name in ("never_up", "unreachable", "frozen", "restarted"):
     of_run(f"nodes_{_name}", why="unknown for every node")(partial(_count, f"node_{_name}"))
 
 
-def _event(signs: Iterable[Seen], looked: Sequence[Citation]) -> Seen:
+def _event(signs: Iterable[Seen], searched: Sequence[Citation]) -> Seen:
     """Combine the signs of an event into a signal that is true since the earliest of them.
 
-    Without any, it is false, and cites the evidence that was ``looked`` at.
+    If there are no signs, the signal is false and cites the evidence that was searched.
     """
     ordered = sorted(signs, key=lambda s: float("inf") if s.since is None else s.since)
     if not ordered:
-        return Seen(False, looked)
+        return Seen(False, searched)
     cites = [c for sign in ordered for c in sign.cites[:2]]
     return Seen(True, cites, ordered[0].since, ordered[0].not_before)
 
@@ -148,7 +148,7 @@ def _down_throughout(ctx: Context, node: str) -> Found:
 
 @of_nodes("node_absent", why="processes are not recorded")
 def _absent(ctx: Context, node: str) -> Found:
-    """A node is absent if there was never a process of it, while others were recorded."""
+    """Return whether no process of this node was seen, although other processes were recorded."""
     samples = ctx.usage[node].samples if node in ctx.usage else []
     # Ignore samples without state and memory: the request failed.
     answered = [s for s in samples if s.state or s.memory is not None]
@@ -204,8 +204,8 @@ def _unreachable(ctx: Context, node: str) -> Found:
         at_end = Seen(True, [ctx.bundle.cite(f"{scraped}.err")])
     else:
         at_end = Seen(bool(probes) and not probes[-1].ok, last or lost or scrapes)
-    looked = _cite_probes(ctx, probes[:1]) + (lost or scrapes)[:1]
-    return {"node_unreachable": _event(signs, looked), "node_unreachable_at_end": at_end}
+    searched = _cite_probes(ctx, probes[:1]) + (lost or scrapes)[:1]
+    return {"node_unreachable": _event(signs, searched), "node_unreachable_at_end": at_end}
 
 
 # -- frozen ---------------------------------------------------------------------------------------
@@ -247,8 +247,8 @@ def _state_seen(
 ) -> Seen:
     """Return a true signal that is dated by the first sample in which a container had a state.
 
-    ``found`` are those of all ``states`` samples that have it. If that includes the first, the
-    signal has no date.
+    ``found`` is the subset of ``states`` with that state. If the very first sample already has the
+    state, the start time is unknown.
     """
     before = [s.time for s in states if s.time < found[0].time]
     cites = ctx.cite_usage(node, found[:2], "state")
@@ -281,15 +281,15 @@ def _frozen(ctx: Context, node: str) -> Found:
     others = max((len(slow) for n, slow in stalls.items() if n != node), default=0)
     # A node that uses CPU, but never answers, is cut off, not frozen.
     works = standstill.value is not None and idle < IDLE_SHARE
-    stood = [p for p in stalls[node] if p.ok or not works]
+    stalled = [p for p in stalls[node] if p.ok or not works]
     probes = [p for p in _probes(ctx, node) if p.took is not None]
-    if len(stood) >= max(FROZEN_STALLS, 3 * others):
+    if len(stalled) >= max(FROZEN_STALLS, 3 * others):
         good = [p.time for p in probes if p.ok and (p.took or 0) < PROBE_STALLED_S]
-        before = [time for time in good if time < stood[0].time]
-        cites = _cite_probes(ctx, stood[:2])
-        signs.append(Seen(True, cites, stood[0].time, before[-1] if before else None))
-    looked = [*_cite_probes(ctx, probes[:1]), *paused.cites[:1], *standstill.cites[:1]]
-    return _event(signs, looked)
+        before = [time for time in good if time < stalled[0].time]
+        cites = _cite_probes(ctx, stalled[:2])
+        signs.append(Seen(True, cites, stalled[0].time, before[-1] if before else None))
+    searched = [*_cite_probes(ctx, probes[:1]), *paused.cites[:1], *standstill.cites[:1]]
+    return _event(signs, searched)
 
 
 def _stalls(ctx: Context, node: str) -> list[Probe]:
@@ -310,13 +310,13 @@ def _gone(ctx: Context, node: str) -> Found:
     vanished = _vanished(ctx, node)
     exits = [vanished] if vanished.value else []
     exits += [_state_seen(ctx, node, states, gone)] if gone else []
-    looked = [
+    searched = [
         *([] if vanished.value else vanished.cites),
         *ctx.cite_usage(node, states[:1], "state"),
     ]
     samples = ctx.usage[node].samples if node in ctx.usage else []
     recorded = [s for s in samples if s.oom_killed is not None]
-    # The flag is about the last exit. If it is set at first, that was before the recording.
+    # The flag describes the last exit. In the first sample, it refers to an exit before the run.
     before = {(s.started_at, s.oom_killed) for s in recorded[:1]}
     killed = [
         sample
@@ -327,8 +327,8 @@ def _gone(ctx: Context, node: str) -> Found:
     out_of_memory = [Seen(True, ctx.cite_usage(node, [s], "oom_killed"), s.time) for s in killed]
     out_of_memory += _events_after_window(ctx, node, "oom")
     return {
-        "node_exited": _event(exits + events("die"), looked),
-        "node_killed": _event(exits + events("die", "kill", "stop", "oom"), looked),
+        "node_exited": _event(exits + events("die"), searched),
+        "node_killed": _event(exits + events("die", "kill", "stop", "oom"), searched),
         "node_oom_killed": _event(
             out_of_memory + events("oom"), ctx.cite_usage(node, recorded[:1])
         ),
@@ -411,14 +411,14 @@ def _restarted(ctx: Context, node: str) -> Found:
     if len(ctx.metrics.start_times(node)) > 1 and not signs:
         signs = scraped[-1:]
     all_boots = ctx.bundle.once("boots", lambda: {n: _boots(ctx, n) for n in ctx.nodes})
-    whose = {boots[0][1]: n for n, boots in all_boots.items() if boots}
+    node_by_boot_id = {boots[0][1]: n for n, boots in all_boots.items() if boots}
     # Ignore responses of another node at this node's address.
-    boots = [entry for entry in all_boots[node] if whose.get(entry[1], node) == node]
+    boots = [entry for entry in all_boots[node] if node_by_boot_id.get(entry[1], node) == node]
     probed = _changes(ctx, boots, lambda probes: _cite_probes(ctx, probes))
     samples = ctx.usage[node].samples if node in ctx.usage else []
     starts = [(s, s.started_at, s.started_at) for s in samples if s.started_at]
     sampled = _changes(ctx, starts, lambda some: ctx.cite_usage(node, some, "started_at"))
-    looked = [
+    searched = [
         *(c for seen in scraped[:1] for c in seen.cites),
         *_cite_probes(ctx, [probe for probe, _, _ in boots[:1]]),
         *ctx.cite_usage(node, [sample for sample, _, _ in starts[:1]], "started_at"),
@@ -428,17 +428,17 @@ def _restarted(ctx: Context, node: str) -> Found:
         cites = [ctx.bundle.cite(file, line=line)]
         if start < time <= end:
             logged.append(Seen(True, cites, time, time))
-        looked = looked or cites
+        searched = searched or cites
     events = [
         Seen(True, [_cite_event(ctx, event)], event.time, event.time)
         for event in ctx.events(node)
         if event.data.get("action") == "start" and within(ctx.window, event.time)
     ]
     sources = (signs, probed, sampled, logged, events)
-    restarted = _event([sign for source in sources for sign in source], looked)
+    restarted = _event([sign for source in sources for sign in source], searched)
     # Each source can miss a start.
     most = max(map(_distinct, sources), key=len)
-    restarts = Seen(len(most), [sign.cites[-1] for sign in most] or looked)
+    restarts = Seen(len(most), [sign.cites[-1] for sign in most] or searched)
     return {"node_restarted": restarted, "node_restarts": restarts}
 
 
@@ -465,7 +465,7 @@ def _recent_start(ctx: Context, node: str) -> Found:
         return Seen(None)
     started, cite = starts[node]
     age = ctx.window[0] - started
-    # Other clusters were started for their run.
+    # A recent start is normal for a cluster that wktriage started for this run.
     return Seen(age if _attached(ctx) and 0 < age <= RECENT_S else 0, [cite])
 
 

@@ -23,24 +23,25 @@ from wktriage.diagnosis.signals.metrics import ACTIVE, OPENED, PUSH_TIME, SENDAC
 PUSHES = P + "delivery_push_rpc_total"
 
 LINK_FAILURES = 5
-"""Least number of failures between two nodes to suspect their link: a restart causes fewer."""
+"""The minimum number of failures between two nodes to suspect their link. A restart causes
+fewer."""
 
 MIN_SENDERS_PER_NODE = 10
-"""Least number of channels per node for an even distribution of senders, as each channel has one.
+"""The minimum number of channels per node for an even distribution of senders.
 
-With an even number of nodes it is never even: users are assigned to nodes in turn, and always the
-first one of a pair sends.
+Each channel has one sender. With an even number of nodes, the distribution is always uneven,
+because users are assigned round-robin and only the first user of each pair sends.
 """
 
 MIN_SENDACKS = 50
-"""Least number of sendacks of the median peer for a comparison (sampled runs have 30 per node)."""
+"""The minimum sendacks of the median peer for a comparison. Sampled runs have only 30 per node."""
 
 
 # -- failures that peers report -------------------------------------------------------------------
 
 
 @dataclass
-class _Complaints:
+class _FailureReports:
     """Failures of a node as reported by its peers, and the failed pushes among them."""
 
     by_peer: dict[str, float] = field(default_factory=dict)
@@ -49,7 +50,7 @@ class _Complaints:
     logged: list[Citation] = field(default_factory=list)
     counted: list[Citation] = field(default_factory=list)
     serious: tuple[str, ...] = ()
-    """The peers that report at least two failures of it, and at least 25 % of all they report."""
+    """The peers for which this node accounts for at least two failures and 25 % of all failures."""
 
     @property
     def all(self) -> float:
@@ -57,22 +58,22 @@ class _Complaints:
         return sum(self.by_peer.values())
 
 
-def _complaints(ctx: Context) -> tuple[dict[str, _Complaints], list[Citation]]:
+def _failure_reports(ctx: Context) -> tuple[dict[str, _FailureReports], list[Citation]]:
     """Return the reported failures of each node, and citations of the files that were searched."""
-    of = {node: _Complaints() for node in ctx.nodes}
-    looked: list[Citation] = []
+    of = {node: _FailureReports() for node in ctx.nodes}
+    searched: list[Citation] = []
     for peer in ctx.nodes:
-        others = {node: complaints for node, complaints in of.items() if node != peer}
+        others = {node: reports for node, reports in of.items() if node != peer}
         ends = ctx.metrics.ends(peer, PUSHES)
         if not isinstance(ends, str):
-            looked.append(ctx.bundle.cite(ends[1].file))
+            searched.append(ctx.bundle.cite(ends[1].file))
             for failed, point in ctx.metrics.grown(peer, PUSHES):
                 target = others.get(ctx.bundle.node_by_id(point.labels.get("target_node")) or "")
                 if target is not None and failed and point.labels.get("result") != "ok":
                     target.pushes += failed
                     target.by_peer[peer] = target.by_peer.get(peer, 0.0) + failed
                     target.counted.append(ctx.metrics.cite(ends[1], point))
-        looked += [ctx.bundle.cite(rel) for rel in ctx.logs[peer].files[:1]]
+        searched += [ctx.bundle.cite(rel) for rel in ctx.logs[peer].files[:1]]
         for number_, template in ctx.logs[peer].targets.items():
             target = others.get(ctx.bundle.node_by_id(number_) or "")
             if target is not None and template.in_window:
@@ -82,11 +83,11 @@ def _complaints(ctx: Context) -> tuple[dict[str, _Complaints], list[Citation]]:
                 target.logged = ctx.cite_templates([template], window=True) + target.logged
                 moments = (target.first, template.first_in_window)
                 target.first = min((m for m in moments if m is not None), default=None)
-        named = sum(complaints.by_peer.get(peer, 0.0) for complaints in others.values())
-        for complaints in others.values():
-            if complaints.by_peer.get(peer, 0.0) >= max(2.0, 0.25 * named):
-                complaints.serious += (peer,)
-    return of, looked
+        named = sum(reports.by_peer.get(peer, 0.0) for reports in others.values())
+        for reports in others.values():
+            if reports.by_peer.get(peer, 0.0) >= max(2.0, 0.25 * named):
+                reports.serious += (peer,)
+    return of, searched
 
 
 @of_nodes(
@@ -98,12 +99,13 @@ def _complaints(ctx: Context) -> tuple[dict[str, _Complaints], list[Citation]]:
     why="there are neither logs nor scrapes of the peers",
 )
 def _blamed(ctx: Context, node: str) -> Found:
-    of, looked = ctx.bundle.once("complaints", lambda: _complaints(ctx))
+    of, searched = ctx.bundle.once("complaints", lambda: _failure_reports(ctx))
     mine = of[node]
-    named = (mine.logged + mine.counted) or looked
-    # Without citations a signal is unknown: a peer that lacks the counter may have failed pushes.
+    named = (mine.logged + mine.counted) or searched
+    # A peer without the counter may have failed pushes. Omitting citations makes the signal
+    # unknown.
     uncounted = any(PUSHES in ctx.metrics.missing(peer) for peer in ctx.nodes)
-    pushed = mine.counted or ([] if uncounted else looked)
+    pushed = mine.counted or ([] if uncounted else searched)
     everything = exact_sum(each.all for each in of.values())
     pushes = exact_sum(each.pushes for each in of.values())
     start = ctx.window[0] if ctx.window and mine.first is not None else None
@@ -117,13 +119,13 @@ def _blamed(ctx: Context, node: str) -> Found:
     }
 
 
-def _link(of: dict[str, _Complaints]) -> tuple[str, ...]:
+def _link(of: dict[str, _FailureReports]) -> tuple[str, ...]:
     """Return the two nodes that report failures of each other if no other node is involved.
 
     This means a bad link: a node that is cut off would have failures with all others. The failures
     of both are added up, because their numbers depend on which node leads more channels.
     """
-    blamed = [node for node, complaints in of.items() if complaints.serious]
+    blamed = [node for node, reports in of.items() if reports.serious]
     if len(of) < 3 or len(blamed) != 2 or sum(of[n].all for n in blamed) < LINK_FAILURES:
         return ()
     one, other = blamed
@@ -132,7 +134,7 @@ def _link(of: dict[str, _Complaints]) -> tuple[str, ...]:
 
 
 @of_nodes("answered_by_others", cluster="sum", why="no scrape of it")
-def _impostors(ctx: Context, node: str) -> Found:
+def _answered_by_others(ctx: Context, node: str) -> Found:
     """Count the scrapes that another node answered: two hosts have the same address."""
     if ctx.metrics.before(node) is None:
         return Seen(None)

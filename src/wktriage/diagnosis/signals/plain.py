@@ -23,10 +23,11 @@ from wktriage.diagnosis.signals.context import (
 from wktriage.diagnosis.signals.metrics import SENDACKS
 
 ENOUGH_SCRAPES = 4
-"""Least number of intervals between scrapes (ten seconds each) to judge how much a mean varies."""
+"""The minimum number of scrape intervals (10 s each) for estimating the variation of a mean."""
 
 SLOW_S = 0.25
-"""A send that takes longer is slow, in seconds: the scenarios' limit for the mean."""
+"""The latency, in seconds, above which a send is slow. This is the scenarios' limit for the
+mean."""
 
 
 def _histogram(source: MetricSource, ctx: Context, node: str = "") -> Found:
@@ -101,7 +102,7 @@ def _of_cluster(name: str, source: MetricSource, ctx: Context) -> Found:
     combined = of_known(ctx, name, source.cluster)
     if isinstance(combined, str):
         return combined
-    # A part of the errors still shows that there were some; a part of a cost looks like a saving.
+    # A partial error count still proves errors, but a partial cost would look like a saving.
     for node in ctx.nodes if source.per_message or not combined.value else ():
         signal = ctx.signal(name, node)
         lacks = source.per_message or source.family in ctx.metrics.missing(node)

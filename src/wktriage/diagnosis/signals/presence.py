@@ -1,8 +1,8 @@
 """Finds connected users without a presence route, who get no deliveries.
 
 The leader of a slot keeps the routes of that slot's users in memory. A new leader starts without
-any, and a route only comes back with its client's next heartbeat. Newer servers rebuild a missing
-route when a message needs it, so on those only the account of the deliveries shows a loss.
+routes, and each route is restored by its client's next heartbeat. Newer servers rebuild a missing
+route when a message needs it. On those servers, only the delivery counts can show a loss.
 """
 
 from __future__ import annotations
@@ -28,18 +28,24 @@ GAUGE_SECONDS = 1.0
 """How often a node updates the gauge of its routes."""
 
 STRAY_SHARE = 0.01
-"""So many of a cluster's connections may never log in, such as a load balancer's probes. One of
-ten slots has ten times as many users."""
+"""The share of connections that may never log in, such as a load balancer's probes. For comparison,
+losing the routes of one slot out of ten affects 10 % of the users."""
 
 
 class Outage(NamedTuple):
     """A period in which connected users had no presence route, and so got no deliveries.
 
-    At the ``worst`` reading of the counters, that was ``users`` of those ``connected``.
+    Times are epoch seconds.
 
-    It began ``not_before``, and showed from ``first_seen`` to ``last_seen``; all routes were
-    ``back`` then, if ever. Times are epoch seconds.
-    ``only_at_start``: only the scrapes of the first second show it.
+    Attributes:
+        users: The users without a route in the ``worst`` reading.
+        connected: All connected users in that reading.
+        worst: The reading with the most missing routes.
+        not_before: The earliest possible start of the outage.
+        first_seen: The time of the first reading that shows the outage.
+        last_seen: The time of the last reading that shows the outage.
+        back: When all routes were restored, or None if they were not.
+        only_at_start: Whether only scrapes from the first second show the outage.
     """
 
     users: float
@@ -94,7 +100,7 @@ def lacks_routes(cut: Cut) -> bool:
 
 
 def _users_without_route(cuts: Sequence[Cut]) -> dict[int, float]:
-    """Return the users without a route by the position of each reading that has any.
+    """Return the number of users without a route, keyed by the index of each affected reading.
 
     The gauge of the routes lags, so users who have just connected don't count. Suppose that 85
     routes are missing, and 120 connections were opened in the last 10 s. In a single reading, all
@@ -124,8 +130,9 @@ def _users_without_route(cuts: Sequence[Cut]) -> dict[int, float]:
 def find_outage(cuts: Sequence[Cut], capabilities: Container[str] = ()) -> Outage | None:
     """Return the worst period in which the nodes had fewer routes than connections, if any.
 
-    It takes at least two readings to tell that from users who have just connected. Servers that
-    rebuild routes on demand have no such outage; ``capabilities`` are those of the topology.
+    At least two readings are needed to distinguish missing routes from users who have just
+    connected. Servers that rebuild routes on demand have no such outage. ``capabilities`` comes
+    from the bundle's topology.
     """
     if is_rebuilt_on_demand(cuts, capabilities):
         return None

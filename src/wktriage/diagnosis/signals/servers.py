@@ -44,7 +44,7 @@ EFFECT_POOLS = {"append": "append_effect", "post_commit": "post_commit"}
 """The goroutine pool for each stage of the append's effects."""
 
 LEAST_COLLECTIONS = 5
-"""Least number of garbage collections to compute their interval."""
+"""The minimum number of garbage collections for computing their interval."""
 
 NOT_SCRAPED = "no scrapes, or no observations in the window"
 
@@ -127,8 +127,8 @@ def _worst_step(ctx: Context, node: str) -> Found:
 # -- pools of workers -----------------------------------------------------------------------------
 
 
-def _worked(ctx: Context, node: str, workers: Point, family: str, labels: Labels) -> Seen:
-    """Return the utilisation of a worker pool: task seconds over available worker seconds."""
+def _utilization(ctx: Context, node: str, workers: Point, family: str, labels: Labels) -> Seen:
+    """Return a worker pool's utilization: task seconds divided by available worker seconds."""
     seconds = ctx.metrics.seconds(node)
     worked = ctx.metrics.histogram(node, family, labels)
     after = ctx.metrics.after(node)
@@ -145,19 +145,21 @@ def _busiest(pools: list[Seen]) -> Seen:
 
 @of_nodes("worker_saturation", "effect_pool_busy", cluster="max", why=NOT_SCRAPED)
 def _pools(ctx: Context, node: str) -> Found:
-    """Return the utilisation of the busiest pool.
+    """Return the utilization of the busiest worker pool and of the busiest effect pool.
 
-    WuKongIM never updates the gauges of the append's effect pools, so use their tasks, too.
+    WuKongIM never updates the gauges of the effect pools, so both values use task durations.
     """
     after = ctx.metrics.after(node)
     if after is None:
         return {}
     pools = [
-        _worked(ctx, node, p, POOL_TASK, {k: p.labels.get(k, "") for k in ("component", "pool")})
+        _utilization(
+            ctx, node, p, POOL_TASK, {k: p.labels.get(k, "") for k in ("component", "pool")}
+        )
         for p in after.points(POOL_WORKERS)
     ]
     effects = [
-        _worked(ctx, node, p, EFFECT, {"stage": stage})
+        _utilization(ctx, node, p, EFFECT, {"stage": stage})
         for stage, pool in EFFECT_POOLS.items()
         for p in after.points(ANTS_CAPACITY, component="channelappend", pool=pool)[:1]
     ]
@@ -174,7 +176,7 @@ def _appends(ctx: Context, node: str) -> Found:
 
 @of_nodes("store_task_mean", "store_workers", "store_workers_busy", cluster="max", why=NOT_SCRAPED)
 def _store_workers(ctx: Context, node: str) -> Found:
-    """Return number, utilisation and mean task time of the workers that store appends."""
+    """Return the number, utilization and mean task duration of the store workers."""
     tasks, after = _observed(ctx, node, POOL_TASK, STORE_WORKERS), ctx.metrics.after(node)
     if after is None or not tasks.count or ctx.window is None:
         return {}
@@ -182,7 +184,7 @@ def _store_workers(ctx: Context, node: str) -> Found:
     found = {"store_task_mean": Seen(tasks.mean, cites)}
     for workers in after.points(POOL_WORKERS, **STORE_WORKERS)[:1]:
         found["store_workers"] = Seen(workers.value, [ctx.metrics.cite(after, workers), *cites])
-        found["store_workers_busy"] = _worked(ctx, node, workers, POOL_TASK, STORE_WORKERS)
+        found["store_workers_busy"] = _utilization(ctx, node, workers, POOL_TASK, STORE_WORKERS)
     return found
 
 
@@ -197,7 +199,7 @@ def _delivery_delay(ctx: Context, node: str) -> Found:
     )
     if isinstance(batches, str) or not ctx.window or not queued:
         return Seen(None)
-    # Messages also queue before they are handed to delivery. The account calls those late, too.
+    # Messages also queue before they are passed to delivery, which adds to their latency.
     before_handover = ctx.metrics.levels(node, WRITER_ITEMS)
     queued = [a + b for a, b in zip_longest(queued, before_handover, fillvalue=0.0)]
     if not (batches.count or min(queued)):

@@ -1,6 +1,4 @@
-"""Signals about a node or simulator that keeps exiting at the start: its last words, and the
-setting that they are about.
-"""
+"""Signals about a process that keeps exiting at startup: its exit message and related setting."""
 
 from __future__ import annotations
 
@@ -19,16 +17,16 @@ from wktriage.diagnosis.text import clean
 NODE_ENV = "node_env"
 
 WAITED = "cluster write readiness"
-"""In the last words of a node that gave up waiting for its peers: it is not at fault itself."""
+"""Marks the exit message of a node that timed out waiting for its peers and is not at fault."""
 
 IN_USE = "address already in use"
 
 QUOTED_CHARACTERS = 160
-"""Characters that are quoted. The middle is left out, since a Go error ends with its cause."""
+"""The maximum length of a quotation. The middle is cut, because a Go error ends with its cause."""
 
 NO_RESTARTS = "restarts are not recorded"
 SETTINGS_CAP = 2000
-"""Lines that are read of a configuration file; ours have 100."""
+"""The maximum number of lines read from a configuration file. Ours have about 100."""
 
 _ENDED = re.compile(r"wktriage: pid \d+ ended with status (-?\d{1,3})$")
 _ENGINE_TIME = re.compile(r"(\d{4}-\d\d-\d\dT[\d:.]+Z)(?: |$)")
@@ -66,7 +64,7 @@ def _of_simulator(ctx: Context) -> Found:
 
 
 def _explain(ctx: Context, name: str, config: str) -> tuple[Seen, Seen]:
-    """Return the last words of a process and what they are about; "none" if it does not loop."""
+    """Return a process's exit message and related setting, or "none" without a crash loop."""
     began = ctx.document("window.json", "/start")[1]
     if began or ctx.value("sim_ever_running"):
         return (Seen("none", began or ctx.cites("sim_ever_running")),) * 2
@@ -75,20 +73,20 @@ def _explain(ctx: Context, name: str, config: str) -> tuple[Seen, Seen]:
     if not counted:
         return Seen(None), Seen(None)
     restarts = ctx.cite_usage(name, counted[-1:], "restart_count")
-    if not _loops(samples):
+    if not _is_crash_loop(samples):
         return (Seen("none", restarts),) * 2
     log = f"logs/compose/{name}.log"
-    line, status = _last_words(ctx, name, log)
-    said = [ctx.bundle.cite(log, line=line.number, excerpt=line.text)] if line else []
+    line, status = _exit_message(ctx, name, log)
+    log_cites = [ctx.bundle.cite(log, line=line.number, excerpt=line.text)] if line else []
     text = _GO_TIME.sub("", clean(line.text, 2000)) if line else ""
     if WAITED in text:
-        return (Seen("none", said),) * 2
-    about, cites = _about(ctx, name, config, text)
+        return (Seen("none", log_cites),) * 2
+    about, cites = _related_setting(ctx, name, config, text)
     words = _quoted(text, status) if ctx.bundle.exists(log) else "its output was not collected"
-    return Seen(words, said + restarts), Seen(about, cites or said or restarts)
+    return Seen(words, log_cites + restarts), Seen(about, cites or log_cites or restarts)
 
 
-def _loops(samples: list[usage.UsageSample]) -> bool:
+def _is_crash_loop(samples: list[usage.UsageSample]) -> bool:
     """Return whether a process restarted twice in a short time. Earlier restarts don't count."""
     count, last = samples[0].restart_count or 0, None
     for sample in samples:
@@ -99,11 +97,11 @@ def _loops(samples: list[usage.UsageSample]) -> bool:
     return False
 
 
-def _last_words(ctx: Context, name: str, log: str) -> tuple[_Line | None, int | None]:
-    """Return the panic or else the last line of the last life that ended, and its exit status.
+def _exit_message(ctx: Context, name: str, log: str) -> tuple[_Line | None, int | None]:
+    """Return the panic or last log line before the most recent exit, and the exit status.
 
-    The log may end in the middle of the next life. Our supervisor marks each end in the log; for
-    a container, the engine's events have the times.
+    The log may continue with output from the next start. Our supervisor marks each exit in the log.
+    For a container, the exit times come from the engine's events.
     """
     events = usage.events(ctx.bundle, ctx.nodes).get(name, [])
     deaths = [row for row in reversed(events) if row.data.get("action") == "die"]
@@ -130,7 +128,7 @@ def _exit_code(event: dict[str, object]) -> int | None:
 
 
 def _quoted(text: str, status: int | None) -> str:
-    """Return last words in quotes; say so if a signal ended the process, and not what it said."""
+    """Quote an exit message, and name the signal if one killed the process."""
     if len(text) > QUOTED_CHARACTERS:
         text = f"{text[: QUOTED_CHARACTERS // 3]}…{text[-2 * QUOTED_CHARACTERS // 3 :]}"
     # Python reports a signal as a negative status, the container engine adds 128.
@@ -142,10 +140,12 @@ def _quoted(text: str, status: int | None) -> str:
     return "no output" + ("" if status is None else f", exit status {status}")
 
 
-def _about(ctx: Context, name: str, config: str, words: str) -> tuple[str, list[Citation]]:
-    """Return the setting that last words are about, and where it is set.
+def _related_setting(
+    ctx: Context, name: str, config: str, words: str
+) -> tuple[str, list[Citation]]:
+    """Return the setting that an exit message refers to, and where it is set.
 
-    The result has only names of a checked form, since it becomes part of the next step.
+    Names are validated first, because the result becomes part of the advice to the user.
     """
     source = ctx.document("fingerprint.json", f"/derived/config_sources/{name}")[0]
     source = source if _FILE.fullmatch(str(source or "")) else f"the bundle's {config}"
@@ -172,11 +172,11 @@ def _named(words: str, settings: list[_Setting]) -> _Setting | None:
     """Return the setting whose name, value, port or path is in an error message."""
     by_name: dict[str, _Setting] = {}
     for setting in (s for s in reversed(settings) if s.value or "." in s.name):
-        # The server names a key of its file by the variable that overrides it.
+        # The server's errors refer to a key by the environment variable that overrides it.
         variable = "WK_" + setting.name.upper().replace(".", "_")
         by_name[setting.name] = by_name[variable] = setting
     found = [by_name[name] for name in re.findall(r"\w+(?:\.\w+)*", words) if name in by_name]
-    # Not by the number of a line: the bundle's copy of a file has other lines.
+    # Line numbers cannot be used, because they differ in the bundle's copy of the file.
     if field := re.search(r"\bfield (\w{1,80}) not found", words):
         found += [s for s in settings if s.name.rpartition(".")[2] == field[1]]
     if value := re.search(r"cannot unmarshal \S+ `([^`]{1,80}?)(?:\.\.\.)?`", words):
@@ -191,7 +191,7 @@ def _named(words: str, settings: list[_Setting]) -> _Setting | None:
 
 
 def _settings(ctx: Context, config: str) -> Iterator[_Setting]:
-    """Yield the keys of a TOML or YAML file. Their parsers don't tell the line of a key."""
+    """Yield the keys of a TOML or YAML file with line numbers, which parsers do not provide."""
     table: list[str] = []
     parents: dict[int, str] = {}
     for number, raw in ctx.bundle.lines(config):

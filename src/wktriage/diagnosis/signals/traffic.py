@@ -29,9 +29,9 @@ TOO_SLOW = 0.9
 """A step with a smaller share of the offered rate is too slow (WuKongIM's own gate: 0.90-0.95)."""
 
 ROUND_TRIP_S = 0.05
-"""Time of a send on an idle cluster when nothing else is in flight: 12 ms in the servers, and 40 ms
-until TCP acknowledges (measured: 0.054 s). If the simulator's limit is too low for the offered rate
-even then, the servers don't matter."""
+"""The round-trip time of a single send on an idle cluster, in seconds. It consists of 12 ms in the
+servers and 40 ms for the TCP acknowledgement (measured: 0.054 s). If the simulator's in-flight
+limit is too low even at this latency, the servers are not the bottleneck."""
 
 NO_STEPS = "the simulator published its counters fewer than two times in the window"
 NO_ANSWER = "the simulator never answered"
@@ -46,8 +46,8 @@ ERRORS = ("send_errors", "recv_errors")
 class CounterStep:
     """The change of the counters between two publications.
 
-    ``before`` has the last sample before each of the two. It is None if one is missing, or if the
-    step does not start and end with a publication.
+    ``before`` has the sample that precedes each publication. It is None if either sample is
+    missing, or if the step does not start and end with a publication.
     """
 
     first: Sample
@@ -93,8 +93,8 @@ class CounterStep:
 def steps(samples: Sequence[Sample], window: tuple[float, float] | None) -> list[CounterStep]:
     """Return the counter steps whose middle is in the window.
 
-    A step lasts from one publication of the counters to the next (ten seconds). If the counters
-    are stalled at the end, that is a step, too. No step includes a restart of the simulator.
+    A step lasts from one publication of the counters to the next (ten seconds). A final period with
+    stalled counters also counts as a step. No step includes a restart of the simulator.
     """
     if window is None:
         return []
@@ -225,7 +225,7 @@ def _against_offer(ctx: Context) -> Found:
     worst = min(counted, key=lambda s: s.sent / s.seconds)
     short = [s for s in counted if s.sent < TOO_SLOW * offer * s.seconds]
     began = (short[0].last.time, short[0].first.time) if short else ()
-    unsent = sum(_unsent_beside_failures(s, offer) for s in counted)
+    unsent = sum(_unsent_due_to_failures(s, offer) for s in counted)
     failed = [c for name in ERRORS for c in ctx.cite_status(name, counted[-1].last)]
     found = {
         "achieved_rate_ratio": Seen(_share_of(offer, sent, seconds), basis),
@@ -257,8 +257,8 @@ def _share_of(offered: float, messages: float, seconds: float) -> float:
     return min(1.0, messages / (offered * seconds))
 
 
-def _unsent_beside_failures(step: CounterStep, offered: float) -> float:
-    """Return how many messages in a step were not sent because of failures, at least.
+def _unsent_due_to_failures(step: CounterStep, offered: float) -> float:
+    """Return a lower bound for the messages in a step that were not sent because of failures.
 
     ``offered`` is in messages per second. A failed message is in flight for longer than a
     successful one. So among the messages that had to wait, the share that waited for a failed one
@@ -281,12 +281,12 @@ def _errors(ctx: Context) -> Found:
     found = {}
     for name in ERRORS:
         failing = [s for s in counted if getattr(s, name) > 0][:1]
-        # First the two ends, whose difference is the value; then the step with the first failure.
+        # Cite the two samples whose difference is the value, then the first step with a failure.
         ends = [counted[-1].last, counted[0].first]
         cites = ctx.cite_status(name, *ends, *(x for f in failing for x in (f.last, f.first)))
         times: tuple[float, ...] = ()
         for step in failing:
-            since, more = _refine(ctx, name, step)
+            since, more = _failure_start(ctx, name, step)
             times, cites = (since, step.first.time), cites + more
         total = sum(getattr(s, name) for s in counted)
         found[name] = Seen(total, cites, *times)
@@ -294,7 +294,7 @@ def _errors(ctx: Context) -> Found:
         both = [*cites[:2], *ctx.cite_status("messages_sent", *ends)]
         found[name.replace("errors", "error_ratio")] = Seen(share, both, *times)
     if client.reports_at_end(counted[-1].last):
-        # Such a load generator tells its failed receives only at the end.
+        # This load generator only reports failed receives at the end of the run.
         failed = client.measured(ctx, "recv_errors")
         count = number(failed.value)
         found["recv_errors"] = failed
@@ -302,7 +302,7 @@ def _errors(ctx: Context) -> Found:
     return found
 
 
-def _refine(ctx: Context, name: str, step: CounterStep) -> tuple[float, list[Citation]]:
+def _failure_start(ctx: Context, name: str, step: CounterStep) -> tuple[float, list[Citation]]:
     """Return when the failures in a step started: as logged, or else the end of the step."""
     needle = "send_failed" if name == "send_errors" else "plan_incomplete"
     inside = [
@@ -353,9 +353,10 @@ def _timing(ctx: Context) -> Found:
 
 @of_run("run_failed", why="the errors or the rates are unknown")
 def _run_failed(ctx: Context) -> Found:
-    """A run failed if there was an error or a miscount, or under 90 % of the offer was sent.
+    """Return whether the run failed.
 
-    It also failed with an anomaly. After a requested fault, only the verifying client decides.
+    A run fails if it has errors, anomalies, or lost or duplicate deliveries, or if less than 90 %
+    of the offered messages were sent. After a requested fault, only the verifying client decides.
     """
     of_client = {name: ctx.number(name) for name in (*ANOMALIES, OVER_LIMIT)}
     if missed := [name for name, count in of_client.items() if count]:
@@ -489,7 +490,7 @@ def _cycle(ctx: Context) -> Found:
         cycle = timed
     attempted = ctx.number("attempted_rate_ratio")
     short = attempted is not None and attempted < OFFER_MET_SHARE
-    # One weak worker must not hide behind the others.
+    # Use the slowest worker, because the mean of all workers could hide it.
     slowest = ctx.number("slowest_worker_latency_mean") or cycle
     inside = ratio(ctx.number("send_server_latency_mean"), slowest)
     outside = max(0.0, 1 - inside) if inside is not None and (short or timed) else None

@@ -1,7 +1,8 @@
-"""Tells steady growth from noise, and from a cache that fills up.
+"""Distinguishes steady growth from noise and from a cache that is filling.
 
-It follows the lower envelope of a series: the minimum of each part has to be above that of the part
-before. Here a heap gains 5 a second below the sawtooth of garbage collection; a cache levels off:
+The series is split into parts, and each part's minimum must exceed the previous minimum. In the
+first example, a heap grows by 5 per second beneath the sawtooth pattern of garbage collection. In
+the second, a cache levels off:
 
 >>> trend = Trend(parts=4, last_step=0.4)
 >>> trend.growth(list(enumerate([10, 50, 20, 45, 30, 70, 40, 60])))
@@ -25,8 +26,9 @@ Points = Sequence[tuple[float, float]]
 class Trend(NamedTuple):
     """What counts as steady growth: the minimums of all ``parts`` of a series must rise.
 
-    Minimums don't depend on garbage collections, compactions and bursts. Each step between two
-    parts must be ``every_step`` of the mean step or more, and the last one ``last_step``.
+    Minimums are not affected by garbage collections, compactions or bursts. Each increase between
+    two parts must be at least ``every_step`` times the mean increase. The last increase must be at
+    least ``last_step`` times the mean.
     """
 
     parts: int
@@ -36,7 +38,8 @@ class Trend(NamedTuple):
     def growth(self, points: Points) -> float | None:
         """Return the growth per second of evenly spaced points, or None if it is not steady.
 
-        Every part gets equally many of them, as a smaller one would have a higher minimum.
+        All parts have the same number of points, because a smaller part tends to have a higher
+        minimum.
         """
         if not (size := len(points) // self.parts):
             return None

@@ -1,4 +1,4 @@
-"""Signals about the window, the simulator's life, the data at the start, and the onset."""
+"""Signals about the window, simulator restarts, existing data, and the start of a problem."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ NO_TWIN = (
     "run the same command with mode=clean and another data_root (clean deletes its data), then "
     "this one again"
 )
-"""How to get a clean twin. There is no exact command, as the original one is not in the bundle."""
+"""Advice for repeating a run with clean data. The bundle does not record the exact command."""
 
 SIGNS = (
     "send_errors",
@@ -42,7 +42,7 @@ SIGNS = (
     "session_errors_logged",
     "intervals_below_offer_ratio",
 )
-"""Signals of a problem, if they have a start time."""
+"""The signals whose start times are used to find when a problem began."""
 
 
 # -- the window and its status samples ------------------------------------------------------------
@@ -135,7 +135,7 @@ def _coverage(ctx: Context) -> Found:
 
 
 @of_run("sim_ever_running", "sim_restarts", why=NO_ANSWER)
-def _life(ctx: Context) -> Found:
+def _simulator_state(ctx: Context) -> Found:
     running = [s for s in ctx.answered if s.state == "running"]
     if not running:
         ends = ctx.cite_status("state", *ctx.answered[:1], *ctx.answered[-1:])
