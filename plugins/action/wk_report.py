@@ -8,12 +8,12 @@ from pathlib import Path
 from typing import Any, Final
 
 from wktriage import report
-from wktriage.bundle.archive import opened
 from wktriage.core import private_files
 from wktriage.core.categories import HEALTHY
 from wktriage.core.errors import TriageError
 from wktriage.core.paths import runs_dir
 from wktriage.diagnosis import verdict_files
+from wktriage.importers.archive import opened
 from wktriage.incidents.run_names import run_path
 from wktriage.plugin_support.action_base import TriageAction
 from wktriage.plugin_support.exit_codes import exit_code

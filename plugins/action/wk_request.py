@@ -10,7 +10,7 @@ from typing import Any
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import note_runs_dir, work_dir
 from wktriage.diagnosis.project_data import check_project_data
-from wktriage.plugin_support import remembered
+from wktriage.plugin_support import saved_settings
 from wktriage.plugin_support.action_base import TriageAction, known_variables, stack_options
 from wktriage.plugin_support.answers import published
 from wktriage.plugin_support.extra_vars import typed_variables
@@ -45,11 +45,11 @@ class ActionModule(TriageAction):
             )
         needs_stack, only_check = arguments["needs_stack"], arguments["only_check"]
         runs = needs_stack and not only_check
-        notes = remembered.overview() if only_check else []
+        notes = saved_settings.overview() if only_check else []
         # A search keeps the binary of its first run, whatever is edited meanwhile.
         if runs and "preflight_result" not in task_vars:
             by_user = not arguments["extra_vars"]
-            values, notes = remembered.up_to_date(values, driver, may_build=by_user)
+            values, notes = saved_settings.up_to_date(values, driver, may_build=by_user)
         for note in notes:
             self.say(note)
         built = runs and self._build(values, driver)

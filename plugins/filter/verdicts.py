@@ -10,11 +10,11 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from wktriage.bundle.archive import opened
 from wktriage.bundle.manifest import LEFT
 from wktriage.core import paths
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
+from wktriage.importers.archive import opened
 from wktriage.incidents.run_names import run_path
 from wktriage.report import source
 from wktriage.report.cases import case_page

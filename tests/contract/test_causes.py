@@ -11,7 +11,6 @@ import yaml
 from tests.support.signalfakes import diagnose, element, run, signal_set
 
 from wkload.steps import OFFER_MET_SHARE
-from wktriage.bundle.redaction import redact_text
 from wktriage.core.categories import SERVERS
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import PROJECT
@@ -19,7 +18,8 @@ from wktriage.diagnosis.advice import next_experiment
 from wktriage.diagnosis.advice.inputs import RunInputs
 from wktriage.diagnosis.decision import causes
 from wktriage.diagnosis.signals.hosts import BUSY_CPU_SHARE, FULL_CPU_SHARE
-from wktriage.request import scenarios
+from wktriage.redaction import redact_text
+from wktriage.request import knobs, scenarios
 from wktriage.verdict.wording import advice
 from wktriage.verdict.wording.sentences import SentenceContext
 
@@ -117,14 +117,15 @@ def test_redaction_leaves_the_advice_for_mixed_traffic_alone() -> None:
 
 
 def test_a_host_is_busy_or_full_from_the_same_usage_everywhere() -> None:
-    files = [*PROJECT.glob("causes/*.yml"), *PROJECT.glob("src/wktriage/verdict/wording/*.yml")]
+    files = [*causes.DIRECTORY.glob("*.yml"), *PROJECT.glob("src/wktriage/verdict/wording/*.yml")]
     usage = re.compile(r"host_cpu_busy [<>]=? ([\d.]*\d)")
     limits = {float(limit) for file in files for limit in usage.findall(file.read_text())}
     assert limits == {BUSY_CPU_SHARE, FULL_CPU_SHARE}
 
 
 def test_the_offer_is_met_from_the_same_share_everywhere() -> None:
-    files = [f for top in ("scenarios", "causes", "tools/faults") for f in PROJECT.glob(f"{top}/*")]
+    files = [f for top in ("scenarios", "tools/faults") for f in PROJECT.glob(f"{top}/*")]
+    files += causes.DIRECTORY.glob("*.yml")
     files += PROJECT.glob("src/**/*.py")
     assert [file.name for file in files if str(OFFER_MET_SHARE) in file.read_text()] == ["steps.py"]
     criteria = scenarios.load("smoke-default").success["all"]
@@ -132,7 +133,7 @@ def test_the_offer_is_met_from_the_same_share_everywhere() -> None:
 
 
 def test_every_sentence_is_jinja_and_knows_its_variables() -> None:
-    files = [*PROJECT.glob("causes/*.yml"), PROJECT / "knobs/hypotheses.yml"]
+    files = [*causes.DIRECTORY.glob("*.yml"), knobs.DIRECTORY / "hypotheses.yml"]
     files += PROJECT.glob("src/wktriage/verdict/wording/explanation.yml")
     words = ("at", "host", "call_site", "error", "function", "start", "unpause")
     words += ("setting", "value", "shipped")

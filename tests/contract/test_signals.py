@@ -8,20 +8,22 @@ from pathlib import Path
 
 import wktriage
 from wktriage.core.paths import PROJECT
+from wktriage.diagnosis.decision import causes
 from wktriage.diagnosis.signals import catalogue
 from wktriage.diagnosis.signals.window import SIGNS
+from wktriage.request import knobs
 
 PACKAGE = Path(wktriage.__file__).parent
 SIGNALS = PACKAGE / "diagnosis" / "signals"
 COSTS = {name for name in catalogue() if name.startswith("cost_")}
 """For expectations and comparisons, which name any signal."""
-DATA = ("causes", "scenarios", "knobs")
+DATA = (causes.DIRECTORY, knobs.DIRECTORY, PROJECT / "scenarios")
 READS = ("value", "number", "cites", "signal", "seen")
 """The methods by which one signal is made of another."""
 
 
 def test_every_signal_is_read_by_something() -> None:
-    files = [f for room in DATA for f in (PROJECT / room).glob("*.yml")]
+    files = [f for folder in DATA for f in folder.glob("*.yml")]
     files += [f for f in PACKAGE.rglob("*.py") if SIGNALS not in f.parents]
     files += PACKAGE.glob("verdict/wording/*.yml")
     read = {word for f in files for word in re.findall(r"\w+", f.read_text(encoding="utf-8"))}

@@ -13,13 +13,14 @@ from tests.support import incidents
 from tests.support.incidents import copied, in_full, recorded
 from tests.support.screens import assert_as_read
 
-from wktriage import report
-from wktriage.bundle import layout, manifest, redaction
+from wktriage import redaction, report
+from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.profiles import NodeProfiles
 from wktriage.case.document import LATENCY, TAIL, Answer, Run, Subject
 from wktriage.case.registration import Side
 from wktriage.case.store import Case
+from wktriage.core import evidence_files
 from wktriage.diagnosis.findings import comparison, summary
 from wktriage.diagnosis.signals.metrics import Metrics
 from wktriage.diagnosis.text import show
@@ -133,7 +134,7 @@ def test_the_summary_of_a_run_is_kept_but_a_foreign_one_is_not_trusted(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     run = copied("healthy", tmp_path / "run")
-    (run / layout.COSTS).write_text("{}")
+    (run / evidence_files.COSTS).write_text("{}")
     first = cached_summary(run)
     assert summary.decoded(first)
     monkeypatch.delattr(summary, "summarize")

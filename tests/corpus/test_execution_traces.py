@@ -23,8 +23,8 @@ from tests.support.citations import citations, verify_citation
 from tests.support.wrappings import FIXTURES, real
 from tools.accuracy import path_score
 
-from wktriage.bundle import comparability, layout, manifest, pasted, redaction
-from wktriage.bundle.archive import unpack_bundle
+from wktriage import redaction
+from wktriage.bundle import comparability, layout, manifest
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.message_paths import traced
 from wktriage.cli import main
@@ -32,6 +32,8 @@ from wktriage.core.budget import Budget
 from wktriage.diagnosis.findings import comparison, summary
 from wktriage.diagnosis.findings.finding import WAITS
 from wktriage.diagnosis.findings.traced import TracedPair, covers
+from wktriage.importers import standalone
+from wktriage.importers.archive import unpack_bundle
 from wktriage.plugin_support.exit_codes import exit_code
 from wktriage.profiles import critical_path, execution_trace, timelines
 from wktriage.report.html import page, waterfall
@@ -55,7 +57,7 @@ def opened(folder: Path, tmp_path_factory: pytest.TempPathFactory) -> Opened:
     def bundle(*names: str | Path) -> Bundle:
         target = tmp_path_factory.mktemp("bundle")
         given = [folder / name for name in names]
-        return Bundle.open(pasted.to_bundle(given, target), Budget(seconds=float("inf")))
+        return Bundle.open(standalone.to_bundle(given, target), Budget(seconds=float("inf")))
 
     return bundle
 

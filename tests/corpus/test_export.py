@@ -15,10 +15,10 @@ from tests.support.incidents import copied, recorded, wktriage
 
 from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.pseudonyms import Pseudonyms
 from wktriage.core import paths
 from wktriage.core.errors import UsageError
 from wktriage.profiles import pprof
+from wktriage.redaction.pseudonyms import Pseudonyms
 from wktriage.report import export, source
 from wktriage.verdict.judging import judge
 

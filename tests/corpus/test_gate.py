@@ -21,8 +21,7 @@ from tests.support.citations import citations, verify_citation
 from tests.support.incidents import in_full, wktriage
 from tests.support.wrappings import FIXTURES
 
-from wktriage.bundle import gate, manifest
-from wktriage.bundle.archive import gathered
+from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.files import EvidenceFiles
 from wktriage.bundle.readers import gate as gate_reader
@@ -30,6 +29,8 @@ from wktriage.core import versions
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis import scrapes
 from wktriage.diagnosis.document import Verdict
+from wktriage.importers import gate
+from wktriage.importers.archive import gathered
 from wktriage.report.text import screen
 from wktriage.verdict.judging import judge, verdict_of
 

@@ -12,9 +12,9 @@ from tests.support.incidents import copied, in_full, mostly_in_full, recorded
 from tools.accuracy import code_score, score
 from tools.stress import robustness
 
-from wktriage.bundle import clocks, collected, fingerprint, manifest, redaction
+from wktriage import redaction
+from wktriage.bundle import clocks, collected, fingerprint, manifest
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.redaction import redact_tree
 from wktriage.core.declarations import problem
 from wktriage.core.json_files import read_object
 from wktriage.core.tables import TABLE
@@ -22,6 +22,7 @@ from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import LIKELY
 from wktriage.diagnosis.verdict_files import decode, dump
 from wktriage.incidents import library
+from wktriage.redaction import redact_tree
 from wktriage.report.text import screen
 from wktriage.request import scenarios
 from wktriage.verdict.judging import verdict_of

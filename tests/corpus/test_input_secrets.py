@@ -13,11 +13,11 @@ import pytest
 from tests.support.incidents import wktriage
 from tests.support.wrappings import real
 
-from wktriage.bundle import redaction
-from wktriage.bundle.archive import gathered
+from wktriage import redaction
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.pseudonyms import Pseudonyms
 from wktriage.core.yaml_files import read_mapping
+from wktriage.importers.archive import gathered
+from wktriage.redaction.pseudonyms import Pseudonyms
 from wktriage.report import export
 from wktriage.verdict.wording import templates
 

@@ -10,10 +10,10 @@ from pathlib import Path
 import pytest
 from tests.support.recorded import T0, exposition
 
-from wktriage.bundle import foreign, load_tools
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis.document import Verdict
+from wktriage.importers import conversion, load_tools
 from wktriage.verdict.judging import verdict_of
 
 FIXTURES = Path(__file__).resolve().parents[1] / "fixtures"
@@ -40,7 +40,7 @@ def leave(folder: Path, run: str, scrape: str, log: str) -> None:
 @pytest.mark.parametrize("tool", [BENCH, LIFECYCLE])
 def test_what_a_load_tool_left_becomes_a_bundle(tool: tuple[str, str, str], tmp_path: Path) -> None:
     leave(tmp_path / "left", *tool)
-    made = foreign.left(tmp_path / "left", tmp_path / "runs")
+    made = conversion.left(tmp_path / "left", tmp_path / "runs")
     assert made is not None
     bundle = Bundle.open(made)
     assert bundle.nodes == ("wk-node1", "wk-node2", "wk-node3")
@@ -59,21 +59,21 @@ def test_a_recorded_run_is_judged(tool: str, category: str, tmp_path: Path) -> N
     """The real-qps script on a full machine, and the lifecycle script, whose clients left."""
     with tarfile.open(FIXTURES / f"load-tools/{tool}.tar.xz") as recorded:
         recorded.extractall(tmp_path)
-    made = foreign.left(tmp_path, tmp_path / "runs")
+    made = conversion.left(tmp_path, tmp_path / "runs")
     assert made is not None
     assert verdict_of(made)["category"] == category
 
 
 def test_several_runs_or_half_a_one_are_refused(tmp_path: Path) -> None:
-    assert foreign.left(tmp_path, tmp_path) is None
+    assert conversion.left(tmp_path, tmp_path) is None
     leave(tmp_path, "a/", *BENCH[1:])
     leave(tmp_path, "b/", *BENCH[1:])
     with pytest.raises(UsageError, match="a/, b/"):
-        foreign.left(tmp_path, tmp_path)
+        conversion.left(tmp_path, tmp_path)
     for file in tmp_path.glob("a/metrics/*/*-before.prom"):
         file.write_text("")
     with pytest.raises(UsageError, match="before"):
-        foreign.left(tmp_path / "a", tmp_path)
+        conversion.left(tmp_path / "a", tmp_path)
 
 
 @pytest.mark.parametrize(("tool", "name"), [(BENCH, "5012"), (LIFECYCLE, "wk-node2")])
@@ -83,7 +83,7 @@ def test_a_node_that_never_answered_is_named(
     leave(tmp_path / "left", *tool)
     for scrape in tmp_path.rglob("*2-*.prom"):
         scrape.write_text("")
-    bundle = foreign.left(tmp_path / "left", tmp_path / "runs")
+    bundle = conversion.left(tmp_path / "left", tmp_path / "runs")
     assert bundle is not None
     (node,) = verdict_of(bundle)["nodes"]
     assert name in node

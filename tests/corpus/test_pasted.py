@@ -22,7 +22,6 @@ from tests.support.wrappings import FIXTURES, INFO, REAL, real
 from tools.accuracy import pasted_score
 
 from wktriage.bundle import manifest, traces
-from wktriage.bundle.archive import gathered, unpack_bundle
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import log_entries
 from wktriage.cli import main
@@ -30,6 +29,7 @@ from wktriage.core.budget import Budget
 from wktriage.core.errors import UsageError
 from wktriage.core.model import Citation
 from wktriage.diagnosis.document import Verdict
+from wktriage.importers.archive import gathered, unpack_bundle
 from wktriage.plugin_support.exit_codes import exit_code
 from wktriage.verdict.judging import judge, verdict_of
 from wktriage.verdict.wording.templates import say

@@ -116,7 +116,7 @@ def test_an_error_that_nobody_foresaw_is_one_line(
     def broken(*_: Any) -> None:
         raise KeyError("boom")
 
-    monkeypatch.setattr("wktriage.cli.commands.judge.judge", broken)
+    monkeypatch.setattr("wktriage.cli.commands.classify.judge", broken)
     monkeypatch.setattr("sys.argv", ["wktriage", "classify", str(bundle)])
     monkeypatch.delenv("WKTRIAGE_DEBUG", raising=False)
     with pytest.raises(SystemExit) as ended:

@@ -15,7 +15,8 @@ from pathlib import Path
 
 import pytest
 
-from wktriage.bundle import layout, redaction
+from wktriage import redaction
+from wktriage.bundle import layout
 from wktriage.core import budget
 from wktriage.core.errors import BudgetError
 

@@ -15,7 +15,7 @@ from tests.support.repositories import commit, git
 
 from wktriage.core import settings
 from wktriage.core.errors import UsageError
-from wktriage.plugin_support import remembered
+from wktriage.plugin_support import saved_settings
 from wktriage.request import code as codes
 from wktriage.run import record
 from wktriage.stack import builds
@@ -40,8 +40,8 @@ def checkout(tmp_path: Path, binaries: dict[str, str], monkeypatch: pytest.Monke
 
 
 def variables(*, may_build: bool = True, **given: str) -> dict[str, Any]:
-    values, _ = remembered.completed(given, DRIVER)
-    return remembered.up_to_date(values, DRIVER, may_build=may_build)[0]
+    values, _ = saved_settings.completed(given, DRIVER)
+    return saved_settings.up_to_date(values, DRIVER, may_build=may_build)[0]
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from tests.support.standin import serving
 
-from wktriage.bundle.prometheus_api import PREFIX, Prometheus
+from wktriage.importers.prometheus_api import PREFIX, Prometheus
 
 
 @pytest.mark.parametrize("in_files", [False, True])

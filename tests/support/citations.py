@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from wktriage.bundle import redaction
+from wktriage import redaction
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.files import OMISSION
 from wktriage.bundle.readers.jsonl import number

@@ -24,7 +24,6 @@ from unittest import mock
 
 import click
 
-from wktriage.bundle.archive import gathered
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.budget import Budget
 from wktriage.core.errors import UsageError
@@ -44,6 +43,7 @@ from wktriage.diagnosis.decision.result import Decision
 from wktriage.diagnosis.findings.ranking import ranked
 from wktriage.diagnosis.predicates import Predicate
 from wktriage.diagnosis.reading import Reading, decide, read
+from wktriage.importers.archive import gathered
 from wktriage.incidents import library
 
 NAMED = 3

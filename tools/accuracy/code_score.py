@@ -31,12 +31,12 @@ from statistics import NormalDist, median
 import click
 import msgspec
 
-from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
 from wktriage.diagnosis.document import CodeLocation, Verdict
 from wktriage.diagnosis.findings import summary
 from wktriage.diagnosis.findings.evidence import ProfileKind, usage
 from wktriage.diagnosis.text import LIKELY, confidence_word
+from wktriage.importers.archive import opened
 from wktriage.incidents import labels
 from wktriage.profiles.changes import ALPHA, Sampled
 from wktriage.profiles.stacks import frame

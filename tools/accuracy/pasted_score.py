@@ -18,8 +18,8 @@ from pathlib import Path
 import click
 import msgspec
 
-from wktriage.bundle.archive import gathered
 from wktriage.core.errors import UsageError
+from wktriage.importers.archive import gathered
 from wktriage.verdict.judging import verdict_of
 
 

@@ -27,12 +27,12 @@ import click
 import msgspec
 
 from wktriage.bundle import layout
-from wktriage.bundle.archive import gathered
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.message_paths import traced
 from wktriage.core.budget import Budget
 from wktriage.core.garbage import collect_rarely
 from wktriage.core.tables import aligned
+from wktriage.importers.archive import gathered
 from wktriage.verdict.changes import short
 from wktriage.verdict.judging import judge
 

@@ -14,7 +14,6 @@ from pathlib import Path
 import click
 
 from tools.accuracy import plain
-from wktriage.bundle import archive
 from wktriage.bundle.bundle import Bundle
 from wktriage.cli.main import main
 from wktriage.cli.output import say
@@ -22,6 +21,7 @@ from wktriage.core import categories
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import PROJECT
 from wktriage.core.tables import aligned
+from wktriage.importers import archive
 from wktriage.incidents import labels
 from wktriage.verdict.judging import judge
 

@@ -16,15 +16,8 @@ from typing import Any
 import click
 import yaml
 
-from wktriage.bundle import (
-    client_events,
-    clocks,
-    collected,
-    counts,
-    fingerprint,
-    manifest,
-    redaction,
-)
+from wktriage import redaction
+from wktriage.bundle import client_events, clocks, collected, counts, fingerprint, manifest
 from wktriage.core import topology
 from wktriage.core.categories import MEANINGS
 from wktriage.core.declarations import schema

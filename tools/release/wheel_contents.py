@@ -17,7 +17,7 @@ from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 CARRIED = (
     *("ansible.cfg", "triage.yml"),
     *("playbooks", "inventory"),
-    *("scenarios", "causes", "knobs", "schemas"),
+    *("scenarios", "schemas"),
 )
 IN_COLLECTION = ("meta", "plugins", "roles")
 COLLECTION = "wktriage/project/collections/ansible_collections/wukongim/triage"

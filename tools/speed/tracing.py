@@ -24,13 +24,13 @@ import click
 from wkcollect import limits
 from wkcollect.http import get_body
 from wkcollect.profiles import TRACE_ENOUGH_BYTES, TRACE_SECONDS
-from wktriage.bundle.archive import gathered
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.message_paths import traced
 from wktriage.core import topology
 from wktriage.core.tables import aligned
 from wktriage.diagnosis.signals.metrics import DISPATCH_WAIT, SEND
 from wktriage.diagnosis.text import show
+from wktriage.importers.archive import gathered
 from wktriage.incidents.run_names import LATEST, run_path
 
 

@@ -26,7 +26,7 @@ from tests.support import histories
 from tools.accuracy import score
 from tools.stress import robustness
 from tools.stress.robustness import EMPTY, RENAME, STALE, Finding, Trial
-from wktriage.bundle import archive, client_events, foreign, layout
+from wktriage.bundle import client_events, layout
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import gate
 from wktriage.core.categories import HEALTHY
@@ -36,6 +36,7 @@ from wktriage.core.topology import api_node
 from wktriage.diagnosis.decision import checks, requirements
 from wktriage.diagnosis.document import Check
 from wktriage.diagnosis.signals import metrics
+from wktriage.importers import archive, conversion
 from wktriage.request.verification import FaultKind
 
 GONE = (EMPTY, "drop")
@@ -85,7 +86,7 @@ def _without_clients(host: str, kept: Sequence[str], folder: Path) -> Path:
     for name in kept:
         shutil.copytree(recorded.root / name, folder / "evidence" / name)
     nodes = [api_node(number, host, f"node-{number}") for number in (1, 2, 3)]
-    foreign.make(folder / "run", host, folder / "evidence", recorded.window or (0, 0), nodes)
+    conversion.make(folder / "run", host, folder / "evidence", recorded.window or (0, 0), nodes)
     return folder / "run"
 
 

@@ -14,9 +14,9 @@ import traceback
 import warnings
 from pathlib import Path
 
-from wktriage.bundle.archive import gathered
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.paths import PROJECT
+from wktriage.importers.archive import gathered
 from wktriage.report import summary
 from wktriage.report.html import page
 from wktriage.verdict.judging import judge

@@ -15,7 +15,7 @@ from pathlib import Path
 
 from tests.support.secretcases import LOOKALIKES, SECRETS, Case, read
 
-from wktriage.bundle import redaction
+from wktriage import redaction
 
 HOSTILE = {
     "eyJ- over and over": b"eyJ-" * (256 * 1024),

@@ -37,7 +37,7 @@ from typing import Any, NamedTuple
 import msgspec
 
 from tools.accuracy import score
-from wktriage.bundle import archive, layout
+from wktriage.bundle import layout
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers.prom import Histogram, Point, Scrape
 from wktriage.core.budget import Budget
@@ -49,6 +49,7 @@ from wktriage.core.times import parse_time
 from wktriage.diagnosis.reading import read
 from wktriage.diagnosis.signals.metrics import ACTIVE, FAMILIES, STARTED, Labels, Metrics
 from wktriage.diagnosis.text import LIKELY
+from wktriage.importers import archive
 
 RENAME = "rename"
 DAMAGES = (RENAME, "drop", "truncate", "garbage")

@@ -1,1 +1,1 @@
-"""Reads and writes bundles: layout, manifest, fingerprint, redaction, citations, readers."""
+"""Reads and writes the bundle, the directory that holds all evidence of one run."""

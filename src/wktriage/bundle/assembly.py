@@ -19,20 +19,13 @@ from typing import Any
 from msgspec.structs import replace
 
 from wkcollect.evidence import Evidence
-from wktriage.bundle import (
-    client_events,
-    collected,
-    fingerprint,
-    host_evidence,
-    layout,
-    manifest,
-    redaction,
-)
+from wktriage import redaction
+from wktriage.bundle import client_events, collected, fingerprint, host_evidence, layout, manifest
 from wktriage.bundle import clocks as host_clocks
 from wktriage.bundle.host_evidence import HostEvidence
 from wktriage.bundle.readers.jsonl import number
 from wktriage.bundle.run_record import Checkout, RunRecord
-from wktriage.core import private_files
+from wktriage.core import evidence_files, private_files
 from wktriage.core import topology as topologies
 from wktriage.core.declarations import checked, convert
 from wktriage.core.errors import TriageError, UsageError
@@ -238,7 +231,7 @@ def _interruption(
 def _move_in(stage: Path, bundle_dir: Path) -> None:
     """Move a finished bundle into place, its manifest last."""
     private_files.directory(bundle_dir)
-    for outdated in (*layout.DERIVED, layout.MANIFEST):
+    for outdated in (*evidence_files.DERIVED, layout.MANIFEST):
         (bundle_dir / outdated).unlink(missing_ok=True)
     children = sorted(stage.iterdir(), key=lambda p: (p.name == layout.MANIFEST, p.name))
     for child in children:

@@ -11,12 +11,12 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any, TypeVar
 
-from wktriage.bundle import redaction
-from wktriage.bundle.layout import content, walk
+from wktriage import redaction
 from wktriage.bundle.manifest import sha256
-from wktriage.bundle.redaction import CONFIG_CAP, CONFIGS_CAP, without_input_secrets
 from wktriage.core import json_files, private_files
 from wktriage.core.budget import Budget
+from wktriage.core.evidence_files import content, walk
+from wktriage.redaction import CONFIG_CAP, CONFIGS_CAP, without_input_secrets
 
 T = TypeVar("T")
 

@@ -13,11 +13,11 @@ from pathlib import Path
 from typing import Any, Literal, NotRequired, TypedDict
 
 from wktriage.bundle.files import EvidenceFiles
-from wktriage.bundle.redaction import Redactor
 from wktriage.bundle.run_record import RunRecord
 from wktriage.core.declarations import Amount, Count, checked
 from wktriage.core.errors import TriageError
 from wktriage.core.topology import Topology
+from wktriage.redaction import Redactor
 from wktriage.request.workload import KEYS
 
 SCHEMA_VERSION = 1

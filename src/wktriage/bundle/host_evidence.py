@@ -16,7 +16,7 @@ from wkreplay.archive import Limits, unpack
 from wkreplay.errors import ReplayError
 from wktriage.bundle import collected, layout
 from wktriage.bundle.readers.jsonl import ROW_TIME, number
-from wktriage.core import private_files
+from wktriage.core import evidence_files, private_files
 from wktriage.core.declarations import checked, problem
 from wktriage.core.errors import TriageError
 from wktriage.core.json_files import read_object
@@ -157,7 +157,7 @@ def merge(hosts: Sequence[HostEvidence], stage: Path) -> None:
         if sources:
             _merge_rows(sources, stage / name)
     for host in hosts:
-        for name, _ in sorted(layout.walk(host.evidence)):
+        for name, _ in sorted(evidence_files.walk(host.evidence)):
             target = stage / name
             if not target.exists():
                 target.parent.mkdir(parents=True, exist_ok=True)

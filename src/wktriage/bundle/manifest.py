@@ -10,10 +10,11 @@ from typing import Annotated, Any, Final, Literal, NotRequired, TypedDict
 from msgspec import Meta
 
 from wktriage.bundle.collected import Status
-from wktriage.bundle.layout import MANIFEST, walk
+from wktriage.bundle.layout import MANIFEST
 from wktriage.core import private_files
 from wktriage.core.declarations import Amount, Count, Timestamp, checked
 from wktriage.core.errors import TriageError
+from wktriage.core.evidence_files import walk
 from wktriage.core.json_files import read_object, write_object
 
 SCHEMA_VERSION = 1

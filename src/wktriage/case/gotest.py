@@ -19,10 +19,10 @@ from pathlib import Path
 
 import msgspec
 
-from wktriage.bundle.redaction import redact_output
 from wktriage.core import cleanup, git, user_environment
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.json_files import parse_object
+from wktriage.redaction import redact_output
 
 ATTEMPTS = 5
 OUTPUT_CAP = 4 << 20

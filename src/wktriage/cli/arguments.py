@@ -12,13 +12,13 @@ from typing import Any
 import click
 from click.shell_completion import CompletionItem
 
-from wktriage.bundle.archive import STDIN, gathered
 from wktriage.cli.output import say
 from wktriage.core import budget
 from wktriage.core.durations import parse_duration
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import runs_dirs, work_dir
 from wktriage.core.times import parse_time
+from wktriage.importers.archive import STDIN, gathered
 from wktriage.incidents.run_names import LATEST, by_name, run_path
 
 

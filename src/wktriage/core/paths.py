@@ -22,7 +22,7 @@ INSTALLED = _PACKAGED_PROJECT.is_dir()
 """Whether this is an installed wheel, not a checkout."""
 
 PROJECT = _PACKAGED_PROJECT if INSTALLED else _PACKAGE.parents[1]
-"""Holds playbooks, inventories, scenarios, causes, knobs and schemas."""
+"""Holds playbooks, inventories, scenarios and schemas."""
 
 COLLECTION = PROJECT / "collections/ansible_collections/wukongim/triage"
 """Holds roles and plugins, where Ansible looks for them. In a checkout these are links."""

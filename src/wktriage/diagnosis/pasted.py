@@ -12,7 +12,6 @@ import msgspec
 
 from wktriage.bundle import profiles, traces
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.pasted import KINDS
 from wktriage.bundle.readers import log_entries
 from wktriage.core.categories import ABSTAIN
 from wktriage.core.errors import UsageError
@@ -25,6 +24,7 @@ from wktriage.diagnosis.document import PastedHypothesis
 from wktriage.diagnosis.findings.finding import Finding, Proof
 from wktriage.diagnosis.findings.ranking import ranked
 from wktriage.diagnosis.text import counted
+from wktriage.importers.standalone import KINDS
 from wktriage.profiles.stacks import MODULE
 
 LOG, STACK, TABLE, UNKNOWN = "as log", "as stacks", "as pprof's table", "not understood"

@@ -12,7 +12,9 @@ from wktriage.incidents import library
 from wktriage.request import knobs, scenarios
 
 
-def check_project_data(project: Path = PROJECT) -> None:
+def check_project_data(
+    project: Path = PROJECT, knobs_dir: Path = knobs.DIRECTORY, causes_dir: Path = causes.DIRECTORY
+) -> None:
     """Load all scenarios, knobs, causes and incident labels.
 
     Raises UsageError with file, place and a suggestion for the first mistake. The fault lab checks
@@ -23,7 +25,7 @@ def check_project_data(project: Path = PROJECT) -> None:
         scenario = scenarios.load(name, project / "scenarios")
         where = f"{shown(project / 'scenarios' / f'{name}.yml')}: at /success"
         predicates.parse(scenario.success, where, catalogue)
-    knobs.load(project / "knobs")
-    knobs.hypotheses(project / "knobs")
-    causes.load(project / "causes")
+    knobs.load(knobs_dir)
+    knobs.hypotheses(knobs_dir)
+    causes.load(causes_dir)
     library.list_incidents(project / "incidents")

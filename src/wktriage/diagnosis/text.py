@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable
 
-from wktriage.bundle.redaction import redact_sentence, redact_text
 from wktriage.core.model import Value
 from wktriage.core.terminal import blanked
+from wktriage.redaction import redact_sentence, redact_text
 
 TEXT_CAP = 800
 

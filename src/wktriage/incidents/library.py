@@ -18,7 +18,6 @@ import msgspec
 
 from wkreplay.errors import ReplayError
 from wkreplay.recording import Recording
-from wktriage.bundle.archive import unpack_bundle, unpack_cached
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.manifest import ENDED_BY
 from wktriage.bundle.readers import status
@@ -28,6 +27,7 @@ from wktriage.core.errors import UsageError
 from wktriage.core.paths import cache_dir
 from wktriage.core.suggestions import did_you_mean
 from wktriage.core.yaml_files import load_typed
+from wktriage.importers.archive import unpack_bundle, unpack_cached
 from wktriage.incidents import labels
 from wktriage.request.verification import OPTIONS as VERIFICATION_OPTIONS
 from wktriage.request.verification import ClientOptions, recorded_options

@@ -6,11 +6,11 @@ import re
 from collections.abc import Iterable
 from pathlib import Path
 
-from wktriage.bundle.archive import unpack_cached
 from wktriage.core import commands
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import PROJECT, cache_dir, runs_dir, runs_dirs, shown_path
 from wktriage.core.suggestions import did_you_mean
+from wktriage.importers.archive import unpack_cached
 from wktriage.incidents import library
 
 LATEST = "latest"

@@ -20,7 +20,6 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.action import ActionBase
 
-from wktriage.bundle.redaction import redact_text
 from wktriage.core import cleanup, commands, settings
 from wktriage.core.errors import TriageError, UsageError
 from wktriage.core.garbage import collect_rarely
@@ -28,8 +27,9 @@ from wktriage.core.json_files import write_object
 from wktriage.core.paths import do_without_account, runs_dir
 from wktriage.core.private_files import umask
 from wktriage.core.terminal import visible
-from wktriage.plugin_support import console, inventories, remembered
+from wktriage.plugin_support import console, inventories, saved_settings
 from wktriage.plugin_support.answers import published
+from wktriage.redaction import redact_text
 from wktriage.request.code import CODE, COMMAND, RELEASE_URL
 from wktriage.request.request import (
     FOREIGN_PREFIXES,
@@ -177,7 +177,7 @@ class TriageAction(HostAction):
         self, values: Mapping[str, Any], driver: str, *, announce: bool = True
     ) -> dict[str, Any]:
         """Add the saved settings to a run's variables, and print which ones are used."""
-        found, lines = remembered.completed(values, drivers.named(driver))
+        found, lines = saved_settings.completed(values, drivers.named(driver))
         for line in lines if announce else ():
             self.say(line)
         return found
@@ -190,14 +190,16 @@ class TriageAction(HostAction):
 
     def remember(self, typed: Mapping[str, Any], *, only_check: bool) -> None:
         """Save the user's settings. ``wktriage check`` saves them only with --remember."""
-        replace = boolean(typed.get(remembered.REPLACE, False), strict=False)
+        replace = boolean(typed.get(saved_settings.REPLACE, False), strict=False)
         if not self.dry and (replace or not only_check):
             values, driver = known_variables(self._templar, {}, typed), self.request.driver
             # A release implies its inventory, which would not suit a later run of a checkout.
             implied = inventories.is_default(context.CLIARGS.get("inventory") or ())
             implied &= inventories.default() != settings.inventory()
             sources = [] if implied else _values_of("inventory")
-            for line in remembered.learn(values, sources, drivers.named(driver), replace=replace):
+            for line in saved_settings.learn(
+                values, sources, drivers.named(driver), replace=replace
+            ):
                 self.say(line)
 
     def site(self, task_vars: Mapping[str, Any]) -> dict[str, Any]:
@@ -272,7 +274,7 @@ def stack_options(typed: Mapping[str, Any]) -> dict[str, str]:
         name: "YOUR_BUILD_COMMAND" if name == COMMAND else typed[name]
         for name in names
         if typed.get(name)
-        and not (name in settings.NAMES and remembered.is_default(name, typed[name]))
+        and not (name in settings.NAMES and saved_settings.is_default(name, typed[name]))
     }
     options |= console.variable_options(**variables)
     return {name: redact_text(o) if name in _MAY_HAVE_SECRETS else o for name, o in options.items()}

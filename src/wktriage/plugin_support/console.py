@@ -7,9 +7,9 @@ import shutil
 from collections.abc import Mapping
 from typing import Any
 
-from wktriage.bundle.redaction import redact_text
 from wktriage.core.commands import options, runnable
 from wktriage.core.terminal import visible
+from wktriage.redaction import redact_text
 from wktriage.report.text import screen
 
 #: Keys of a task's result that may explain a failure, in the order to show them.

@@ -13,14 +13,16 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from wktriage.bundle import layout, manifest, pseudonyms, redaction
+from wktriage import redaction
+from wktriage.bundle import layout, manifest
 from wktriage.bundle.bundle import Bundle
-from wktriage.core import private_files
+from wktriage.core import evidence_files, private_files
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.findings.summary import OLDEST_REFERENCE, REFERENCE
 from wktriage.diagnosis.text import clean, counted
+from wktriage.redaction import pseudonyms
 from wktriage.report import source, write_all
 from wktriage.verdict.judging import judge
 
@@ -29,7 +31,7 @@ _LEVEL = 6
 
 _KINDS = {
     "reports and verdict, which quote the evidence": r"report\.html|summary\.md|verdict\.json",
-    "source lines and commit subjects, also in the reports": re.escape(layout.SOURCE),
+    "source lines and commit subjects, also in the reports": re.escape(evidence_files.SOURCE),
     "revision and branch, and the names of changed files": r"git\.txt",
     "the gate's own reports": r"gate/.*",
     "logs": r"logs/.*",
@@ -111,7 +113,11 @@ def write(
 
 def _copy(bundle: Bundle, root: Path) -> list[str]:
     # Reports in a folder of the bundle (classify --out) have source lines, too.
-    files = [f for f in bundle.files if "/." not in f"/{f}" and Path(f).name not in layout.DERIVED]
+    files = [
+        f
+        for f in bundle.files
+        if "/." not in f"/{f}" and Path(f).name not in evidence_files.DERIVED
+    ]
     for file in files:
         private_files.directory((root / file).parent)
         with private_files.opened(bundle.root / file) as data, (root / file).open("wb") as out:
@@ -125,7 +131,7 @@ def _own_names(bundle: Bundle) -> str:
 
 def _replace_ids(root: Path, names: pseudonyms.Pseudonyms) -> None:
     searched = []
-    for file, _ in sorted(layout.walk(root)):
+    for file, _ in sorted(evidence_files.walk(root)):
         try:
             names.learn(file, _content(root, file))
             searched.append(file)
@@ -145,7 +151,7 @@ def _replace_ids(root: Path, names: pseudonyms.Pseudonyms) -> None:
 
 def _content(root: Path, file: str) -> bytes:
     """Return a file uncompressed. Raises ValueError if it is too large or of an unknown format."""
-    data = layout.content(root / file, redaction.FILE_CAP + 1)
+    data = evidence_files.content(root / file, redaction.FILE_CAP + 1)
     if data is None or len(data) > redaction.FILE_CAP:
         raise ValueError("too large, or damaged")
     if b"\0" in data and not (layout.is_evidence(file) or file.endswith(".pb.gz")):

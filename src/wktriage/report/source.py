@@ -21,10 +21,10 @@ from typing import Annotated, NamedTuple
 import msgspec
 
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.layout import SOURCE
 from wktriage.bundle.logs import innermost_error
 from wktriage.core import git, private_files
 from wktriage.core.errors import TriageError, UsageError
+from wktriage.core.evidence_files import SOURCE
 from wktriage.diagnosis.document import Changes, Verdict
 from wktriage.diagnosis.text import clean
 from wktriage.profiles.stacks import MODULE, frame

@@ -20,13 +20,13 @@ from wktriage.bundle import fingerprint
 from wktriage.bundle.comparability import CODE
 from wktriage.bundle.layout import MANIFEST
 from wktriage.bundle.manifest import sha256
-from wktriage.bundle.redaction import Redactor
 from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.core.errors import TriageError, UsageError
 from wktriage.core.json_files import read_object
 from wktriage.core.times import parse_time
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.signals.deliveries import LOST, REPEATED
+from wktriage.redaction import Redactor
 from wktriage.request import scenarios, workload
 from wktriage.request.request import Request
 from wktriage.run.record import RunPaths

@@ -10,13 +10,13 @@ from typing import Any
 import msgspec
 
 from wktriage.bundle import fingerprint
-from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.comparability import fingerprint_of
 from wktriage.core import private_files
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import runs_dir, work_dir
 from wktriage.diagnosis import verdict_files
+from wktriage.importers.archive import opened
 from wktriage.incidents.run_names import LATEST, run_path
 from wktriage.request import code as codes
 from wktriage.request import node_settings

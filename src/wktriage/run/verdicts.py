@@ -11,9 +11,8 @@ from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
 
-from wktriage.bundle import layout
 from wktriage.bundle.bundle import Bundle
-from wktriage.core import private_files, receipts
+from wktriage.core import evidence_files, private_files, receipts
 from wktriage.core.errors import TriageError
 from wktriage.core.json_files import parse_object
 from wktriage.core.paths import PROJECT
@@ -22,7 +21,7 @@ from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.findings import summary
 from wktriage.verdict import judging
 
-RULES = (Path(__file__).parents[1], *(PROJECT / name for name in ("causes", "knobs", "scenarios")))
+RULES = (Path(__file__).parents[1], PROJECT / "scenarios")
 """The folders that a verdict depends on, besides its bundle."""
 
 _CAP = 16 << 20
@@ -50,7 +49,7 @@ def cached_summary(bundle: Path) -> bytes:
     They are cached in the run, to spare reading its profiles again. Raises UsageError if the
     directory is not a bundle.
     """
-    state, file = _inputs(bundle), bundle / layout.COSTS
+    state, file = _inputs(bundle), bundle / evidence_files.COSTS
     with suppress(OSError, TriageError):
         stored = private_files.read(file, summary.CAP)
         if stored and receipts.exists(file, state + stored):
@@ -91,6 +90,6 @@ def _state(folder: Path) -> list[tuple[str, int, int]]:
     """Return path, size and ctime of each file, to detect edits. An mtime could be forged."""
     return [
         (path := f"{folder}/{name}", size, os.lstat(path).st_ctime_ns)
-        for name, size in layout.walk(folder)
+        for name, size in evidence_files.walk(folder)
         if "__pycache__" not in name
     ]

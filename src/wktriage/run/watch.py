@@ -32,7 +32,7 @@ from wkcollect.run import Run, Target
 from wktriage.bundle import layout
 from wktriage.bundle.readers import prom
 from wktriage.bundle.readers.prom import Histogram, Scrape
-from wktriage.core import topology
+from wktriage.core import evidence_files, topology
 from wktriage.core.errors import InfraError, TriageError
 from wktriage.core.json_files import write_object
 from wktriage.core.private_files import PRIVATE_DIRECTORY, directory
@@ -204,7 +204,7 @@ class Ring(Evidence):
         limit, self.failure = 0 if self.failure else self._limit, None
         full, self._directory = Path(self._directory), self._folder()
         self.close()
-        self._sizes.append((full, sum(size for _, size in layout.walk(full))))
+        self._sizes.append((full, sum(size for _, size in evidence_files.walk(full))))
         while len(self._sizes) > 1 and sum(size for _, size in self._sizes) > limit:
             shutil.rmtree(self._sizes.popleft()[0], ignore_errors=True)
         for tally in self.tallies():
@@ -237,7 +237,7 @@ class Ring(Evidence):
         late = [f for f in folders if int(f.name) / 1e6 > since]
         chosen = folders[-len(late) - 1 :]
         for folder in chosen:
-            for name, _ in sorted(layout.walk(folder)):
+            for name, _ in sorted(evidence_files.walk(folder)):
                 if name.endswith(PARTIAL):
                     continue
                 target = Path(evidence.path(name))

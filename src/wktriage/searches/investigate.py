@@ -14,7 +14,6 @@ from msgspec.structs import replace
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.comparability import fingerprint_of
-from wktriage.bundle.redaction import HIDDEN
 from wktriage.case import store
 from wktriage.case.document import (
     UNSEEN_SERIES,
@@ -33,6 +32,7 @@ from wktriage.core.durations import parse_duration
 from wktriage.core.errors import UsageError
 from wktriage.core.suggestions import did_you_mean
 from wktriage.diagnosis.text import counted
+from wktriage.redaction import HIDDEN
 from wktriage.report.text import verdict_text
 from wktriage.request import code as codes
 from wktriage.request import knobs

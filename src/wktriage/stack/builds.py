@@ -18,10 +18,10 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from wktriage.bundle.redaction import redact_output
 from wktriage.core import cleanup, git, private_files, user_environment, versions
 from wktriage.core.errors import UsageError
 from wktriage.core.terminal import visible
+from wktriage.redaction import redact_output
 from wktriage.request.code import COMMAND, COUNTER_FLAGS, Code
 from wktriage.stack.driver import Driver
 

@@ -11,10 +11,10 @@ from pathlib import Path
 from typing import Any
 
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.redaction import Redactor, redact_text
 from wktriage.core.errors import TriageError, UsageError
 from wktriage.core.topology import Node, Sim, Topology, Worker
 from wktriage.core.versions import Detected
+from wktriage.redaction import Redactor, redact_text
 from wktriage.request.code import Code
 from wktriage.request.request import MAX_PORT, Asked, Request
 from wktriage.stack.reports import HostReport

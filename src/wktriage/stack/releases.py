@@ -16,10 +16,10 @@ from http import HTTPStatus
 from pathlib import Path, PurePosixPath
 from typing import Any
 
-from wktriage.bundle.redaction import redact_text
 from wktriage.core import private_files, versions
 from wktriage.core.commands import option
 from wktriage.core.errors import InfraError, UsageError
+from wktriage.redaction import redact_text
 from wktriage.request.code import RELEASE, RELEASE_URL, Code
 
 

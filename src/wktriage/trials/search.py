@@ -10,11 +10,11 @@ from typing import Annotated, Any, ClassVar, Generic, TypeVar
 import msgspec
 from msgspec import Meta
 
-from wktriage.bundle.redaction import HIDDEN, Redactor, redact_text
 from wktriage.case.document import Answer, Run, Subject, Trial
 from wktriage.case.registration import FOREIGN_LOAD
 from wktriage.case.store import Case
 from wktriage.core.paths import work_dir
+from wktriage.redaction import HIDDEN, Redactor, redact_text
 from wktriage.report.cases import case_text
 from wktriage.report.text.screen import Row
 from wktriage.request import code as codes

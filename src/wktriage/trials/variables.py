@@ -7,11 +7,11 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
-from wktriage.bundle.redaction import HIDDEN, redact_text
 from wktriage.case.registration import Setting, Variable
 from wktriage.core.durations import parse_duration, parse_rate
 from wktriage.core.errors import UsageError
 from wktriage.core.suggestions import did_you_mean
+from wktriage.redaction import HIDDEN, redact_text
 from wktriage.request import code as codes
 from wktriage.request import knobs
 from wktriage.request.request import NODE_ENV

@@ -20,6 +20,7 @@ from wktriage.core import topology as topologies
 from wktriage.core.declarations import Declared, convert
 from wktriage.core.errors import InfraError, TriageError, UsageError
 from wktriage.core.paths import PROJECT
+from wktriage.diagnosis.decision import causes
 from wktriage.diagnosis.project_data import check_project_data
 from wktriage.incidents import labels
 from wktriage.request import knobs
@@ -48,8 +49,8 @@ def put(value: object, *path: str | int) -> Change:
 @pytest.fixture
 def project(tmp_path: Path) -> Path:
     """A copy of the project's data files."""
-    for name in ("scenarios", "causes", "knobs"):
-        shutil.copytree(PROJECT / name, tmp_path / name)
+    for folder in (PROJECT / "scenarios", causes.DIRECTORY, knobs.DIRECTORY):
+        shutil.copytree(folder, tmp_path / folder.name)
     (tmp_path / "incidents").mkdir()
     shutil.copy(PROJECT / "incidents" / "labels.jsonl", tmp_path / "incidents")
     return tmp_path
@@ -150,7 +151,9 @@ def test_project_data_is_checked_whole(
     document = yaml.safe_load((project / file).read_text("utf-8"))
     change(document)
     (project / file).write_text(yaml.safe_dump(document))
-    said = refused(UsageError, lambda: check_project_data(project))
+    said = refused(
+        UsageError, lambda: check_project_data(project, project / "knobs", project / "causes")
+    )
     assert said.startswith(f"{project / file}: " + (f"at {place}: " if place else ""))
     assert told in said
 
@@ -206,7 +209,9 @@ def test_labels_are_checked_row_by_row(
     rows = [json.loads(line) for line in file.read_text("utf-8").splitlines()]
     change(rows[2])
     file.write_text("".join(json.dumps(row) + "\n" for row in rows))
-    said = refused(UsageError, lambda: check_project_data(project))
+    said = refused(
+        UsageError, lambda: check_project_data(project, project / "knobs", project / "causes")
+    )
     assert said.startswith(f"{file}:3: " + (f"at {place}: " if place else ""))
     assert told in said
 

@@ -10,12 +10,12 @@ from typing import Any
 import pytest
 
 from wktriage.bundle.comparability import CodeVersion
-from wktriage.bundle.redaction import Redactor
 from wktriage.diagnosis.findings import comparison, summary
 from wktriage.diagnosis.findings.evidence import ProfileKind
 from wktriage.diagnosis.findings.summary import LATENCIES, PARKED, RATE, Summary
 from wktriage.profiles.changes import PathCost, ProfileDiff, Sampled, calls_of
 from wktriage.profiles.stacks import Frame
+from wktriage.redaction import Redactor
 
 USUAL = {"loop send encode": 300, "loop send store": 500, "loop deliver encode": 3000, "tick": 200}
 

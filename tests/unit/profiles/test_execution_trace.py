@@ -11,11 +11,11 @@ from pathlib import Path
 
 import pytest
 
-from wktriage.bundle import redaction
-from wktriage.bundle.pseudonyms import Pseudonyms
+from wktriage import redaction
 from wktriage.core import versions
 from wktriage.profiles import critical_path, execution_trace, timelines
 from wktriage.profiles.execution_trace import CREATED, FOUND, UnreadableTraceError, read
+from wktriage.redaction.pseudonyms import Pseudonyms
 
 FIXTURES = Path(__file__).parents[2] / "fixtures/go-trace"
 VERSIONS = pytest.mark.parametrize("version", execution_trace.VERSIONS)

@@ -10,12 +10,12 @@ import pytest
 from click.testing import CliRunner
 from tests.support.recorded import Scenario
 
-from wktriage.bundle.archive import gathered
 from wktriage.bundle.bundle import Bundle
 from wktriage.cli import main, playbooks
 from wktriage.cli.ansible import PlaybookOutcome
 from wktriage.core.errors import InfraError, TriageError
 from wktriage.diagnosis.findings.evidence import call_sites
+from wktriage.importers.archive import gathered
 from wktriage.profiles.waiting import Activity
 from wktriage.report.html import cited_lines, evidence, flames, page, plots
 from wktriage.report.text import breakdown, verdict_text

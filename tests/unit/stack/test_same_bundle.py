@@ -11,10 +11,11 @@ import yaml
 from tests.support.bundlefakes import Run, packed
 from tests.support.processfakes import ask, binaries, here, recorded, remote, report
 
-from wktriage.bundle import fingerprint, layout
+from wktriage.bundle import fingerprint
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.comparability import at
 from wktriage.bundle.run_record import RunRecord
+from wktriage.core import evidence_files
 from wktriage.request import scenarios
 from wktriage.request.request import StackHost
 from wktriage.run import planning
@@ -83,7 +84,7 @@ def bundles(tmp_path: Path, binaries: dict[str, str]) -> dict[str, Bundle]:
 
 def test_a_driver_leaves_out_only_what_it_says_it_can_not_have(bundles: dict[str, Bundle]) -> None:
     def files(name: str) -> set[str]:
-        found = {rel for rel, _ in layout.walk(bundles[name].root)}
+        found = {rel for rel, _ in evidence_files.walk(bundles[name].root)}
         # A run of the topology's fakes has one node's configuration as a file.
         return {file for file in found if not file.startswith("config/node")}
 

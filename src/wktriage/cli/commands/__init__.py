@@ -12,7 +12,7 @@ from wktriage.core.commands import SEARCHES, SECTIONS
 MODULES = {
     "case": "case",
     "incidents": "incidents",
-    "judge": "classify explain",
+    "classify": "classify explain",
     "runs": "runs",
     "search": " ".join(SEARCHES),
     "show": "export open scenarios",

@@ -8,7 +8,6 @@ from pathlib import Path
 import click
 import msgspec
 
-from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
 from wktriage.cli.arguments import CASES, DIRECTORY, JSON, PATH
 from wktriage.cli.commands import Commands
@@ -18,6 +17,7 @@ from wktriage.core.errors import InfraError
 from wktriage.core.paths import runs_dirs, work_dir
 from wktriage.core.tables import aligned
 from wktriage.diagnosis.text import confidence_word, counted, show
+from wktriage.importers.archive import opened
 from wktriage.incidents.run_names import LATEST, run_path
 from wktriage.report.text.verdict_text import left_on_hosts
 

@@ -152,7 +152,8 @@ def export_command(
 
 def _export(bundle: Bundle, out: Path | None, *, keep_ids: bool, with_source: bool) -> None:
     # Imported here so that the other commands do not have to load the analysis code.
-    from wktriage.bundle import assembly, pseudonyms
+    from wktriage.bundle import assembly
+    from wktriage.redaction import pseudonyms
     from wktriage.report import export
 
     key = None if keep_ids else assembly.hash_key(private_files.directory(runs_dir().resolve()))

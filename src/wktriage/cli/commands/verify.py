@@ -8,17 +8,16 @@ from typing import Any
 import click
 
 from wktriage import report
-from wktriage.bundle import layout
-from wktriage.bundle.archive import opened
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.signature import signer
 from wktriage.cli.arguments import BUNDLE, PATH, budget_options, within_budget
 from wktriage.cli.output import say
-from wktriage.core import private_files
+from wktriage.core import evidence_files, private_files
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import clean
 from wktriage.diagnosis.verdict_files import NAME
+from wktriage.importers.archive import opened
 from wktriage.report.text import verdict_text
 from wktriage.verdict.judging import judge
 
@@ -59,7 +58,7 @@ def verify(bundle: Path, signature: Path | None, allowed_signers: Path) -> int:
         problems += [f"{file} is too large to be checked" for file in evidence.too_large]
         differences = _differences(written or fresh, fresh)
         altered = _altered(evidence, fresh)
-        unsigned = sorted(name for name in layout.DERIVED if (directory / name).exists())
+        unsigned = sorted(name for name in evidence_files.DERIVED if (directory / name).exists())
     if signature and by is None:
         problems.append(f"The signature is not valid: {why}")
     if signature:

@@ -10,11 +10,12 @@ from __future__ import annotations
 from collections.abc import Mapping, Set
 from typing import Literal
 
-from wktriage.bundle import client_history, foreign, layout
+from wktriage.bundle import client_history, layout
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import gate
 from wktriage.diagnosis.clients.verification import requested_fault
 from wktriage.diagnosis.document import Check
+from wktriage.importers import conversion
 
 InputKind = Literal[
     "own_stack", "replay", "attached", "script", "benchmark", "gate", "prometheus", "fault"
@@ -79,7 +80,7 @@ def kind_of(bundle: Bundle) -> InputKind:
         return "script"
     if bundle.replay_of is not None:
         return "replay"
-    if bundle.driver != foreign.ATTACH:
+    if bundle.driver != conversion.ATTACH:
         return "own_stack"
     if hosts == {layout.PROMETHEUS}:
         return "prometheus"

@@ -6,7 +6,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import islice
 
-from wktriage.bundle import profiles, redaction
+from wktriage import redaction
+from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import Cited
 from wktriage.diagnosis.text import clean

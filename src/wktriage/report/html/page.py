@@ -11,13 +11,13 @@ from typing import Any
 from jinja2 import UndefinedError
 from markupsafe import Markup
 
-from wktriage.bundle import pseudonyms
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.manifest import LEFT
 from wktriage.bundle.readers.jsonl import number
 from wktriage.core import categories
 from wktriage.core.times import iso
 from wktriage.diagnosis.document import Verdict
+from wktriage.redaction import pseudonyms
 from wktriage.report import rendering
 from wktriage.report.html import evidence, flames, node_timeline, plots, send_chart, waterfall
 from wktriage.report.html.cited_lines import CitedLines

@@ -15,12 +15,12 @@ import msgspec
 
 from wkcollect import http, limits
 from wkhost import wk_docker
-from wktriage.bundle.redaction import CONFIG_CAP
 from wktriage.core import private_files
 from wktriage.core.declarations import Declared, convert
 from wktriage.core.errors import UsageError
 from wktriage.core.topology import Node, api_node
 from wktriage.core.versions import CAPABILITIES, SIM_CONFIG_TARGET, Detected
+from wktriage.redaction import CONFIG_CAP
 from wktriage.request.request import NODE_ENV, SIMULATOR_RATE, Asked, Request
 from wktriage.request.scenarios import CUSTOM
 from wktriage.request.workload import INTEGERS, KEYS, VARIABLES

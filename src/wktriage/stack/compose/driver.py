@@ -17,7 +17,6 @@ import yaml
 from msgspec.structs import replace
 
 from wkhost import wk_data_root, wk_docker, wk_supervisor
-from wktriage.bundle.redaction import Redactor
 from wktriage.core import versions
 from wktriage.core.declarations import Declared, convert
 from wktriage.core.errors import InfraError, UsageError
@@ -26,6 +25,7 @@ from wktriage.core.json_files import read_object, write_object
 from wktriage.core.settings import CHECKOUT, COMMAND
 from wktriage.core.topology import Worker
 from wktriage.core.versions import IMAGE_PROGRAMS, Binary, Detected
+from wktriage.redaction import Redactor
 from wktriage.request.code import Code, digest
 from wktriage.request.request import Asked, Request
 from wktriage.stack import data_root, snapshots, support

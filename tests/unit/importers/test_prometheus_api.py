@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from wkcollect import http
-from wktriage.bundle.prometheus_api import PREFIX, Prometheus
 from wktriage.core.errors import UsageError
+from wktriage.importers.prometheus_api import PREFIX, Prometheus
 
 
 @pytest.mark.parametrize(

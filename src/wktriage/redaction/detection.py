@@ -15,8 +15,8 @@ from collections.abc import Iterator, Mapping
 from functools import lru_cache
 from urllib.parse import unquote
 
-from wktriage.bundle.redaction import vocabulary
-from wktriage.bundle.redaction.vocabulary import PROSE_WORD, WORDS, any_of, names_secret, one_of
+from wktriage.redaction import vocabulary
+from wktriage.redaction.vocabulary import PROSE_WORD, WORDS, any_of, names_secret, one_of
 
 Span = tuple[int, int]
 

@@ -8,9 +8,9 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import combinations
 
-from wktriage.bundle.prometheus_api import Prometheus
 from wktriage.core.errors import UsageError
 from wktriage.core.times import iso
+from wktriage.importers.prometheus_api import Prometheus
 
 IDENTIFYING = ("wukongim_node_goroutines", "wukongim_gateway_connections_active")
 """Families with the label node_id. The second only exists once a client has connected."""

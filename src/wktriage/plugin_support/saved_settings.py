@@ -6,11 +6,11 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from wktriage.bundle.redaction import redact_text
 from wktriage.core import git, settings
 from wktriage.core.errors import TriageError, UsageError
 from wktriage.core.settings import BINARIES, CHECKOUT, COMMAND, INVENTORY
 from wktriage.plugin_support import inventories
+from wktriage.redaction import redact_text
 from wktriage.request.code import CODE, RELEASE
 from wktriage.stack.driver import Driver
 from wktriage.stack.processes.programs import ON_HOSTS

@@ -17,11 +17,11 @@ from contextvars import ContextVar
 from functools import lru_cache
 from typing import Any
 
-from wktriage.bundle.redaction import detection, vocabulary
-from wktriage.bundle.redaction.detection import lowered
-from wktriage.bundle.redaction.vocabulary import names_secret
 from wktriage.core.json_files import parse_object
 from wktriage.core.text import HIDDEN
+from wktriage.redaction import detection, vocabulary
+from wktriage.redaction.detection import lowered
+from wktriage.redaction.vocabulary import names_secret
 
 MAX_VALUES = 50_000
 """Most values in a configuration document: YAML aliases can expand to any number."""

@@ -13,18 +13,20 @@ from pathlib import Path
 from typing import Any
 
 from wkcollect.evidence import Evidence
-from wktriage.bundle import layout, plain, prometheus
+from wktriage.bundle import layout, plain
 from wktriage.bundle.assembly import assemble
 from wktriage.bundle.files import SIZE_CAP, EvidenceFiles
 from wktriage.bundle.host_evidence import REPORT, STATE, WINDOW, window_document
-from wktriage.bundle.prometheus_api import Prometheus
-from wktriage.bundle.prometheus_targets import IDENTIFYING
 from wktriage.bundle.readers import prom
+from wktriage.core import evidence_files
 from wktriage.core.errors import UsageError
 from wktriage.core.json_files import write_object
 from wktriage.core.times import iso
 from wktriage.core.topology import Node, Topology, api_node
 from wktriage.core.yaml_files import read_mapping
+from wktriage.importers import prometheus
+from wktriage.importers.prometheus_api import Prometheus
+from wktriage.importers.prometheus_targets import IDENTIFYING
 from wktriage.request import knobs, scenarios
 from wktriage.request.request import new_bundle_id
 
@@ -230,7 +232,7 @@ def make(
     cluster = tuple(sorted(nodes, key=lambda node: node.id))
     start, end = window
     collected = Evidence(str(evidence))
-    for file, _ in layout.walk(evidence):
+    for file, _ in evidence_files.walk(evidence):
         tally = collected.tally(file.partition("/")[0].partition(".json")[0])
         tally.files.add(file)
         tally.settle("ok")

@@ -14,11 +14,11 @@ from typing import Any
 import msgspec
 
 from wkload import steps
-from wktriage.bundle import foreign
 from wktriage.bundle.files import EvidenceFiles
 from wktriage.core.declarations import convert
 from wktriage.core.errors import UsageError
 from wktriage.core.times import parse_time
+from wktriage.importers import conversion
 from wktriage.request import scenario_file, scenarios
 from wktriage.request.scenario_file import ScenarioFile
 
@@ -61,11 +61,11 @@ def bundle_of(folder: Path, runs_dir: Path, say: Callable[[str], object]) -> Pat
         clients, whole = _clients(files, REPORT), folder.resolve().parent.parent
         rate = _OF_RATE.fullmatch(f"{folder.resolve().relative_to(whole)}/{REPORT}")
         if rate and (whole / "metrics" / rate[1]).is_dir():
-            return foreign.left(whole, runs_dir, clients, rate[1])
-        return foreign.of_clients(clients, runs_dir)
+            return conversion.left(whole, runs_dir, clients, rate[1])
+        return conversion.of_clients(clients, runs_dir)
     reports = {m[1]: _clients(files, m[0]) for f in files.files if (m := _OF_RATE.fullmatch(f))}
     if not reports:
-        return foreign.left(folder, runs_dir)
+        return conversion.left(folder, runs_dir)
     rates = sorted({m[1] for file in files.files if (m := _BEGUN.match(file))}, key=int)
     chosen = next((r for r in rates if r not in reports or reports[r].failed), rates[-1])
     if chosen not in reports:
@@ -79,10 +79,10 @@ def bundle_of(folder: Path, runs_dir: Path, say: Callable[[str], object]) -> Pat
             f"Judging {int(chosen)} messages/s, {which} of {len(rates)} rates. For another one, "
             "give its folder in reports/."
         )
-    return foreign.left(folder, runs_dir, reports[chosen], chosen)
+    return conversion.left(folder, runs_dir, reports[chosen], chosen)
 
 
-def _clients(files: EvidenceFiles, name: str) -> foreign.Clients:
+def _clients(files: EvidenceFiles, name: str) -> conversion.Clients:
     """Read a report.json. Raises UsageError if it is damaged, or its load never began."""
     where = str(files.root / name)
     report = convert(files.read_json(name), _Report, where)
@@ -105,7 +105,7 @@ def _clients(files: EvidenceFiles, name: str) -> foreign.Clients:
     scenario = scenarios.as_run(scenario_file.SCENARIO, own.limits, workload)
     criteria = [each for each in scenario.success["all"] if each["signal"] not in _NEED_STATUS]
     short = run["sent"] < steps.OFFER_MET_SHARE * (run["sent"] + run["unsent"])
-    return foreign.Clients(
+    return conversion.Clients(
         {"schema_version": 1, "run": run, "failed": report.status != "passed"},
         msgspec.structs.replace(scenario, success={"all": criteria}),
         workload,

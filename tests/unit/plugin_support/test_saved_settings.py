@@ -15,7 +15,7 @@ from tests.support.incidents import wktriage
 from wktriage.core import settings
 from wktriage.core.errors import UsageError
 from wktriage.core.settings import CHECKOUT, COMMAND, INVENTORY
-from wktriage.plugin_support import inventories, remembered
+from wktriage.plugin_support import inventories, saved_settings
 from wktriage.plugin_support.action_base import stack_options
 from wktriage.request.code import Code
 from wktriage.request.request import Asked
@@ -32,18 +32,18 @@ def _home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 def learn(driver: str = "processes", *, replace: bool = False, **typed: str) -> str:
     sources = [inventories.resolve(driver)]
-    return " ".join(remembered.learn(typed, sources, drivers.named(driver), replace=replace))
+    return " ".join(saved_settings.learn(typed, sources, drivers.named(driver), replace=replace))
 
 
 def completed(driver: str = "processes", **given: str) -> dict[str, Any]:
-    return remembered.completed(given, drivers.named(driver))[0]
+    return saved_settings.completed(given, drivers.named(driver))[0]
 
 
 def test_the_first_value_stays_until_it_is_replaced_or_forgotten(tmp_path: Path) -> None:
     assert str(tmp_path / "first") in learn(wukongim_checkout="first")
     learn("compose", wukongim_checkout="other")
     assert completed("compose") == {CHECKOUT: str(tmp_path / "first")}
-    assert str(tmp_path / "first") in remembered.overview()[0]
+    assert str(tmp_path / "first") in saved_settings.overview()[0]
     assert settings.inventory() == inventories.resolve("processes")
     assert completed(wukongim_checkout="given") == {CHECKOUT: "given"}
     learn(wukongim_checkout="/third", replace=True)
@@ -104,12 +104,12 @@ def test_the_surrounding_checkout_is_the_default_only_after_it_was_named(
     assert completed()[CHECKOUT] == "/usual"
     (top / "go.mod").write_text("module github.com/WuKongIM/WuKongIM\n")
     for given in ({}, {"like": "72a3"}, {"bundle": "latest"}, {"case": "theirs"}):
-        values, (note,) = remembered.completed(given, drivers.named("compose"))
+        values, (note,) = saved_settings.completed(given, drivers.named("compose"))
         assert values[CHECKOUT] == "/usual"
         assert "--wukongim-checkout" in note
     assert settings.checkout() == "/usual"  # as for case eligible
     learn(wukongim_checkout="..")
-    assert remembered.completed({}, drivers.named("compose")) == ({CHECKOUT: str(top)}, [])
+    assert saved_settings.completed({}, drivers.named("compose")) == ({CHECKOUT: str(top)}, [])
     monkeypatch.chdir(tmp_path)
     assert completed()[CHECKOUT] == "/usual"
 

@@ -26,14 +26,13 @@ from typing import Annotated, Final, Literal, TypedDict
 
 from msgspec import Meta
 
-from wktriage.bundle import layout
-from wktriage.bundle.redaction import configuration, detection, vocabulary
-from wktriage.bundle.redaction.configuration import is_configuration
-from wktriage.bundle.redaction.redactor import INPUT_SECRETS, NUMERALS, SERIES, Redactor
-from wktriage.core import private_files
+from wktriage.core import evidence_files, private_files
 from wktriage.core.declarations import Count
 from wktriage.core.text import HIDDEN
 from wktriage.profiles import execution_trace, pprof
+from wktriage.redaction import configuration, detection, vocabulary
+from wktriage.redaction.configuration import is_configuration
+from wktriage.redaction.redactor import INPUT_SECRETS, NUMERALS, SERIES, Redactor
 
 __all__ = [
     "CONFIGS_CAP",
@@ -112,7 +111,7 @@ def input_scope() -> Iterator[None]:
 
 def learn_input(path: Path) -> None:
     """Add the secrets of a configuration file, or of those in a folder, to the input's scope."""
-    files = (path / name for name, _ in layout.walk(path)) if path.is_dir() else [path]
+    files = (path / name for name, _ in evidence_files.walk(path)) if path.is_dir() else [path]
     redactor = Redactor()
     for file in islice((f for f in files if _SETTINGS_FILE.search(f.name)), CONFIGS_CAP):
         with suppress(OSError):
@@ -180,7 +179,7 @@ def redact_tree(root: Path, redactor: Redactor | None = None) -> Redactions:
 
     Configuration files are read first, and their secrets redacted in all files.
     """
-    files = {name: root / name for name, _ in sorted(layout.walk(root))}
+    files = {name: root / name for name, _ in sorted(evidence_files.walk(root))}
     redactor = redactor or Redactor()
     for name in filter(is_configuration, files):
         learn(name, _decoded(files[name].read_bytes()), redactor)
@@ -214,10 +213,10 @@ def redact_tree(root: Path, redactor: Redactor | None = None) -> Redactions:
 def _rewrite(name: str, path: Path, redactor: Redactor) -> None:
     """Redact a file in place. Raises ValueError if it can't be searched."""
     plain_text = path.suffix in (".log", ".txt", ".jsonl") and not is_configuration(name)
-    if plain_text and not execution_trace.HEADER.match(layout.content(path, 16) or b""):
+    if plain_text and not execution_trace.HEADER.match(evidence_files.content(path, 16) or b""):
         _rewrite_log(path, redactor)
         return
-    data = layout.content(path, FILE_CAP + 1)
+    data = evidence_files.content(path, FILE_CAP + 1)
     if data is None or len(data) > FILE_CAP:
         raise ValueError("too large, or damaged")
     if path.suffix == ".trace" or execution_trace.HEADER.match(data):
@@ -229,7 +228,9 @@ def _rewrite(name: str, path: Path, redactor: Redactor) -> None:
     elif path.suffix == ".json":
         fresh = _encoded(redactor.line(_decoded(data)))
     else:
-        fresh = b"".join(_lines(block, redactor) for block in layout.line_blocks(io.BytesIO(data)))
+        fresh = b"".join(
+            _lines(block, redactor) for block in evidence_files.line_blocks(io.BytesIO(data))
+        )
     if fresh != data:
         path.write_bytes(gzip.compress(fresh, 1, mtime=0) if path.suffix == ".gz" else fresh)
 
@@ -239,7 +240,7 @@ def _rewrite_log(path: Path, redactor: Redactor) -> None:
     if path.stat().st_size > FILE_CAP:
         raise ValueError("too large")
     with private_files.opened(path) as source, tempfile.TemporaryFile(dir=path.parent) as fresh:
-        fresh.writelines(_lines(block, redactor) for block in layout.line_blocks(source))
+        fresh.writelines(_lines(block, redactor) for block in evidence_files.line_blocks(source))
         fresh.seek(0)
         with path.open("wb") as out:
             shutil.copyfileobj(fresh, out)

@@ -14,14 +14,15 @@ from pathlib import Path
 from statistics import median
 from typing import Any, NamedTuple
 
-from wktriage.bundle import collected, prometheus_targets
+from wktriage.bundle import collected
 from wktriage.bundle.layout import PROMETHEUS
-from wktriage.bundle.prometheus_api import Prometheus, Series
-from wktriage.bundle.prometheus_targets import Target
 from wktriage.core.errors import UsageError
 from wktriage.core.times import iso
 from wktriage.core.topology import Node, api_node
 from wktriage.core.yaml_files import read_mapping
+from wktriage.importers import prometheus_targets
+from wktriage.importers.prometheus_api import Prometheus, Series
+from wktriage.importers.prometheus_targets import Target
 
 MAX_SCRAPES = 60
 """Most scrapes to fetch per node; in a longer window they are evenly spaced."""

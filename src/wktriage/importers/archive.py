@@ -17,10 +17,12 @@ from pathlib import Path, PurePosixPath
 
 from wkreplay import archive as archives
 from wkreplay.errors import ReplayError
-from wktriage.bundle import layout, pasted, redaction
+from wktriage import redaction
+from wktriage.bundle import layout
 from wktriage.bundle.bundle import has_loose_files
-from wktriage.core import private_files
+from wktriage.core import evidence_files, private_files
 from wktriage.core.errors import UsageError
+from wktriage.importers import standalone
 
 STDIN = Path("-")
 _BLOCK, _INDEX_CAP = 1 << 20, 8 << 20
@@ -114,7 +116,7 @@ def _to_bundle(
             path = _saved(path, private_files.directory(folder) / "stdin")
         if path.is_file() and (_is_zip(path) or _is_tar(path)):
             path = _unpacked(path, private_files.directory(folder / "unpacked"), room)
-            room -= sum(size for _, size in layout.walk(path))
+            room -= sum(size for _, size in evidence_files.walk(path))
         if not (path / layout.MANIFEST).exists():
             redaction.learn_input(path)
         if path.is_dir() and not (path / layout.MANIFEST).exists():
@@ -124,13 +126,13 @@ def _to_bundle(
                 raise UsageError(f"{given} is a whole run, not loose files: give it alone")
             return path
         loose.append(path)
-    return pasted.to_bundle(loose, work / "bundle")
+    return standalone.to_bundle(loose, work / "bundle")
 
 
 def _converted(folder: Path, runs_dir: Path, say: Callable[[str], object]) -> Path:
     """Return a new bundle if one of WuKongIM's tools wrote the folder, else the folder to read."""
     # Imported late: our own runs need no conversion.
-    from wktriage.bundle import gate, load_tools
+    from wktriage.importers import gate, load_tools
 
     if (run := gate.find(folder)) is None:
         return load_tools.bundle_of(folder, runs_dir, say) or folder
@@ -151,7 +153,7 @@ def _saved(pipe: Path, target: Path) -> Path:
             nullcontext(sys.stdin.buffer) if pipe == STDIN else pipe.open("rb") as source,
             target.open("xb") as out,
         ):
-            while out.tell() <= pasted.SIZE_CAP and (block := source.read(_BLOCK)):
+            while out.tell() <= standalone.SIZE_CAP and (block := source.read(_BLOCK)):
                 out.write(block)
     except OSError as error:
         raise UsageError(f"{pipe} cannot be read: {error}") from error
@@ -219,7 +221,7 @@ def _unzip(archive: Path, target: Path, limits: archives.Limits) -> list[str]:
 
 def _bulk_of_gate(names: Sequence[str]) -> tuple[str, ...]:
     """Return how the paths begin that need no unpacking, if the zip has a run of the gate."""
-    from wktriage.bundle import gate
+    from wktriage.importers import gate
 
     return tuple(root + part for root in gate.roots(names)[:1] for part in ("bin/", "data/"))
 

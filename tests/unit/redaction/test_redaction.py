@@ -25,10 +25,10 @@ from tests.support import schemas
 from tests.support.incidents import in_full
 from tests.support.secretcases import LOOKALIKES, SECRETS, Case, profile, read
 
-from wktriage.bundle import redaction
-from wktriage.bundle.redaction import Redactor
-from wktriage.bundle.redaction.configuration import redact
-from wktriage.bundle.redaction.vocabulary import WORDS
+from wktriage import redaction
+from wktriage.redaction import Redactor
+from wktriage.redaction.configuration import redact
+from wktriage.redaction.vocabulary import WORDS
 
 
 def redacted(case: Case, root: Path) -> tuple[bytes, int]:
@@ -196,7 +196,7 @@ def test_hashes_tell_what_changed_and_no_more() -> None:
 def test_configuration_that_cannot_be_read_is_left_out(
     file: str, text: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("wktriage.bundle.redaction.redactor.MAX_VALUES", 1000)
+    monkeypatch.setattr("wktriage.redaction.redactor.MAX_VALUES", 1000)
     path = tmp_path / file
     path.parent.mkdir(exist_ok=True)
     path.write_text(text)
@@ -413,7 +413,7 @@ def test_no_bytes_break_it(data: bytes, name: str) -> None:
 
 
 def test_a_bundle_may_have_many_files_of_configuration(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("wktriage.bundle.redaction.redactor.MAX_VALUES", 1000)
+    monkeypatch.setattr("wktriage.redaction.redactor.MAX_VALUES", 1000)
     redactor = Redactor()
     text = "".join(f"a{n} = {n}\n" for n in range(20))
     assert {redact(f"config/node{n}.toml", text, redactor) for n in range(60)} == {text}

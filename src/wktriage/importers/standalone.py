@@ -13,7 +13,7 @@ from pathlib import Path
 
 from wktriage.bundle import layout
 from wktriage.bundle.readers import prom
-from wktriage.core import private_files
+from wktriage.core import evidence_files, private_files
 from wktriage.core.errors import UsageError
 from wktriage.core.json_files import write_object
 from wktriage.profiles import execution_trace, pprof
@@ -92,7 +92,7 @@ def to_bundle(given: Sequence[Path], target: Path) -> Path:
         for name, (*_, file) in zip(reversed(names), reversed(taken), strict=False):
             packed = gzip.compress(_profile(file), 1, mtime=0)
             private_files.write(target / name, packed, synced=False)
-    if not any(size for _, size in layout.walk(target)):
+    if not any(size for _, size in evidence_files.walk(target)):
         raise UsageError(f"{unread[0] if unread else 'there is no file'}: give {KINDS}")
     topology = {"pasted": True, "unread": unread, "nodes": [{"name": NODE, "id": 1}]}
     write_object(target / "topology.json", topology)
@@ -139,7 +139,7 @@ def _files(given: Sequence[Path]) -> list[Path]:
         if not path.is_dir():
             files.append(path)
             continue
-        names = (name for name, _ in layout.walk(path) if "/." not in f"/{name}")
+        names = (name for name, _ in evidence_files.walk(path) if "/." not in f"/{name}")
         found = sorted(islice(names, FILES_CAP + 1), key=_in_natural_order)
         files += [path / name for name in found]
     if len(files) > FILES_CAP:

@@ -20,7 +20,6 @@ from wktriage.core.categories import CategoryName, ComponentName
 from wktriage.core.declarations import Declared, Purpose, shown
 from wktriage.core.errors import UsageError
 from wktriage.core.model import Citation, SignalSet, Tri
-from wktriage.core.paths import PROJECT
 from wktriage.core.suggestions import require_known
 from wktriage.core.yaml_files import load_typed
 from wktriage.diagnosis import predicates, signals, typed_predicates
@@ -30,7 +29,7 @@ from wktriage.diagnosis.predicates import Predicate, PredicateResult
 from wktriage.diagnosis.signals.verification import has_history
 from wktriage.request import knobs, scenarios
 
-DIRECTORY = PROJECT / "causes"
+DIRECTORY = Path(__file__).parent
 
 KINDS = ("run", "anomaly", "recovery", "client", "event", "limit", "link", "start", "wait")
 """The order in which causes are checked. Invalid runs come first, then the verifying client's

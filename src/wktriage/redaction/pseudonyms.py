@@ -18,9 +18,9 @@ from contextlib import suppress
 from functools import cache
 from urllib.parse import quote
 
-from wktriage.bundle import layout
-from wktriage.bundle.redaction import HIDDEN, vocabulary
+from wktriage.core import evidence_files
 from wktriage.profiles import execution_trace, pprof
+from wktriage.redaction import HIDDEN, vocabulary
 
 NOTE_FILE = "pseudonyms.txt"
 NOTE = (
@@ -266,7 +266,7 @@ def _is_scrape(name: str) -> bool:
 
 
 def _blocks(data: bytes) -> Iterator[str]:
-    return map(_decoded, layout.line_blocks(io.BytesIO(data)))
+    return map(_decoded, evidence_files.line_blocks(io.BytesIO(data)))
 
 
 def _decoded(data: bytes) -> str:

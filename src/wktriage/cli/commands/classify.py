@@ -13,7 +13,6 @@ import click
 import msgspec
 
 from wktriage.bundle import comparability
-from wktriage.bundle.archive import STDIN
 from wktriage.bundle.bundle import Bundle, is_bundle
 from wktriage.cli.arguments import (
     DIRECTORY,
@@ -32,6 +31,7 @@ from wktriage.core.suggestions import did_you_mean
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import CheckedCause, Verdict
 from wktriage.diagnosis.text import clean, counted, show
+from wktriage.importers.archive import STDIN
 from wktriage.incidents.run_names import LATEST, name_of, run_path
 from wktriage.plugin_support import console, exit_codes
 from wktriage.report import source
@@ -221,20 +221,20 @@ def _import_from_prometheus(
     runs_dir: Path,
 ) -> Path:
     """Create the bundle of a past window, with the good window as its baseline."""
-    from wktriage.bundle import foreign
-    from wktriage.bundle.prometheus_api import Prometheus
+    from wktriage.importers import conversion
+    from wktriage.importers.prometheus_api import Prometheus
     from wktriage.run import baseline, differences
 
     server = Prometheus.checked(url, selector, os.environ)
     end = time.time() if end is None else end
-    if start is None or not 0 < end - start <= foreign.LONGEST_S:
+    if start is None or not 0 < end - start <= conversion.LONGEST_S:
         raise UsageError("--from must be before --to, and the time range must not exceed one day.")
     if good is None:
-        return foreign.past(server, runs_dir, start, end)
-    before = Bundle.open(foreign.past(server, runs_dir, good, good + end - start))
+        return conversion.past(server, runs_dir, start, end)
+    before = Bundle.open(conversion.past(server, runs_dir, good, good + end - start))
     # The user says that this window was good.
     reference = baseline.reference(before.root, judge(before)) | {"healthy": True}
-    bundle = foreign.past(server, runs_dir, start, end, reference)
+    bundle = conversion.past(server, runs_dir, start, end, reference)
     changed = differences.compare(before, Bundle.open(bundle))
     named = {"one": "the good window", "other": "the bad one", "inputs": ()}
     say("\n".join([*differences.lines(msgspec.structs.replace(changed, **named)), ""]), err=True)

@@ -15,7 +15,7 @@ from pathlib import Path
 
 import msgspec
 
-from wktriage.bundle import foreign, layout
+from wktriage.bundle import layout
 from wktriage.bundle.files import FILES_CAP, SIZE_CAP, EvidenceFiles
 from wktriage.bundle.readers import gate, prom
 from wktriage.bundle.readers.gate import ALLOWED_SHARES, LATENCY_CRITERIA, Flaw
@@ -24,6 +24,7 @@ from wktriage.core.errors import UsageError
 from wktriage.core.json_files import write_object
 from wktriage.core.times import parse_time
 from wktriage.core.topology import api_node
+from wktriage.importers import conversion
 from wktriage.request import scenarios
 from wktriage.request.request import new_bundle_id
 
@@ -111,7 +112,7 @@ def to_bundle(folder: Path, runs_dir: Path) -> Path | None:
             if files.size(theirs) or theirs not in flaws.get("damaged", ()):
                 _copy(files, theirs, work / ours)
         write_object(work / gate.in_bundle(gate.FLAWS), flaws)
-        foreign.make(
+        conversion.make(
             bundle,
             layout.LOAD_TOOL,
             work,
@@ -227,7 +228,7 @@ def _scenario(files: EvidenceFiles) -> scenarios.Scenario:
         ("gate_drained", "==", True),
     ]
     return msgspec.structs.replace(
-        scenarios.load(foreign.SCENARIO),
+        scenarios.load(conversion.SCENARIO),
         name=SCENARIO,
         purpose="A run of WuKongIM's own gate, judged by its own thresholds.",
         success={"all": [{"signal": s, "op": op, "value": value} for s, op, value in criteria]},

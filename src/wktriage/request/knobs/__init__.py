@@ -14,12 +14,11 @@ from msgspec.structs import replace
 from wktriage.core.categories import ComponentName
 from wktriage.core.declarations import Declared, Purpose, shown
 from wktriage.core.errors import UsageError
-from wktriage.core.paths import PROJECT
 from wktriage.core.suggestions import require_known
 from wktriage.core.yaml_files import load_typed
 from wktriage.request import scenarios, workload
 
-DIRECTORY = PROJECT / "knobs"
+DIRECTORY = Path(__file__).parent
 
 Setting = str | int | bool
 Name = Annotated[str, Meta(pattern="^[a-z0-9_]+$")]

@@ -11,9 +11,9 @@ from typing import Any
 
 import yaml
 
-from wktriage.bundle.redaction.redactor import Redactor
 from wktriage.core.json_files import object_text
 from wktriage.core.yaml_files import parse_evidence
+from wktriage.redaction.redactor import Redactor
 
 EVIDENCE = frozenset({".jsonl", ".json", ".log", ".prom", ".gz", ".txt", ".err", ".trace"})
 _SETTING = re.compile(

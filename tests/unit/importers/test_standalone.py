@@ -10,11 +10,12 @@ from pathlib import Path
 
 import pytest
 
-from wktriage.bundle import archive, log_messages, pasted
+from wktriage.bundle import log_messages
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.files import LINE_CAP
 from wktriage.bundle.readers import log_entries
 from wktriage.core.errors import UsageError
+from wktriage.importers import archive, standalone
 from wktriage.profiles import dumps, top
 
 
@@ -75,11 +76,11 @@ def test_a_zip_that_lies_about_its_size_or_has_an_endless_index_is_refused(
 
 
 def test_all_files_share_one_limit(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(pasted, "SIZE_CAP", 3 << 20)
+    monkeypatch.setattr(standalone, "SIZE_CAP", 3 << 20)
     for n in range(4):
         (tmp_path / f"{n}.log.gz").write_bytes(gzip.compress(b"x\n" * (1 << 20), 1))
     assert sum(files_of(tmp_path).values()) == 3 << 20
-    monkeypatch.setattr(pasted, "FILES_CAP", 3)
+    monkeypatch.setattr(standalone, "FILES_CAP", 3)
     with pytest.raises(UsageError):
         files_of(tmp_path)
 

@@ -1,0 +1,1 @@
+"""Converts archives, standalone files and the output of other tools into bundles."""
