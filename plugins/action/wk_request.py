@@ -14,7 +14,7 @@ from wktriage.plugin_support import saved_settings
 from wktriage.plugin_support.action_base import TriageAction, known_variables, stack_options
 from wktriage.plugin_support.answers import published
 from wktriage.plugin_support.extra_vars import typed_variables
-from wktriage.request.request import Asked, check_names
+from wktriage.request.request import RequestBuilder, check_names
 from wktriage.run import baseline
 from wktriage.run.record import RunPaths
 from wktriage.stack import builds, drivers
@@ -97,11 +97,11 @@ class ActionModule(TriageAction):
             values, notes = reproduce.like(str(earlier), values)
             for note in notes:
                 self.say(note)
-        return self.with_remembered(values, driver)
+        return self.with_saved_settings(values, driver)
 
     def _build(self, values: dict[str, Any], driver: Driver) -> bool:
         """Build the git ref of a run, if needed; return whether it was built now."""
-        code = Asked(values, work_dir(), benchmark_host=False).code()
+        code = RequestBuilder(values, work_dir(), benchmark_host=False).code()
         if code is None or code.is_release or builds.there(code, driver):
             return False
         # A build takes minutes, so the rest of the request is checked first.

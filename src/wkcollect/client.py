@@ -10,7 +10,7 @@ from collections.abc import Callable
 from typing import Any
 
 from wkcollect import limits
-from wkcollect.http import Unanswered, get_body, get_object
+from wkcollect.http import RequestError, get_body, get_object
 from wkcollect.run import Run
 
 END_SECONDS = 60.0
@@ -30,7 +30,7 @@ def measuring(run: Run) -> bool:
     try:
         url = run.spec["status_url"]
         return _has_clients(run) and not over(get_object(url, "", limits.STATUS_TIMEOUT))
-    except Unanswered:
+    except RequestError:
         return False
 
 
@@ -65,6 +65,6 @@ def _wait(run: Run, seconds: float, condition: Callable[[dict[str, Any]], bool])
             if condition(get_object(run.spec["status_url"], "", limits.STATUS_TIMEOUT)):
                 return
             silent = 0
-        except Unanswered:
+        except RequestError:
             silent += 1
         time.sleep(0.25)

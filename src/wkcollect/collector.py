@@ -216,7 +216,7 @@ class Collector:
                 window.changed.wait(0.1)
             # The simulator restarts or gives up when it loses a node. With a fault, that is normal.
             if not run.has_fault:
-                window.judge_samples()
+                window.validate_samples()
 
     def _scrape_before(self) -> None:
         run = self.run

@@ -10,7 +10,7 @@ from urllib.parse import quote
 
 from wkcollect import limits
 from wkcollect.clock import Cadence, Slot, iso, parse_iso
-from wkcollect.http import Unanswered, get, get_body, get_object, parse_json
+from wkcollect.http import RequestError, get, get_body, get_object, parse_json
 from wkcollect.kernel import KernelCounters
 from wkcollect.run import Row, Run, Target
 from wkcollect.usage import take_resources
@@ -57,7 +57,7 @@ class ContainerUsage:
             row["state"] = "missing"
             return
         if code != 200:
-            raise Unanswered(f"engine: HTTP {code}")
+            raise RequestError(f"engine: HTTP {code}")
         document = parse_json(body)
         row.update(inspect_facts(document))
         if row["state"] not in ("running", "paused"):
@@ -188,7 +188,7 @@ class Events:
             try:
                 self._ask()
                 tally.note(began)
-            except (Unanswered, ValueError, LookupError, TypeError, AttributeError) as error:
+            except (RequestError, ValueError, LookupError, TypeError, AttributeError) as error:
                 tally.note(began, error)
 
     def _ask(self) -> None:

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from typing import IO, Any
 
-from wkcollect.http import NOT_RECORDED, Unanswered, describe, parse_json
+from wkcollect.http import NOT_RECORDED, RequestError, describe, parse_json
 
 SCHEMA_VERSION = 1
 RESERVE_BYTES = 4 << 20
@@ -180,7 +180,7 @@ class Evidence:
         began = time.monotonic()
         try:
             self.add_file(collector, name, fetch())
-        except (Unanswered, OSError) as error:
+        except (RequestError, OSError) as error:
             self.add_error(collector, name, error, began)
             return False
         self.tally(collector).note(began)

@@ -24,7 +24,7 @@ TOKEN_VARIABLE = "WK_BENCH_API_TOKEN"
 _PIECE = 1 << 16
 
 
-class Unanswered(Exception):
+class RequestError(Exception):
     """A request without a valid response; ``timeout`` is true if it timed out."""
 
     def __init__(self, text: str, timeout: bool = False) -> None:
@@ -42,7 +42,7 @@ def get(
     enough: int = 0,
     post: bytes = b"",
 ) -> tuple[int, bytes]:
-    """GET a path, or POST the JSON in ``post`` to it; return (status, body). Raises Unanswered.
+    """GET a path, or POST the JSON in ``post`` to it; return (status, body). Raises RequestError.
 
     ``server`` is http[s]://[user:password@]host:port[/prefix] or unix:/path/to/socket. ``timeout``
     covers the whole request, in seconds. ``limit`` is the maximum body size in bytes. If ``sink``
@@ -75,9 +75,9 @@ def get(
             sock.sendall(head.encode() + b"\r\n" + post)
             return _read(sock, deadline, limit, sink, enough)
     except socket.timeout:
-        raise Unanswered(f"no answer within {timeout:.1f} s", timeout=True) from None
+        raise RequestError(f"no answer within {timeout:.1f} s", timeout=True) from None
     except (OSError, ValueError) as error:
-        raise Unanswered(describe(error)) from None
+        raise RequestError(describe(error)) from None
 
 
 def _connect(server: str, timeout: float) -> socket.socket:
@@ -155,24 +155,24 @@ def _read(
 def get_body(
     server: str, path: str, timeout: float, limit: int = SMALL_BODY, enough: int = 0
 ) -> bytes:
-    """GET a path and return the body. Raises Unanswered, also for any status but 200."""
+    """GET a path and return the body. Raises RequestError, also for any status but 200."""
     code, body = get(server, path, timeout, limit, enough=enough)
     if code == 501:
-        raise Unanswered(NOT_RECORDED)  # Only a replay returns this status.
+        raise RequestError(NOT_RECORDED)  # Only a replay returns this status.
     if code != 200:
-        raise Unanswered(f"HTTP {code} {body[:100].decode('utf-8', 'replace')}".rstrip())
+        raise RequestError(f"HTTP {code} {body[:100].decode('utf-8', 'replace')}".rstrip())
     return body
 
 
 def get_object(server: str, path: str, timeout: float, limit: int = SMALL_BODY) -> dict[str, Any]:
-    """GET a path and return its JSON object. Raises Unanswered."""
+    """GET a path and return its JSON object. Raises RequestError."""
     body = get_body(server, path, timeout, limit)
     try:
         document = parse_json(body)
     except ValueError as error:
-        raise Unanswered(f"the answer is not JSON: {describe(error)}") from None
+        raise RequestError(f"the answer is not JSON: {describe(error)}") from None
     if not isinstance(document, dict):
-        raise Unanswered("the answer is not a JSON object")
+        raise RequestError("the answer is not a JSON object")
     return document
 
 

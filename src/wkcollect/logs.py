@@ -17,7 +17,7 @@ from typing import IO, Any
 
 from wkcollect import limits
 from wkcollect.containers import container_path, demultiplexed
-from wkcollect.http import NOT_RECORDED, Unanswered, get
+from wkcollect.http import NOT_RECORDED, RequestError, get
 from wkcollect.limits import MAX_LOG_LINE
 from wkcollect.run import Run, Target
 
@@ -146,7 +146,7 @@ def copy_log(
 ) -> None:
     """Copy log files to a sink, without lines before ``since`` (epoch seconds or None).
 
-    Raises Unanswered after ``deadline`` (monotonic), OSError or EOFError for a damaged file.
+    Raises RequestError after ``deadline`` (monotonic), OSError or EOFError for a damaged file.
     """
     for path in paths:
         opener = gzip.open if path.endswith(".gz") else open
@@ -164,7 +164,7 @@ def copy_log(
             while since is None and (block := handle.read(_BLOCK)):
                 sink.feed(block)
                 if time.monotonic() > deadline:
-                    raise Unanswered("reading took too long", timeout=True)
+                    raise RequestError("reading took too long", timeout=True)
 
 
 def _near(path: str, since: float, local: bool) -> int:
@@ -189,13 +189,13 @@ def copy_level(source: str, level: bytes, sink: LogSink) -> None:
 
 
 def copy_served(server: str, path: str, deadline: float, sink: LogSink) -> None:
-    """Copy a log from the container engine or a replay to a sink. Raises Unanswered."""
+    """Copy a log from the container engine or a replay to a sink. Raises RequestError."""
     feed = demultiplexed(sink.feed) if server.startswith("unix:") else sink.feed
     # All logs of a target share one deadline.
     left = max(0.1, deadline - time.monotonic())
     code, _ = get(server, path, left, limits.LOG_BODY, feed)
     if code != 200:
-        raise Unanswered(NOT_RECORDED if code == 501 else f"HTTP {code}")
+        raise RequestError(NOT_RECORDED if code == 501 else f"HTTP {code}")
 
 
 def _write(
@@ -209,7 +209,7 @@ def _write(
     error: Exception | None = None
     try:
         copy(*args, sink)
-    except (Unanswered, OSError, EOFError, ValueError) as failure:
+    except (RequestError, OSError, EOFError, ValueError) as failure:
         error = failure
     sink.close()
     if error is None:
@@ -284,7 +284,7 @@ def collect_recorded(run: Run) -> None:
 def _fetch(run: Run, collector: str, name: str, url: str) -> bool:
     """Store a file if the server has it; return whether it answered."""
     code, body = 0, b""
-    with suppress(Unanswered):
+    with suppress(RequestError):
         code, body = get(url, "", limits.SERVED_FILE_TIMEOUT, limits.FILE_BYTES)
     if code == 200:
         run.evidence.store(collector, name, lambda: body)

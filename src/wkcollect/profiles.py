@@ -18,7 +18,7 @@ import time
 from collections.abc import Callable
 
 from wkcollect import limits
-from wkcollect.http import Unanswered, get_object
+from wkcollect.http import RequestError, get_object
 from wkcollect.run import Run, Target
 from wkcollect.window import one_line
 
@@ -141,7 +141,7 @@ class Profiles:
         run, began = self._run, time.monotonic()
         try:
             body = run.ask(node, STACKS, run.patience(node, limits.PPROF_TIMEOUT))
-        except Unanswered as failure:
+        except RequestError as failure:
             if run.window.opened:
                 run.evidence.tally("goroutine-series").note(began, failure)
             return
@@ -269,7 +269,7 @@ def load_problem(run: Run) -> str | None:
         return "without a simulator, it is unknown whether the load was running"
     try:
         status = get_object(run.spec["status_url"], "", limits.STATUS_TIMEOUT)
-    except Unanswered as failure:
+    except RequestError as failure:
         return f"status unanswered: {failure}"
     if status.get("state") != "running":
         return f"the load was not running (state {one_line(status.get('state'))})"

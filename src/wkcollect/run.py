@@ -12,7 +12,7 @@ from typing import Any, Dict
 from wkcollect import limits
 from wkcollect.clock import Cadence, Clock, first_slot, parse_iso
 from wkcollect.evidence import FULL, Evidence, Reserve
-from wkcollect.http import Unanswered, describe, get_body
+from wkcollect.http import RequestError, describe, get_body
 from wkcollect.kernel import Proc
 from wkcollect.start import Start
 from wkcollect.window import Window
@@ -95,12 +95,12 @@ class Run:
     ) -> bytes:
         """GET a path from a node's API. See :func:`http.get` for ``limit`` and ``enough``.
 
-        Raises Unanswered if the request fails. A paused node fails immediately, without a request.
+        Raises RequestError if request fails. A paused node fails immediately, without a request.
         """
         if self.states.get(node["name"]) == "paused":
-            raise Unanswered("not asked: the node is paused")
+            raise RequestError("not asked: the node is paused")
         if self.start.failure and self.silent(node):
-            raise Unanswered("not asked: the node did not start")
+            raise RequestError("not asked: the node did not start")
         return get_body(node["api_url"], path, timeout, limit, enough)
 
     def follow(self, earlier: Run) -> None:

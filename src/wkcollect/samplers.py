@@ -12,7 +12,7 @@ from wkcollect import limits
 from wkcollect.clock import Slot
 from wkcollect.containers import ContainerUsage, Events
 from wkcollect.evidence import compact_json
-from wkcollect.http import Unanswered, get, get_object, parse_json
+from wkcollect.http import RequestError, get, get_object, parse_json
 from wkcollect.run import Row, Run, Target
 from wkcollect.usage import HostUsage, ProcessUsage, sample_served
 
@@ -82,7 +82,7 @@ def sample_status(run: Run, slot: Slot) -> None:
     status, error = None, None
     try:
         status = get_object(run.spec["status_url"], "", limits.STATUS_TIMEOUT)
-    except Unanswered as failure:
+    except RequestError as failure:
         error = failure
     row["took_ms"] = round((time.monotonic() - began) * 1000, 1)
     row.update({"error": str(error)} if status is None else {"status": status})
@@ -111,7 +111,7 @@ def users_without_route(urls: list[str]) -> int:
         nodes = [get_object(url, page, timeout) for url in urls]
         connected = sum(int(node["owner_routes_active"]) for node in nodes)
         return max(0, connected - sum(int(node["authority_routes_active"]) for node in nodes))
-    except (Unanswered, KeyError, TypeError, ValueError):
+    except (RequestError, KeyError, TypeError, ValueError):
         return 0
 
 
@@ -137,7 +137,7 @@ def sample_health(
         row["body"] = body.decode("utf-8", "replace")[: limits.MAX_BODY_FIELD]
         row["ok"] = code == 200
         row["error"] = None if code == 200 else f"HTTP {code}"
-    except (Unanswered, ValueError, AttributeError) as failure:
+    except (RequestError, ValueError, AttributeError) as failure:
         row["error"] = str(failure)
     row["took_ms"] = round((time.monotonic() - began) * 1000, 1)
     if probe == "healthz":
@@ -153,7 +153,7 @@ def sample_cluster(run: Run, node: Target, _slot: Slot) -> None:
         timeout, limit = limits.SLOW_PROBE_TIMEOUT, limits.CLUSTER_BODY
         try:
             row["cluster"] = get_object(node["api_url"], "/debug/cluster", timeout, limit)
-        except Unanswered as failure:
+        except RequestError as failure:
             row["error"] = str(failure)
             raise
 
@@ -175,7 +175,7 @@ def sample_idle_metrics(run: Run, node: Target) -> None:
 def _ready(node: Target) -> bool:
     try:
         return get(node["api_url"], "/readyz", limits.SLOW_PROBE_TIMEOUT)[0] == 200
-    except Unanswered:
+    except RequestError:
         return False
 
 
@@ -186,7 +186,7 @@ def sample_metrics(run: Run, node: Target, _slot: Slot | None, folder: str = "se
     name = f"metrics/{folder}/{label}/{int(run.clock.wall(began) * 1000)}.prom"
     try:
         body = scrape(run, node)
-    except Unanswered as failure:
+    except RequestError as failure:
         if run.window.opened:
             run.evidence.add_error("metrics-series", name, failure, began)
         return
@@ -197,7 +197,7 @@ def sample_metrics(run: Run, node: Target, _slot: Slot | None, folder: str = "se
 
 
 def scrape(run: Run, node: Target) -> bytes:
-    """Return a node's /metrics. Raises Unanswered."""
+    """Return a node's /metrics. Raises RequestError."""
     return run.ask(node, "/metrics", limits.METRICS_TIMEOUT)
 
 

@@ -201,7 +201,7 @@ class Window:
         self._remark = f"no counter moved within {settle:g} s of running"
         self.start = time.monotonic()
 
-    def judge_samples(self) -> None:
+    def validate_samples(self) -> None:
         """Mark the window as invalid if the simulator restarted, or mostly did not answer."""
         if self._restarted:
             self.invalidate("the simulator restarted in the window: " + self._restarted)

@@ -29,7 +29,7 @@ from wktriage.diagnosis.signals.metrics import DELIVERED, FAMILIES
 from wktriage.diagnosis.text import LIKELY
 from wktriage.plugin_support.exit_codes import exit_code
 from wktriage.profiles import pprof
-from wktriage.verdict.judging import verdict_of
+from wktriage.verdict.classification import verdict_of
 from wktriage.verdict.wording import templates
 
 FOLDERS = (PROJECT / "incidents", PROJECT / "incidents" / "shared")

@@ -13,7 +13,7 @@ from tests.support.incidents import recorded
 from wktriage.bundle import manifest
 from wktriage.diagnosis.verdict_files import dump
 from wktriage.request import scenarios
-from wktriage.verdict.judging import verdict_of
+from wktriage.verdict.classification import verdict_of
 
 STRICT = {"all": [{"signal": "send_server_latency_mean", "op": "<=", "value": 0.000001}]}
 INFERRED = "success criteria: those of scenario"

@@ -11,7 +11,7 @@ import pytest
 from msgspec.structs import replace
 from tests.support import incidents
 from tests.support.incidents import copied, in_full, recorded
-from tests.support.screens import assert_as_read
+from tests.support.screens import assert_snapshot
 
 from wktriage import redaction, report
 from wktriage.bundle import manifest
@@ -33,7 +33,7 @@ from wktriage.run.verdicts import cached_summary
 from wktriage.trials import changes, engine
 from wktriage.trials.decisions import costs
 from wktriage.trials.designs import call_site
-from wktriage.verdict.judging import judge, verdict_of
+from wktriage.verdict.classification import judge, verdict_of
 
 
 def pair_of(case: Case, base: str, head: str) -> list[tuple[Run, Run]]:
@@ -122,7 +122,7 @@ def test_a_run_carries_its_reference_and_shows_what_changed(tmp_path: Path) -> N
     verdict, alone = verdict_of(run), incidents.verdict("healthy")
     assert (verdict["category"], verdict["confidence"]) == ("healthy", alone["confidence"])
     assert [f["line"] for f in verdict["findings"][:1]] == [24]
-    assert_as_read("changed-function", screen.verdict_rows(verdict, run="e5b5"))
+    assert_snapshot("changed-function", screen.verdict_rows(verdict, run="e5b5"))
     report.write_all(Bundle.open(run), verdict, run)
     assert all("p.derive" in (run / name).read_text() for name in (report.SUMMARY, report.PAGE))
     fixed = judge(Bundle.open(recorded("healthy")), Bundle.open(run))

@@ -18,9 +18,9 @@ from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.signals.verification import ANOMALIES, OVER_LIMIT
 from wktriage.report.html import page
 from wktriage.report.text import screen
-from wktriage.trials import flaws
+from wktriage.trials import validity
 from wktriage.verdict import queries
-from wktriage.verdict.judging import verdict_of
+from wktriage.verdict.classification import verdict_of
 
 CLEAN = dict.fromkeys(ANOMALIES, 0)
 FAULT = {**CLEAN, "fault_took_effect": True, "fault_problem": "none", OVER_LIMIT: 0}
@@ -98,7 +98,7 @@ def test_the_recovery_decides_a_run_with_a_fault(
     )
     write(root, cluster.events(), ev.ClientPlan("pause", limit), cluster.steps())
     verdict = judged(root)
-    found = flaws.worst_flaw(verdict)
+    found = validity.worst_flaw(verdict)
     assert (verdict["category"], found and found.kind) == (category, flaw)
     assert (queries.signal(verdict, "send_recovery_seconds") is None) == (outage_end == 30)
 

@@ -36,7 +36,7 @@ from wktriage.report.text import verdict_text
 from wktriage.request import knobs
 from wktriage.run import baseline
 from wktriage.trials.designs.call_site import suspect
-from wktriage.verdict.judging import judge, verdict_of
+from wktriage.verdict.classification import judge, verdict_of
 
 SLOW = {"send_server_latency_mean": 1.0, "send_server_latency_p99": 2.4, "sendack_rate": 100}
 CALLS = {

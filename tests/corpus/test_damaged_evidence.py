@@ -23,7 +23,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import prom, usage
 from wktriage.cli import main
 from wktriage.request import scenarios
-from wktriage.verdict.judging import judge, verdict_of
+from wktriage.verdict.classification import judge, verdict_of
 
 FAMILIES = ("a_total", "b_seconds", "c_total", "d")
 SCRAPE = b"""# HELP a_total A.

@@ -14,8 +14,8 @@ from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.versions import PRESENCE_RECOVERY
 from wktriage.diagnosis.signals.deliveries import read_deliveries
-from wktriage.trials import flaws
-from wktriage.verdict.judging import verdict_of
+from wktriage.trials import validity
+from wktriage.verdict.classification import verdict_of
 
 
 def test_a_planted_repetition_fails_the_run_and_every_search() -> None:
@@ -25,7 +25,7 @@ def test_a_planted_repetition_fails_the_run_and_every_search() -> None:
     assert miscount["share"] == pytest.approx(0.04, abs=0.001)
     steps = verdict["deliveries"]["steps"]
     assert [step["adds_up"] for step in steps] == [None, True, True, True, False, True]
-    flaw = flaws.worst_flaw(verdict)
+    flaw = validity.worst_flaw(verdict)
     assert (verdict["category"], flaw and flaw.kind) == ("delivery_path", "lost_deliveries")
 
 

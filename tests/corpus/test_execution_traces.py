@@ -41,7 +41,7 @@ from wktriage.report.text import screen, verdict_text
 from wktriage.report.text.changes import heading
 from wktriage.trials.decisions.waits import within_pair
 from wktriage.verdict import changes
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 Opened = Callable[..., Bundle]
 
@@ -73,7 +73,7 @@ def test_each_label_gets_its_answer_and_no_tick_is_blamed(folder: Path, opened: 
         verdict = judge(now, before)
         assert exit_code(verdict) == (3 if label.functions else 4)
         assert not any(verify_citation(now, citation) for citation in citations(verdict))
-        screens.assert_as_read(f"traces-{label.traces}", screen.verdict_rows(verdict))
+        screens.assert_snapshot(f"traces-{label.traces}", screen.verdict_rows(verdict))
 
 
 def test_traces_of_three_hosts_get_the_answer_of_one_host(
@@ -95,7 +95,7 @@ def test_traces_of_three_hosts_get_the_answer_of_one_host(
     assert verdict["findings"][0]["function"] == expected["findings"][0]["function"]
     assert verdict["critical_path"]["journeys"][0]["unknown_share"] < 0.1
     assert 0 < (verdict["critical_path"]["clock_uncertainty"] or 0) < 0.0001
-    screens.assert_as_read("traces-three-hosts", screen.verdict_rows(verdict))
+    screens.assert_snapshot("traces-three-hosts", screen.verdict_rows(verdict))
 
 
 def test_traffic_without_the_known_handler_is_an_unrecognized_version(
@@ -106,13 +106,13 @@ def test_traffic_without_the_known_handler_is_an_unrecognized_version(
     for name, bundle in (("alone", opened(tmp_path)), ("in-a-run", run_with(str(tmp_path)))):
         verdict = judge(bundle)
         assert verdict["critical_path"]["version_recognized"] is False
-        screens.assert_as_read(f"traces-unrecognized-{name}", screen.verdict_rows(verdict))
+        screens.assert_snapshot(f"traces-unrecognized-{name}", screen.verdict_rows(verdict))
 
 
 def test_a_mended_defect_is_a_gain(opened: Opened) -> None:
     verdict = judge(opened("unchanged"), opened("commitlinger"))
     assert not verdict["findings"]
-    screens.assert_as_read("traces-gain", screen.verdict_rows(verdict))
+    screens.assert_snapshot("traces-gain", screen.verdict_rows(verdict))
 
 
 def test_paths_cross_the_nodes_and_add_up(opened: Opened) -> None:
@@ -132,7 +132,7 @@ def test_paths_cross_the_nodes_and_add_up(opened: Opened) -> None:
     assert any(
         finding["function"].endswith("Coordinator).collect") for finding in verdict["findings"]
     )
-    screens.assert_as_read("traces-alone", screen.verdict_rows(verdict))
+    screens.assert_snapshot("traces-alone", screen.verdict_rows(verdict))
 
 
 def test_the_command_draws_both_sides_and_links_each_piece(folder: Path, tmp_path: Path) -> None:
@@ -162,12 +162,14 @@ def test_a_cut_trace_ends_the_paths_and_the_comparison(
     (tmp_path / "node3.trace").write_bytes((tmp_path / "node3.trace").read_bytes()[:99_999])
     assert not judge(opened("unchanged"), opened(tmp_path))["findings"]
     verdict = judge(opened(tmp_path), opened("unchanged"))
-    screens.assert_as_read("traces-cut", screen.verdict_rows(verdict))
+    screens.assert_snapshot("traces-cut", screen.verdict_rows(verdict))
 
 
 def test_traces_of_different_times_say_so(opened: Opened) -> None:
     mixed = opened("unchanged/node1.trace", "equal/node2.trace", "localfirst/node3.trace")
-    screens.assert_as_read("traces-in-turn", screen.verdict_rows(judge(mixed, opened("unchanged"))))
+    screens.assert_snapshot(
+        "traces-in-turn", screen.verdict_rows(judge(mixed, opened("unchanged")))
+    )
 
 
 def test_another_load_is_not_compared(opened: Opened) -> None:
@@ -183,7 +185,7 @@ def test_a_trace_beyond_the_budget_is_unknown(opened: Opened) -> None:
 def test_another_program_has_no_messages(opened: Opened, tmp_path: Path) -> None:
     data = lzma.decompress((FIXTURES / "go-trace/go1.25.trace.xz").read_bytes())
     (tmp_path / "trace.out").write_bytes(data)
-    screens.assert_as_read("traces-foreign", screen.verdict_rows(judge(opened(tmp_path))))
+    screens.assert_snapshot("traces-foreign", screen.verdict_rows(judge(opened(tmp_path))))
 
 
 def test_a_real_pair_votes_for_the_planted_wait_only(opened: Opened) -> None:
@@ -235,7 +237,7 @@ def test_a_run_compares_its_path_with_the_one_that_it_carries(run_with: Opened) 
     assert all(site["citations"][0]["file"].endswith(".trace") for site in waits), "no guesses"
     assert len(waterfall.read(run, verdict, None)["send"]) == 4
     schemas.validate("verdict", verdict)
-    screens.assert_as_read("traces-in-a-run", screen.verdict_rows(verdict, run="e5b5"))
+    screens.assert_snapshot("traces-in-a-run", screen.verdict_rows(verdict, run="e5b5"))
 
 
 @pytest.mark.parametrize("latency_rose", [True, False])
@@ -267,7 +269,7 @@ def test_latency_that_rose_comes_before_a_gain(run_with: Opened) -> None:
     now = now._replace(totals={**now.totals, summary.SEND: 0.03})
     found = changes.document(comparison.compare([before], [now]))
     assert [cost["name"] for cost in found["costs"] if cost["rose"]] == [summary.SEND]
-    screens.assert_as_read("traces-unexplained", [("compared", heading(found))])
+    screens.assert_snapshot("traces-unexplained", [("compared", heading(found))])
 
 
 @pytest.mark.parametrize(
@@ -289,7 +291,7 @@ def test_a_reference_with_impossible_paths_is_not_read(run_with: Opened, latency
 
 def test_a_comparison_says_what_makes_its_runs_unlike(run_with: Opened) -> None:
     run = summary.summarize(run_with("unchanged"))
-    other = run._replace(paths=None, totals={**run.totals, summary.FOREIGN_LOAD: 0.6})
+    other = run._replace(paths=None, totals={**run.totals, summary.BACKGROUND_LOAD: 0.6})
     assert comparison.compare([run], [run]).caveats == []
     assert comparison.compare([other], [run]).caveats == [
         "paths_not_compared",

@@ -20,7 +20,7 @@ from wktriage.core.errors import UsageError
 from wktriage.profiles import pprof
 from wktriage.redaction.pseudonyms import Pseudonyms
 from wktriage.report import export, source
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 CHANNEL = base64.urlsafe_b64encode(b"alice@bruno").decode().rstrip("=")
 PRIVATE = re.compile(rf"alice(?!blue)|bruno|张三|13800138000|203\.0\.113|2a00:|{CHANNEL}")

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from tests.support import incidents
 
-from wktriage.trials import flaws
+from wktriage.trials import validity
 
 
 @pytest.mark.parametrize(
@@ -19,5 +19,5 @@ from wktriage.trials import flaws
     ],
 )
 def test_a_slow_or_short_run_has_no_flaw_and_a_broken_one_has(incident: str, kind: str) -> None:
-    flaw = flaws.worst_flaw(incidents.verdict(incident))
+    flaw = validity.worst_flaw(incidents.verdict(incident))
     assert (flaw and flaw.kind) == kind

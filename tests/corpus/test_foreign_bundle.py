@@ -18,7 +18,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.cli import main
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis.verdict_files import dump, is_ours, target, write
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 SECRET, PASSWORD = "q7Zk2Wm9Xc4V", "hunter2-of-redis"
 RAW = "\x9b\x7f\u202e\x84"

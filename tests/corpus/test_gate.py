@@ -32,7 +32,7 @@ from wktriage.diagnosis.document import Verdict
 from wktriage.importers import gate
 from wktriage.importers.archive import gathered
 from wktriage.report.text import screen
-from wktriage.verdict.judging import judge, verdict_of
+from wktriage.verdict.classification import judge, verdict_of
 
 Edit = tuple[str, str, str]
 """Files (a glob), a regular expression in them, and what replaces it."""
@@ -84,7 +84,7 @@ def test_a_green_run_is_healthy_although_it_misses_our_own_limit(green: Bundle) 
     assert float(verdict["signals"]["send_server_latency_mean"]["value"] or 0) > 0.25
     assert (verdict["category"], verdict["gate"]["at_fault"]) == ("healthy", "nobody")
     assert verdict["signals"]["deliveries_repeated_ratio"]["value"] is None, "its load is unknown"
-    screens.assert_as_read("gate-green", screen.verdict_rows(verdict))
+    screens.assert_snapshot("gate-green", screen.verdict_rows(verdict))
 
 
 def test_a_lock_gets_its_line_and_what_changed(recorded: Path, green: Bundle) -> None:
@@ -96,7 +96,7 @@ def test_a_lock_gets_its_line_and_what_changed(recorded: Path, green: Bundle) ->
     assert verdict["code_locations"][0]["function"].endswith("submitSendBatchLane")
     assert not verdict["deliveries"]["miscounts"], "its retries are no lost deliveries"
     rows = (row for row in screen.verdict_rows(verdict) if row[0] != "compared")
-    screens.assert_as_read("gate-lock", rows)
+    screens.assert_snapshot("gate-lock", rows)
 
 
 CAUSES: dict[str, tuple[str, list[Edit]]] = {
@@ -317,7 +317,7 @@ def test_of_a_gate_whose_nodes_never_started_the_logs_are_read(tmp_path: Path) -
 def test_loose_scrapes_in_any_order_give_the_stages_of_the_run(folder: Path, green: Bundle) -> None:
     with gathered(sorted(folder.glob("metrics/node-*"))) as root:
         times = scrapes.of_pasted(bundle := Bundle.open(root))
-        screens.assert_as_read("scrapes", screen.verdict_rows(judge(bundle)))
+        screens.assert_snapshot("scrapes", screen.verdict_rows(judge(bundle)))
     assert (len(times.nodes), times.since_start) == (3, [])
     in_run = judge(green)["signals"]["append_mean"]["value"]
     assert times.stages["append"].mean == pytest.approx(in_run, rel=1e-4)

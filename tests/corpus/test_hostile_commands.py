@@ -27,7 +27,7 @@ from wktriage.plugin_support import extra_vars
 from wktriage.request import knobs, node_settings
 from wktriage.run import reproduce
 from wktriage.run.bench import Bench
-from wktriage.verdict.judging import verdict_of
+from wktriage.verdict.classification import verdict_of
 
 MARK = "evil"
 TEMPLATE = f' ansible_connection={{{{lookup("pipe","{MARK}")}}}} wk_a={"a" * 80}'

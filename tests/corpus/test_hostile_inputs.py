@@ -20,7 +20,7 @@ from wktriage.core.yaml_files import parse_evidence
 from wktriage.profiles import pprof
 from wktriage.report import write_all
 from wktriage.report.html import plots
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 SECONDS = 5.0
 """CPU seconds within which each of these is to be judged here: alone they take one or two."""

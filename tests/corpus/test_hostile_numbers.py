@@ -18,7 +18,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import container_stats, prom, status
 from wktriage.core import json_files
 from wktriage.diagnosis.verdict_files import decode, dump
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 NO_NUMBERS = ("1e999", "NaN", "1" * 400, '"5"')
 COUNTERS = (*status.COUNTERS, "active_users")

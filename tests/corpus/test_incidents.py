@@ -25,7 +25,7 @@ from wktriage.incidents import library
 from wktriage.redaction import redact_tree
 from wktriage.report.text import screen
 from wktriage.request import scenarios
-from wktriage.verdict.judging import verdict_of
+from wktriage.verdict.classification import verdict_of
 from wktriage.verdict.wording.templates import say
 
 ROOT = Path(__file__).resolve().parents[2] / "incidents"
@@ -93,7 +93,7 @@ def test_verdict_is_right_cited_and_proposes_a_command(name: str) -> None:
 def test_the_screen_is_short_and_the_one_that_was_read(name: str) -> None:
     rows = screen.verdict_rows(incidents.verdict(name), run=name, report=f"wktriage open {name}")
     assert len(screens.lines(row for row in rows if row[0] != TABLE)) <= screen.LINES
-    screens.assert_as_read(name, rows)
+    screens.assert_snapshot(name, rows)
 
 
 def test_a_finding_that_the_headline_quotes_is_shown_once() -> None:

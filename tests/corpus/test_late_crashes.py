@@ -12,8 +12,8 @@ from wktriage.bundle import manifest
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.times import iso
 from wktriage.plugin_support.exit_codes import PROBLEM, exit_code
-from wktriage.trials import flaws
-from wktriage.verdict.judging import verdict_of
+from wktriage.trials import validity
+from wktriage.verdict.classification import verdict_of
 
 
 @pytest.mark.parametrize(("action", "hypothesis"), [("oom", "more_memory"), ("die", "node_back")])
@@ -31,4 +31,4 @@ def test_a_node_that_dies_just_after_the_window_is_a_problem(
     verdict = verdict_of(bundle)
     assert (exit_code(verdict), verdict["nodes"]) == (PROBLEM, [event["name"]])
     assert verdict["hypothesis"]["id"] == hypothesis
-    assert flaws.worst_flaw(verdict)
+    assert validity.worst_flaw(verdict)

@@ -18,7 +18,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import PROJECT
 from wktriage.incidents import library
-from wktriage.request.request import Asked, Request
+from wktriage.request.request import Request, RequestBuilder
 from wktriage.stack.driver import Site
 from wktriage.stack.replay.driver import DRIVER
 
@@ -44,7 +44,7 @@ def test_request_names_the_recorded_baseline(project: Path) -> None:
 
 def replay(project: Path, monkeypatch: pytest.MonkeyPatch) -> Request:
     monkeypatch.setattr("wktriage.stack.replay.driver.PROJECT", project)
-    return DRIVER.check_request(Asked({"incident": "made-up"}, project, False))
+    return DRIVER.check_request(RequestBuilder({"incident": "made-up"}, project, False))
 
 
 def test_nodes_are_spread_over_hosts_and_exported(

@@ -14,7 +14,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis.document import Verdict
 from wktriage.importers import conversion, load_tools
-from wktriage.verdict.judging import verdict_of
+from wktriage.verdict.classification import verdict_of
 
 FIXTURES = Path(__file__).resolve().parents[1] / "fixtures"
 BENCH = ("000100-qps/", "metrics/000100/127_0_0_1_501{}-{}.prom", "logs/after/node{}.log")

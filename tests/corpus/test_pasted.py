@@ -31,7 +31,7 @@ from wktriage.core.model import Citation
 from wktriage.diagnosis.document import Verdict
 from wktriage.importers.archive import gathered, unpack_bundle
 from wktriage.plugin_support.exit_codes import exit_code
-from wktriage.verdict.judging import judge, verdict_of
+from wktriage.verdict.classification import judge, verdict_of
 from wktriage.verdict.wording.templates import say
 
 PANIC = real("go/panic.log")

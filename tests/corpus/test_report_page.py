@@ -23,7 +23,7 @@ from wktriage.report.html import evidence, node_timeline, page, plots
 from wktriage.report.html.cited_lines import CitedLines
 from wktriage.report.text import screen
 from wktriage.run.baseline import reference
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 
 @pytest.fixture(scope="module")

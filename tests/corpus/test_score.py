@@ -10,7 +10,7 @@ from tests.support.incidents import copied, recorded, wktriage
 from tools.accuracy import score
 
 from wktriage.core.errors import UsageError
-from wktriage.verdict.judging import verdict_of
+from wktriage.verdict.classification import verdict_of
 
 INCIDENTS = Path(__file__).resolve().parents[2] / "incidents" / "shared"
 

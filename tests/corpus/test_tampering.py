@@ -15,7 +15,7 @@ from wktriage.cli import main
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis.verdict_files import write
 from wktriage.report import write_all
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 
 @pytest.fixture

@@ -13,7 +13,7 @@ import pytest
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.diagnosis import signals
-from wktriage.verdict.judging import verdict_of
+from wktriage.verdict.classification import verdict_of
 
 ARCHIVE = Path(__file__).parents[1] / "fixtures/load-tools/dev-sim-perf-triage.tar.xz"
 

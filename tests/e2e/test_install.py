@@ -28,7 +28,7 @@ from tests.support.repositories import git
 from tests.support.standin import node_answers, serving
 
 from wktriage.incidents import library
-from wktriage.verdict.judging import verdict_of
+from wktriage.verdict.classification import verdict_of
 
 pytestmark = [pytest.mark.slow, pytest.mark.full]
 

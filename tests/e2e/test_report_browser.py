@@ -12,7 +12,7 @@ from tests.support.incidents import in_full, recorded
 
 from wktriage import report
 from wktriage.bundle.bundle import Bundle
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 ROOT = Path(__file__).resolve().parents[2]
 CHROMIUM = shutil.which("chromium") or shutil.which("chromium-browser")

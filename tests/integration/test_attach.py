@@ -12,7 +12,7 @@ from tests.support.standin import serving
 
 from wktriage.core import topology
 from wktriage.core.errors import UsageError
-from wktriage.request.request import Asked, Request, StackHost
+from wktriage.request.request import Request, RequestBuilder, StackHost
 from wktriage.run.preflight import is_down
 from wktriage.stack.attach.driver import AttachDriver
 from wktriage.stack.compose.checkout import NODE_CONFIG_TARGET
@@ -32,7 +32,7 @@ def cluster(docker: FakeDocker, *services: str, **state: Any) -> None:
 
 
 def attach(tmp_path: Path, *hosts: StackHost, **values: Any) -> Request:
-    return AttachDriver().check_request(Asked(values, tmp_path, False, hosts=hosts))
+    return AttachDriver().check_request(RequestBuilder(values, tmp_path, False, hosts=hosts))
 
 
 @pytest.mark.parametrize("simulator", [["wk-sim"], []])

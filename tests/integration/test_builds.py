@@ -210,7 +210,7 @@ class TestAsked:
 
 
 def processes(repository: Path, **given: Any) -> Any:
-    from wktriage.request.request import Asked, StackHost
+    from wktriage.request.request import RequestBuilder, StackHost
 
     host = StackHost(
         "localhost", "127.0.0.1", True, settings={"wk_benchmark_host": True, "wk_node_count": 3}
@@ -222,4 +222,4 @@ def processes(repository: Path, **given: Any) -> Any:
         "data_root": str(repository.parent / "data"),
         **given,
     }
-    return Asked(values, repository.parent, True, True, (host,))
+    return RequestBuilder(values, repository.parent, True, True, (host,))

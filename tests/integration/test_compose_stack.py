@@ -17,7 +17,7 @@ from tests.support.stackfakes import docker as docker
 
 from wktriage.core import topology
 from wktriage.core.errors import UsageError
-from wktriage.request.request import MEMPROFILERATE, Asked, Request, StackHost
+from wktriage.request.request import MEMPROFILERATE, Request, RequestBuilder, StackHost
 from wktriage.stack.compose.checkout import NODE_CONFIG_TARGET, numbers, read_services
 from wktriage.stack.compose.driver import DRIVER
 
@@ -25,7 +25,9 @@ from wktriage.stack.compose.driver import DRIVER
 def remote(docker: FakeDocker, hosts: int = 1, benchmark: bool = True, **given: Any) -> Request:
     values = {"wukongim_checkout": docker.checkout, "host_dir": "/srv/files", **given}
     machines = tuple(StackHost(f"bench{n}", "10.0.0.1", False) for n in range(hosts))
-    return DRIVER.check_request(Asked(values, docker.checkout.parent, benchmark, hosts=machines))
+    return DRIVER.check_request(
+        RequestBuilder(values, docker.checkout.parent, benchmark, hosts=machines)
+    )
 
 
 def test_created_writes_a_topology_that_reads_back(docker: FakeDocker, tmp_path: Path) -> None:

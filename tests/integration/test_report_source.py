@@ -17,7 +17,7 @@ from wktriage.diagnosis.document import Verdict
 from wktriage.profiles.stacks import MODULE
 from wktriage.report import source
 from wktriage.report.text import screen, verdict_text
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 FILE = "pkg/app/send.go"
 CODE = """package app

@@ -23,7 +23,7 @@ from wktriage.core.json_files import read_object
 from wktriage.request.request import Request, StackHost
 from wktriage.run import watch
 from wktriage.stack import drivers
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 
 def serve(exits: ExitStack) -> StandIn:

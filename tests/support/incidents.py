@@ -19,7 +19,7 @@ from wktriage.core.paths import PROJECT, cache_dir
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
 from wktriage.incidents import library
-from wktriage.verdict.judging import verdict_of
+from wktriage.verdict.classification import verdict_of
 
 
 @functools.cache

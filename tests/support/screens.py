@@ -20,7 +20,7 @@ def lines(rows: Iterable[screen.Row]) -> list[str]:
         return screen.lines(rows)
 
 
-def assert_as_read(name: str, rows: Iterable[screen.Row]) -> None:
+def assert_snapshot(name: str, rows: Iterable[screen.Row]) -> None:
     """Fail if a screen differs from its snapshot; with UPDATE_SCREENS, write it."""
     text, snapshot = "\n".join([*lines(rows), ""]), SCREENS / f"{name}.txt"
     if os.environ.get("UPDATE_SCREENS"):
@@ -28,8 +28,8 @@ def assert_as_read(name: str, rows: Iterable[screen.Row]) -> None:
     assert text == snapshot.read_text("utf-8"), 'see "Output snapshots" in CONTRIBUTING.md'
 
 
-def assert_answer_as_read(name: str, case: Case) -> None:
+def assert_answer_snapshot(name: str, case: Case) -> None:
     """Compare the answer of a search, without the rows that have paths or commits."""
     varying = (screen.COMMAND, "comment", "compared")
     rows = (row for row in case_text.answer_lines(case) if row[0] not in varying)
-    assert_as_read(f"search-{name}", rows)
+    assert_snapshot(f"search-{name}", rows)

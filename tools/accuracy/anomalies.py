@@ -17,9 +17,9 @@ import click
 from wktriage.core.categories import HEALTHY
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import show
-from wktriage.trials.flaws import value
+from wktriage.trials.validity import value
 from wktriage.verdict import queries
-from wktriage.verdict.judging import verdict_of
+from wktriage.verdict.classification import verdict_of
 
 
 def result(verdict: Verdict, planted: str | None) -> str:

@@ -42,7 +42,7 @@ from wktriage.profiles.changes import ALPHA, Sampled
 from wktriage.profiles.stacks import frame
 from wktriage.verdict import queries
 from wktriage.verdict.changes import short
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 
 class Answer(msgspec.Struct, frozen=True):

@@ -19,7 +19,7 @@ from wktriage.core.categories import HEALTHY
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import show
 from wktriage.run.verdicts import cached_verdict
-from wktriage.trials.flaws import value
+from wktriage.trials.validity import value
 
 
 def result(verdict: Verdict, planted_step: str | None) -> str:

@@ -20,7 +20,7 @@ import msgspec
 
 from wktriage.core.errors import UsageError
 from wktriage.importers.archive import gathered
-from wktriage.verdict.judging import verdict_of
+from wktriage.verdict.classification import verdict_of
 
 
 class Label(msgspec.Struct, frozen=True):

@@ -34,7 +34,7 @@ from wktriage.core.garbage import collect_rarely
 from wktriage.core.tables import aligned
 from wktriage.importers.archive import gathered
 from wktriage.verdict.changes import short
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 TICKS = re.compile(
     r"runTicker|runDeferredFlusher|raft\.\(\*Service\)\.run|start\w+Loop|ObserverDrain\)\.run"

@@ -23,7 +23,7 @@ from wktriage.core.paths import PROJECT
 from wktriage.core.tables import aligned
 from wktriage.importers import archive
 from wktriage.incidents import labels
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 ABSTAIN = categories.ABSTAIN
 BLAMES_SERVER = frozenset(

@@ -19,7 +19,7 @@ from wktriage.core.model import SignalSet, Tri
 from wktriage.diagnosis import predicates, signals
 from wktriage.diagnosis.document import Verdict
 from wktriage.incidents import library
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 SLOWNESS = ("distributed_lag", "local_capacity", "server_hot_path")
 """Categories that mean slowness without errors."""

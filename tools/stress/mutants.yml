@@ -6,7 +6,7 @@
 hard_stops:
   diagnosis.advice.hard_stops: ["*"]
   diagnosis.advice.eligibility: ["*"]
-  run.baseline: [gate, needed, find_baseline, earlier_runs, missed_closely, _identity, _is_recent]
+  run.baseline: [gate, needed, find_baseline, earlier_runs, missed_narrowly, _identity, _is_recent]
   trials.designs.validation: [refusals, without_baseline, other_inputs, _isolated_first, _has_run]
   bundle.comparability: [other_class, measured_mode, differing]
   trials.engine: [check_inputs]

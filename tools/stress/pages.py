@@ -19,7 +19,7 @@ from wktriage.core.paths import PROJECT
 from wktriage.importers.archive import gathered
 from wktriage.report import summary
 from wktriage.report.html import page
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 
 def recordings(folder: Path) -> list[Path]:

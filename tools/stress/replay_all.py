@@ -18,7 +18,7 @@ from wktriage.bundle.manifest import ENDED_BY
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
 from wktriage.incidents import library
-from wktriage.verdict.judging import verdict_of
+from wktriage.verdict.classification import verdict_of
 
 ROOT = Path(__file__).resolve().parents[2]
 

@@ -89,7 +89,7 @@ class Bundle(EvidenceFiles):
         bundle: Bundle = cls(root=root, budget=budget or current())
         bundle._load()
         if bundle.topology.pasted and bundle.topology.nodes:
-            bundle = PastedFiles(root=root, budget=bundle.budget)
+            bundle = StandaloneFiles(root=root, budget=bundle.budget)
             bundle._load()
         return bundle
 
@@ -338,7 +338,7 @@ class Bundle(EvidenceFiles):
         return value[:EXCERPT_CAP] if isinstance(value, str) and value else None
 
 
-class PastedFiles(Bundle):
+class StandaloneFiles(Bundle):
     """Loose logs, dumps and profiles of one process. They have no window or load."""
 
     @cached_property

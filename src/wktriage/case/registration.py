@@ -20,7 +20,7 @@ from wktriage.diagnosis.predicates import Predicate
 
 REPEATS = 4
 ALPHA = 0.05
-FOREIGN_LOAD = 0.25
+BACKGROUND_LOAD = 0.25
 """The allowed increase in background load over the control run, as a fraction of the host's CPU."""
 
 DISTURBED = (

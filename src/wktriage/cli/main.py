@@ -18,7 +18,7 @@ from wktriage.cli.output import say
 from wktriage.core.commands import runnable
 from wktriage.core.errors import InfraError, TriageError, UsageError
 from wktriage.core.garbage import collect_rarely
-from wktriage.core.paths import do_without_account
+from wktriage.core.paths import ensure_home_and_user
 
 DEBUG = "WKTRIAGE_DEBUG"
 """The environment variable that enables tracebacks."""
@@ -57,7 +57,7 @@ def unexpected(exc: Exception) -> str:
 
 def main(command: click.Command = group, name: str = "wktriage") -> NoReturn:
     """Run the command; an error is one line on stderr, never a traceback."""
-    do_without_account()
+    ensure_home_and_user()
     collect_rarely()
     try:
         code = command.main(prog_name=name, standalone_mode=False)

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import msgspec
 
-from wkcollect.http import Unanswered
+from wkcollect.http import RequestError
 from wktriage.bundle import client_events as events
 from wktriage.client import endpoints
 from wktriage.client.control import ClientProcess, ClientSpec
@@ -56,7 +56,7 @@ async def _locate(spec: ClientSpec, tunnels: ExitStack) -> list[endpoints.Endpoi
         gateway, ssh = spec.gateways.get(str(node.id)), spec.ssh.get(node.host, ())
         try:
             return await asyncio.to_thread(endpoints.locate, node, gateway, ssh, tunnels)
-        except (Unanswered, OSError, ValueError) as error:
+        except (RequestError, OSError, ValueError) as error:
             raise InfraError(f"{node.name} cannot be reached ({error})") from None
 
     return await asyncio.gather(*map(locate, spec.nodes))

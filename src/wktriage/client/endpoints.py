@@ -36,13 +36,13 @@ class Endpoint:
     gateway: str
 
     async def post(self, path: str, document: Mapping[str, Any]) -> bytes:
-        """Send JSON to the API, and return the body of its answer. Raises http.Unanswered."""
+        """Send JSON to the API, and return the body of its answer. Raises http.RequestError."""
         request = json.dumps(document).encode()
         status, body = await asyncio.to_thread(
             http.get, self.api, path, REQUEST_SECONDS, limits.FILE_BYTES, post=request
         )
         if status != HTTPStatus.OK:
-            raise http.Unanswered(f"HTTP {status}: {body[:300].decode(errors='replace')}")
+            raise http.RequestError(f"HTTP {status}: {body[:300].decode(errors='replace')}")
         return body
 
     async def connect(self) -> Session:
@@ -53,7 +53,7 @@ class Endpoint:
 
 
 def locate(node: Node, gateway: str | None, ssh: Sequence[str], tunnels: ExitStack) -> Endpoint:
-    """Return how to reach a node. Raises http.Unanswered, OSError or ValueError.
+    """Return how to reach a node. Raises http.RequestError, OSError or ValueError.
 
     ``gateway`` is the ``host:port`` that the user has set, if any. ``ssh`` is the command that logs
     in to the node's host, and is empty for the controller. Closing ``tunnels`` ends the tunnels.

@@ -17,7 +17,7 @@ from typing import Any, TypeVar
 
 import msgspec
 
-from wkcollect.http import Unanswered
+from wkcollect.http import RequestError
 from wktriage.bundle import client_events as events
 from wktriage.client import wkproto
 from wktriage.client.endpoints import Endpoint
@@ -177,7 +177,7 @@ class ClientTraffic:
             started, problem = self._history.now(), None
             try:
                 await node.post(f"/channel/subscriber_{action}", _subscribers(group, [user]))
-            except Unanswered as error:
+            except RequestError as error:
                 problem = str(error)[:MAX_TEXT]
             self._history.add(
                 events.Membership(
@@ -239,7 +239,7 @@ class ClientTraffic:
             try:
                 messages = await _stored_messages(channel, node)
                 break
-            except (Unanswered, msgspec.DecodeError, UnicodeError) as error:
+            except (RequestError, msgspec.DecodeError, UnicodeError) as error:
                 problem = str(error)[:MAX_TEXT]
         now = self._history.now()
         self._history.add(
@@ -265,7 +265,7 @@ async def _stored_messages(channel: Conversation, node: Endpoint) -> tuple[event
             stored.append(events.Stored(each.message_seq, each.client_msg_no[:MAX_TEXT], payload))
         if not (page.more and page.messages):
             return tuple(stored)
-    raise Unanswered(f"the history did not end after {MAX_PAGES} pages")
+    raise RequestError(f"the history did not end after {MAX_PAGES} pages")
 
 
 async def _post_to_any(nodes: Sequence[Endpoint], path: str, document: Mapping[str, Any]) -> None:
@@ -273,7 +273,7 @@ async def _post_to_any(nodes: Sequence[Endpoint], path: str, document: Mapping[s
         try:
             await node.post(path, document)
             return
-        except Unanswered as error:
+        except RequestError as error:
             problem = f"POST {path} failed on {node.name} ({error})"
     raise InfraError(problem)
 

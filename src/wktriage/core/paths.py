@@ -94,7 +94,7 @@ def _writable(path: Path) -> bool:
     return os.access(next(p for p in (path, *path.parents) if p.exists()), os.W_OK | os.X_OK)
 
 
-def do_without_account() -> None:
+def ensure_home_and_user() -> None:
     """Set HOME and USER when the user has no account (``docker run -u 12345``)."""
     for name, find, value in (("HOME", Path.home, "/"), ("USER", getpass.getuser, os.getuid())):
         try:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from wktriage.bundle.bundle import Bundle, PastedFiles
+from wktriage.bundle.bundle import Bundle, StandaloneFiles
 from wktriage.core.model import SignalSet
 from wktriage.diagnosis import detectors, pasted, signals
 from wktriage.diagnosis.advice import inputs
@@ -60,7 +60,7 @@ def read(bundle: Bundle, reference: Bundle | None = None) -> Reading:
         paths = compared = since_oldest = None
     observed = _observe(bundle, signal_set, found)
     decision = decide(bundle, observed, paths)
-    if isinstance(bundle, PastedFiles):
+    if isinstance(bundle, StandaloneFiles):
         run = inputs.read_inputs(bundle, signal_set, attached=True)
         hypothesis = pasted.choose_hypothesis(decision)
     else:
@@ -80,7 +80,7 @@ def read(bundle: Bundle, reference: Bundle | None = None) -> Reading:
 
 def _observe(bundle: Bundle, signal_set: SignalSet, found: Sequence[Finding]) -> Observations:
     """Gather the input of the rules from a bundle's signals and from what detectors found."""
-    is_pasted = isinstance(bundle, PastedFiles)
+    is_standalone = isinstance(bundle, StandaloneFiles)
     findings = [finding for finding in found if not finding.changed]
     stages = (bundle.read_json(BASELINE) or {}).get("stages")
     baseline_stages = stages if isinstance(stages, dict) else {}
@@ -89,14 +89,14 @@ def _observe(bundle: Bundle, signal_set: SignalSet, found: Sequence[Finding]) ->
         breakdown=breakdown.latency_breakdown(signal_set, baseline_stages),
         signals=signal_set,
         states=causes.states(signal_set),
-        findings=pasted.understood(bundle, findings) if is_pasted else findings,
-        gaps=[] if is_pasted else checks.gaps(bundle, signal_set),
+        findings=pasted.understood(bundle, findings) if is_standalone else findings,
+        gaps=[] if is_standalone else checks.gaps(bundle, signal_set),
         changes=[finding for finding in found if finding.changed],
     )
 
 
 def decide(bundle: Bundle, observed: Observations, paths: TracedPair | None) -> Decision:
     """Return the decision for the run or the standalone files in a bundle."""
-    if isinstance(bundle, PastedFiles):
+    if isinstance(bundle, StandaloneFiles):
         return pasted.decide(bundle, observed, has_traces=paths is not None)
     return result.decide(bundle, observed)

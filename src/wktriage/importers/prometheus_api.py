@@ -60,9 +60,9 @@ class Prometheus:
             if status in (401, 403):
                 raise UsageError(f"Prometheus denied access (HTTP {status}): check {CREDENTIALS}")
             if status != 200:
-                raise http.Unanswered(f"HTTP {status} {body[:200].decode(errors='replace')}")
+                raise http.RequestError(f"HTTP {status} {body[:200].decode(errors='replace')}")
             return list(http.parse_json(body)["data"]["result"])
-        except (http.Unanswered, KeyError, TypeError, ValueError) as exc:
+        except (http.RequestError, KeyError, TypeError, ValueError) as exc:
             raise InfraError(f"Prometheus returned no usable response: {exc}") from exc
 
 

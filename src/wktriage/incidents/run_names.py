@@ -61,7 +61,7 @@ def _short(name: str) -> str | None:
     return found[1] if found else None
 
 
-def lasting_directory(run: Path) -> Path:
+def permanent_directory(run: Path) -> Path:
     """Return a permanent directory for a run, unpacking an archive into the cache if needed.
 
     Raises UsageError if the archive is damaged, unsafe, or does not contain a run.

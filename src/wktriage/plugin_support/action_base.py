@@ -24,7 +24,7 @@ from wktriage.core import cleanup, commands, settings
 from wktriage.core.errors import TriageError, UsageError
 from wktriage.core.garbage import collect_rarely
 from wktriage.core.json_files import write_object
-from wktriage.core.paths import do_without_account, runs_dir
+from wktriage.core.paths import ensure_home_and_user, runs_dir
 from wktriage.core.private_files import umask
 from wktriage.core.terminal import visible
 from wktriage.plugin_support import console, inventories, saved_settings
@@ -32,11 +32,11 @@ from wktriage.plugin_support.answers import published
 from wktriage.redaction import redact_text
 from wktriage.request.code import CODE, COMMAND, RELEASE_URL
 from wktriage.request.request import (
-    FOREIGN_PREFIXES,
     HOST_SETTINGS,
     KNOWN,
     PLACES,
     TEXTS,
+    UNCHECKED_PREFIXES,
     Request,
     StackHost,
     from_dict,
@@ -135,7 +135,7 @@ class TriageAction(HostAction):
     def run(self, tmp: Any = None, task_vars: Any = None) -> dict[str, Any]:
         """Check the arguments and act. A TriageError fails the task, without a traceback."""
         enter_task()
-        do_without_account()
+        ensure_home_and_user()
         super().run(tmp, task_vars)
         arguments: dict[str, Any] = {}
         if self.ARGUMENTS is not None:
@@ -173,7 +173,7 @@ class TriageAction(HostAction):
             live = console.live(text, WIDTH)
             self._display.display(live, screen_only=True, newline=False)
 
-    def with_remembered(
+    def with_saved_settings(
         self, values: Mapping[str, Any], driver: str, *, announce: bool = True
     ) -> dict[str, Any]:
         """Add the saved settings to a run's variables, and print which ones are used."""
@@ -234,7 +234,7 @@ def finishing_command(typed: Mapping[str, Any], request: Request, variables: Pat
 
     Its extra vars are written to the file ``variables``. Passwords from prompts are left out.
     """
-    kept = {k: v for k, v in typed.items() if k in KNOWN or k.startswith(FOREIGN_PREFIXES)}
+    kept = {k: v for k, v in typed.items() if k in KNOWN or k.startswith(UNCHECKED_PREFIXES)}
     places = {
         "runs_dir": request.runs_dir,
         "data_root": request.data_root,

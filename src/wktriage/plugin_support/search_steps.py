@@ -16,7 +16,7 @@ from wktriage.report.cases import case_page
 from wktriage.run.bench import Bench
 from wktriage.run.verdicts import judged_bundle
 from wktriage.stack import drivers
-from wktriage.trials import engine, flaws
+from wktriage.trials import engine, validity
 from wktriage.trials.search import Search
 
 
@@ -53,7 +53,7 @@ def _step(search: Search[Any], case: Case, last: Mapping[str, Any], began: float
     case = Case.load(case.directory.parent, case.id)
     if isinstance(found, Answer):
         supporting = search.supporting(case, found) if search.exit_code(found) == 0 else ()
-        found = flaws.checked(found, supporting, case.document.trials)
+        found = validity.checked(found, supporting, case.document.trials)
     search.keep(case, found if isinstance(found, Answer) else None)
     page = case_page.write(case)
     result = {"changed": True, "run": {}, "hides_verdicts": True, "say": say}

@@ -21,7 +21,9 @@ class StepAction(TriageAction):
         # Extra vars are not templated, since the name of a bundle may look like a template.
         extra_vars = {**known_variables(self._templar, task_vars, typed), **typed}
         bench = Bench(root=work_dir(), say=self.say, **self.site(task_vars))
-        extra_vars = self.with_remembered(extra_vars, bench.driver, announce=not arguments["last"])
+        extra_vars = self.with_saved_settings(
+            extra_vars, bench.driver, announce=not arguments["last"]
+        )
         self.claim_runs_dir(extra_vars)
         result = self.step(arguments, extra_vars, bench)
         for line in result.pop("say", ()):

@@ -24,7 +24,7 @@ from wktriage.diagnosis.findings.summary import OLDEST_REFERENCE, REFERENCE
 from wktriage.diagnosis.text import clean, counted
 from wktriage.redaction import pseudonyms
 from wktriage.report import source, write_all
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 _LEVEL = 6
 """gzip's own default; Python's 9 is much slower for a few percent."""

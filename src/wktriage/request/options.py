@@ -12,7 +12,7 @@ import msgspec
 from wktriage.core.errors import UsageError
 from wktriage.core.suggestions import did_you_mean
 from wktriage.request import verification
-from wktriage.request.request import FOREIGN_PREFIXES, KNOWN
+from wktriage.request.request import KNOWN, UNCHECKED_PREFIXES
 from wktriage.request.workload import KEYS
 
 LOAD = (
@@ -79,7 +79,7 @@ class RunOptions(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_d
         plain = json.loads(json.dumps({k: v for k, v in extra_vars.items() if v not in (None, "")}))
         own = cls.names()
         for name in plain:
-            if name not in own and name not in KNOWN and not name.startswith(FOREIGN_PREFIXES):
+            if name not in own and name not in KNOWN and not name.startswith(UNCHECKED_PREFIXES):
                 raise UsageError(f"unknown extra var {name!r}{did_you_mean(name, [*own, *KNOWN])}")
         chosen = {name: _text(plain[name]) for name in own if name in plain}
         run = {name: value for name, value in plain.items() if name in KNOWN}

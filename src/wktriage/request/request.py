@@ -139,7 +139,7 @@ All other options need the prefix ``wk_`` in an inventory, where names such as `
 ``mode`` often have another meaning.
 """
 # Variables of Ansible, roles and playbooks, which are not checked here.
-FOREIGN_PREFIXES = (
+UNCHECKED_PREFIXES = (
     *("ansible_", "wk_", "wktriage_", "search_", "lab_", "purge_"),
     *(f"{role.name}_" for role in (COLLECTION / "roles").iterdir()),
 )
@@ -279,7 +279,7 @@ def new_bundle_id(scenario: str) -> str:
 def check_names(names: Iterable[str]) -> None:
     """Raise UsageError for an unknown extra var, which is most likely misspelt."""
     for name in names:
-        if not name.startswith(FOREIGN_PREFIXES):
+        if not name.startswith(UNCHECKED_PREFIXES):
             require_known(name, KNOWN, "unknown extra var")
 
 
@@ -314,7 +314,7 @@ HOST_SETTINGS = (
 
 
 @dataclass(frozen=True)
-class Asked:
+class RequestBuilder:
     """The user's options and the inventory, from which a driver makes a Request.
 
     ``values`` contains the non-empty extra vars, and ``hosts`` lists the stack's hosts in inventory

@@ -124,7 +124,7 @@ def gate(request: Request, boot_id: str | None, ran: Sequence[str]) -> Gate:
         return Gate(run_next=True)
     latest = paths.runs_dir / ran[-1]
     verdict = cached_verdict(latest)
-    again = len(ran) == 1 and missed_closely(verdict)
+    again = len(ran) == 1 and missed_narrowly(verdict)
     return Gate((latest, verdict), run_next=again, refused=not again)
 
 
@@ -146,7 +146,7 @@ def needed(request: Request, purpose: str) -> bool:
     return (larger and purpose != SCALE) or most >= workload.offered(usual)
 
 
-def missed_closely(verdict: Verdict) -> bool:
+def missed_narrowly(verdict: Verdict) -> bool:
     """Return whether only latency was too high: no message failed, and the offered rate was met.
 
     On small machines, results vary enough for the same build to pass once and fail the next time.

@@ -20,7 +20,7 @@ from wktriage.diagnosis.findings import comparison, summary
 from wktriage.diagnosis.text import show
 from wktriage.report.text import changes
 from wktriage.verdict.changes import document as changes_document
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 
 class Difference(msgspec.Struct, frozen=True):

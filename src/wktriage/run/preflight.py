@@ -111,7 +111,7 @@ def run(request: Request, answers: Mapping[str, Mapping[str, Any]], driver: Driv
         if driver.attached and probes and is_down(answer):
             findings.add(host, "can't be reached, so its nodes count as missing")
         else:
-            findings.add(host, InfraError(why_silent(answer)))
+            findings.add(host, InfraError(probe_error(answer)))
     driver.preflight(request, probes, findings)
     for host, probe in probes.items():
         version = str(probe["python"])
@@ -138,7 +138,7 @@ def is_down(answer: Mapping[str, Any]) -> bool:
     return bool(answer.get("unreachable") and _NO_ANSWER.search(str(answer.get("msg"))))
 
 
-def why_silent(answer: Mapping[str, Any]) -> str:
+def probe_error(answer: Mapping[str, Any]) -> str:
     """Return why a host could not be probed, from the result of the failed task."""
     message = " ".join(str(answer.get("msg") or "no answer").split()).removeprefix("Task failed: ")
     remedies = {

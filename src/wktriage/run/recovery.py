@@ -46,7 +46,7 @@ from wktriage.run.collector import directory_in
 from wktriage.run.record import CONTROLLER_GONE, RunPaths, process_start
 from wktriage.run.verdicts import cached_summary, cached_verdict
 from wktriage.stack import drivers
-from wktriage.verdict.judging import verdict_of
+from wktriage.verdict.classification import verdict_of
 
 WATCH_SECONDS = 1.0
 HUNG_SECONDS = 60.0

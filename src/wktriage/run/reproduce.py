@@ -22,7 +22,7 @@ from wktriage.request import code as codes
 from wktriage.request import node_settings
 from wktriage.request.load import P99
 from wktriage.request.options import RECORDED, RunOptions
-from wktriage.request.request import Asked
+from wktriage.request.request import RequestBuilder
 from wktriage.request.workload import KEYS
 from wktriage.run import differences
 from wktriage.run.bench import Bench, window_of
@@ -121,7 +121,7 @@ def like(name: str, given: Mapping[str, Any]) -> tuple[dict[str, Any], list[str]
         values["profile"] = profiled
     had = values.get("node_env")
     had = had if isinstance(had, Mapping) else {}
-    own = Asked(given, work_dir(), benchmark_host=False).node_env()
+    own = RequestBuilder(given, work_dir(), benchmark_host=False).node_env()
     env = {k: v for k, v in had.items() if node_settings.is_known(k, v)} | own
     notes = [f"Using the load and node settings of {name}."]
     if left_out := [setting for setting in had if setting not in env]:

@@ -19,7 +19,7 @@ from wktriage.core.paths import PROJECT
 from wktriage.diagnosis import verdict_files
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.findings import summary
-from wktriage.verdict import judging
+from wktriage.verdict import classification
 
 RULES = (Path(__file__).parents[1], PROJECT / "scenarios")
 """The folders that a verdict depends on, besides its bundle."""
@@ -79,7 +79,7 @@ def _opened(directory: Path, _state: bytes) -> Bundle:
 
 
 def _judged(bundle: Path, state: bytes) -> bytes:
-    return verdict_files.dump(judging.judge(_opened(bundle, state)))
+    return verdict_files.dump(classification.judge(_opened(bundle, state)))
 
 
 _judged_once = lru_cache(maxsize=8)(_judged)

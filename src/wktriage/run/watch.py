@@ -26,7 +26,7 @@ from wkcollect import command, samplers
 from wkcollect.clock import Clock
 from wkcollect.collector import Collector
 from wkcollect.evidence import PARTIAL, Evidence
-from wkcollect.http import Unanswered
+from wkcollect.http import RequestError
 from wkcollect.limits import PPROF_TIMEOUT
 from wkcollect.run import Run, Target
 from wktriage.bundle import layout
@@ -518,7 +518,7 @@ class Watch:
 
     def _heap(self, node: Target) -> Profile | None:
         """Return a node's live heap; None if it does not answer."""
-        with suppress(Unanswered, OSError, EOFError, zlib.error):
+        with suppress(RequestError, OSError, EOFError, zlib.error):
             data = gzip.decompress(self._run.ask(node, "/debug/pprof/heap", PPROF_TIMEOUT))
             return pprof.decode(data, [pprof.LIVE]).get(pprof.LIVE)
         return None

@@ -14,7 +14,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.comparability import is_lighter
 from wktriage.case.capacity import NAME, Capacity, RatePoint
 from wktriage.case.document import Answer, Run, Subject
-from wktriage.case.registration import FOREIGN_LOAD
+from wktriage.case.registration import BACKGROUND_LOAD
 from wktriage.case.store import VERDICT, Case, find, find_or_create
 from wktriage.diagnosis.decision.breakdown import STAGES
 from wktriage.diagnosis.document import Verdict
@@ -26,10 +26,10 @@ from wktriage.report.html import page
 from wktriage.request.load import P99
 from wktriage.request.options import LOAD, described
 from wktriage.run.verdicts import judged_bundle
-from wktriage.trials import flaws, search
+from wktriage.trials import search, validity
 from wktriage.trials.designs import rates
 from wktriage.trials.engine import Plan
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 QUESTION = "Which message rate can the cluster sustain, and what is the bottleneck?"
 
@@ -47,7 +47,7 @@ class Options(search.Options, frozen=True):
     max_rate: Annotated[
         float, Meta(ge=1, le=1e7), described("The highest rate to try, in messages per second.")
     ] = 100_000
-    foreign_load: search.ForeignLoad = FOREIGN_LOAD
+    foreign_load: search.ForeignLoad = BACKGROUND_LOAD
 
 
 class FindCapacity(search.Search[Options]):
@@ -154,7 +154,7 @@ def _bottleneck(
             )
     timed = (each for each in verdict["findings"] if each["kind"] not in GARBAGE)
     texts += [each["text"] for each in timed if each["text"] not in verdict["headline"]]
-    if (cost := flaws.value(verdict, "cost_cpu")) is not None:
+    if (cost := validity.value(verdict, "cost_cpu")) is not None:
         cpu, packages = usage(bundle)["cpu"], Counter[str]()
         for consumer in cpu.functions.values():
             packages[consumer.frame.file.rpartition("/")[0]] += round(consumer.value)
@@ -167,9 +167,9 @@ def _bottleneck(
         texts.append(f"A message costs {show(cost, 's')} of CPU in the nodes{where}.")
     if verdict["category"] == "local_capacity":
         users = {
-            "the nodes": flaws.value(verdict, "node_cpu_cores"),
-            "the load generator": flaws.value(verdict, "sim_cpu_cores"),
-            "other programs": flaws.value(verdict, "foreign_cpu_cores"),
+            "the nodes": validity.value(verdict, "node_cpu_cores"),
+            "the load generator": validity.value(verdict, "sim_cpu_cores"),
+            "other programs": validity.value(verdict, "foreign_cpu_cores"),
         }
         known = [f"{who} {cores:.2g}" for who, cores in users.items() if cores is not None]
         texts += [f"Cores in use at {upper.rate:g} messages/s: {join(known)}."] if known else []
@@ -178,7 +178,7 @@ def _bottleneck(
 
 def _notes(found: Capacity, foreign: float | None) -> tuple[str, ...]:
     notes = []
-    if foreign is not None and foreign > FOREIGN_LOAD:
+    if foreign is not None and foreign > BACKGROUND_LOAD:
         used = show(foreign, "share")
         notes.append(f"Other programs used {used} of a host's CPU during the first run.")
     if found.recovered is not None:

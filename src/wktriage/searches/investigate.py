@@ -43,7 +43,7 @@ from wktriage.trials.designs import call_site, experiment, hypothesis, sizes
 from wktriage.trials.engine import Plan
 from wktriage.trials.proposals import Part, Proposal, parts, proposals
 from wktriage.trials.search import Search
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 FIRST, REPEAT = "first", "repeat"
 """The series of the run that is investigated, and of the same run again."""
@@ -53,7 +53,7 @@ MAY_CHANGE = (SETTINGS, WORKLOAD, CONFIGURATION)
 BUDGET = "45m"
 MIN_PROBABILITY = 0.03
 """Causes that the verdict finds less likely than this are not tried."""
-GOES_ON = "budget"
+OUT_OF_TIME = "budget"
 """The outcome when the time is used up: the same command continues."""
 
 
@@ -156,7 +156,9 @@ class Investigate(Search[Options]):
         subject = replace(subject, inputs=self._inputs(subject))
         found = store.find(options.cases, None, subject)
         answer = found.document.answer if found else None
-        if found is not None and (answer is None or answer.outcome in (GOES_ON, engine.DISTURBED)):
+        if found is not None and (
+            answer is None or answer.outcome in (OUT_OF_TIME, engine.DISTURBED)
+        ):
             return found
         question = options.function and f"Is {options.function} worth a fix?"
         if options.bundle is None:
@@ -442,7 +444,7 @@ def _change(proposal: Proposal) -> str:
 def _late(left: float, needed: float) -> Answer:
     minutes, needs = max(0, round(left / 60)), max(1, round(needed / 60))
     why = f"The time budget has {minutes} min left, but the next step takes {needs} min."
-    return Answer(GOES_ON, why, ("Run the same command again to continue.",))
+    return Answer(OUT_OF_TIME, why, ("Run the same command again to continue.",))
 
 
 SEARCH = Investigate

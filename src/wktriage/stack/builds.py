@@ -32,7 +32,7 @@ OUTPUT = "output.txt"
 KEPT_BYTES = 256 << 10
 """Bytes of a command's output to keep, from its end, so that it can't fill the disk."""
 
-_TOLD_BYTES = 300
+_SHOWN_BYTES = 300
 
 
 class BuildError(UsageError):
@@ -93,7 +93,7 @@ def build(
         if missing is not None:
             problem = f"succeeded, but {missing}"
         if problem is not None:
-            last = " ".join(output.decode("utf-8", "replace").split())[-_TOLD_BYTES:]
+            last = " ".join(output.decode("utf-8", "replace").split())[-_SHOWN_BYTES:]
             says = f". Its last output: {visible(last)}" if last else ", without any output"
             kept = final.with_name(f"{final.name}.failed.txt")
             private_files.write(kept, output)

@@ -16,7 +16,7 @@ from wktriage.core.topology import Node, Sim, Topology, Worker
 from wktriage.core.versions import Detected
 from wktriage.redaction import Redactor, redact_text
 from wktriage.request.code import Code
-from wktriage.request.request import MAX_PORT, Asked, Request
+from wktriage.request.request import MAX_PORT, Request, RequestBuilder
 from wktriage.stack.reports import HostReport
 
 UNDECLARED = (
@@ -169,7 +169,7 @@ class Driver(ABC):
     """Whether :meth:`snapshot` can save the data, so that several runs can start from it."""
 
     @abstractmethod
-    def check_request(self, asked: Asked) -> Request:
+    def check_request(self, asked: RequestBuilder) -> Request:
         """Return the checked request. Raises UsageError for the first invalid value."""
 
     @abstractmethod

@@ -9,7 +9,7 @@ from typing import Any
 
 from wktriage.core.errors import UsageError
 from wktriage.request.code import named_release
-from wktriage.request.request import Asked, Request, StackHost, given
+from wktriage.request.request import Request, RequestBuilder, StackHost, given
 from wktriage.stack.driver import Driver
 
 
@@ -44,12 +44,12 @@ def check_request(
     only_check: bool = False,
     hosts: Iterable[StackHost] = (),
 ) -> Request:
-    """Check a request before anything starts; see :class:`Asked`.
+    """Check a request before anything starts; see :class:`RequestBuilder`.
 
     ``raw`` has the known extra vars; ``driver``, ``benchmark_host`` and ``hosts`` come from the
     inventory. Raises UsageError for the first invalid value.
     """
-    asked = Asked(given(raw), root, benchmark_host, needs_stack, tuple(hosts), only_check)
+    asked = RequestBuilder(given(raw), root, benchmark_host, needs_stack, tuple(hosts), only_check)
     if needs_stack and named_release(asked.values) and not named(driver).runs_releases:
         raise UsageError(
             f"A release runs as processes, but this inventory uses the driver {driver}. Add "

@@ -72,7 +72,7 @@ def possible(schedule: Schedule, bench: Bench, mode: str, fault: str | None = No
     return can and schedule != "in-turn"
 
 
-def has_room(control: SignalSet, component: str, variable: Variable) -> bool:
+def fits_in_parallel(control: SignalSet, component: str, variable: Variable) -> bool:
     """Return whether two runs like the control can run in parallel without interfering.
 
     The estimate assumes the full offered rate, which a successful treatment would reach. The load

@@ -35,7 +35,7 @@ from wktriage.run import planning
 from wktriage.run.bench import Bench
 from wktriage.run.verdicts import cached_verdict
 from wktriage.stack import drivers
-from wktriage.trials import duet, flaws
+from wktriage.trials import duet, validity
 
 ATTEMPTS = 3
 """Attempts at a trial. If all of them are disturbed, the search stops."""
@@ -143,7 +143,7 @@ def record(case: Case, trial: Trial, bundles: Sequence[Bundle], bench: Bench) ->
     started = {
         side: bundle
         for side, bundle, run in zip(trial.sides, bundles, runs, strict=True)
-        if run.category != flaws.NEVER_RAN
+        if run.category != validity.NEVER_RAN
     }
     reference = started.get(Side.CONTROL)
     if rules.reference is not None:
@@ -193,7 +193,7 @@ def too_disturbed(case: Case, trial: Trial) -> Answer | None:
 
 def _finished(bundle: Bundle, verdict: Verdict, expect: str | None = None) -> Run:
     shown = {name: signal["value"] for name, signal in verdict["signals"].items()}
-    category, flaw = verdict["category"], flaws.worst_flaw(verdict)
+    category, flaw = verdict["category"], validity.worst_flaw(verdict)
     # Missing evidence and a slow load generator say nothing about the servers.
     measured = category not in (ABSTAIN, "client_bottleneck")
     # A failure must count, because a build that drops deliveries would look cheap. High latency on

@@ -11,7 +11,7 @@ import msgspec
 from msgspec import Meta
 
 from wktriage.case.document import Answer, Run, Subject, Trial
-from wktriage.case.registration import FOREIGN_LOAD
+from wktriage.case.registration import BACKGROUND_LOAD
 from wktriage.case.store import Case
 from wktriage.core.paths import work_dir
 from wktriage.redaction import HIDDEN, Redactor, redact_text
@@ -61,7 +61,7 @@ class ComparisonOptions(Options, frozen=True):
         Annotated[int, Meta(ge=1, le=100)] | None, described("The number of runs on each side.")
     ] = None
     schedule: Annotated[Schedule, described("Whether both sides run at the same time.")] = "auto"
-    foreign_load: ForeignLoad = FOREIGN_LOAD
+    foreign_load: ForeignLoad = BACKGROUND_LOAD
 
     def subject(
         self, bench: Bench, search: str, base: str = "", head: str = "", **more: Any

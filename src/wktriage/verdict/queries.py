@@ -20,7 +20,7 @@ def signal(verdict: Verdict, name: str) -> Value:
     return verdict["signals"][name]["value"] if name in verdict["signals"] else None
 
 
-def is_pasted(verdict: Verdict) -> bool:
+def is_standalone(verdict: Verdict) -> bool:
     """Return whether a verdict is about pasted logs, dumps or profiles, and not about a run."""
     return verdict["hypothesis"]["id"] in list(PastedHypothesis)
 
@@ -65,4 +65,4 @@ def has_grown(verdict: Verdict) -> bool:
     They have no other criterion. In a run, such a change is a finding.
     """
     changes = (change for path in journeys(verdict) for change in path["changes"])
-    return is_pasted(verdict) and any(change["now"] > change["before"] for change in changes)
+    return is_standalone(verdict) and any(change["now"] > change["before"] for change in changes)

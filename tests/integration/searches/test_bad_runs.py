@@ -29,7 +29,7 @@ from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.scaling import window
 from wktriage.report.cases import case_page
 from wktriage.request import scenarios
-from wktriage.trials import changes, flaws, search
+from wktriage.trials import changes, search, validity
 from wktriage.trials.decisions import noise
 from wktriage.trials.decisions.sequential import Variance
 from wktriage.trials.engine import Plan
@@ -215,7 +215,7 @@ def test_the_engine_guards_a_search_that_does_not_look(
 ) -> None:
     lab.monkeypatch.setattr(searches, "named", lambda _: Careless)
     ended, _ = ending("careless", lab, request, lambda _: BAD.get(kind or "", {}))
-    assert ended["answer"]["outcome"] == (flaws.UNUSABLE if kind else "fine")
+    assert ended["answer"]["outcome"] == (validity.UNUSABLE if kind else "fine")
     assert ended["exit_code"] == (4 if kind else 0)
 
 

@@ -12,7 +12,7 @@ from tests.support import experimentlab
 from tests.support.capacitylab import LOAD, Cluster, Passes, cluster_in, step, stepped
 from tests.support.experimentlab import lab as lab
 from tests.support.processfakes import binaries as binaries
-from tests.support.screens import assert_answer_as_read
+from tests.support.screens import assert_answer_snapshot
 
 from wktriage.case.capacity import Capacity, RatePoint
 from wktriage.core.errors import UsageError
@@ -137,7 +137,7 @@ def test_the_answer_has_both_ends_the_failing_verdict_and_a_page(
     found = answer(cluster, binaries)
     assert (found["passed_rate"], found["failed_rate"], found["exit_code"]) == (214, 265, 0)
     assert (found["verdict"]["category"], found["recovered"]) == ("local_capacity", True)
-    assert_answer_as_read("capacity", cluster.case())
+    assert_answer_snapshot("capacity", cluster.case())
     own = ("rate", "bundle_id", "duration", "steps_confirm")
     runs = [{k: v for k, v in values.items() if k not in own} for values in cluster.ran]
     assert runs == [runs[0]] * 2, "two clusters, and only the rate differs"
@@ -157,7 +157,7 @@ def test_the_table_has_the_measurements_that_contradict_each_other(
 
     cluster.monkeypatch.setattr(cluster, "run", faster_than_the_last)
     answer(cluster, binaries)
-    assert_answer_as_read("capacity-wide", cluster.case())
+    assert_answer_snapshot("capacity-wide", cluster.case())
 
 
 def test_an_upper_end_that_passes_when_it_is_profiled_moves_up(

@@ -14,7 +14,7 @@ from tests.support.experimentlab import Lab, StandIn
 from tests.support.experimentlab import lab as lab
 from tests.support.processfakes import here
 from tests.support.repositories import commit, git
-from tests.support.screens import assert_answer_as_read
+from tests.support.screens import assert_answer_snapshot
 
 from wktriage.case.document import DELIVERY, LATENCY, LIMITS, TAIL, WaitChange
 from wktriage.case.registration import TamperedError
@@ -188,7 +188,7 @@ def test_three_percent_more_allocations_show_on_a_full_host(lab: Lab) -> None:
         return {"cost_allocations": factors[(len(lab.ran) - 1) // 2]}
 
     assert regress(lab, head, busy=0.95) == "worse"
-    assert_answer_as_read("regress", lab.case())
+    assert_answer_snapshot("regress", lab.case())
 
 
 def test_the_load_of_an_earlier_run_is_compared_in_the_comparisons_own_window(lab: Lab) -> None:

@@ -12,7 +12,7 @@ from tests.support.citations import verify_citation
 from tests.support.experimentlab import Lab
 from tests.support.experimentlab import lab as lab
 from tests.support.growthlab import LOOP_LINE, Cluster, Load, Server
-from tests.support.screens import assert_answer_as_read
+from tests.support.screens import assert_answer_snapshot
 from tests.support.searchfakes import Repository
 from tests.support.searchfakes import repository as repository
 
@@ -99,7 +99,7 @@ def test_a_helper_counts_for_the_loop_that_calls_it_and_the_counts_are_cited(
     cluster.defects = lambda load: {**scans_every_second(load), **closing_scans_all(load)}
     answer = answer_of(lab, fail_on="findings", at=40_000)
     assert (names(answer), answer["exit_code"]) == (["gateway.close", "presence.expire"], 3)
-    assert_answer_as_read("scale", lab.case())
+    assert_answer_snapshot("scale", lab.case())
     first = answer["findings"][0]
     assert (first["file"], first["line"]) == ("pkg/gateway/close.go", LOOP_LINE)
     assert [name.rpartition(".")[2] for name in first["helpers"]] == ["sameID"]

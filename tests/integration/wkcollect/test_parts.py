@@ -10,14 +10,14 @@ import pytest
 from tests.support.standin import dripping, serving
 
 from wkcollect.clock import Cadence, first_slot
-from wkcollect.http import Unanswered, get
+from wkcollect.http import RequestError, get
 
 
 @pytest.mark.parametrize("head", [b"", b"HTTP/1.1 200 OK\r\nX: ", b"HTTP/1.1 200 OK\r\n\r\n"])
 def test_an_answer_that_drips_is_bounded_by_one_deadline(head: bytes) -> None:
     with dripping(head) as url:
         began = time.monotonic()
-        with pytest.raises(Unanswered) as caught:
+        with pytest.raises(RequestError) as caught:
             get(url, "/x", 0.3)
         assert caught.value.timeout
         # With a timeout for each read, it would take the whole minute.
@@ -30,7 +30,7 @@ def test_sink_gets_the_answer_and_never_a_refusal() -> None:
         assert get(server.url, "/log", 30, sink=pieces.append) == (200, b"")
         assert get(server.url, "/gone", 30, sink=pieces.append) == (404, b"no such log")
         assert pieces == [b"line\n"]
-        with pytest.raises(Unanswered, match="larger than 3 bytes"):
+        with pytest.raises(RequestError, match="larger than 3 bytes"):
             get(server.url + "/log", "", 30, limit=3)
 
 

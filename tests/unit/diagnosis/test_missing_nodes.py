@@ -13,7 +13,7 @@ from tests.support.verdictfakes import verdict_with
 
 from wktriage.diagnosis.decision import requirements
 from wktriage.report.text.verdict_text import IMPACTS, impact
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 START, END = 40, 100
 

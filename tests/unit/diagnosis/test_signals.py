@@ -25,7 +25,7 @@ from wktriage.core.model import Signal, SignalSet
 from wktriage.diagnosis.signals import catalogue, compute
 from wktriage.diagnosis.signals.context import beside
 from wktriage.diagnosis.signals.traffic import steps
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 PAUSED = Path(__file__).parents[2] / "fixtures" / "signals" / "paused"
 NO = [False, False, False]

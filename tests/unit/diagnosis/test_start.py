@@ -16,7 +16,7 @@ from tests.support.recorded import NODES, Scenario, at
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import Citation
 from wktriage.diagnosis.document import Verdict
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 NODE, SIM = "wk-node2", "wk-sim"
 TOML = """\

@@ -19,7 +19,7 @@ from wktriage.diagnosis.advice.inputs import RunInputs
 from wktriage.diagnosis.advice.settings import Setting
 from wktriage.diagnosis.verdict_files import decode, dump, write
 from wktriage.request import knobs, scenarios
-from wktriage.verdict.judging import judge, verdict_of
+from wktriage.verdict.classification import judge, verdict_of
 from wktriage.verdict.wording import advice
 from wktriage.verdict.wording.sentences import SentenceContext
 

@@ -16,7 +16,7 @@ from wktriage.importers.prometheus_api import PREFIX, Prometheus
 def test_a_malformed_url_is_not_quoted(url: str) -> None:
     with pytest.raises(UsageError) as refused:
         Prometheus.checked(url, "", {})
-    with pytest.raises(http.Unanswered) as unanswered:
+    with pytest.raises(http.RequestError) as unanswered:
         http.get(url, "/", 1)
     assert "hunter2" not in f"{refused.value} {unanswered.value}"
 

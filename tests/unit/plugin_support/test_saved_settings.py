@@ -18,7 +18,7 @@ from wktriage.core.settings import CHECKOUT, COMMAND, INVENTORY
 from wktriage.plugin_support import inventories, saved_settings
 from wktriage.plugin_support.action_base import stack_options
 from wktriage.request.code import Code
-from wktriage.request.request import Asked
+from wktriage.request.request import RequestBuilder
 from wktriage.stack import drivers
 from wktriage.stack.processes.programs import SERVER, requested
 
@@ -84,7 +84,7 @@ def test_a_damaged_file_is_named(tmp_path: Path) -> None:
 
 def test_neither_a_build_nor_a_given_binary_is_replaced_by_a_remembered_one(tmp_path: Path) -> None:
     learn(wukongim_binary="host:/old", stack_build_command="make")
-    asked = Asked(completed(), tmp_path, benchmark_host=True, only_check=True)
+    asked = RequestBuilder(completed(), tmp_path, benchmark_host=True, only_check=True)
     assert requested(asked, None)[SERVER].file == "/old"
     (tmp_path / "wukongim").touch(0o755)
     build = Code("main", "0" * 40, "make", "/src", "image", str(tmp_path))

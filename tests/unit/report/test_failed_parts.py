@@ -19,7 +19,7 @@ from wktriage.importers.archive import gathered
 from wktriage.profiles.waiting import Activity
 from wktriage.report.html import cited_lines, evidence, flames, page, plots
 from wktriage.report.text import breakdown, verdict_text
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 REASONS = (Path(__file__).parents[2] / "fixtures/go-wait-reasons.txt").read_text().splitlines()
 CALLS = [(reason, "runtime.gopark") for reason in REASONS if not reason.startswith("#")]

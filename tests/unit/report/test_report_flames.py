@@ -12,7 +12,7 @@ from tests.support.recorded import Scenario
 
 from wktriage.profiles.stacks import Frame, Stack
 from wktriage.report.html import flames, page, plots
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 
 def measured(calls: dict[str, float], factor: float | None = 1, nodes: int = 3) -> flames.Measured:

@@ -17,7 +17,7 @@ from wktriage.diagnosis.decision.breakdown import STAGES
 from wktriage.report import rendering
 from wktriage.report.html import evidence, page, plots
 from wktriage.report.text import breakdown
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 
 def rendered(bundle: Path) -> str:

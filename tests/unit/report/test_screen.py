@@ -61,7 +61,7 @@ def test_what_limits_the_answer_stays_however_long_the_rest_is(category: str) ->
 def test_only_an_event_is_certain() -> None:
     cause = {"element": "x", "title": "x", "component": "", "nodes": [], "comparisons": []}
     words = [
-        verdict_text.how_sure(
+        verdict_text.confidence_label(
             verdict_with(confidence=sure, causes=[{**cause, "kind": kind, "result": "cause"}])
         )
         for kind, sure in (("event", 0.95), ("wait", 0.95), ("event", 0.6))

@@ -226,4 +226,4 @@ def test_only_deliveries_lost_to_an_election_get_a_second_chance(
 ) -> None:
     values = {"send_errors": 0, "recv_errors": 0, "achieved_rate_ratio": 1.0, **seen}
     verdict: Any = {"signals": {name: {"value": value} for name, value in values.items()}}
-    assert baseline.missed_closely(verdict) is repeated
+    assert baseline.missed_narrowly(verdict) is repeated

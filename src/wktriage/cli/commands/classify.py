@@ -37,7 +37,7 @@ from wktriage.plugin_support import console, exit_codes
 from wktriage.report import source
 from wktriage.report.text import breakdown, screen, verdict_text
 from wktriage.verdict import queries
-from wktriage.verdict.judging import judge, verdict_of
+from wktriage.verdict.classification import judge, verdict_of
 
 MARKS = {"cause": "+", "holds": "+", "no": "-", "unknown": "?"}
 COMPARISONS = 30
@@ -284,7 +284,7 @@ def explain(bundle: Sequence[Path], everything: bool, element: str | None, as_js
         return 0
     if element is None:
         say("\n".join(screen.lines(verdict_text.details(verdict), console.width())) + "\n")
-        if queries.is_pasted(verdict):
+        if queries.is_standalone(verdict):
             return 0
         say("\n".join(breakdown.lines(verdict)) + "\n")
     say("\n".join(compared(causes)))

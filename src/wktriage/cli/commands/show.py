@@ -87,7 +87,7 @@ def _write_reports(run: Path, more: Sequence[Path]) -> Path:
     from wktriage import report
     from wktriage.diagnosis import verdict_files
     from wktriage.report import source
-    from wktriage.verdict.judging import judge
+    from wktriage.verdict.classification import judge
 
     out = run.resolve()
     if (

@@ -19,7 +19,7 @@ from wktriage.diagnosis.text import clean
 from wktriage.diagnosis.verdict_files import NAME
 from wktriage.importers.archive import opened
 from wktriage.report.text import verdict_text
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 MISMATCH_EXIT_CODE = 3
 SHOWN = 200

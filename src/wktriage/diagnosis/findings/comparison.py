@@ -7,13 +7,13 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from statistics import fmean
 
-from wktriage.bundle.bundle import Bundle, PastedFiles
+from wktriage.bundle.bundle import Bundle, StandaloneFiles
 from wktriage.diagnosis.document import Caveat
 from wktriage.diagnosis.findings.evidence import Compared, ProfileKind, Total
 from wktriage.diagnosis.findings.summary import (
+    BACKGROUND_LOAD,
     COSTS,
     DELIVERY,
-    FOREIGN_LOAD,
     OLDEST_REFERENCE,
     PARKED,
     RATE,
@@ -64,7 +64,7 @@ def with_references(
     A result is None if that run is missing. If ``reference`` is given, only that run is compared.
     Standalone files have no costs per message, so both results are None for them.
     """
-    if isinstance(bundle, PastedFiles):
+    if isinstance(bundle, StandaloneFiles):
         return None, None
     newest = summarize(reference) if reference else carried(bundle)
     oldest = None if reference else carried(bundle, OLDEST_REFERENCE)
@@ -137,7 +137,7 @@ def _caveats(runs: Sequence[Summary], compared_paths: Sequence[TracedPair]) -> l
     caveats: list[Caveat] = []
     if not compared_paths and any(run.paths for run in runs):
         caveats.append("paths_not_compared")
-    foreign = [run.totals.get(FOREIGN_LOAD, 0.0) for run in runs]
+    foreign = [run.totals.get(BACKGROUND_LOAD, 0.0) for run in runs]
     if max(foreign) - min(foreign) > OTHER_FOREIGN_SHARE:
         caveats.append("other_foreign_load")
     return caveats

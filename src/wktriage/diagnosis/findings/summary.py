@@ -40,7 +40,7 @@ CAP = 2_000_000
 """Largest summary that is read, in bytes; a real one has about 400 kB."""
 
 RATE, HEAP = "sent_rate", "live_heap"
-FOREIGN_LOAD = "foreign_cpu_of_host"
+BACKGROUND_LOAD = "foreign_cpu_of_host"
 SEND, SEND_TAIL = "send_server_latency_mean", "send_server_latency_p99"
 DELIVERY, TRACED_DELIVERY = "delivery_delay", "traced_delivery_time"
 LATENCIES = (SEND, SEND_TAIL, TRACED_DELIVERY, DELIVERY)
@@ -89,7 +89,7 @@ def summarize(bundle: Bundle, signal: Callable[[str], float | None] | None = Non
 
 
 def _summary(bundle: Bundle, signal: Callable[[str], float | None]) -> Summary:
-    known = {name: signal(name) for name in (*TOTALS, FOREIGN_LOAD) if name != HEAP}
+    known = {name: signal(name) for name in (*TOTALS, BACKGROUND_LOAD) if name != HEAP}
     # An attached cluster has no simulator, so use the rate that the servers counted.
     known[RATE] = known[RATE] or signal("sendack_rate")
     totals = {

@@ -40,7 +40,7 @@ from wktriage.report.cases.case_text import (
     status,
     steps,
 )
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 MARGIN_PERCENT = 6.0
 """Free space at each end of a scale in percent, so that no point touches the edge."""

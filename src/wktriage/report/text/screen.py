@@ -91,7 +91,7 @@ def verdict_rows(
     """
     healthy = verdict["category"] == HEALTHY
     # The headline and the table of standalone traces already show their findings.
-    standalone_traces = "critical_path" in verdict and queries.is_pasted(verdict)
+    standalone_traces = "critical_path" in verdict and queries.is_standalone(verdict)
     # An external load may create channels on purpose, so show where those sends wait.
     creates = any(step["name"] == "channel_creation" for step in verdict["walk"])
     shows_path = standalone_traces or (creates and verdict["scenario"]["mode"] == "attached")
@@ -238,7 +238,7 @@ def _answer(verdict: Verdict) -> list[Row]:
         achieved = "" if changes.regression(verdict) else _achieved(verdict)
         return [(None, f"{state}  {achieved}{headline}")]
     unexplained = verdict["decided_by"] == "unexplained"
-    if not unexplained and (sure := verdict_text.how_sure(verdict)) != verdict_text.CERTAIN:
+    if not unexplained and (sure := verdict_text.confidence_label(verdict)) != verdict_text.CERTAIN:
         headline += f" ({sure})"
     unnamed = any(node not in headline for node in verdict["nodes"])
     where: Row = ("where", verdict_text.nodes(verdict) if unnamed else "")
@@ -257,7 +257,7 @@ def _gate_cause(verdict: Verdict, headline: str) -> Row:
     """Return the row below a gate's criteria. Without a problem or a lead, it is empty."""
     if verdict["category"] in (HEALTHY, ABSTAIN) or verdict["decided_by"] == "unexplained":
         return "seen", headline if verdict["walk"] else ""
-    return "cause", f"{headline} ({verdict_text.how_sure(verdict)})"
+    return "cause", f"{headline} ({verdict_text.confidence_label(verdict)})"
 
 
 def _achieved(verdict: Verdict) -> str:

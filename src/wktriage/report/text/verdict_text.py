@@ -13,7 +13,7 @@ from wktriage.diagnosis.document import NextExperiment, Verdict
 from wktriage.diagnosis.findings.finding import LEAKS
 from wktriage.diagnosis.text import LIKELY, confidence_word, counted
 from wktriage.report.text import changes
-from wktriage.verdict.queries import by_position, cause, decided_by_client, is_pasted, signal
+from wktriage.verdict.queries import by_position, cause, decided_by_client, is_standalone, signal
 from wktriage.verdict.wording.templates import say
 
 FAMILIES_SHOWN = 4
@@ -171,7 +171,7 @@ def since(verdict: Verdict) -> str:
     return text if first else ""
 
 
-def how_sure(verdict: Verdict) -> str:
+def confidence_label(verdict: Verdict) -> str:
     """Return the word for a verdict's confidence. A recorded event or anomaly is certain."""
     kinds = [each["kind"] for each in verdict["causes"] if each["result"] == "cause"]
     word = confidence_word(verdict["confidence"])
@@ -295,7 +295,7 @@ def details(verdict: Verdict) -> list[tuple[str | None, str]]:
         ("where", where(verdict)),
         ("since", since(verdict)),
         ("read", verdict["evidence"].get("read")),
-        ("confidence", how_sure(verdict)),
+        ("confidence", confidence_label(verdict)),
         ("do now", next_step(verdict).change),
         ("expected", say("expected_next", condition=_condition(check)) if check else None),
         *(("finding", text) for text in findings(verdict)),
@@ -310,7 +310,7 @@ def details(verdict: Verdict) -> list[tuple[str | None, str]]:
         ("unknown", say("unknown_count", count=missing) if missing else None),
         ("bundle", identity(verdict)),
     ]
-    left_out = _OF_RUNS if is_pasted(verdict) else ()
+    left_out = _OF_RUNS if is_standalone(verdict) else ()
     return [(label, text) for label, text in lines if text and label not in left_out]
 
 

@@ -21,7 +21,7 @@ from wktriage.core.errors import UsageError
 from wktriage.core.topology import Node, api_node
 from wktriage.core.versions import CAPABILITIES, SIM_CONFIG_TARGET, Detected
 from wktriage.redaction import CONFIG_CAP
-from wktriage.request.request import NODE_ENV, SIMULATOR_RATE, Asked, Request
+from wktriage.request.request import NODE_ENV, SIMULATOR_RATE, Request, RequestBuilder
 from wktriage.request.scenarios import CUSTOM
 from wktriage.request.workload import INTEGERS, KEYS, VARIABLES
 from wktriage.stack.compose.checkout import (
@@ -84,7 +84,7 @@ class AttachDriver(Driver):
     runs_baselines = False
     attached = True
 
-    def check_request(self, asked: Asked) -> Request:
+    def check_request(self, asked: RequestBuilder) -> Request:
         """Return the checked request. The workload is that of the cluster's simulator, if any."""
         if "fault" in asked.values:
             raise UsageError(
@@ -130,7 +130,7 @@ class AttachDriver(Driver):
             found = self._containers(cluster.project, request.scenario)
             urls = [_url(found[name], API_PORT) for name in numbers(found)]
         for url in urls:
-            with suppress(http.Unanswered):
+            with suppress(http.RequestError):
                 _, scrape = http.get(url, "/metrics", limits.METRICS_TIMEOUT, limits.FILE_BYTES)
                 families = set(re.findall(r"^\w+", scrape.decode(errors="replace"), re.MULTILINE))
                 present = {c.name: True for c in CAPABILITIES if c.is_present(families=families)}
@@ -205,7 +205,7 @@ def _refuse_v2(urls: Iterable[str]) -> None:
     Otherwise the nodes of a healthy v2 cluster would be reported as down.
     """
     for url in urls:
-        with suppress(http.Unanswered):
+        with suppress(http.RequestError):
             if http.get(url, "/healthz", PROBE_SECONDS)[0] != HTTPStatus.NOT_FOUND:
                 return
             if "server_id" in http.get_object(url, "/varz", PROBE_SECONDS):

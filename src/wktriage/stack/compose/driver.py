@@ -27,7 +27,7 @@ from wktriage.core.topology import Worker
 from wktriage.core.versions import IMAGE_PROGRAMS, Binary, Detected
 from wktriage.redaction import Redactor
 from wktriage.request.code import Code, digest
-from wktriage.request.request import Asked, Request
+from wktriage.request.request import Request, RequestBuilder
 from wktriage.stack import data_root, snapshots, support
 from wktriage.stack.compose.checkout import (
     COMPOSE_FILE,
@@ -86,7 +86,7 @@ class ComposeDriver(Driver):
     remembers = (CHECKOUT, COMMAND)
     keeps_snapshots = True
 
-    def check_request(self, asked: Asked) -> Request:
+    def check_request(self, asked: RequestBuilder) -> Request:
         """Return the checked request, which needs a checkout and a data root with our marker."""
         request = asked.live(driver=self.name, project=PROJECT, checkout=None)
         if not asked.needs_stack:
@@ -380,7 +380,7 @@ def _data_names(request: Request) -> list[str]:
     return [_data_dir(request, service).name for service in Project.from_request(request).nodes]
 
 
-def _check_remote(request: Request, asked: Asked) -> None:
+def _check_remote(request: Request, asked: RequestBuilder) -> None:
     """Raise UsageError for what can't be done on another machine."""
     if not asked.benchmark_host:
         raise UsageError(f"the host is {UNDECLARED}")

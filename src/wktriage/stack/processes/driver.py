@@ -21,7 +21,7 @@ from wktriage.core.topology import Handle, Node, Sim, Worker
 from wktriage.core.versions import Detected
 from wktriage.request.code import CODE, RELEASE, Code
 from wktriage.request.load import check_split
-from wktriage.request.request import Asked, Request
+from wktriage.request.request import Request, RequestBuilder
 from wktriage.stack import data_root, support
 from wktriage.stack.driver import (
     UNDECLARED,
@@ -90,7 +90,7 @@ class ProcessesDriver(Driver):
     runs_releases = True
     cannot_tell = ("compose-config.yml", "docker-stats.jsonl")
 
-    def check_request(self, asked: Asked) -> Request:
+    def check_request(self, asked: RequestBuilder) -> Request:
         """Return the checked request, which needs both binaries and benchmark hosts."""
         request = asked.live(driver=self.name, project=PROJECT, checkout=None)
         chosen = asked.values.get(CODE) or asked.values.get(RELEASE)

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from wktriage.core.declarations import Declared
 from wktriage.core.errors import UsageError
-from wktriage.request.request import Asked, StackHost
+from wktriage.request.request import RequestBuilder, StackHost
 from wktriage.stack.driver import shifted
 
 NODE_GROUP, SIM_GROUP = "wk_nodes", "wk_sim"
@@ -108,6 +108,6 @@ def _first_port(host: StackHost) -> int:
 
 def _number(host: StackHost, name: str, default: int, highest: int) -> int:
     try:
-        return Asked(host.settings, Path(), False).integer(name, default, 1, highest)
+        return RequestBuilder(host.settings, Path(), False).integer(name, default, 1, highest)
     except UsageError as exc:
         raise UsageError(f"host {host.name}: {exc}") from None

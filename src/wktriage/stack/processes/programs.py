@@ -14,7 +14,7 @@ from wktriage.core.declarations import Declared, convert
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.versions import Binary
 from wktriage.request.code import RELEASE, Code
-from wktriage.request.request import Asked
+from wktriage.request.request import RequestBuilder
 from wktriage.stack import releases
 from wktriage.stack.reports import HostReport
 
@@ -42,7 +42,7 @@ class Program(Declared, frozen=True):
 Programs = dict[str, Program]
 
 
-def requested(asked: Asked, code: Code | None) -> Programs:
+def requested(asked: RequestBuilder, code: Code | None) -> Programs:
     """Return the user's binaries, or those of a build, or the remembered ones.
 
     Those of a release are left to :func:`by_host`. Raises UsageError if a run lacks a binary.

@@ -19,7 +19,7 @@ from wktriage.incidents import library
 from wktriage.request import verification
 from wktriage.request.code import Code
 from wktriage.request.load import P99
-from wktriage.request.request import MAX_DURATION, MIN_DURATION, Asked, Request
+from wktriage.request.request import MAX_DURATION, MIN_DURATION, Request, RequestBuilder
 from wktriage.stack.driver import Driver, Site, write_topology
 
 STACK_NAME = "wktriage-replay"
@@ -52,7 +52,7 @@ class ReplayDriver(Driver):
     runs_baselines = False
     applies_settings = False
 
-    def check_request(self, asked: Asked) -> Request:
+    def check_request(self, asked: RequestBuilder) -> Request:
         """Return the recording's request. Raises UsageError if it doesn't match this request."""
         as_typed = {"scenario", "mode", "incident", *verification.OPTIONS}
         wishes = {k: v for k, v in asked.values.items() if k in as_typed}

@@ -28,7 +28,7 @@ from wktriage.case.results import Effect, known
 from wktriage.diagnosis import signals
 from wktriage.diagnosis.signals.accounting import COARSE_SHARE
 from wktriage.diagnosis.text import counted, join, show
-from wktriage.trials import flaws
+from wktriage.trials import validity
 from wktriage.trials.decisions import noise, ranks, sequential, waits
 from wktriage.trials.decisions.noise import Noise
 from wktriage.trials.decisions.sequential import Variance
@@ -117,7 +117,7 @@ def answer(pairs: Pairs, compared: Sequence[SignalChange], deciding: Collection[
     if len(carried) == len(pairs):
         return by_signals
     found = by_signals if by_signals.outcome == "worse" else _by_failures(pairs) or by_signals
-    if found.outcome in ("same", "better") and (flaw := flaws.first(head for _, head in pairs)):
+    if found.outcome in ("same", "better") and (flaw := validity.first(head for _, head in pairs)):
         return Answer("flaky", f"Head fails intermittently. {flaw}", _TRIAGE)
     return found
 

@@ -31,7 +31,7 @@ from wktriage.profiles.stacks import Frame
 from wktriage.request import workload
 from wktriage.run import baseline
 from wktriage.run.bench import Bench, window_of
-from wktriage.trials import duet, flaws, variables
+from wktriage.trials import duet, validity, variables
 from wktriage.trials.designs.validation import other_inputs, without_baseline
 from wktriage.trials.engine import Plan
 from wktriage.trials.proposals import proposals
@@ -166,7 +166,7 @@ def supporting(case: Case) -> list[Run]:
 
     Those that only repeat the failure under investigation are left out.
     """
-    flaw = flaws.worst_flaw(case.verdict)
+    flaw = validity.worst_flaw(case.verdict)
     again = flaw.kind if flaw and flaw.kind != "missing_evidence" else None
     runs = case.document.series(CALL_SITE_SERIES).runs
     return [run for run in runs if not (run.flaw and run.flaw.kind == again)]

@@ -32,7 +32,7 @@ from wktriage.request.options import described
 from wktriage.request.request import MAX_PROFILE_SECONDS
 from wktriage.run import baseline
 from wktriage.run.bench import Bench
-from wktriage.trials import changes, duet, engine, flaws, search
+from wktriage.trials import changes, duet, engine, search, validity
 from wktriage.trials.decisions import costs, noise
 from wktriage.trials.engine import Plan
 
@@ -245,7 +245,9 @@ def _rules(current: Comparison, series: Series, options: Options) -> Rules:
     if current.base != current.head:
         variable = Variable(codes.CODE, "code", codes.CODE, current.base, current.head)
     rules = Rules(None, variable, current.snapshot, DISTURBED, current.expect)
-    started = (run for run in series.counted_runs(Side.CONTROL) if run.category != flaws.NEVER_RAN)
+    started = (
+        run for run in series.counted_runs(Side.CONTROL) if run.category != validity.NEVER_RAN
+    )
     # Side by side, each pair has its own reference, and other programs disturb both alike.
     if current.together or (first := next(started, None)) is None:
         return rules

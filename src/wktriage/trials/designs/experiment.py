@@ -20,17 +20,17 @@ from wktriage.core.errors import UsageError
 from wktriage.core.json_files import read_object
 from wktriage.core.model import SignalSet, Tri
 from wktriage.diagnosis import signals
-from wktriage.incidents.run_names import lasting_directory, run_path
+from wktriage.incidents.run_names import permanent_directory, run_path
 from wktriage.report.cases import case_text
 from wktriage.request import code as codes
 from wktriage.run.bench import Bench, window_of
-from wktriage.trials import changes, engine, flaws, variables
+from wktriage.trials import changes, engine, validity, variables
 from wktriage.trials.decisions import costs
 from wktriage.trials.decisions.evaluation import evaluate
 from wktriage.trials.designs.hypothesis import Options, registration_of
 from wktriage.trials.designs.validation import Control, refusals
 from wktriage.trials.engine import Plan
-from wktriage.verdict.judging import judge
+from wktriage.verdict.classification import judge
 
 MOST_EQUAL_RUNS = 24
 """Maximum number of earlier runs read to measure the host's noise; each takes a second."""
@@ -38,7 +38,7 @@ MOST_EQUAL_RUNS = 24
 
 def open_bundle(name: str, runs_dir: Path) -> Bundle:
     """Open the run that a user named, in a place that a case can refer to. Raises UsageError."""
-    return Bundle.open(lasting_directory(run_path(name, runs_dir)))
+    return Bundle.open(permanent_directory(run_path(name, runs_dir)))
 
 
 def validated(options: Options, bench: Bench) -> tuple[Case | None, Registration, int]:
@@ -195,7 +195,7 @@ def _evaluation(experiment: Experiment, series: Series, bench: Bench) -> Evaluat
         spent=[look.level for look in experiment.outcomes],
         equal_runs=list(islice(_equal_runs(experiment.registration, series, bench), most)),
     )
-    if result.outcome is Outcome.SUPPORTED and (why := flaws.first(supporting(series))):
+    if result.outcome is Outcome.SUPPORTED and (why := validity.first(supporting(series))):
         why = f"The expected change happened, but a run is invalid. {why}"
         return replace(result, outcome=Outcome.INCONCLUSIVE, why=why, more_pairs=None)
     return result

@@ -109,7 +109,7 @@ def registration_of(options: Options, bench: Bench, control: Control) -> Registr
     fault = recorded_options(inputs).get("fault")
     together = duet.possible(options.schedule, bench, str(inputs.get("mode")), fault) and (
         options.schedule == "together"
-        or duet.has_room(control.signals, str(verdict["component"]), variable)
+        or duet.fits_in_parallel(control.signals, str(verdict["component"]), variable)
     )
     return Registration(
         question=options.question or f"Why was {scenario} classified as {category}?",

@@ -62,9 +62,9 @@ from wktriage.run import baseline
 from wktriage.run.bench import Bench
 from wktriage.run.verdicts import cached_verdict
 from wktriage.stack import drivers
-from wktriage.trials import engine, flaws
+from wktriage.trials import engine, validity
 from wktriage.trials.engine import Plan
-from wktriage.trials.flaws import NEVER_RAN, value
+from wktriage.trials.validity import NEVER_RAN, value
 
 SERIES = "capacity"
 SCENARIO = "client-latency"
@@ -297,13 +297,13 @@ def _unproven(found: Capacity, runs: Sequence[Run]) -> float | None:
     That is the highest one below all failures that has only passed in a short step. None if no run
     has a flaw, if one without flaws supports the lower end already, or if no such rate is left.
     """
-    if found.lower and not flaws.first(supporting(runs)):
+    if found.lower and not validity.first(supporting(runs)):
         return None
     counted = [point for point in found.points if point.counts]
     limit = min((point.rate for point in counted if not point.passed), default=math.inf)
     tried = {point.rate for point in found.points if not point.step}
     passes = (p.rate for p in counted if p.passed and p.rate < limit and p.rate not in tried)
-    return max(passes, default=None) if flaws.first(runs) else None
+    return max(passes, default=None) if validity.first(runs) else None
 
 
 def _lost_a_worker(bundle: Bundle) -> bool:
@@ -311,7 +311,7 @@ def _lost_a_worker(bundle: Bundle) -> bool:
 
 
 def _set_aside(case: Case, trial: Trial, bundle: Bundle) -> Answer:
-    headline = flaws.first(trial.runs) or cached_verdict(bundle.root)["headline"]
+    headline = validity.first(trial.runs) or cached_verdict(bundle.root)["headline"]
     case.amend(trial, excluded=headline)
     then = (
         f"Inspect the run with `wktriage open {bundle.bundle_id}`. To repeat it, add --case "

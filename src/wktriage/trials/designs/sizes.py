@@ -31,7 +31,7 @@ from wktriage.request.dimensions import DIMENSIONS, TEST_SIZE_FACTOR, Dimension,
 from wktriage.run import baseline
 from wktriage.run.bench import Bench
 from wktriage.run.verdicts import cached_verdict
-from wktriage.trials import flaws
+from wktriage.trials import validity
 from wktriage.trials.engine import Plan
 
 MIN_SIZES = 3
@@ -100,7 +100,7 @@ class Ladder:
         while size := self._next(sorted(carried), sorted(failed)):
             if (run := self.run(size)) is None:
                 return self._plan(size, list(carried.values()))
-            if why := not_carried(self._open(run)):
+            if why := why_unusable(self._open(run)):
                 failed[size] = f"With {size} {dimension.items}, {why}"
             else:
                 carried[size] = run
@@ -113,7 +113,7 @@ class Ladder:
             if (run := self.run(sizes[-1], short=True)) is None:
                 return self._plan(sizes[-1], list(carried.values()), short=True)
             short = self._open(run)
-            if why := not_carried(short):
+            if why := why_unusable(short):
                 series = self._series(sizes[-1], short=True)
                 return self._unclear(series, f"In the short run, {why}")
         bundles = [self._open(carried[size]) for size in sizes]
@@ -127,7 +127,7 @@ class Ladder:
         """
         dimension, pair = DIMENSIONS[self.along], self.case.document.series(self._pair)
         if pair.trials or self.run(self.planned[0]):
-            if why := next(filter(None, (not_carried(self._open(r)) for r in pair.runs)), None):
+            if why := next(filter(None, (why_unusable(self._open(r)) for r in pair.runs)), None):
                 self.case.amend(pair.counted[0], excluded=f"side by side, {why}")
             return None
         smallest, second = self.planned[:2]
@@ -186,16 +186,16 @@ class Ladder:
         )
 
 
-def not_carried(bundle: Bundle) -> str | None:
+def why_unusable(bundle: Bundle) -> str | None:
     """Return why a run is of no use for a fit, as the end of a sentence; None if it is."""
     verdict = cached_verdict(bundle.root)
     if (short := scaling.shortfall(bundle) or _undelivered(bundle, verdict)) is None:
-        flaw = flaws.worst_flaw(verdict)
+        flaw = validity.worst_flaw(verdict)
         return f"run {bundle.bundle_id} {flaw.text}." if flaw else None
     why = f"{short} ({bundle.bundle_id})."
     # The headline would only say that evidence is missing, which does not explain the shortfall.
     if verdict["category"] == ABSTAIN:
-        busy = flaws.value(verdict, "host_cpu_busy")
+        busy = validity.value(verdict, "host_cpu_busy")
         return why if busy is None else f"{why} The host was {show(busy, 'share')} busy."
     return f"{why} {verdict['headline']}"
 
@@ -207,7 +207,7 @@ def _undelivered(bundle: Bundle, verdict: Verdict) -> str | None:
     """
     load, delivered = (
         workload.valid(bundle.workload),
-        flaws.value(verdict, "deliveries_per_message"),
+        validity.value(verdict, "deliveries_per_message"),
     )
     if delivered is None or len(load) < len(workload.KEYS):
         return None
@@ -221,7 +221,7 @@ def _undelivered(bundle: Bundle, verdict: Verdict) -> str | None:
 def _had_room(bundle: Bundle) -> bool:
     """Return whether the host is known to have had CPU left."""
     verdict = cached_verdict(bundle.root)
-    busy = flaws.value(verdict, "host_cpu_busy")
+    busy = validity.value(verdict, "host_cpu_busy")
     return busy is not None and busy < FULL_CPU_SHARE and verdict["category"] != "local_capacity"
 
 
@@ -287,7 +287,7 @@ def test(case: Case, growth: Growth, function: str | None, bench: Bench) -> Plan
 
 def _evaluated(test: GrowthTest, run: Run, dimension: Dimension, bench: Bench) -> GrowthTest:
     cost, bundle = test.finding, run.bundle.unchanged(bench.runs_dir)
-    why = not_carried(bundle)
+    why = why_unusable(bundle)
     measured = None if why else scaling.value_of(cost, bundle, dimension)
     if measured is None:
         why = why or f"the run has no evidence of {cost.name}."
