@@ -18,9 +18,6 @@ from wkcollect.profiles import DUMPS, Profiles
 from wkcollect.run import Run
 from wkcollect.window import RELEASE, number, one_line
 
-# Helper threads that are left out of collectors.json. Their work is counted under other names.
-_HELPERS = ("nodes", "logs")
-
 
 class Collector:
     """Collects on one host, from the first sample to collectors.json."""
@@ -274,7 +271,7 @@ class Collector:
             "collectors": [
                 tally.row(run.host)
                 for tally in run.evidence.tallies()
-                if tally.name not in _HELPERS and (run.lead or tally.name != "status")
+                if run.lead or tally.name != "status"
             ],
         }
         window_json = compact_json(window.document(self._cost())).encode()

@@ -68,6 +68,12 @@ def test_another_node_that_exits_during_a_fault_is_the_cause() -> None:
     assert (element(diagnosis), diagnosis.nodes) == ("crash_after_fault", ("wk-node1",))
 
 
+@pytest.mark.parametrize("crash", [{"node_restarts": 2}, {"node_exited_after": True}])
+def test_a_restarted_node_that_exits_again_is_the_cause(crash: dict[str, Any]) -> None:
+    nodes = {"wk-node2": RESTARTED["wk-node2"] | crash}
+    assert element(diagnose(run(nodes, **FAULT))) == "crash_after_fault"
+
+
 @pytest.mark.parametrize(("seconds", "category"), [(4, "healthy"), (6, "delivery_path")])
 def test_a_scenario_may_set_its_own_limit_on_a_recovery_time(seconds: int, category: str) -> None:
     success = {"all": [{"signal": "delivery_recovery_seconds", "op": "<=", "value": 5}]}
@@ -93,7 +99,7 @@ def test_the_recovery_decides_a_run_with_a_fault(
     tmp_path: Path, outage_end: int, limit: int, category: str, flaw: str | None
 ) -> None:
     root, cluster = (
-        incidents.copied("paused-node", tmp_path / "run"),
+        incidents.copied("baseline", tmp_path / "run"),
         Cluster(outage=(9, outage_end)),
     )
     write(root, cluster.events(), ev.ClientPlan("pause", limit), cluster.steps())

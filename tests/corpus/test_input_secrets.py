@@ -9,11 +9,13 @@ import tarfile
 from collections.abc import Mapping
 from pathlib import Path
 
+import msgspec
 import pytest
 from tests.support.incidents import wktriage
 from tests.support.wrappings import real
 
 from wktriage import redaction
+from wktriage.bundle import client_events, client_history
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.yaml_files import read_mapping
 from wktriage.importers.archive import gathered
@@ -92,3 +94,16 @@ def test_no_sentence_of_ours_loses_a_word_next_to_a_quotation_about_a_secret() -
             words = re.sub(r"(?s)\{[{%#].*?[}%#]\}", "1", source) if isinstance(source, str) else ""
             sentence = f'"The password has expired." {words}'
             assert redaction.redact_sentence(sentence) == sentence
+
+
+def test_a_real_users_message_in_the_client_history_is_not_exported() -> None:
+    stored = client_events.Stored(1, "m1", "ours"), client_events.Stored(2, "x", "private")
+    events = [
+        client_events.Send(1, "m1", "g", "u", "ours"),
+        client_events.Delivery(2, 1, "x", "room42", "alice7731", 1, "private"),
+        client_events.Read(3, 3, "g", "wk-node1", messages=stored),
+    ]
+    history = msgspec.json.Encoder().encode_lines(events) + b'{"payload":"private'
+    history = b"".join(client_history.without_foreign_payloads(history))
+    sent = Pseudonyms(b"key").replace(client_events.HISTORY, history).decode()
+    assert re.findall("ours|private|room42|alice", sent) == ["ours", "ours"]

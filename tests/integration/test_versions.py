@@ -254,6 +254,7 @@ def test_a_replaced_archive_is_another_release_and_no_bundle_can_name_it(tmp_pat
         {"wukongim_release": "3.0.0/../../other"},
         {"wukongim_release": "missing.tar.gz"},
         {"wukongim_release": "3.0.0", "wukongim_release_url": "mirror"},
+        {"wukongim_release": "3.0.0", "wukongim_release_url": "https://hunter22@mirror.example"},
         {"wukongim_release": "3.0.0", "wukongim_binary": "/bin/sh"},
     ],
 )
@@ -270,15 +271,14 @@ def test_a_wrong_release_is_refused_with_the_request(tmp_path: Path, given: dict
         ({"msg": "Request failed: <urlopen error timed out>"}, InfraError, "timed out"),
     ],
 )
-def test_a_failed_download_is_explained_without_the_mirrors_password(
+def test_a_failed_download_is_explained(
     tmp_path: Path, result: dict[str, Any], error: type[Exception], remedy: str
 ) -> None:
-    mirror = "https://me:s3cret-Pa55@mirror.example"
+    mirror = "https://mirror.example"
     release = ask(tmp_path, here(), wukongim_release="3.0.0", wukongim_release_url=mirror).release
     item = {"ansible_loop_var": "item", "item": releases.download(release, LINUX)}
-    with pytest.raises(error, match=remedy) as raised:
+    with pytest.raises(error, match=remedy):
         releases.check_download(release, result | item)
-    assert "s3cret" not in str(raised.value)
 
 
 @pytest.mark.parametrize(

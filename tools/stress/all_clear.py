@@ -118,7 +118,7 @@ INPUTS: Mapping[str, Callable[[Path], Path]] = {
     "prometheus": partial(_without_clients, layout.PROMETHEUS, ["metrics"]),
     "replay": _replay,
     "client": partial(_with_history, "baseline", None),
-    "fault": partial(_with_history, "paused-node", "pause"),
+    "fault": partial(_with_history, "baseline", "pause"),
 }
 """For each kind of input, a function that makes a healthy bundle below a folder."""
 

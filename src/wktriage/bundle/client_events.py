@@ -143,11 +143,15 @@ class Membership(_Event, frozen=True, tag="membership"):
 
 
 class End(_Event, frozen=True, tag="end"):
-    """The last line, with the number of lines before it. An error says why the client gave up."""
+    """The last line, with the number of lines before it. An error says why the client gave up.
+
+    At the end, a new user logs in on each node. The errors are in failed_logins, by node.
+    """
 
     events: Count
     cpu_seconds: Annotated[float, Meta(ge=0)] | None = None
     error: Text | None = None
+    failed_logins: dict[Name, Text] = {}
 
 
 Event = (

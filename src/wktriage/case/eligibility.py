@@ -22,7 +22,7 @@ from wktriage.core.paths import runs_dir
 from wktriage.core.suggestions import did_you_mean
 from wktriage.diagnosis.advice.eligibility import names_failing_part
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.text import confidence_word, join
+from wktriage.diagnosis.text import clean, join
 
 BASE_TEST = "regression-base.json"
 SEMANTICS = "semantics.txt"
@@ -138,8 +138,8 @@ def _why_no_server_cause(verdict: Verdict) -> str | None:
     in_code = any(step["level"] == "code" for step in verdict["walk"])
     if names_failing_part(category, component, confidence, in_code=in_code):
         return None
-    blamed = f"{category}, {component}, {confidence_word(confidence)}"
-    return f"The verdict does not blame a part of the server: {blamed}."
+    meaning = categories.MEANINGS[category]
+    return f"The verdict does not blame a part of the server with enough confidence. {meaning}"
 
 
 def _leaders_proven(case: Case) -> bool:
@@ -232,7 +232,7 @@ def semantics_problem(diff: str) -> str | None:
                 (_WEAKER, "weakens durability or quorum"),
             ):
                 if pattern.search(code):
-                    return f"{file} {does}: {code.strip()[:_LINE_SHOWN]}"
+                    return f"{file} {does}: {clean(code, _LINE_SHOWN)}"
     return None
 
 

@@ -37,17 +37,19 @@ async def record(files: ClientProcess) -> str | None:
     asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(PARALLEL_REQUESTS))
     with files.history.open("wb") as file, ExitStack() as tunnels:
         history, problem = HistoryWriter(file), None
+        failed: dict[str, str] = {}
         try:
             async with asyncio.TaskGroup() as tasks:
                 watchdog = tasks.create_task(_watch_playbook(files, spec.playbook_pid))
                 traffic = ClientTraffic(await _locate(spec, tunnels), history, tasks)
                 await _exchange_messages(files, traffic, history)
+                failed = await traffic.failed_logins()
                 traffic.close()
                 watchdog.cancel()
         except* InfraError as errors:
             problem = str(errors.exceptions[0])[:500]
         cpu_seconds = round(time.process_time(), 3)
-        history.add(events.End(history.now(), len(history.events), cpu_seconds, problem))
+        history.add(events.End(history.now(), len(history.events), cpu_seconds, problem, failed))
     return problem
 
 

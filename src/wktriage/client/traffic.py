@@ -94,6 +94,10 @@ class ClientTraffic:
             User(f"{self._prefix}-u{n}", _rotated(nodes, n), (n + 1) / USERS, history)
             for n in range(USERS)
         ]
+        self._late_users = [
+            User(f"{self._prefix}-u{USERS + n}", _rotated(nodes, n), 0.0, history)
+            for n in range(len(nodes))
+        ]
         self._channels: list[Conversation] = []
         self._replacements: dict[str, tuple[User, User]] = {}
         self._message_numbers = itertools.count(1)
@@ -103,7 +107,7 @@ class ClientTraffic:
 
     async def start(self) -> None:
         """Create the users and channels, connect, and start sending. Raises InfraError."""
-        await asyncio.gather(*map(self._register, self._users))
+        await asyncio.gather(*map(self._register, self._users + self._late_users))
         await asyncio.gather(*map(self._create_group, range(GROUPS)))
         for number in range(PERSON_CHANNELS):
             # The varying distance puts some pairs on one node and others on two.
@@ -132,6 +136,15 @@ class ClientTraffic:
         _cancel(self._outstanding)
         await asyncio.sleep(deadline_seconds)
         await asyncio.gather(*map(self._read_back, self._channels))
+
+    async def failed_logins(self) -> dict[str, str]:
+        """Log in a new user on each node, and return the errors by node.
+
+        The other users leave a failed node for good, so they cannot tell whether it works again.
+        """
+        logins = {user.nodes[0].name: user.try_login() for user in self._late_users}
+        errors = await asyncio.gather(*logins.values())
+        return {node: error for node, error in zip(logins, errors, strict=True) if error}
 
     def close(self) -> None:
         """Cancel all background work, which closes the connections."""

@@ -111,6 +111,16 @@ class User:
             await asyncio.sleep(pause)
             pause = min(2 * pause, MAX_RECONNECT_SECONDS)
 
+    async def try_login(self) -> str | None:
+        """Log in on the first node and disconnect. Return the error, or None if it succeeded."""
+        try:
+            async with asyncio.timeout(ANSWER_SECONDS):
+                with closing(await self.nodes[0].connect()) as session:
+                    await session.log_in(self.uid, self.token)
+        except OSError as error:
+            return describe(error)[:MAX_TEXT]
+        return None
+
     async def send(self, message: OutgoingMessage) -> None:
         """Send a message until it is acknowledged or the retries are used up."""
         await self.attempt(message)

@@ -63,6 +63,7 @@ Check = Literal[
     "run",
     "gate_files",
     "client",
+    "load_recovery",
     "sends",
     "deliveries",
     "delivery_steps",

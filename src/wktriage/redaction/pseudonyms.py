@@ -40,6 +40,7 @@ _NAMED = re.compile(
     rf"""(?=[cdkmrsuw"'])(?P<name>
         (?:{_ID}|["'](?:actor|operator|keyword))(?P<key_quote>{_QUOTE})?[ \t]*+(?::|=>?)[ \t]*+
             (?={_QUOTE}|\[|(?(key_quote)-?\d|(?!)))
+      | "(?:user|sender|recipient|channel)":\ ?(?=")
       | (?:{_ID}|{_ROLE}|(?:client|session)\ for)\ (?={_QUOTE})
       | (?:{_ID})(?:[ \t]++=[ \t]*+|[:=]) | (?:{_ROLE}|\bkey)=
       | warm\ channel\ runtime\ | channel\ (?=\S{{1,200}}\ belongs)

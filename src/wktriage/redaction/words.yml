@@ -204,7 +204,7 @@ forms:
   # the address of a webhook
   - '://(?>[^\s"''<>]{1,300}?(?:hook|robot|bot|/services|/in))[^\s"''<>]{0,200}?[/=](?P<value>(?=[\w-]{16})(?=\D{0,200}+\d)[\w-]++)'
   # user and password of a URL, then a user alone that is no mere name
-  - ':(?:\\?/){2}(?P<value>[^\s"''<>@/?#:]{0,200}:(?!\d{1,5}(?:[/?#,]|\Z))[^\s"''<>]{1,300})@'
+  - ':(?:\\?/){2}(?P<value>[^\s"''<>/?#:]{0,200}:(?!\d{1,5}(?:[/?#,]|\Z))[^\s"''<>]{1,300})@'
   - ':(?:\\?/){2}(?P<value>(?=[^@]{0,200}\d)[^\s"''<>@/?#:]{12,300})@'
   - '(?:rediss?|nats):(?:\\?/){2}(?P<value>[^\s"''<>@/?#:]{1,300})@'
   # user:password@tcp(host), user:password@/db, user:password@host:port

@@ -123,6 +123,11 @@ def _release(name: str, url: str, runs_dir: Path) -> Code:
             )
         if not source.startswith(("https://", "http://", "file://")):
             raise UsageError(f"{RELEASE_URL} must be a URL, such as {versions.RELEASES_URL}")
+        # Ansible prints task results with -v, and the URL is part of several of them.
+        if "@" in source and not source.startswith("file://"):
+            raise UsageError(
+                f"{RELEASE_URL} must not contain a login. Put the login for the mirror in ~/.netrc."
+            )
         identity = hashlib.sha256(f"{source}\0{commit}".encode())
     image = f"wukongim-release:{identity.hexdigest()[:16]}"
     directory = runs_dir / DIRECTORY / image.replace(":", "-")

@@ -68,7 +68,7 @@ def test_a_correct_server_gives_a_complete_history_without_tokens(recording: Rec
     checked = Verification(recording.events, events.ClientPlan(membership_changes=True))
     assert not any(checked.anomalies.values())
     assert (checked.unverified, checked.unread(["wk-node1"])) == ([], [])
-    assert recording.of(events.End, error=None, events=len(recording.events) - 1)
+    assert recording.of(events.End, error=None, events=len(recording.events) - 1, failed_logins={})
     assert len(recording.of(events.Delivery, message="m1")) == traffic.GROUP_MEMBERS - 1
     assert len(recording.of(events.Membership, error=None)) == 2 * traffic.GROUPS
     read = sum(len(each.messages) for each in recording.of(events.Read, final=True))
@@ -126,3 +126,14 @@ def test_a_damaged_frame_ends_the_connection(data: bytes) -> None:
 
     with pytest.raises(wkproto.ProtocolError):
         asyncio.run(receive())
+
+
+def test_a_node_that_refuses_new_users_at_the_end_is_recorded(recording: Recording) -> None:
+    def refuse_logins() -> bool:
+        if is_sending := recording.files.sending.exists():
+            recording.server.tokens.clear()
+        return is_sending
+
+    recording.run(refuse_logins)
+    (end,) = recording.of(events.End, error=None)
+    assert list(end.failed_logins) == ["wk-node1"]

@@ -442,3 +442,8 @@ def test_a_disturbed_run_takes_its_partner_with_it(lab: Lab) -> None:
     assert (ended["outcome"], len(lab.ran)) == ("supported", 10)
     sides = [side for trial in lab.case().document.trials for side in trial.sides]
     assert [side == "treatment" for side in sides] == ["node_env" in run for run in lab.ran]
+
+
+def test_head_is_better_without_any_latency_if_base_always_fails(lab: Lab) -> None:
+    broken = {"category": "delivery_path"}
+    assert regress(lab, lambda run: {"category": "healthy"}, both=broken) == "better"

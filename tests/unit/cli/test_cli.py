@@ -137,6 +137,7 @@ def test_options_become_variables(
         "triage --attach im1:5001",
         "triage --attach http://a,1=http://b",
         "triage --attach http://me:secret@a",
+        "classify . --prometheus http://127.0.0.1:9 --from 5m",
     ],
 )
 def test_options_that_do_not_apply_are_refused(typed: str) -> None:

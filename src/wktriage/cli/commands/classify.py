@@ -146,6 +146,8 @@ def classify(
             f"{out} is a run, and its verdict must not be overwritten. Choose another --out "
             "directory."
         )
+    if prometheus is not None and bundle:
+        raise UsageError("Pass either files or --prometheus. They cannot be analyzed together.")
     if prometheus is not None:
         bundle = [_import_from_prometheus(prometheus, selector, start, end, good, runs_dir)]
     elif selector or (start, end, good) != (None, None, None):

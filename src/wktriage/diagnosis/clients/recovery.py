@@ -101,14 +101,15 @@ class Recovery:
 
     def disrupts(self, message: SentMessage) -> bool:
         """Return whether a message was in flight between the fault and the recovery."""
-        return self._origin(message) is not None and message.send.time <= self._disrupted_until
+        return self._origin(message) is not None and message.send.time <= self.disrupted_until
 
     @cached_property
     def _last_step(self) -> float:
         return max((step.time for step in self.steps), default=0.0)
 
     @cached_property
-    def _disrupted_until(self) -> float:
+    def disrupted_until(self) -> float:
+        """The time at which all channels had recovered, or infinity if one did not recover."""
         times = self.deliveries.values()
         if not all(each.recovered for each in times):
             return inf

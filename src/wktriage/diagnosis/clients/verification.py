@@ -9,13 +9,13 @@ from functools import cached_property
 
 from wktriage.bundle import client_history
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.client_events import HISTORY, ClientPlan, Event, FaultEvent
+from wktriage.bundle.client_events import HISTORY, ClientPlan, End, Event, FaultEvent
 from wktriage.bundle.client_history import UnusableHistoryError
 from wktriage.core.model import Citation
 from wktriage.diagnosis.client_document import AnomalyKind
 from wktriage.diagnosis.clients.checkers import CHECKERS, Violation, unverified_messages
-from wktriage.diagnosis.clients.history import ClientHistory
-from wktriage.diagnosis.clients.recovery import Recovery
+from wktriage.diagnosis.clients.history import ClientHistory, SentMessage
+from wktriage.diagnosis.clients.recovery import STABLE_SECONDS, Recovery
 
 NOT_REQUESTED = "the verifying client did not run"
 
@@ -67,9 +67,34 @@ class Verification:
                 (self.tolerated if disrupted else self.anomalies)[kind].append(violation)
         self.unverified = list(unverified_messages(self.history))
 
+    def running(self, nodes: Sequence[str]) -> set[str]:
+        """Return the nodes that should be running at the end of the history."""
+        return set(nodes) - (self.fault.unhealed if self.fault else set())
+
+    def failed_logins(self, nodes: Sequence[str]) -> dict[str, str]:
+        """Return the error of each node that should be running, but did not accept a new user."""
+        end, running = self.history.events[-1], self.running(nodes)
+        failed = end.failed_logins if isinstance(end, End) else {}
+        return {node: error for node, error in failed.items() if node in running}
+
+    @property
+    def overdue(self) -> list[SentMessage]:
+        """The acknowledged messages that were stalled or not delivered, although no fault applied.
+
+        A message is stalled if it took longer than WuKongIM's send timeout.
+        """
+
+        def is_overdue(message: SentMessage) -> bool:
+            due = message.send.time + STABLE_SECONDS
+            late = (delivery is None or delivery.time > due for _, delivery in message.expected)
+            return message.acknowledged_at > due or any(late)
+
+        acknowledged = (message for message in self.history.scheduled if message.acks)
+        return [m for m in acknowledged if is_overdue(m) and not self.recovery.disrupts(m)]
+
     def unread(self, nodes: Sequence[str]) -> list[tuple[str, str]]:
         """Return each channel and node without a final read, except for nodes that stay down."""
-        running = set(nodes) - (self.fault.unhealed if self.fault else set())
+        running = self.running(nodes)
         return [
             (name, node)
             for name, channel in self.history.channels.items()

@@ -10,6 +10,7 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
+from itertools import pairwise
 from typing import Any, NamedTuple
 
 from wktriage.bundle import client_history, fingerprint, profiles
@@ -19,14 +20,15 @@ from wktriage.bundle.readers import gate, status
 from wktriage.core.json_files import parse_object
 from wktriage.core.model import SignalSet
 from wktriage.core.times import parse_time
-from wktriage.diagnosis.clients.verification import verify
+from wktriage.diagnosis.clients.recovery import STABLE_SECONDS
+from wktriage.diagnosis.clients.verification import Verification, verify
 from wktriage.diagnosis.decision import consistency, requirements
 from wktriage.diagnosis.detectors import leaks
 from wktriage.diagnosis.document import Check
 from wktriage.diagnosis.signals import families, metrics
 from wktriage.diagnosis.signals.deliveries import read_deliveries
 from wktriage.diagnosis.signals.metrics import Metrics
-from wktriage.diagnosis.signals.verification import OVER_LIMIT
+from wktriage.diagnosis.signals.verification import ANOMALIES, OVER_LIMIT
 
 SENDS = (metrics.SENDACKS, metrics.SEND, metrics.DISPATCH_WAIT)
 DELIVERIES = (metrics.DELIVERY, metrics.DELIVERY_QUEUE, metrics.DELIVERED, metrics.UNACKNOWLEDGED)
@@ -40,6 +42,10 @@ first and last goroutine samples to be 5 s from the ends of the window."""
 STATUS_END_SECONDS = 5.0
 """The last status sample may be at most this many seconds before the end of the window. This is
 half the interval at which the simulator updates its counters."""
+
+ERROR_LAG_SECONDS = 20.0
+"""How long a failed message may take to appear in the simulator's status: 5 s each for the send and
+the receive timeout, and 10 s until the next update."""
 
 _NOT_SERVED = re.compile(r"HTTP 40[134]\b")
 _OfNode = Callable[[str], "Lack | None"]
@@ -111,6 +117,9 @@ def _run_checks(evidence: _Evidence) -> dict[Check, list[Gap]]:
     of_run("client", _unverified(bundle, evidence.signal_set))
     if requirements.kind_of(bundle) == "fault":
         of_run("run", evidence.record(), may_hide=True)
+        of_run("run", evidence.incomplete_run())
+        of_run("load_recovery", _failing_load(bundle))
+        of_run("logs", evidence.logs())
         of_nodes("logs", evidence.node_log, may_hide=False)
         return results
     of_run("run", evidence.load_generator_failure())
@@ -167,7 +176,39 @@ def _unverified(bundle: Bundle, signal_set: SignalSet) -> Lack | None:
         return Lack("no_membership_change")
     if signal_set.value("fault_took_effect") and signal_set.value(OVER_LIMIT) is None:
         return Lack("recovery_unfinished")
+    return _unserved(result, bundle.nodes, signal_set)
+
+
+def _unserved(result: Verification, nodes: Sequence[str], signal_set: SignalSet) -> Lack | None:
+    """Return a failure that the checkers cannot see, because users retry and change nodes."""
+    if failed := result.failed_logins(nodes):
+        return Lack("login_failed", sorted(failed), detail=failed[min(failed)])
+    running = sorted(result.running(nodes))
+    if down := [node for node in running if signal_set.value("node_unreachable_at_end", node)]:
+        return Lack("down_at_end", down)
+    if not any(map(signal_set.value, ANOMALIES)) and (overdue := result.overdue):
+        return Lack("messages_overdue", have=len(overdue), want=STABLE_SECONDS)
     return None
+
+
+def _failing_load(bundle: Bundle) -> Lack | None:
+    """Return a lack if the simulator still counted errors at the end of a run with a fault.
+
+    The simulator does not reconnect, so its errors only count against the servers after a pause,
+    which leaves the connections open.
+    """
+    if isinstance(result := verify(bundle), str):
+        return None
+    samples = (s for s in status.samples(bundle) if s.state and s.time <= result.history.end)
+    updates = [(old, new) for old, new in pairwise(samples) if old.total != new.total]
+    if not updates:
+        return None
+    old, new = updates[-1]
+    if new.send_errors + new.recv_errors <= old.send_errors + old.recv_errors:
+        return None
+    after_recovery = new.time > result.recovery.disrupted_until + ERROR_LAG_SECONDS
+    is_stuck = after_recovery and result.plan.fault == "pause"
+    return Lack("load_stuck" if is_stuck else "load_failing")
 
 
 def _unusable(run: gate.GateRun) -> list[Lack]:
@@ -221,6 +262,13 @@ class _Evidence:
             return Lack("gate_failed", detail=run.failure)
         failed = (self.bundle.read_json("load.json") or {}).get("failed") is True
         return Lack("wkbench_failed") if failed else None
+
+    def incomplete_run(self) -> Lack | None:
+        """Return why a run with a fault is invalid. For other runs, causes/run.yml decides that."""
+        value = self.signal_set.value
+        if value("collector_window_valid") is False or value("hosts_lost") not in (None, "none"):
+            return Lack("run_incomplete")
+        return Lack("other_workload") if value("workload_mismatch") else None
 
     def intervals(self) -> list[consistency.Interval]:
         """Return the periods over which counters can be compared; none without two scrapes."""
@@ -375,6 +423,8 @@ class _Evidence:
             return Lack("damaged", ["logs/"])
         if len(files) < collected:
             return Lack("few_logs", have=len(files), want=collected)
+        if "logs" in bundle.collected:  # The collector has this row only if a log thread crashed.
+            return Lack("damaged", ["logs/"])
         cut = [file for file in files if file.endswith(".log") and self._is_truncated(file)]
         return Lack("log_cut", cut) if cut else None
 
@@ -385,7 +435,11 @@ class _Evidence:
         """
         console, app = (self.bundle.tail(f"logs/{kind}/{node}.log") for kind in ("compose", "app"))
         captured = console is not None and (console + (app or b"")).strip()
-        return None if captured else Lack("no_log")
+        if not captured:
+            return Lack("no_log")
+        # A copy that failed halfway lacks the end of the log, which is where a panic would be.
+        file = f"logs/compose/{node}.log"
+        return self._lost(file) if self.bundle.error(file) else None
 
     @property
     def _profiled(self) -> object:

@@ -38,7 +38,7 @@ REQUIRED: Mapping[InputKind, Set[Check]] = {
     "gate": {*_ALWAYS, *_LOGS, "gate_files"},
     "prometheus": _ALWAYS,
     # A requested fault resets counters and interrupts scrapes. The logs show any other crash.
-    "fault": {"run", "client", *_LOGS},
+    "fault": {"run", "client", "load_recovery", *_LOGS},
 }
 """The checks that must pass. Any other check is optional: the verdict only lists it as unknown."""
 
@@ -54,6 +54,8 @@ WAIVED: Mapping[str, Set[InputKind]] = {
     "no_log": {"attached"},
     # These tools copy a log while the node is writing it.
     "log_cut": {"script", "gate"},
+    # The simulator does not reconnect, and it reports errors late. The verdict shows a caveat.
+    "load_failing": {"fault"},
 }
 """For each reason (``Lack.code``), the kinds of input for which it waives a required check."""
 

@@ -18,7 +18,7 @@ from wktriage.case.store import Case
 from wktriage.core import commands
 from wktriage.core.paths import shown_path
 from wktriage.core.tables import TABLE, table
-from wktriage.diagnosis.text import clean, counted, show
+from wktriage.diagnosis.text import clean, counted, show, worded
 from wktriage.report import written_here
 from wktriage.report.cases.comment import COMMENT
 from wktriage.report.cases.growth import short
@@ -158,7 +158,7 @@ def state(outcome: str) -> str:
 
 def _headed(case: Case, outcome: str, text: str) -> str:
     replay = "REPLAY: " if case.document.replayed else ""
-    return f"{replay}{state(outcome)}  {clean(text, LINE_CAP)}"
+    return f"{replay}{state(outcome)}  {worded(text, LINE_CAP)}"
 
 
 def next_steps(answer: Answer) -> tuple[str, ...]:
@@ -175,7 +175,7 @@ def _next(answer: Answer | None) -> list[Row]:
 def _cleaned(rows: Iterable[Row]) -> list[Row]:
     """Leave out empty rows, and cut long texts. Headings, tables and commands keep their spaces."""
     whole = (None, TABLE, COMMAND)
-    return [(k, text if k in whole else clean(text, LINE_CAP)) for k, text in rows if text]
+    return [(k, text if k in whole else worded(text, LINE_CAP)) for k, text in rows if text]
 
 
 def _growth(document: CaseFile) -> list[tuple[str, str]]:

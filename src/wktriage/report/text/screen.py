@@ -200,7 +200,8 @@ def _uncounted(verdict: Verdict) -> list[str]:
     return [
         f"{row['what']}: {row['why']}"
         for row in (verdict["unknown"] if verdict["category"] == HEALTHY else ())
-        if row["check"] == "delivery_steps" or row["signal"] in ("unsettled", "routes_awaited")
+        if row["check"] in ("delivery_steps", "load_recovery")
+        or row["signal"] in ("unsettled", "routes_awaited")
     ]
 
 

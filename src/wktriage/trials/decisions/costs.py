@@ -131,7 +131,8 @@ def require_latencies(found: Answer, pairs: Pairs) -> Answer:
     delivers = any(run.values.get("deliveries_per_message") != 0 for p in carried for run in p)
     expected = (TAIL, DELIVERY) if delivers else (TAIL,)
     missing = [name for name in expected if not sequential.log_ratios(_values(name, carried))]
-    if found.outcome not in ("same", "better") or not missing:
+    # If base always failed, head is better for that reason, and there is nothing to compare.
+    if found.outcome not in ("same", "better") or not (carried and missing):
         return found
     titles = join([f"the {signals.title(name)}" for name in missing])
     why = f"No measured signal got worse, but {titles} could not be compared."

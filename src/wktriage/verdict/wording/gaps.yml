@@ -44,6 +44,13 @@ messages_unverified: "{{ have | counted('acknowledged message') }} could not be 
 no_expected_delivery: in at least one channel, no message was acknowledged while a receiver was connected
 no_membership_change: no message was acknowledged after a successful change of a group's members
 recovery_unfinished: the run ended before the recovery was stable or had missed its limit
+login_failed: "a new user could not log in on {{ names | some }} at the end of the run ({{ detail | clean(100) }})"
+down_at_end: "{{ names | some }} did not respond at the end of the window"
+messages_overdue: "{{ have | counted('message') }} took over {{ want | show('s') }} or had not arrived when the run ended"
+load_failing: it still had errors at the end
+load_stuck: its messages kept failing after the verifying client had recovered
+run_incomplete: the run was interrupted, or samples or a host were lost
+other_workload: the simulator did not run the requested workload
 not_profiled: no profiles were requested
 replayed: a replay has only the profiles that were recorded
 no_pprof: the nodes' /debug/pprof endpoint is not accessible
@@ -74,6 +81,7 @@ words:
     run: how the run was set up and how it ended
     gate_files: the gate's result files
     client: what the clients received
+    load_recovery: whether the simulator recovered
     sends: errors and latency of sends
     deliveries: deliveries
     delivery_steps: whether all deliveries were

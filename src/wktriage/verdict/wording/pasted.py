@@ -276,7 +276,7 @@ def _next_step(
         is_delay = message.is_problem and _DELAY.search(message.entry.words)
         if any(message.severity) and message.entry.level not in ("DEBUG", "INFO") and not is_delay:
             return _by_hand(proposed, " ".join([say("unknown_error"), *stderr]))
-        steps = [say("delay"), *stderr] if is_delay else stderr
+        steps = [say("delay")] if is_delay else stderr
     if program == "main":  # Its hypothesis has the step and the command.
         return {**proposed, "action": " ".join([*steps, proposed["action"] or ""])}
     return _by_hand(proposed, " ".join([*steps, say(f"profiles_{program}")]))

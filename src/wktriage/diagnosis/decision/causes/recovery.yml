@@ -8,9 +8,10 @@ causes:
     title: a crash that was not requested
     component: node_process
     node: true
+    # A fault starts each node at most once.
     when: >-
-      node_panics > 0 or seen(node_oom_killed == true)
-      or node_stopped_by_fault == false and (node_exited == true or node_exited_after == true or node_restarted == true)
+      node_panics > 0 or seen(node_oom_killed == true) or seen(node_restarts > 1) or seen(node_exited_after == true)
+      or node_stopped_by_fault == false and (node_exited == true or node_restarted == true)
     category: {any: send_path}
     message:
       - "{{ nodes }} crashed or exited{{ at }}, which was not part of the requested fault."
