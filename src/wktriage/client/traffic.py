@@ -46,6 +46,9 @@ are in seconds and alternate, because a server may remember only its most recent
 BARRIERS = 2
 """Some servers hide a channel's newest message from reads, so one barrier would be invisible."""
 
+MAX_STALE_SECONDS = 15.0
+"""How long the client waits for a node whose reads lag behind the acknowledgements."""
+
 PAGE_MESSAGES, MAX_PAGES = 500, 100
 
 _T = TypeVar("_T")
@@ -237,13 +240,26 @@ class ClientTraffic:
 
     async def _read_back(self, channel: Conversation) -> None:
         await asyncio.gather(*(self._read(channel, node, final=False) for node in self._nodes))
+        barriers = []
         with suppress(TimeoutError):
             async with asyncio.timeout(BARRIERS * ANSWER_SECONDS):
                 for sender in channel.senders[:BARRIERS]:
-                    await sender.send(self._new_message(channel, sender, barrier=True))
-        await asyncio.gather(*(self._read(channel, node, final=True) for node in self._nodes))
+                    barriers.append(self._new_message(channel, sender, barrier=True))
+                    await sender.send(barriers[-1])
+        stored = {barrier.name for barrier in barriers if barrier.acknowledged}
+        await asyncio.gather(*(self._read_to(stored, channel, node) for node in self._nodes))
 
-    async def _read(self, channel: Conversation, node: Endpoint, *, final: bool) -> None:
+    async def _read_to(self, barriers: set[str], channel: Conversation, node: Endpoint) -> None:
+        """Repeat the final read until it has a barrier, so that a lag is not taken for a loss."""
+        deadline = time.monotonic() + MAX_STALE_SECONDS
+        while True:
+            read = await self._read(channel, node, final=True)
+            is_current = any(each.message in barriers for each in read.messages)
+            if is_current or read.error or len(barriers) < BARRIERS or time.monotonic() > deadline:
+                return
+            await asyncio.sleep(ROUND_SECONDS)
+
+    async def _read(self, channel: Conversation, node: Endpoint, *, final: bool) -> events.Read:
         messages: tuple[events.Stored, ...] = ()
         # The checks for lost messages depend on the final read, so it is retried once.
         for pause in (0.0, ROUND_SECONDS) if final else (0.0,):
@@ -255,9 +271,9 @@ class ClientTraffic:
             except (RequestError, msgspec.DecodeError, UnicodeError) as error:
                 problem = str(error)[:MAX_TEXT]
         now = self._history.now()
-        self._history.add(
-            events.Read(now, started, channel.name, node.name, final, messages, problem)
-        )
+        read = events.Read(now, started, channel.name, node.name, final, messages, problem)
+        self._history.add(read)
+        return read
 
 
 async def _stored_messages(channel: Conversation, node: Endpoint) -> tuple[events.Stored, ...]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import os
 import time
+from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -84,6 +85,23 @@ def test_retries_keep_their_number_and_are_bounded(recording: Recording) -> None
     assert recording.of(events.Disconnect, connection=first.connection)
     assert recording.of(events.Ack, message="m3", connection=retry.connection)
     assert len(recording.of(events.Reject, message="m4")) == 1 + len(users.RETRY_PAUSES)
+
+
+def test_the_final_read_is_repeated_until_the_node_has_caught_up(recording: Recording) -> None:
+    answer, reads = recording.server.answer, Counter[str]()
+
+    def lagging(path: str, request: dict[str, Any]) -> Any:
+        if "sync" in path:
+            reads[request["channel_id"]] += 1
+            if reads[request["channel_id"]] <= 2:
+                return {"messages": [], "more": 0}
+        return answer(path, request)
+
+    recording.server.answer = lagging
+    recording.run(recording.has_used_all_channels)
+    checked = Verification(recording.events, events.ClientPlan())
+    assert [kind for kind, found in checked.anomalies.items() if found] == ["stale_reads"]
+    assert checked.unverified == []
 
 
 def test_an_aborted_history_says_that_it_is_incomplete(recording: Recording) -> None:

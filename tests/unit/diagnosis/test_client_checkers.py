@@ -160,6 +160,13 @@ def test_a_missing_tail_is_unverified_until_a_later_message_is_readable() -> Non
     assert counts(with_reads(ev.Stored(28, "c0-m30", "text c0-m30")))["lost_messages"] == 3
 
 
+def test_a_node_that_lags_is_stale_if_it_catches_up_and_divergent_if_it_does_not() -> None:
+    *events, current, _ = Cluster(channels=1).events()
+    lagging = replace(current, messages=current.messages[:27])
+    assert counts(checked([*events, lagging, current])) == {"stale_reads": 3}
+    assert counts(checked([*events, lagging])) == {"divergent_messages": 3}
+
+
 def test_deliveries_are_expected_for_each_connection_of_a_user() -> None:
     events = [e for e in Cluster().events() if not (type(e) is ev.Delivery and e.connection == 1)]
     events += [ev.Disconnect(1010, 1), ev.Connect(1020, 99, "u1", NODES[0])]

@@ -97,12 +97,12 @@ def stale_reads(history: ClientHistory) -> Iterator[Violation]:
         final = {stored.message for read in channel.final_reads for stored in read.messages}
         stale: dict[SentMessage, Read] = {}
         for read in channel.reads:
-            if read.final or read.error is not None:
+            if read.error is not None or any(read is last for last in channel.final_reads):
                 continue
             returned = {stored.message for stored in read.messages}
             for message in channel.messages:
                 missed = message.send.message in final and message.send.message not in returned
-                if missed and message.acknowledged_at < read.started:
+                if missed and not message.send.barrier and message.acknowledged_at < read.started:
                     stale[message] = read
         for message, read in stale.items():
             yield Violation("stale", name, message.send.message, (message.acks[0], read))
@@ -144,7 +144,8 @@ def wrong_payloads(history: ClientHistory) -> Iterator[Violation]:
 
 def membership_violations(history: ClientHistory) -> Iterator[Violation]:
     """Yield the deliveries to removed members, and those that new members did not get."""
-    for delivery in history.deliveries:
+    # The latest delivery is the best example, because it shows that the change was not just slow.
+    for delivery in reversed(history.deliveries):
         if message := history.messages.get(delivery.message):
             send, receiver = message.send, history.connections[delivery.connection]
             channel = history.channels[send.channel]

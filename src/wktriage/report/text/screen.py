@@ -171,7 +171,8 @@ def _client(verdict: Verdict) -> list[tuple[int, Sequence[Row]]]:
             (2, [("fault", recovery)]),
             (0, [durability]),
             (3 if recovery else 0, [("impact", fault["impact"])]),
-            (5 if recovery else 1, [("cause", fault["explanation"])]),
+            # Below another headline, this would read as the cause of that problem.
+            (1, [] if recovery else [("cause", fault["explanation"])]),
         ]
     elif verdict["category"] == HEALTHY:
         ranked.append((2, [durability]))

@@ -394,7 +394,7 @@ hypotheses:
       variable: code that caches members
       from: as it is
       to: corrected
-      person: Check that a membership change invalidates the cached subscribers on every node.
+      person: Check that a membership change invalidates each cache of subscribers on every node.
       check: membership_violations == 0
     expected_result: *anomaly_gone
     stop_condition: *other_anomaly
@@ -407,7 +407,7 @@ hypotheses:
       variable: code that orders messages
       from: as it is
       to: corrected
-      person: Look for a queue, retry or worker pool in which a channel's messages can change order.
+      person: Look for a queue, retry or worker pool that can reorder a channel's messages.
       check: reordered_messages == 0
     expected_result: *anomaly_gone
     stop_condition: *other_anomaly
@@ -443,18 +443,17 @@ hypotheses:
     experiment: {kind: recur}
     expected_result: A node crashes again, with the same last log lines.
     stop_condition: Stop after the second crash, and write a test from its stack trace.
-  faster_failover:
-    statement: Channels keep their dead leader because the scan for failed leaders covers too few of them at a time.
-    falsification_test: >-
-      Let the scan cover all slots every second. The hypothesis is wrong if the channels still keep their dead leader.
+  leader_failover:
+    statement: Sends fail because the remaining nodes do not replace the leaders that are down.
+    falsification_test: The hypothesis is wrong if every channel gets a new leader and sends still fail.
     experiment:
       kind: state
-      variable: scan for failed leaders
-      from: slow or partial
-      to: all slots every second
-      person: Scan for dead leaders more often and further (WK_CHANNEL_MIGRATION_* settings).
+      variable: leaders of the channels
+      from: down
+      to: replaced
+      person: Find out why the channel repair scan (channel_migration) replaces no leader.
       check: channels_with_dead_leader == 0
-    expected_result: Every channel gets a new leader.
+    expected_result: Every channel can be written and read again.
     stop_condition: Stop if the client reports an anomaly.
   stuck_append:
     statement: An append that failed during the fault stays pending, so its channel refuses all later sends.

@@ -39,10 +39,8 @@ knobs:
      affects: Ticks of 50 ms without a heartbeat until an election, components: [slot_raft]}
   - {name: slot_compaction, env: WK_CLUSTER_SLOT_LOG_COMPACTION_TRIGGER_ENTRIES, type: integer, default: 1000,
      min: 100, max: 1000000, affects: Slot log growth, components: [slot_raft, history]}
-  - {name: failover_scan_interval, env: WK_CHANNEL_MIGRATION_SCAN_INTERVAL, type: duration, default: 30s, min: 0.01,
-     max: 3600, affects: How often a node looks for channels whose leader is down, components: [replication]}
-  - {name: failover_scan_pages, env: WK_CHANNEL_MIGRATION_MAX_PAGES_PER_TICK, type: integer, default: 1, min: 1,
-     max: 100000, affects: How many pages of channels each of these scans reads, components: [replication]}
+  - {name: large_group_threshold, env: WK_CHANNEL_LARGE_GROUP_SUBSCRIBER_THRESHOLD, type: integer, default: 500,
+     min: 1, max: 1000000, affects: The largest group whose members the channel's writer keeps, components: [delivery]}
   - {name: max_channels, env: WK_CLUSTER_MAX_CHANNELS, type: integer, default: 0, min: 0, max: 10000000,
      affects: Limit on channel runtimes; 0 means unlimited, components: [channel_append]}
   - {name: effect_pool, env: WK_CHANNEL_APPEND_EFFECT_POOL_SIZE, type: integer, default: 0, min: 0, max: 4096,

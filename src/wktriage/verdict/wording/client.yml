@@ -4,8 +4,8 @@
 anomaly: >-
   {% if kind == 'stale_reads' %}A read of the history missed {{ count | counted('acknowledged message') }} that
   appeared later (stale reads).
-  {% else %}The client found {{ count | counted(*anomaly_nouns[kind]) }} in {{ channels | length | counted('channel') }}.
-  {% endif %}
+  {% else %}The client found {{ count | counted(*anomaly_nouns[kind]) }} in
+  {{ channels | length | counted('channel') }}.{% endif %}
 
 durability: >-
   {% if lost %}{{ lost }} of {{ acknowledged | counted('acknowledged message') }} {{ 'was' if lost == 1 else 'were' }}

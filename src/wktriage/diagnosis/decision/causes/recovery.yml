@@ -36,7 +36,7 @@ causes:
     message:
       - "The leader of {{ channels_with_dead_leader | counted('channel') }} is down, and no other node has taken over."
     incidents: []
-    hypothesis: faster_failover
+    hypothesis: leader_failover
 
   - element: stuck_channel
     title: channels that keep refusing sends
