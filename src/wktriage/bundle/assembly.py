@@ -65,7 +65,10 @@ def assemble(
     """
     earlier = read_object(bundle_dir / layout.MANIFEST) or {}
     if (bundle_dir / layout.MANIFEST).exists() and not earlier.get(manifest.LEFT):
-        raise UsageError(f"{bundle_dir} is a finished bundle: a bundle is written once")
+        raise UsageError(
+            f"{bundle_dir} is a finished bundle, and bundles are written once. Use another "
+            "directory."
+        )
     run, topology = RunRecord.from_document(read_object(run_file)), topologies.load(topology_file)
     recorded = {name: Path(path) for name, path in run.references.items()}
     references = {**recorded, **(references or {})}
@@ -269,8 +272,8 @@ class ControllerFiles(Evidence):
         for name, source in sorted(references.items()):
             if not re.fullmatch(r"[a-z][a-z0-9-]*", name):
                 raise UsageError(
-                    f"{name!r} is not a valid name for a reference: use lower-case letters, "
-                    "digits and -"
+                    f"{name!r} is not a valid name for a reference. Use lower-case letters, digits "
+                    "and hyphens, and start with a letter."
                 )
             self.copy("references", f"references/{name}.json", source)
 

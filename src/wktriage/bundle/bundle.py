@@ -75,16 +75,16 @@ class Bundle(EvidenceFiles):
         """
         root = Path(path)
         if not root.is_dir():
-            raise UsageError(f"{root} is not a directory: use the directory of a bundle")
+            raise UsageError(f"{root} is not a directory. Pass the directory of a bundle.")
         if (root / "case.json").is_file() and not is_bundle(root):
             raise UsageError(
-                f"{root} is a case, not a run: name one of its runs, or send its case.html and "
-                "evidence/comment.md as they are"
+                f"{root} is a case, not a run. Pass one of its runs instead. To share the case, "
+                "send its files case.html and evidence/comment.md."
             )
         if not is_bundle(root):
             raise UsageError(
-                f"{root} is not a bundle: it has none of {', '.join(_MARKS)}; "
-                "use the directory with status.jsonl or manifest.json"
+                f"{root} is not a bundle, because it has none of {', '.join(_MARKS)}. Pass the "
+                "directory that contains status.jsonl or manifest.json."
             )
         bundle: Bundle = cls(root=root, budget=budget or current())
         bundle._load()

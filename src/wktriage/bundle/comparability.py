@@ -41,8 +41,9 @@ def fingerprint_of(bundle: Bundle) -> Mapping[str, Any]:
     document = bundle.shown_json("fingerprint.json")
     if document is None or not _has_its_mappings(document):
         raise UsageError(
-            f"{bundle.bundle_id} can't be compared or repeated: it has no usable "
-            "fingerprint.json, which says how the run was started"
+            f"{bundle.bundle_id} can't be compared or repeated, because it has no usable "
+            "fingerprint.json. That file records how a run was started. Record a new run with "
+            "wktriage triage."
         )
     return fingerprint.current(document)
 

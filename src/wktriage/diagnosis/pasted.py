@@ -92,7 +92,10 @@ def understood(bundle: Bundle, findings: Sequence[Finding]) -> list[Finding]:
     lines = lines_read(bundle)
     nothing = lines.total() == lines[UNKNOWN] and not (findings or profile_count(bundle))
     if nothing and not (bundle.budget.left_out or bundle.execution_traces or bundle.scrapes):
-        raise UsageError(f"{counted(lines.total(), 'line')} read, none understood: give {KINDS}")
+        raise UsageError(
+            f"The input has {counted(lines.total(), 'line')}, but none in a known format. Pass "
+            f"{KINDS}."
+        )
     findings = [_of_one_process(f) if f.kind == "panic" else f for f in findings]
     # A user who provides a heap profile usually wants to see live memory before allocations.
     return ranked(findings, lead=next((f for f in findings if f.kind == "heap"), None))

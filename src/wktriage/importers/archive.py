@@ -92,7 +92,9 @@ def unpack_cached(archive: Path, cache: Path) -> Path:
         with tempfile.TemporaryDirectory(dir=cache) as temporary, redaction.input_scope():
             whole = _to_bundle([archive], Path(temporary))
             if (whole / layout.PASTED).is_dir():
-                raise UsageError(f"{archive} is no run: give a bundle, or an archive of one")
+                raise UsageError(
+                    f"{archive} does not contain a run. Pass a bundle or an archive of a bundle."
+                )
             try:
                 whole.rename(target)
             except OSError:
@@ -123,7 +125,10 @@ def _to_bundle(
             path = _converted(path, runs_dir if runs_dir and not paths[1:] else folder, say)
         if path.is_dir() and not has_loose_files(path):
             if len(paths) > 1:
-                raise UsageError(f"{given} is a whole run, not loose files: give it alone")
+                raise UsageError(
+                    f"{given} is a whole run and cannot be combined with other files. Pass it as "
+                    "the only input."
+                )
             return path
         loose.append(path)
     return standalone.to_bundle(loose, work / "bundle")
@@ -139,7 +144,10 @@ def _converted(folder: Path, runs_dir: Path, say: Callable[[str], object]) -> Pa
     if bundle := gate.to_bundle(run, runs_dir):
         return bundle
     if (run / "logs").is_symlink() or not (run / "logs").is_dir():
-        raise UsageError("the gate never started its load, and left no logs/: read its driver.log")
+        raise UsageError(
+            "The gate never started its load and left no logs/ directory. See its driver.log for "
+            "the reason."
+        )
     say("The gate never started its load, so only its logs are read.")
     return run / "logs"
 
@@ -147,7 +155,10 @@ def _converted(folder: Path, runs_dir: Path, say: Callable[[str], object]) -> Pa
 def _saved(pipe: Path, target: Path) -> Path:
     """Save what comes through a pipe. One that never ends is cut off."""
     if pipe == STDIN and sys.stdin.isatty():
-        raise UsageError("- reads a pipe, such as: docker logs NAME 2>&1 | wktriage classify -")
+        raise UsageError(
+            "The argument - reads a pipe, but standard input is a terminal. Use it like this: "
+            "docker logs NAME 2>&1 | wktriage classify -"
+        )
     try:
         with (
             nullcontext(sys.stdin.buffer) if pipe == STDIN else pipe.open("rb") as source,

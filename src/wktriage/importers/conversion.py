@@ -104,7 +104,10 @@ def left(
     if not roots:
         return None
     if len(roots) > 1:
-        raise UsageError(f"{folder} contains several runs: choose one of {', '.join(roots[:9])}")
+        raise UsageError(
+            f"{folder} contains several runs. Pass one of these subdirectories: "
+            f"{', '.join(roots[:9])}"
+        )
     files = EvidenceFiles(folder / roots[0])
     names = read_mapping(Path(__file__).with_suffix(".yml"))
     found = [
@@ -115,9 +118,12 @@ def left(
         if rate is None or match.groupdict().get("rate") in (None, rate)
     ]
     if len(rates := sorted({named.get("rate") or "" for _, named, _ in found} - {""})) > 1:
-        raise UsageError(f"{folder} has the rates {', '.join(rates[:9])}, but no reports/ of them")
+        raise UsageError(
+            f"{folder} has data for the rates {', '.join(rates[:9])}, but no reports/ directory "
+            "with their results. Pass the complete output of the benchmark script."
+        )
     if sum(files.size(file) for file, _, _ in found) > SIZE_CAP:
-        raise UsageError(f"{folder} is larger than 2 GiB: remove logs that are not needed")
+        raise UsageError(f"{folder} is larger than 2 GiB. Remove the logs that you do not need.")
     ids: dict[str, int] = {}
     times: dict[str, float] = {}
     for file, named, ours in found:
@@ -139,8 +145,8 @@ def left(
     scraped_at = sorted({named["node"] for _, named, ours in found if ours.startswith("metrics/")})
     if not ids or not 0 < before < after:
         raise UsageError(
-            f"{folder} lacks metrics from before or after the load: check that the nodes "
-            f"({', '.join(scraped_at[:9])}) were up"
+            f"{folder} lacks metrics from before or after the load. Check that the nodes "
+            f"({', '.join(scraped_at[:9])}) were up."
         )
     nodes = _nodes(scraped_at, ids)
     bundle = runs_dir / new_bundle_id(clients.scenario.name if clients else SCENARIO)

@@ -72,7 +72,9 @@ def find(folder: Path) -> Path | None:
         if not (folder / root / gate.FLAWS).exists()
     ]
     if found[1:]:
-        raise UsageError(f"there are several runs of the gate: give one of {', '.join(found[:9])}")
+        raise UsageError(
+            f"The input contains several runs of the gate. Pass one of {', '.join(found[:9])}"
+        )
     return folder / found[0] if found else None
 
 
@@ -87,15 +89,15 @@ def to_bundle(folder: Path, runs_dir: Path) -> Path | None:
         return None
     if sum(map(files.size, files.files)) > SIZE_CAP:
         raise UsageError(
-            "the gate's evidence is larger than 2 GiB: remove logs that are not needed"
+            "The gate's evidence is larger than 2 GiB. Remove the logs that you do not need."
         )
     times = _scrape_times(files)
     first = "before" if "before" in times else "warmup-before"
     start, end = times.get(first, 0.0), max(times.values(), default=0.0)
     if not 0 < start < end:
         raise UsageError(
-            f"{gate.TIMELINE} and metrics/ show no finished run of the gate: if it still runs, "
-            "wait for its end; if it was cancelled, classify its folder logs/"
+            f"{gate.TIMELINE} and metrics/ show no finished run of the gate. If the gate is still "
+            "running, wait until it ends. If it was cancelled, classify its logs/ directory."
         )
     names = {ours: theirs for theirs, ours in _names(files, times, first)}
     identity = dict(

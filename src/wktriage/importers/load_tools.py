@@ -70,14 +70,14 @@ def bundle_of(folder: Path, runs_dir: Path, say: Callable[[str], object]) -> Pat
     chosen = next((r for r in rates if r not in reports or reports[r].failed), rates[-1])
     if chosen not in reports:
         raise UsageError(
-            f"{folder}: the run at {int(chosen)} messages/s left no {REPORT}; wkbench-console.txt "
-            "may say why. For another rate, give its folder in reports/"
+            f"{folder}: the run at {int(chosen)} messages/s left no {REPORT}. Look for the reason "
+            "in wkbench-console.txt. To analyze another rate, pass its directory in reports/."
         )
     if len(rates) > 1:
         which = "the lowest that failed" if reports[chosen].failed else "the highest"
         say(
-            f"Judging {int(chosen)} messages/s, {which} of {len(rates)} rates. For another one, "
-            "give its folder in reports/."
+            f"Analyzing {int(chosen)} messages/s, {which} of {len(rates)} rates. To analyze "
+            "another rate, pass its directory in reports/."
         )
     return conversion.left(folder, runs_dir, reports[chosen], chosen)
 
@@ -89,7 +89,10 @@ def _clients(files: EvidenceFiles, name: str) -> conversion.Clients:
     ran = next((each for each in report.phase_windows if each.phase == "run"), None)
     start, end = (parse_time(ran.started_at), parse_time(ran.ended_at)) if ran else (None, None)
     if start is None or end is None or end <= start:
-        raise UsageError(f"{where}: the load never began; coordinator.log beside it says why")
+        raise UsageError(
+            f"{where} shows that the load never began. See coordinator.log in the same directory "
+            "for the reason."
+        )
     try:
         own = ScenarioFile.checked(_as_written(report.scenario), f"{where}: its scenario")
         measured = {each.worker_id: each.metrics for each in report.worker_metrics}
@@ -100,7 +103,9 @@ def _clients(files: EvidenceFiles, name: str) -> conversion.Clients:
         run["unsent"] = max(run["unsent"], due - run["sent"] - run["send_errors"])
         addresses = [str(address) for address in report.target["api"]["addrs"]]
     except (LookupError, TypeError, AttributeError, ArithmeticError, ValueError, RecursionError):
-        raise UsageError(f"{where} is damaged, or of a wkbench that we don't know") from None
+        raise UsageError(
+            f"{where} is damaged, or was written by an unsupported version of wkbench."
+        ) from None
     workload = own.workload({})
     scenario = scenarios.as_run(scenario_file.SCENARIO, own.limits, workload)
     criteria = [each for each in scenario.success["all"] if each["signal"] not in _NEED_STATUS]

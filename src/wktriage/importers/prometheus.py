@@ -67,9 +67,9 @@ def fetch(server: Prometheus, folder: Path, start: float, end: float) -> Scraped
     newest = max(max(target.up) for target in targets)
     if newest <= start or end - newest > MAX_MISSED_SCRAPES * _interval(targets):
         raise UsageError(
-            f"Prometheus has nothing about {', '.join(node.name for node in nodes)} after "
-            f"{iso(newest)}: either all of them were gone, or it did not scrape. Choose a window "
-            "that ends by then"
+            f"Prometheus has no data for {', '.join(node.name for node in nodes)} after "
+            f"{iso(newest)}. Either all nodes were gone, or Prometheus stopped scraping. Choose a "
+            "window that ends by that time."
         )
     probes: list[dict[str, Any]] = []
     for node in nodes:

@@ -37,8 +37,8 @@ class Prometheus:
         """Check the user's input, and take credentials from the environment. Raises UsageError."""
         if not _is_url(url):
             raise UsageError(
-                "--prometheus needs a URL such as http://127.0.0.1:9090; "
-                f"for credentials, set {CREDENTIALS}"
+                "--prometheus needs a URL such as http://127.0.0.1:9090. To pass credentials, set "
+                f"{CREDENTIALS}."
             )
         selector = selector.strip().removeprefix("{").removesuffix("}")
         if selector and not re.fullmatch(f"{_MATCHER}(?:,{_MATCHER})*", selector):
@@ -58,7 +58,7 @@ class Prometheus:
                 self.url, path, TIMEOUT, ANSWER_CAP, authorization=self.authorization
             )
             if status in (401, 403):
-                raise UsageError(f"Prometheus denied access (HTTP {status}): check {CREDENTIALS}")
+                raise UsageError(f"Prometheus denied access (HTTP {status}). Check {CREDENTIALS}.")
             if status != 200:
                 raise http.RequestError(f"HTTP {status} {body[:200].decode(errors='replace')}")
             return list(http.parse_json(body)["data"]["result"])
@@ -80,7 +80,9 @@ def _authorization(environment: Mapping[str, str]) -> str:
     """Return the value of the Authorization header, "" without credentials."""
     user, password, token = (_value(environment, PREFIX + n) for n in ("USER", "PASSWORD", "TOKEN"))
     if bool(user) != bool(password) or (user and token):
-        raise UsageError(f"set either {CREDENTIALS}")
+        raise UsageError(
+            f"The Prometheus credentials are incomplete or conflicting: set either {CREDENTIALS}."
+        )
     if user:
         return f"Basic {b64encode(f'{user}:{password}'.encode()).decode()}"
     return f"Bearer {token}" if token else ""

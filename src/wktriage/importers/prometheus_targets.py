@@ -76,8 +76,8 @@ def find(server: Prometheus, start: float, end: float) -> list[Target]:
     known = [target for target in targets if target.node_id is not None]
     if not known:
         raise UsageError(
-            f"Prometheus has no WuKongIM node between {iso(start)} and {iso(end)}: check the "
-            "times, --selector, and that it scrapes /metrics of the nodes"
+            f"Prometheus has no WuKongIM node between {iso(start)} and {iso(end)}. Check the time "
+            "range and --selector, and make sure that Prometheus scrapes /metrics on the nodes."
         )
     _refuse_several(known, selected=bool(server.selector))
     # A target that never answered is a node, unless its job also has other programs.
@@ -104,8 +104,8 @@ def _refuse_several(targets: Sequence[Target], *, selected: bool) -> None:
     by = CLUSTER_LABELS if len(groups) > 1 else distinguishing[:1] or ["instance"]
     choices = sorted({f"--selector '{target.matchers(by)}'" for target in targets})
     raise UsageError(
-        "Prometheus has more than one cluster. Choose the nodes of one (=~ matches several "
-        f"values): {' or '.join(choices[:20])}"
+        "Prometheus has more than one cluster. Select the nodes of one cluster (use =~ to match "
+        f"several values): {' or '.join(choices[:20])}"
     )
 
 

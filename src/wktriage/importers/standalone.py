@@ -93,7 +93,7 @@ def to_bundle(given: Sequence[Path], target: Path) -> Path:
             packed = gzip.compress(_profile(file), 1, mtime=0)
             private_files.write(target / name, packed, synced=False)
     if not any(size for _, size in evidence_files.walk(target)):
-        raise UsageError(f"{unread[0] if unread else 'there is no file'}: give {KINDS}")
+        raise UsageError(f"{unread[0] if unread else 'The input contains no files'}. Pass {KINDS}.")
     topology = {"pasted": True, "unread": unread, "nodes": [{"name": NODE, "id": 1}]}
     write_object(target / "topology.json", topology)
     return target
@@ -143,7 +143,7 @@ def _files(given: Sequence[Path]) -> list[Path]:
         found = sorted(islice(names, FILES_CAP + 1), key=_in_natural_order)
         files += [path / name for name in found]
     if len(files) > FILES_CAP:
-        raise UsageError(f"there are more than {FILES_CAP} files: name those that matter")
+        raise UsageError(f"The input has more than {FILES_CAP} files. Pass only the relevant ones.")
     return files
 
 
