@@ -1,12 +1,13 @@
-"""Switches off each rule and each threshold in turn, and counts the verdicts that change.
+"""Disables each rule and threshold in turn, and counts the verdicts that change.
 
     python -m tools.accuracy.ablation              # the recordings in incidents/
     python -m tools.accuracy.ablation BUNDLE...    # these bundles, archives or pasted files
 
-This covers the rules, each cause and each threshold in its condition, and the named numbers of the
-decision, the detectors and the signals. A threshold is moved out of reach, to either side. Evidence
-is parsed once, and what has decided three recordings is not tried again.
-What changes no verdict needs a unit test that shows the case that it is for, or should go.
+The tool covers the rules, the causes and their thresholds, and the numeric constants of the
+decision, the detectors and the signals. It disables a threshold by setting an extreme value in each
+direction. Evidence is parsed once, and an item is no longer tried after it changed three verdicts.
+
+If an item changes no verdict, either add a unit test that shows its purpose, or remove it.
 """
 
 from __future__ import annotations

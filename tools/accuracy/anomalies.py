@@ -2,8 +2,8 @@
 
     python -m tools.accuracy.anomalies [--labels FILE] BUNDLE...
 
-A row of FILE has the name of a ``bundle`` and the ``anomaly`` that was planted, as the name of its
-signal. A run without a row is of unchanged code, and must be healthy.
+Each row of FILE has the name of a ``bundle`` and the signal name of the planted ``anomaly``. A run
+without a row used unchanged code, and must be healthy.
 """
 
 from __future__ import annotations

@@ -4,18 +4,17 @@
 
 docs/measurements/code_score.md has its results, and says how to get those recordings from git.
 
-A label's ``functions`` have the defect, or were changed by its fix; a label without any must not
-accuse code. "place" is their position in ``code_locations``, "finding" that among the cause and the
-findings, which must be at most the label's ``within``, if it has one: else the exit code is 1. For
-comparison, the table has what ``go tool pprof -top`` puts first: the function with most CPU time of
-its own.
+In a label, ``functions`` lists the functions that contain the defect or were changed by its fix. If
+the list is empty, the verdict must not blame any code. The column "place" is their rank in
+``code_locations``, and "finding" is their rank among the cause and the findings. The exit code is 1
+if that rank exceeds the label's optional ``within``. For comparison, the table shows the function
+that ``go tool pprof -top`` lists first.
 
-If the labels name a ``reference``, each run is judged beside that one, as by ``classify
---reference``. The first of its changed functions must then be one of the ``functions``; without
-any, no function may have changed. With ``within``, as for a real commit, it may be any of so many,
-or their direct caller.
-For comparison, the table has what a plain two-proportion test finds in CPU time and bytes. Runs may
-also be folders, and be named by their paths from FOLDER.
+If the labels name a ``reference``, each run is compared with it, as ``classify --reference`` does.
+The first changed function must then be in ``functions``. If that list is empty, no function may
+have changed. With ``within``, which is used for real commits, any of that many changed functions or
+their direct caller may match. For comparison, the table shows what a simple two-proportion test
+finds in CPU time and bytes. A run can also be a directory, given by its path relative to FOLDER.
 """
 
 from __future__ import annotations

@@ -1,9 +1,9 @@
-"""Shows the account of each run, scores it, and says how long the load waited for settled leaders.
+"""Prints and scores the delivery accounting of runs, with the time spent waiting for leaders.
 
     python -m tools.accuracy.deliveries [--labels FILE] BUNDLE...
 
-A row of FILE has the name of a ``bundle`` and the ``step`` at which a defect was planted. A run
-without a row is of unchanged code: a miscount in it is an alarm that has to be looked into.
+Each row of FILE has the name of a ``bundle`` and the ``step`` at which a defect was planted. A run
+without a row used unchanged code, so any mismatch in its counts needs investigation.
 """
 
 from __future__ import annotations

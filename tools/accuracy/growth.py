@@ -1,13 +1,13 @@
-"""Keeps what ``wktriage scale`` answered, and prints how often it agreed and named known code.
+"""Records results of ``wktriage scale``, and prints how repeatable and accurate they are.
 
 python -m tools.accuracy.growth FILE CASE --label L [--host quiet] [--known FUNCTION ...]
     adds a case
 python -m tools.accuracy.growth FILE
     only prints
 
-Cases with the same label are repeats. ``--known`` names the functions that pay for a known growth,
-or that its fix changed. "known code" is the first finding that is one of them, and in brackets the
-first that has one among its helpers.
+Cases with the same label are repetitions. ``--known`` names the functions whose cost is known to
+grow, or that the fix changed. The column "known code" shows the first finding that is one of these
+functions. The value in brackets is the first finding that has one of them among its helpers.
 """
 
 from __future__ import annotations

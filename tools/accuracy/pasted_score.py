@@ -1,11 +1,12 @@
-"""Measures how often a pasted log, dump or profile gets its answer.
+"""Measures how often a standalone log, dump or profile is analyzed correctly.
 
     python -m tools.accuracy.pasted_score FOLDER    # with labels.jsonl
 
-A label has a ``file`` (or folder) and perhaps its ``twin``, the texts that the answer ``must_name``
-and those that it ``must_not_name``, in any case. An answer is "right" if its headline and next step
-name them all, and "listed" if it takes the other places, too. "nothing" is a file in which nothing
-was found, "refused" one that was not understood. The exit code is 1 unless all are right.
+A label has a ``file`` (or directory) and an optional ``twin``. ``must_name`` and ``must_not_name``
+list the texts that the answer must and must not contain, ignoring case. An answer is "right" if its
+headline and next step contain all required texts, and "listed" if some appear only in the other
+locations. "nothing" means that nothing was found, and "refused" that the file was not understood.
+The exit code is 1 unless all answers are right.
 """
 
 from __future__ import annotations

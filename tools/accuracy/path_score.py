@@ -1,10 +1,11 @@
-"""Measures how often the critical path names the function in which messages wait more.
+"""Measures how often critical path analysis names the function in which messages wait more.
 
     python -m tools.accuracy.path_score FOLDER [--yardstick SCRIPT]    # with labels.jsonl
 
-A label names its ``traces`` and their ``reference``, each a run, a folder or NAME.tar.xz. The first
-changed function must be one of its ``functions``; without any, there must be none. Else the exit
-code is 1. "ticks" is the share of a typical send that is laid on loops for which no message waits.
+A label names ``traces`` and their ``reference``, each a run, a directory or NAME.tar.xz. The first
+changed function must be in the label's ``functions``. If that list is empty, no function may have
+changed. Otherwise the exit code is 1. The column "ticks" is the share of typical send latency that
+is wrongly attributed to periodic loops.
 
 The yardstick is another program, called as SCRIPT FOLDER [REFERENCE] [--tail]. It prints a heading
 with "-> MEAN ms", and lines such as "1.39 -> 5.30 ms (+-0.08) timer pkg.Function:504", with "x" for

@@ -1,6 +1,6 @@
-"""A simple diagnosis as a baseline for our score: three sigma on all series, error words in logs.
+"""A naive diagnosis to compare with: a three-sigma test on all series, and error words in logs.
 
-If it is right as often as ours, the incidents are too easy.
+If this diagnosis is right as often as wktriage, the recorded incidents are too easy.
 """
 
 from __future__ import annotations

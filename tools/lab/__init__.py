@@ -1,5 +1,6 @@
-"""Fault lab: declared faults on the user's own cluster, inside a triage window.
+"""The fault lab, which injects faults into your own cluster during a triage run.
 
-A fault is one file in ``tools/faults/``. It is injected, checked, and healed while the ordinary run
-collects; its label says what was measured to have happened, not what was intended.
+Each fault is defined by one file in ``tools/faults/``. The lab injects, verifies and removes the
+fault while a normal run collects evidence. The run's label records the measured effect of the fault
+instead of the intended one.
 """

@@ -1,1 +1,1 @@
-"""How often noise misleads a comparison, in simulations and in real runs."""
+"""Measures how often noise leads to a wrong comparison result, in simulations and real runs."""

@@ -1,13 +1,13 @@
-"""Repeats ``wktriage regress``, and prints how often it gave which answer, and in how many minutes.
+"""Repeats ``wktriage regress``, and prints the frequency of each result and the run times.
 
 python -m tools.noise.comparisons FILE --label equal --times 10 -- --base A --head B ...
     adds to FILE
 python -m tools.noise.comparisons FILE
     only prints
 
-Comparisons whose label starts with "equal" also give the noise within pairs, the others the mean
-change over all their pairs. For foreign load, run two of these at once: give each its own
---stack-project, --data-root and --port-offset.
+For labels that start with "equal", the tool also prints the noise within pairs. For other labels,
+it prints the mean change over all pairs. To measure under background load, run two instances at
+once, each with its own --stack-project, --data-root and --port-offset.
 """
 
 from __future__ import annotations

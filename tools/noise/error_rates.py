@@ -1,11 +1,12 @@
-"""Simulates comparisons through the real decision code, and prints how often it is wrong.
+"""Runs the real decision code on simulated comparisons, and prints its error rates.
 
 python -m tools.noise.error_rates [--comparisons 1000]
 
-Each row is a machine with some multiple of our noise. It is new, has learned its noise from its
-earlier comparisons, or has learned ours and then got noisier or quieter. Its comparisons are of
-equal builds, or have one signal changed by exactly its limit, up or down, or have one up by
-its limit beside a gain in another. The exit code is 1 if an error rate is above its promise.
+Each row simulates a machine with a multiple of the noise that we measured. The machine has no
+history, has learned its noise from earlier comparisons, or became noisier or quieter after
+learning. The simulated builds are identical, differ in one signal by exactly its limit in either
+direction, or have such a regression together with an improvement in another signal. The exit code
+is 1 if an error rate exceeds its stated bound.
 
 The traces within a pair are simulated as the worst case that the test of waits allows: false votes
 come at the highest permitted rate, always name the same call site, and fall on the pairs in which

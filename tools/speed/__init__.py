@@ -1,1 +1,1 @@
-"""What the harness itself costs in time and memory."""
+"""Measures the time and memory that wktriage itself uses."""

@@ -4,9 +4,9 @@
     python -m tools.speed.overhead -i inventory/processes tools/speed/pair.yml \
         -e wukongim_binary=FILE -e wkbench_binary=FILE
 
-The arguments are those of ansible-playbook. CPU seconds are those of that process, its tasks and
-their modules on this machine. Nodes, simulator and collector run detached, and don't count. Other
-programs change them less than the elapsed time, and don't change the counts at all.
+The arguments are passed to ansible-playbook. The CPU time covers that process, its tasks and their
+modules on this machine. It excludes the nodes, the simulator and the collector, which run detached.
+Background load affects the CPU time less than the elapsed time, and does not affect the counts.
 """
 
 from __future__ import annotations

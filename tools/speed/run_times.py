@@ -1,11 +1,12 @@
-"""Times a run and a pair on a real cluster, with this checkout and with another one in turn.
+"""Compares how long runs take on a real cluster with this checkout and with another one.
 
     python -m tools.speed.run_times OTHER_CHECKOUT --wukongim FILE --wkbench FILE
 
-The other checkout needs its own .venv. A run has 5 s of warm-up and a window of 30 s, at 100
-messages/s, and is timed from the command to its end. A pair is one of ``wktriage regress`` with the
-same binaries on both sides, timed from the line that announces it to the next such line, or to the
-end. The first pair of a comparison is left out, since it also measures the idle clusters.
+The other checkout needs its own .venv. A single run has 5 s of warm-up and a 30 s window at 100
+messages/s, and the whole command is timed. The tool also times the pairs of runs in ``wktriage
+regress``, with the same binaries on both sides. A pair lasts from its progress line to the next
+one, or to the end of the command. The first pair is excluded, because it also measures the idle
+clusters.
 """
 
 from __future__ import annotations

@@ -1,10 +1,11 @@
-"""Measures what an execution trace disturbs, whether its paths add up, and what reading it costs.
+"""Measures the overhead of execution tracing, the accuracy of its paths, and the analysis cost.
 
     wktriage triage --keep-stack true ...
     python -m tools.speed.tracing [RUN]
 
-The cluster of RUN (default: the latest) must be up and under load. Spells with and without a trace
-take turns, each between two scrapes, so the servers' own figures are those of the same seconds.
+The cluster of RUN (default: the latest run) must be running and under load. Periods with and
+without tracing alternate. The nodes are scraped before and after each period, so that their metrics
+cover the same time as the trace.
 """
 
 from __future__ import annotations

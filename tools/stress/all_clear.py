@@ -1,10 +1,11 @@
-"""Freezes, resets, empties and removes each kind of evidence in a healthy input of each kind.
+"""Checks that frozen, reset, empty or missing evidence never leads to a false healthy verdict.
 
     python -m tools.stress.all_clear [--target PREFIX ...] [--sample N] [INPUT ...]
 
-A variant may only be healthy if ``diagnosis/decision/requirements.py`` declares that evidence
-optional for that input. The trials are those of ``robustness.py``: checksums match the damaged
-files, so they don't help. Each false all-clear is printed, and makes the exit code 1.
+The tool damages each kind of evidence in each kind of healthy input. The verdict may only stay
+healthy if ``diagnosis/decision/requirements.py`` declares that evidence optional for that input. As
+in ``robustness.py``, the checksums are updated so that they do not reveal the damage. The tool
+prints each false all-clear, and exits with 1 if there is any.
 """
 
 from __future__ import annotations

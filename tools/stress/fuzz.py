@@ -1,4 +1,4 @@
-"""Damages bundles and pasted files at random, judges and renders them, and prints exceptions.
+"""Randomly damages bundles and standalone files, analyzes and renders them, and prints errors.
 
     python -m tools.stress.fuzz --minutes 10 [--from 0]
 

@@ -1,14 +1,15 @@
-"""Interrupts runs over SSH and pairs at random moments, and checks what is kept and what is left.
+"""Interrupts runs at random times, and checks that evidence is saved and hosts are cleaned up.
 
     python -m tools.stress.interruptions [--runs 30] [--pairs 12] [--seed N] [--busy 3]
 
-The four hosts are namespaces on this machine, which needs root; nodes and simulator are stand-ins.
-The first run measures how long each phase takes, and in the second one a fetch fails. Then each run
-gets a Ctrl-C between the start of the collectors and the end of the fetch, every other one beside
-busy processes. Prints one line for each run, and keeps logs and bundles if one fails.
+The four SSH hosts are namespaces on this machine, so the tool needs root. The nodes and the
+simulator are fakes. The first run measures how long each phase takes, and in the second run a fetch
+fails. Each further run gets a Ctrl-C between the start of the collectors and the end of the fetch,
+and every second run has background load. The tool prints one line per run, and keeps the logs and
+bundles after a failure.
 
-Pairs run on this machine, under ``wktriage regress``. Each gets its Ctrl-C in another part of the
-time that a pair takes, and must exit with 130 and leave no process, lock or work file behind.
+Pairs of runs use ``wktriage regress`` on this machine. Each pair gets its Ctrl-C at a different
+stage. It must exit with 130 and leave no process, lock or work file behind.
 """
 
 from __future__ import annotations

@@ -1,10 +1,10 @@
-"""Breaks the code that stops, refuses and decides, and checks that a test notices each time.
+"""Runs mutation tests on the code that stops runs, rejects input and makes decisions.
 
     make mutants
 
-mutmut makes the changes and runs the tests; its settings are in pyproject.toml. This fails for a
-mutant of a hard stop that survives, for another survivor that mutants.yml does not explain,
-and for an explanation that is no longer needed.
+mutmut creates the mutants and runs the tests, with the settings in pyproject.toml. The tool fails
+if a mutant of a hard stop survives, if mutants.yml does not explain another survivor, or if an
+explanation is no longer needed.
 """
 
 from __future__ import annotations

@@ -1,9 +1,9 @@
-"""Judges recordings, and makes their summaries and pages. Prints each one that fails.
+"""Analyzes recordings, renders their summaries and HTML reports, and prints all failures.
 
     python -m tools.stress.pages [FOLDER ...]    # default: incidents/
 
-It takes the archives in each folder, and the files that its labels.jsonl names. A part of a page
-that fails is a failure, too. The exit code is 1 if there is one.
+The tool reads the archives in each folder and the files listed in its labels.jsonl. An error in a
+single section of a report also counts as a failure. The exit code is 1 if anything fails.
 """
 
 from __future__ import annotations

@@ -3,13 +3,14 @@
     python -m tools.stress.robustness [--sample N] [--damage drop ...] [--target PREFIX ...]
         [NAME ...]
 
-Each metric family that we read is renamed, and each kind of file is dropped, cut short or filled
-with garbage, on one node and on all. A verdict may become less sure or inconclusive. But a failing
-run must not exit 0, a healthy one must not fail, and no wrong cause may be likely.
+Each metric family that wktriage reads is renamed. Each kind of file is removed, truncated or filled
+with garbage, on one node and on all nodes. A verdict may lose confidence or become inconclusive.
+However, a failing run must not exit with 0, a healthy run must not fail, and no wrong cause may be
+reported as likely.
 
-The damage is that of a collection gone wrong: the manifest matches the files, and does not help.
-Ctrl-C prints the totals so far. ``tools.stress.all_clear`` uses the same trials to check that a
-healthy run of each kind stops being healthy when its evidence is frozen, reset, emptied or removed.
+The damage simulates a faulty collection, so the manifest matches the damaged files. Ctrl-C prints
+the totals so far. ``tools.stress.all_clear`` uses the same trials to look for false healthy
+verdicts.
 """
 
 from __future__ import annotations

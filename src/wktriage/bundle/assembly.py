@@ -35,7 +35,8 @@ from wktriage.core.topology import Topology
 from wktriage.request import workload as workloads
 
 HASH_KEY = ".hash-key"
-"""File with the key for the hashes of redacted values. It is next to the bundles, never in one."""
+"""The file with the key for hashing redacted values. It is stored in the runs directory, so that
+sharing a bundle never shares the key."""
 
 
 def assemble(
@@ -52,16 +53,16 @@ def assemble(
 ) -> manifest.Manifest:
     """Write the bundle of a run and return its manifest.
 
-    ``tars`` maps each host to its collector's archive; a host without one is recorded as failed.
-    ``run_file`` is run.json; the verifying client's files are taken from its directory.
-    ``references`` are more files for ``references/``, by name, beside
-    those in run.json. ``clocks`` is the folder with the hosts' clock readings and problems.
-    ``secrets`` are values to redact, beside those found in the configuration. ``interrupted`` says
-    why the run ended early. ``left_on_hosts`` goes into the manifest: only a bundle that has it may
-    be written again, with what has arrived since.
+    ``tars`` maps each host to its collector's archive. A host without an archive is recorded as
+    failed. ``run_file`` is run.json, and the verifying client's files are taken from its directory.
+    ``references`` maps names to files for ``references/``, in addition to those listed in run.json.
+    ``clocks`` is the directory with the hosts' clock readings and problems. ``secrets`` are values
+    to redact in addition to those found in the configuration. ``interrupted`` says why the run
+    ended early. ``left_on_hosts`` lists the hosts that still have evidence. Only a bundle with such
+    a list can be assembled again, to add evidence that was fetched later.
 
-    Raises UsageError when the bundle exists already, InfraError for an invalid topology, and
-    TriageError when a generated document is invalid.
+    Raises UsageError if the bundle already exists, InfraError for an invalid topology, and
+    TriageError if a generated document is invalid.
     """
     earlier = read_object(bundle_dir / layout.MANIFEST) or {}
     if (bundle_dir / layout.MANIFEST).exists() and not earlier.get(manifest.LEFT):
@@ -83,7 +84,7 @@ def assemble(
         document = _fill(
             stage, hosts, run, topology, references, clocks, redactor, interrupted, run_file.parent
         )
-        # A late fetch does not make a run, or a baseline, any younger.
+        # Keep the creation time, or fetching evidence later would make an old baseline look recent.
         document["created"] = earlier.get("created", document["created"])
         if left_on_hosts:
             document[manifest.LEFT] = redactor.document(list(left_on_hosts))
@@ -100,9 +101,9 @@ def scratch_prefix(bundle_dir: Path) -> str:
 
 
 def hash_key(runs: Path) -> bytes:
-    """Return the key for the hashes of redacted values; the first bundle of a directory creates it.
+    """Return the key for hashing redacted values, and create it in ``runs`` on first use.
 
-    It is empty if the file can't be read or written; secrets are then redacted without a hash.
+    The key is empty if its file can't be read or written. Secrets are then redacted without a hash.
     """
     file = runs / HASH_KEY
     with suppress(OSError, TriageError), private_files.locked(runs):
@@ -206,7 +207,7 @@ def _why_no_window(run: RunRecord, hosts: Sequence[HostEvidence], sim_host: str)
         return _refusal(run)
     if any(h.lead for h in hosts):
         return None
-    # Reasons are joined by semicolons.
+    # Semicolons separate reasons, so a single reason must not contain any.
     problems = (host.problem for host in hosts if host.host == sim_host and host.problem)
     why = next(problems, "its collector left no evidence").replace(";", ",")
     return f"{sim_host}, where the simulator ran: {why}"
@@ -251,7 +252,7 @@ def _move_in(stage: Path, bundle_dir: Path) -> None:
 class ControllerFiles(Evidence):
     """Writes the controller's files into a bundle, and records the result of each.
 
-    Existing files stay: a replay delivers them with its evidence.
+    Existing files are not overwritten, because a replay supplies them from its recording.
     """
 
     def add_run(self, run: RunRecord, topology: Topology, references: Mapping[str, Path]) -> None:
@@ -283,7 +284,7 @@ class ControllerFiles(Evidence):
         self.tally(name).settle("ok")
 
     def add_clocks(self, folder: Path) -> None:
-        """Write clocks.json if ``folder`` has readings; partial if a clock was set in the run."""
+        """Write clocks.json if there are readings, and mark it partial if a clock jumped."""
         document = host_clocks.document(folder)
         if document is not None:
             self.document(

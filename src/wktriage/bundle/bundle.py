@@ -39,8 +39,8 @@ def is_bundle(directory: Path) -> bool:
 
 
 def has_loose_files(directory: Path) -> bool:
-    """Return whether a directory is neither a bundle nor a case, and holds no bundles either."""
-    # Any server may have a folder "logs"; that of a bundle has one for each kind.
+    """Return whether a directory holds standalone files instead of bundles or a case."""
+    # Any server may have a "logs" directory. Only in a bundle does it have these subdirectories.
     kinds = (f"logs/{kind}" for kind in ("compose", "app", "error", "warn", "pasted"))
     marks = {*_MARKS, *kinds, "case.json", "topology.json"} - {"logs", "metrics"}
     ours = any((directory / mark).exists() for mark in marks)
@@ -51,11 +51,11 @@ def has_loose_files(directory: Path) -> bool:
 
 @dataclass
 class Bundle(EvidenceFiles):
-    """One bundle, opened with :meth:`open`; nothing in it is ever written.
+    """Read-only access to one bundle. Create it with :meth:`open`.
 
-    ``window`` is (start, end) in epoch seconds, None when unknown. ``inferred`` lists what the
-    bundle does not say itself, ``problems`` what is damaged. ``added`` are files that the manifest
-    does not list; they are ignored.
+    ``window`` is (start, end) in epoch seconds, or None if unknown. ``inferred`` lists the facts
+    that the bundle does not record and that had to be inferred. ``problems`` describes damaged
+    files. ``added`` lists the files that are ignored because they are not in the manifest.
     """
 
     manifest: dict[str, Any] | None = None
@@ -95,7 +95,7 @@ class Bundle(EvidenceFiles):
 
     @cached_property
     def texts(self) -> list[str]:
-        """The pasted text files, which may hold logs, stacks or pprof's table; empty for a run."""
+        """The standalone text files: logs, stacks or ``pprof -top`` output. Empty for a run."""
         return []
 
     @cached_property
@@ -105,7 +105,7 @@ class Bundle(EvidenceFiles):
 
     @cached_property
     def scrapes(self) -> list[str]:
-        """The pasted scrapes of /metrics, of any nodes. A run has its own in ``metrics/``."""
+        """The standalone scrapes of /metrics. A run stores its scrapes in ``metrics/`` instead."""
         return [file for file in self.files if file.startswith(f"{layout.SCRAPES}/")]
 
     # -- identity and citations ---------------------------------------------------------------
@@ -156,7 +156,7 @@ class Bundle(EvidenceFiles):
 
     @property
     def only_clients(self) -> bool:
-        """Whether it was made of a load generator's report alone."""
+        """Whether the bundle has a load generator's report, but no metrics or status samples."""
         return "load" in self.collected and not {"metrics", "status"} & self.collected.keys()
 
     @property
@@ -167,11 +167,12 @@ class Bundle(EvidenceFiles):
         return [file for file in layout.ROWS if self.collected.get(file.removesuffix(".jsonl"))]
 
     def lost(self, silent: Container[str] = ()) -> float:
-        """How much evidence is missing, from 0 to 3: the missing shares of rows, scrapes and logs.
+        """Return how much evidence is missing, on a scale from 0 to 3.
 
-        Expected are the files that were collected according to the manifest, or, without one, those
-        that WuKongIM's script writes. Files with a recorded reason (``.err``) are not counted,
-        nor are the scrapes of ``silent`` nodes.
+        The result is the sum of the missing fractions of JSON-lines files, scrapes and logs. The
+        manifest determines which files are expected. Without a manifest, the files of WuKongIM's
+        script are expected. A file does not count as missing if an ``.err`` file gives the reason,
+        or if it is a scrape of one of the ``silent`` nodes.
         """
         collected = self.collected
         keys = [self.metrics_key(node) for node in self.nodes if node not in silent]
@@ -198,9 +199,9 @@ class Bundle(EvidenceFiles):
 
     @cached_property
     def bundle_id(self) -> str:
-        """The id in the manifest; if it has no valid one, ``plain-`` and a hash of the files.
+        """The id from the manifest, which is safe to use in a command and as a file name.
 
-        It is safe in a command and as a file name.
+        If there is no valid id, the result is ``plain-`` followed by a hash of the files.
         """
         if self.manifest is not None and is_name(self.manifest.get("bundle_id")):
             return str(self.manifest["bundle_id"])
@@ -262,7 +263,7 @@ class Bundle(EvidenceFiles):
 
     @cached_property
     def topology(self) -> topologies.RecordedTopology:
-        """What is valid in topology.json; empty if there is none."""
+        """The valid parts of topology.json, or an empty topology if the file is missing."""
         return topologies.read(self)
 
     def _load(self) -> None:
@@ -326,7 +327,7 @@ class Bundle(EvidenceFiles):
             if start is not None and end is not None and end > start:
                 self.window = (start, end)
                 return
-            # That the window never began is a result, not damage.
+            # If the measurement never started, a missing start time does not indicate damage.
             if window.get("valid") is not False or window.get("start") is not None:
                 self.problems.append("window.json has no valid start and end")
         self.window, why = plain.window(self)
@@ -339,11 +340,11 @@ class Bundle(EvidenceFiles):
 
 
 class StandaloneFiles(Bundle):
-    """Loose logs, dumps and profiles of one process. They have no window or load."""
+    """Standalone logs, dumps and profiles of one process, without a window or workload."""
 
     @cached_property
     def texts(self) -> list[str]:
-        """The pasted texts in their order."""
+        """The standalone text files, in the order in which the user passed them."""
         return [file for file in self.files if file.startswith(f"{layout.PASTED}/")]
 
     def lost(self, silent: Container[str] = ()) -> float:

@@ -65,7 +65,7 @@ def document(folder: Path) -> Clocks | None:
 
 
 def correction(reading: ClockReading | None) -> float:
-    """Return the seconds to subtract from a host's times; 0 if the offset is within its error."""
+    """Return the seconds to subtract from a host's times, or 0 if within the uncertainty."""
     if reading is None or abs(reading["offset_s"]) <= reading["uncertainty_s"]:
         return 0.0
     return float(reading["offset_s"])

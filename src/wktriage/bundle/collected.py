@@ -1,7 +1,7 @@
-"""The types of what a host's collector writes. Their files in ``schemas/`` are generated.
+"""The types of the files that a collector writes, from which ``schemas/`` is generated.
 
-``wkcollect`` can't import them, so its files are checked when they become a bundle.
-None is unknown.
+``wkcollect`` can't import these types, so its files are validated when the bundle is assembled. A
+value of None means that the value is unknown.
 """
 
 from collections.abc import Mapping
@@ -14,8 +14,8 @@ from wkcollect.limits import MAX_BODY_FIELD
 from wktriage.core.declarations import Amount, Count, Declared, Positive, Timestamp, problem
 from wktriage.core.json_files import parse_object
 
-# An hour's run has tens of thousands of similar rows: an even sample finds a wrong column, too, and
-# takes a bounded time.
+# A one-hour run has tens of thousands of similar rows. Checking an evenly spaced sample is enough
+# to find a wrong column, and limits the time that validation takes.
 ROWS_CHECKED = 400
 ROW_CAP = 4 * 1024 * 1024
 
@@ -303,7 +303,7 @@ ROWS: Mapping[str, Any] = {
 
 
 def check_rows(path: Path) -> str | None:
-    """Check an even sample of the rows of one of ROWS; return the first problem, or None."""
+    """Validate a sample of the rows of a file in ``ROWS``. Return the first problem, or None."""
     with path.open("rb") as handle:
         total = sum(1 for _ in handle)
     step = max(1, total // ROWS_CHECKED)

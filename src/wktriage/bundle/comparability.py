@@ -1,4 +1,4 @@
-"""Tells from their fingerprints in what two runs differ, and whether they can be compared."""
+"""Compares the fingerprints of two runs to decide whether their results are comparable."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ CODE = frozenset({"image", "git_revision", "git_diff_sha256", "binaries"})
 
 
 class CodeVersion(msgspec.Struct, frozen=True):
-    """The code that ran: the digest of its image, and its commit, perhaps ``edited``."""
+    """The image digest and commit of a run. ``edited`` means uncommitted changes to Go files."""
 
     digest: Annotated[str, msgspec.Meta(max_length=100)] | None = None
     commit: Annotated[str, msgspec.Meta(pattern=r"^[0-9a-f]{40}\Z")] | None = None
@@ -26,7 +26,7 @@ class CodeVersion(msgspec.Struct, frozen=True):
 
 
 def build_of(bundle: Bundle) -> CodeVersion:
-    """Return what a bundle says of its code."""
+    """Return the version of the server's code that a bundle records."""
     digest = at(bundle.read_json("fingerprint.json") or {}, "derived.image_digest")
     state = bundle.read_text("git.txt") or ""
     commit = re.search(r"^[0-9a-f]{40}$", state, re.MULTILINE)
@@ -59,9 +59,10 @@ def _has_its_mappings(document: Mapping[str, Any]) -> bool:
 
 
 def measured_mode(document: Mapping[str, Any]) -> str | None:
-    """Return clean or accumulated, as measured at the start of the run; None if unknown.
+    """Return the mode of a run: "clean", "accumulated", "attached", or None if unknown.
 
-    For a cluster that was already running, it is attached.
+    The data size measured at the start takes precedence over the requested mode. "attached" means
+    that the cluster was already running.
     """
     total = (document.get("observed") or {}).get("data_bytes_at_start")
     if isinstance(total, int) and not isinstance(total, bool):
@@ -79,9 +80,9 @@ def at(inputs: Mapping[str, Any], path: str) -> Any:
 
 
 def other_class(one: Mapping[str, Any], other: Mapping[str, Any]) -> dict[str, str]:
-    """Return why two runs are of kinds that can't be compared, such as on clean and on old data.
+    """Return the differences between two fingerprints that rule out a comparison.
 
-    Each text includes the remedy, and is keyed by a code for the reason.
+    The result maps a reason code, such as "mode", to a message that says how to fix the problem.
     """
     found = {}
     modes = measured_mode(one), measured_mode(other)
@@ -137,7 +138,7 @@ def refusals(one: Bundle, other: Bundle) -> list[str]:
 
 
 def is_lighter(one: Bundle, other: Bundle) -> bool:
-    """Return whether a run is like the other in everything but its lower message rate."""
+    """Return whether ``one`` differs from ``other`` only by having a lower message rate."""
     prints = [each.read_json("fingerprint.json") or {} for each in (one, other)]
     if not all(isinstance(each.get("inputs"), dict) for each in prints):
         return False
@@ -150,11 +151,11 @@ def is_lighter(one: Bundle, other: Bundle) -> bool:
 def differing(
     paths: Collection[str], one: Mapping[str, Any], other: Mapping[str, Any]
 ) -> list[str]:
-    """Return the variables behind the fingerprint inputs that differ.
+    """Reduce the differing fingerprint ``paths`` to the independent variables that changed.
 
-    Image, revision and changed files are one variable, ``code``. A changed workload also turns the
-    scenario's name into ``custom``; that is not a second variable. Mode and profiling are refused
-    separately.
+    Image, revision and changed files count as one variable, ``code``. Changing the workload renames
+    the scenario to ``custom``, which does not count as a second variable. Differences that rule out
+    a comparison, such as mode and profiling, are left out because they are reported separately.
     """
     apart = {*CODE, "mode", "profiled", "memprofilerate", "quiet_window", "verification"}
     left = [path for path in paths if path.partition(".")[0] not in apart]

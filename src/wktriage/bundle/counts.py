@@ -19,7 +19,7 @@ Name = Annotated[str, Meta(max_length=NAME_CAP)]
 
 
 class Head(msgspec.Struct, frozen=True):
-    """The first row: Go's mode of counting."""
+    """The first row of the file, which holds the value of Go's ``-covermode``."""
 
     mode: Literal["set", "count", "atomic"]
 
@@ -43,7 +43,10 @@ class FunctionCounts(msgspec.Struct, frozen=True):
 
 @dataclass(frozen=True)
 class Counts:
-    """The counts of one node. ``rows`` has line and row of each function, by its first line."""
+    """The coverage counts of one node.
+
+    ``rows`` maps the frame of each function's first line to (line number in ``file``, counts).
+    """
 
     bundle: Bundle
     file: str
@@ -61,7 +64,7 @@ class Counts:
 
 
 def read(bundle: Bundle) -> list[Counts] | str:
-    """Return the counts of every node, or why one has none."""
+    """Return the coverage counts of all nodes, or a message if those of any node are unusable."""
     return bundle.once("counts", lambda: _of_all(bundle))
 
 

@@ -21,10 +21,10 @@ from wktriage.redaction import CONFIG_CAP, CONFIGS_CAP, without_input_secrets
 T = TypeVar("T")
 
 READ_CAP = 64 * 1024 * 1024
-"""Bytes read of a file that is read at once, after decompression."""
+"""The maximum number of bytes that are read from a file in one call, after decompression."""
 
 FILES_CAP = 100_000
-"""Most files in a bundle; a run of an hour has a few thousand."""
+"""The maximum number of files in a bundle. A one-hour run has a few thousand."""
 
 SIZE_CAP = 2 * 1024 * 1024 * 1024
 """Largest file that is read, in bytes: hashing a huge sparse file would take too long."""
@@ -33,7 +33,7 @@ OBJECT_FACTOR = 12
 """Estimated bytes of memory per byte of JSON after parsing."""
 
 EXCERPT_CAP, OMISSION = 200, " … "
-"""Characters of a cited excerpt, and what stands for the parts of its line that it leaves out."""
+"""The maximum length of a cited excerpt in characters, and the marker for omitted text."""
 
 LINE_CAP = 64 * 1024
 """Bytes kept of one line; the rest of a longer line is dropped."""
@@ -46,7 +46,7 @@ Mark = bytes | re.Pattern[bytes]
 
 
 def _lines_with(block: bytes, size: int, texts: Iterable[Mark]) -> list[int]:
-    """Return where those lines of ``block[:size]`` begin that have one of the texts."""
+    """Return the start offsets of the lines in ``block[:size]`` that contain any of ``texts``."""
     begins = set()
     for text in texts:
         start = 0
@@ -93,7 +93,7 @@ class EvidenceFiles:
         self._file_set = frozenset(self.files)
 
     def once(self, what: str, read: Callable[[], T]) -> T:
-        """Return the result of ``read``, cached: verdict and report read the same files."""
+        """Call ``read`` once, and cache its result under the key ``what``."""
         if what not in self._read:
             self._read[what] = read()
         value: T = self._read[what]
@@ -125,7 +125,7 @@ class EvidenceFiles:
     def read_bytes(self, rel: str, cap: int = READ_CAP) -> bytes | None:
         """Return at most ``cap`` bytes, decompressed for .gz; None if missing or unreadable.
 
-        Of a damaged .gz file, this is the part before the damage.
+        If a .gz file is damaged, the result is the data before the damage.
         """
         if not self.exists(rel) or self.budget.late(rel):
             return None
@@ -221,7 +221,7 @@ class EvidenceFiles:
     def shown(self, text: str) -> str:
         """Return text from these files with secrets redacted.
 
-        Bundles of this project are redacted already; plain and foreign ones may not be.
+        Bundles written by wktriage are already redacted, but those from other sources may not be.
         """
         return redaction.redact_text(text, self._redactor)
 

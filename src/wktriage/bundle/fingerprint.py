@@ -1,9 +1,9 @@
 """fingerprint.json: the inputs and conditions of a run, to compare runs.
 
-Two runs are comparable if their ``inputs`` (what the user chose) are equal; the two sides of an
-experiment differ in exactly one. ``derived`` follows from the inputs. ``observed`` describes the
-hosts, where small differences are allowed. ``scenario`` is a copy of the scenario, so that the run
-is judged by the same success criteria anywhere.
+Two runs are comparable if their ``inputs`` (the user's choices) are equal. The two sides of an
+experiment differ in exactly one input. ``derived`` follows from the inputs. ``observed`` describes
+the hosts, where small differences are allowed. ``scenario`` is a copy of the scenario, so that the
+same success criteria apply wherever the bundle is analyzed.
 """
 
 from __future__ import annotations
@@ -146,9 +146,9 @@ def build(
 
 
 def inputs_of(run: RunRecord, driver: str, hosts: Iterable[str]) -> dict[str, Any]:
-    """Return the ``inputs`` of a run's fingerprint. This works before the run, too.
+    """Return the ``inputs`` of a run's fingerprint. It can be called before the run starts.
 
-    ``hosts`` count if the stack has not reported its own.
+    ``hosts`` is used only if the stack has not reported its hosts.
     """
     workload = run.workload
     load = {name: value for name, value in (run.load or {}).items() if value is not None}
@@ -192,7 +192,7 @@ def profiled(value: object) -> str | None:
 
 
 def current(document: Mapping[str, Any]) -> dict[str, Any]:
-    """Convert a fingerprint of an older version."""
+    """Convert a fingerprint from an older version of wktriage to the current format."""
     inputs = dict(document["inputs"])
     if "profiled" in inputs:
         inputs["profiled"] = profiled(inputs["profiled"])
@@ -229,7 +229,7 @@ def _leaves(value: Any, prefix: str = "") -> Iterator[tuple[str, Any]]:
 
 
 def _has_counters(files: EvidenceFiles) -> bool:
-    """Return whether a node wrote counts, or Go warned at its start that it has nowhere to."""
+    """Return whether counts or Go's GOCOVERDIR warning show a build with coverage counters."""
     outputs = (name for name in files.files if name.startswith("logs/compose/wk-node"))
     return any(
         name.startswith("counts/") and name.endswith(".jsonl") for name in files.files

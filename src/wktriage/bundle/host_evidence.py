@@ -55,12 +55,12 @@ class HostEvidence:
 
     @property
     def done(self) -> bool:
-        """Whether its collector finished; it writes its report only then."""
+        """Whether the host's collector finished."""
         return bool(self.report or self.state.get("done"))
 
     @property
     def evidence(self) -> Path:
-        """The directory of its files, in the bundle's layout. It may not exist."""
+        """The directory with the host's files in the bundle layout. It may not exist."""
         return self.root / _EVIDENCE_DIR
 
 
@@ -80,8 +80,9 @@ def read(
 ) -> HostEvidence:
     """Unpack a host's archive into the new directory ``root``.
 
-    ``why`` is the reason for a missing archive, if known. A missing or damaged archive is not an
-    error, but becomes the ``problem``. ``lead`` counts if the collector's own files don't tell.
+    ``why`` is the reason for a missing archive, if known. A missing or damaged archive raises no
+    error, but is described in the result's ``problem``. ``lead`` says whether the host watched the
+    simulator, and is used only if the collector's files do not record that.
     """
     root.mkdir(parents=True)
     evidence = HostEvidence(host, root)
@@ -178,7 +179,7 @@ def merged_window(stage: Path, hosts: Sequence[HostEvidence], why: str | None) -
     else:
         document = recorded
     for host in hosts:
-        # The lead's own file was moved to the stage, so this adds only the others.
+        # The lead host's file was already moved to ``stage``, so this adds only the other hosts.
         own = read_object(host.evidence / WINDOW)
         if own is not None and problem(own, collected.Window) is None:
             document["collector"] += own["collector"]

@@ -14,22 +14,22 @@ ROWS = tuple(collected.ROWS)
 """The JSON-lines files, each ordered by time."""
 
 PASTED = "logs/pasted"
-"""The folder of the texts in a bundle that was made of loose files."""
+"""The directory for text files in a bundle that was created from standalone files."""
 
 TRACES = "traces"
 """The folder of Go's execution traces: ``NODE.trace`` for each node."""
 
 SCRAPES = "scrapes"
-"""The folder of the scrapes of /metrics in a bundle that was made of loose files."""
+"""The directory for scrapes of /metrics in a bundle that was created from standalone files."""
 
 GATE = "gate"
-"""The folder with the reports of WuKongIM's own gate, in a bundle that was made of its folder."""
+"""The directory for the reports of WuKongIM's pull request gate."""
 
 CONTROLLER = "controller"
 """The ``host`` of files that the controller adds to a bundle."""
 
 PROMETHEUS = "prometheus"
-"""The host of nodes that were read from Prometheus. Their project is their label selector."""
+"""The ``host`` of nodes imported from Prometheus. The label selector serves as the project name."""
 
 LOAD_TOOL = "load-tool"
 """The only host of bundles that were made from the output of a WuKongIM load tool."""

@@ -20,7 +20,8 @@ from wktriage.bundle.readers.log_entries import GUESSED, SEVERE, Entry
 from wktriage.core.unwrap import unwrap
 
 MESSAGES_CAP, FIELDS_CAP, _SEEN_CAP = 500, 10, 100_000
-"""Most distinct messages of one level, fields of one message, and lines compared between files."""
+"""The maximum numbers of distinct messages per level, of fields per message, and of lines that are
+remembered to detect duplicates between files."""
 
 LAST_LINES = 5
 """The final lines of a long file are always read, since a program prints why it exits there."""
@@ -30,7 +31,7 @@ _MARKS = (
     *(b"too many open files", b"no space left on", b"already in use", b"permission denied"),
     *(b"code=killed", b"exited with code", b"pthread_create"),
 )
-"""What is searched for in the rest of a long text of any logger."""
+"""The strings to search for in the part of a long log that is not parsed line by line."""
 
 _RANKS = {"WARN": 1, "ERROR": 2, "DPANIC": 2}
 _WRAPPING = re.compile(r"\S: [^\W\d]")
@@ -42,7 +43,8 @@ _NAMES_A_PART = re.compile(
 )
 """Fields whose value tells which part of a cluster an error is about."""
 _ABOUT_CREDENTIALS = re.compile(rb"(?i)sign|token|key|secret|passw|auth|credential|crypt")
-"""With such a message, a field of any name may hold a secret, such as "want" and "got"."""
+"""Matches messages about credentials. Any of their fields, such as "want" or "got", may hold a
+secret."""
 _QUOTABLE = re.compile(r"(?!.*[\w+/=-]{20}).{1,60}")
 """A short value without a long run of characters that might be a key."""
 
@@ -51,9 +53,10 @@ _QUOTABLE = re.compile(r"(?!.*[\w+/=-]{20}).{1,60}")
 class Message:
     """Log lines of one level that differ only in their values, or that report the same error.
 
-    ``entry`` and ``excerpt`` are the first of them, redacted; it is at ``line`` of ``file``.
-    ``shared`` has the fields that all have (see :func:`quotable_fields`). ``first`` and ``last``
-    are times as the log wrote them. ``latest`` is the position of the last line among all entries.
+    ``entry`` and ``excerpt`` hold the first occurrence, redacted, which is at ``line`` of ``file``.
+    ``shared`` has the fields that are equal in all occurrences (see :func:`quotable_fields`).
+    ``first`` and ``last`` are timestamps as written in the log. ``latest`` is the position of the
+    last occurrence among all log entries.
     """
 
     entry: Entry
@@ -67,7 +70,7 @@ class Message:
     latest: int = 0
 
     def add(self, entry: Entry, position: int) -> None:
-        """Count a line, and keep only the fields that it shares."""
+        """Count an occurrence, and remove the fields that it does not have from ``shared``."""
         self.count, self.latest = self.count + 1, position
         if time := entry.stamp[:19].decode(errors="replace"):
             self.first, self.last = min(self.first or time, time), max(self.last, time)
@@ -78,7 +81,7 @@ class Message:
 
     @property
     def is_problem(self) -> bool:
-        """Whether its level or its words announce a problem."""
+        """Whether the level or the text of the message indicates a problem."""
         return self.entry.level in (*SEVERE, GUESSED)
 
     @property
@@ -88,20 +91,23 @@ class Message:
 
     @cached_property
     def remedy(self) -> str:
-        """The name of the next step if this is an error that we know, else ""."""
+        """The key of the advice for a known or fatal error, or "" for any other message."""
         known = log_entries.remedy(self.entry.words) if self.is_problem else ""
         return known or ("gave_up" if self.is_fatal else "")
 
     @cached_property
     def only_first(self) -> list[str]:
-        """The fields of the first line that name a part of the cluster, and that others lack."""
+        """The first occurrence's fields that name a part of the cluster and are not shared."""
         fields = quotable_fields(self.entry).values()
         own = (field for field in fields if field not in self.shared.values())
         return [field for field in own if _NAMES_A_PART.search(field.partition("=")[0])]
 
     @cached_property
     def severity(self) -> tuple[int, ...]:
-        """A sort key, all zero for an ordinary line. Below warnings, its wording counts."""
+        """The sort key for severity, which is all zeros for an ordinary message.
+
+        Below the level WARN, messages are ranked by how much their text looks like an error.
+        """
         words, rank = self.entry.words, _RANKS.get(self.entry.level, 0)
         signs = len(_WRAPPING.findall(words)[:2]) + log_entries.reads_like_an_error(words)
         of_system = self.remedy in log_entries.OS_ERRORS.values()
@@ -110,7 +116,10 @@ class Message:
 
 
 def quotable_fields(entry: Entry) -> dict[bytes, str]:
-    """Return "name=value" by how the line writes it; fields that name a node or a slot first."""
+    """Return the fields that are safe to quote, as a map from their raw text to "name=value".
+
+    Fields that name a part of the cluster, such as a node or a slot, come first.
+    """
     words, parts, others = entry.message + entry.error, {}, {}
     for name, value, written in log_entries.fields(entry.fields):
         if name.lower() in log_entries.STANDARD_FIELDS:
@@ -123,15 +132,15 @@ def quotable_fields(entry: Entry) -> dict[bytes, str]:
 
 
 def distinct(bundle: Bundle) -> list[Message]:
-    """Return the messages of standalone logs in the order of the list, without those of crashes."""
+    """Return the distinct messages of standalone logs in display order, excluding crashes."""
     return bundle.once("log messages", lambda: _ordered(_grouped(bundle)))
 
 
 def _ordered(messages: list[Message]) -> list[Message]:
     """Put the most severe, most frequent and last notable message first, then go by severity.
 
-    With one ERROR, two more of another text and 900 equal warnings, the order is: the two errors,
-    the warnings, the single error. Ordinary lines only fill the list if no line has such a level.
+    For example, if error A occurs once, error B twice and a warning 900 times, the order is B, the
+    warning, A. Ordinary messages fill the list only if the log has no warnings or errors.
     """
     by_severity = sorted(messages, key=lambda m: (m.severity, m.count), reverse=True)
     notable = [message for message in by_severity if any(message.severity)]
@@ -184,7 +193,7 @@ def _entries(bundle: Bundle) -> Iterator[tuple[str, int, bytes, Entry]]:
         ending = [line for line in tail if _parsed(unwrap(line).text).level == GUESSED]
         for number, line in bundle.grep(file, *_MARKS, *ending, wants_next=wants_next):
             text, _, wrapped_at = unwrap(line)
-            # What a server prints, it also writes into its files.
+            # Skip duplicates: a server writes the same lines to its console and its log files.
             if number in in_stacks or hash(text) in earlier:
                 continue
             entry = _parsed(text)
@@ -192,7 +201,8 @@ def _entries(bundle: Bundle) -> Iterator[tuple[str, int, bytes, Entry]]:
                 here.add(hash(text))
             if wrapped_at and not entry.stamp:
                 entry = entry._replace(stamp=wrapped_at.replace(b"T", b" "))
-            # Beyond the counted lines, one without a level may be a part of a stack.
+            # Stack lines are only tracked up to IN_FULL. After that, a line without a level may be
+            # part of a stack.
             announced = entry.level in SEVERE or (entry.level == GUESSED and b"(0x" not in text)
             if announced or (number <= traces.IN_FULL and (entry.level or entry.stamp)):
                 yield file, number, line, entry
@@ -200,7 +210,7 @@ def _entries(bundle: Bundle) -> Iterator[tuple[str, int, bytes, Entry]]:
 
 
 def _parsed(text: bytes) -> Entry:
-    """Parse a line; an error inside its message counts even at a harmless level."""
+    """Parse a line. A DEBUG or INFO message with a wrapped error gets the level ``GUESSED``."""
     entry = log_entries.parse(text)
     hidden = entry.level in ("DEBUG", "INFO") and log_entries.WRAPPED.search(entry.message)
     return entry._replace(level=GUESSED) if hidden else entry

@@ -72,8 +72,9 @@ class Template:
 class NodeLogs:
     """The message templates in a node's logs.
 
-    ``templates`` is by key; ``targets`` counts complaints about another node, by WuKongIM node id.
-    ``errors`` is by the call site that logged them, a tab, and their text.
+    ``templates`` is indexed by template key. ``targets`` counts the messages about another node,
+    indexed by its WuKongIM node id. The key of ``errors`` is the call site and the error text,
+    separated by a tab.
     """
 
     files: list[str] = field(default_factory=list)
@@ -177,7 +178,7 @@ def excerpt_of(line: str) -> str:
     if len(line) <= EXCERPT_CAP:
         return line
     data = line.encode(errors="replace")
-    # An excerpt must be in the line as it is, so only prefixes can be left out.
+    # An excerpt must occur verbatim in the line, so unwrapping may only remove a prefix.
     data = text if (text := unwrap(data).text) in data else data
     message, found = _MESSAGE.search(data), ERROR.search(data)
     if found is None:
@@ -194,7 +195,8 @@ def excerpt_of(line: str) -> str:
 class _Record(NamedTuple):
     """A classified line. ``level`` is "" for lines not written by the logger (panic, log.Print).
 
-    ``text`` is the logger's own, without wrappings; its ``stamp`` is local time.
+    ``text`` is the line as the logger wrote it, without what tools such as Docker added. The
+    logger's ``stamp`` is in local time.
     """
 
     stamp: bytes = b""
@@ -243,10 +245,11 @@ def _error_key(site: bytes, error: bytes, *, wrapped: bool) -> str:
 
 
 def innermost_error(error: bytes) -> bytes:
-    """Return the error that the others wrap, with N for each word that has a digit.
+    """Return the innermost of a chain of wrapped errors, with N for each word that has a digit.
 
-    Go wraps errors from the left, and the innermost often starts with its package: "pkg: text".
-    A recovered panic of Go's runtime names no place, so it keeps what the last package added.
+    Go prepends context when it wraps an error, and the innermost error often starts with its
+    package name ("pkg: text"). A recovered runtime panic does not say where it happened, so the
+    context added by the last package is kept.
     """
     words = (
         b"N" + b":" * w.endswith(b":") if _NUMBER.search(w) else w
@@ -263,7 +266,7 @@ def innermost_error(error: bytes) -> bytes:
 
 @lru_cache(maxsize=2000)
 def _key(message: bytes, rest: bytes) -> str:
-    """Return the template key; without digits, most lines are repetitions."""
+    """Return the template key. Callers remove digits first, so that most calls hit the cache."""
     event = _EVENT.search(rest)
     parts = [_text(event[1] if event else message[:80])]
     if parts == ["raft.log"]:

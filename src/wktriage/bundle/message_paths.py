@@ -20,17 +20,19 @@ from wktriage.profiles.execution_trace import Trace, UnreadableTraceError
 from wktriage.profiles.path_costs import PathCosts
 
 NODES_CAP = 16
-"""Most traces that are read. Finding the connections takes the square of their number."""
+"""The maximum number of traces that are read. The time to match connections is quadratic in the
+number of traces."""
 
 
 class Traced(msgspec.Struct, frozen=True):
-    """What the traces of a bundle show. ``files`` are those that were read, by their node.
+    """The results of the critical path analysis of a bundle's execution traces.
 
-    ``unread`` has the rest of a sentence for each other node, and ``rate`` is in sends per second.
-    ``one_clock`` is true if all traces are from one host or could be aligned. After an alignment,
-    a one-way network time can be wrong by ``clock_uncertainty`` seconds. The server's version is
-    not ``recognized`` if the traces show traffic, but not the functions that mark a send.
-    ``round_trip`` is a lower bound for the slowest link between two nodes, in seconds.
+    ``files`` maps each node to the trace that was read. For each other node, ``unread`` has the
+    reason as the end of a sentence, such as "is missing". ``rate`` is in sends per second.
+    ``one_clock`` is true if all traces are from one host or could be aligned. After an alignment, a
+    one-way network time can be wrong by ``clock_uncertainty`` seconds. ``recognized`` is false if
+    the traces show traffic, but not the functions that mark a send. ``round_trip`` is a lower bound
+    for the slowest link between two nodes, in seconds.
     """
 
     files: Annotated[dict[str, str], Meta(max_length=NODES_CAP)]
@@ -50,14 +52,14 @@ class Traced(msgspec.Struct, frozen=True):
 
 
 def traced(bundle: Bundle) -> Traced:
-    """Read the traces of a bundle and follow their messages, once and within its budget."""
+    """Return the critical path analysis of a bundle's traces. The result is cached."""
     return bundle.once("critical paths", lambda: _traced(bundle))
 
 
 def _traced(bundle: Bundle) -> Traced:
     traces: dict[str, Trace] = {}
     files, unread = {}, {}
-    # Loose files are of no known node, and keep their names.
+    # The node of a standalone trace is unknown, so the file name serves as the node name.
     expected = bundle.nodes if bundle.window and bundle.execution_traces else ()
     nodes = {file: PurePosixPath(file).stem for file in bundle.execution_traces}
     nodes |= {f"{layout.TRACES}/{bundle.metrics_key(node)}.trace": node for node in expected}

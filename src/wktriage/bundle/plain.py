@@ -31,7 +31,7 @@ def env(evidence: EvidenceFiles) -> dict[str, str]:
     """Return the KEY=value lines of env.txt."""
     variables: dict[str, str] = {}
     text = evidence.read_text("env.txt", _ENV_CAP) or ""
-    # A last line without a newline may be truncated, and half a number is worse than none.
+    # Ignore a last line without a newline, because it may hold a truncated value.
     for line in text[: text.rfind("\n") + 1].splitlines():
         key, separator, value = line.partition("=")
         if separator and key.replace("_", "").isalnum():

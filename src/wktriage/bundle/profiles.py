@@ -15,20 +15,21 @@ from wktriage.profiles import dumps, pprof, stacks, top
 from wktriage.profiles.stacks import Frames, Profile, Stack
 
 SAMPLES_MAX = 40
-"""Most samples of goroutines that are read of a node; of more, they are evenly spaced."""
+"""The number of goroutine samples per node and phase above which an evenly spaced subset is
+read."""
 
 _SAMPLE = re.compile(r"pprof/series/(node\d+)/(?:before-|after-)?\d+\.pb\.gz\Z")
 
 
 class Source(NamedTuple):
-    """A profile with its file, or with both files if it is their difference."""
+    """A profile and its source file. The difference of two profiles has two files."""
 
     profile: Profile
     files: tuple[str, ...]
 
 
 class NodeProfiles:
-    """The profiles of one node, read when they are needed. A missing or damaged one is None."""
+    """The profiles of one node, loaded on first use. A missing or damaged profile is None."""
 
     def __init__(self, bundle: Bundle, node: str, sample_files: Sequence[str]) -> None:
         self._bundle, self._node, self._sample_files = bundle, node, sample_files
@@ -36,7 +37,7 @@ class NodeProfiles:
 
     @cached_property
     def cpu(self) -> Source | None:
-        """Nanoseconds of CPU time."""
+        """The CPU profile, with values in nanoseconds."""
         return self._decoded(f"pprof/{self._key}-cpu.pb.gz", pprof.CPU).get(pprof.CPU)
 
     @cached_property
@@ -54,7 +55,7 @@ class NodeProfiles:
 
     @cached_property
     def dump(self) -> Source | None:
-        """The goroutines as text: at the onset of a problem, else after it, else in a log."""
+        """The goroutine dump from the onset of a problem, or else the final or a logged dump."""
         for when in ("onset-", ""):
             file = f"pprof/{self._key}-{when}goroutine.txt"
             for profile in dumps.parse(self._bundle.lines(file)).dumps[-1:]:
@@ -64,7 +65,7 @@ class NodeProfiles:
 
     @cached_property
     def _logged(self) -> list[Source]:
-        """The dumps in pasted texts, or those that the node printed, such as after SIGQUIT."""
+        """The dumps in standalone files or in the node's output, for example after SIGQUIT."""
         return [
             Source(profile, (file,))
             for file in self._bundle.texts or [f"logs/compose/{self._node}.log"]
@@ -73,7 +74,7 @@ class NodeProfiles:
 
     @cached_property
     def samples(self) -> list[Source]:
-        """The goroutines under load; if they were not sampled, the dump."""
+        """The goroutine samples under load, or the text dump if there are no samples."""
         before = [file for file in self._sample_files if "/before-" in file]
         after = [file for file in self._sample_files if "/after-" in file]
         inside = [file for file in self._sample_files if Path(file).name[0].isdigit()]
@@ -106,7 +107,8 @@ class NodeProfiles:
     def allocated(self, kind: str) -> Source | None:
         """Return the bytes or objects (a sample type of ``pprof``) allocated in the window.
 
-        With a single heap profile, they are those since the process started, and the duration is 0.
+        If there is only one heap profile, the result covers the time since the process started, and
+        its duration is 0.
         """
         return self._bundle.once(f"allocated/{self._node}/{kind}", lambda: self._allocated(kind))
 
@@ -149,7 +151,7 @@ class NodeProfiles:
 
 
 def read(bundle: Bundle) -> Mapping[str, NodeProfiles]:
-    """Return the profiles by node; verdict and report share what was decoded."""
+    """Return the profiles of each node. They are cached, so each file is decoded only once."""
 
     def by_node() -> dict[str, NodeProfiles]:
         samples: dict[str, list[str]] = {}
@@ -163,7 +165,7 @@ def read(bundle: Bundle) -> Mapping[str, NodeProfiles]:
 
 
 def table(bundle: Bundle, file: str) -> top.Table:
-    """Return the table of ``pprof -top`` in a pasted text."""
+    """Return the table of ``pprof -top`` in a standalone text file."""
     return bundle.once(
         f"table in {file}", lambda: top.parse(islice(bundle.lines(file), traces.IN_FULL))
     )

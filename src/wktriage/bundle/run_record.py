@@ -10,7 +10,7 @@ from wktriage.core.declarations import salvage
 
 
 class Checkout(msgspec.Struct, frozen=True):
-    """What git said about the code that ran; see :class:`wktriage.core.git.GitState`."""
+    """The git state of the code that ran. See :class:`wktriage.core.git.GitState`."""
 
     branch: str | None = None
     revision: str | None = None
@@ -94,5 +94,5 @@ class RunRecord(msgspec.Struct, frozen=True):
 
     @classmethod
     def from_document(cls, document: object) -> RunRecord:
-        """Read a parsed run.json. A damaged field is unknown: it must not cost the evidence."""
+        """Read a parsed run.json. Invalid fields get defaults, so that evidence is still saved."""
         return salvage(document, cls)

@@ -1,7 +1,7 @@
 """Checks the SSH signature of a bundle's manifest with ssh-keygen.
 
-The manifest has the hash of every file of evidence, so its signature covers those. It does not
-cover what is made of them: verdict, summary, page and source lines.
+The manifest has the hash of every evidence file, so the signature covers all evidence. It does not
+cover derived files: the verdict, the summary, the HTML report and the source excerpts.
 """
 
 from __future__ import annotations

@@ -12,18 +12,20 @@ from wktriage.profiles import dumps, stacks
 from wktriage.profiles.stacks import Frames
 
 IN_FULL = 10_000
-"""Lines of a pasted text that are read one by one. The rest is searched, which is much faster."""
+"""The number of lines at the start of a standalone text file that are parsed one by one. The rest
+is only searched for markers, which is much faster."""
 
 _NOT_THE_MESSAGE = re.compile(r'(?:","\w{1,40}":|(?<=[a-z\]])\d{4}[-/]\d\d[-/]\d\d[ T]\d\d:).*')
-"""The other fields of an entry whose start was cut off, or a log line that another goroutine wrote
-before Go had ended its own."""
+"""Matches text that follows a crash message on the same line: the remaining JSON fields of a
+truncated entry, or a log line that another goroutine wrote at the same time."""
 
 
 class Crash(NamedTuple):
-    """A panic, fatal error or data race. ``frames`` go from the line to blame outwards, if known.
+    """A panic, fatal error or data race.
 
-    ``other`` is the same for the earlier access of a race. ``stack`` has all frames. ``origin`` is
-    that of :class:`dumps.PrintedCrash`, or "exit" if the program ended with a logger's Fatal.
+    ``frames`` starts at the responsible line, if known, and continues with its callers. ``other``
+    has the same for the earlier access of a data race. ``stack`` has all frames. ``origin`` is as
+    in :class:`dumps.PrintedCrash`, or "exit" if the program ended in a logger's Fatal.
     """
 
     origin: str

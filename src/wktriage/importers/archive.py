@@ -1,4 +1,4 @@
-"""Opens what a user gives as evidence: a bundle, an archive, loose files or a pipe."""
+"""Opens the user's input as a bundle: a directory, an archive, standalone files or a pipe."""
 
 from __future__ import annotations
 
@@ -27,7 +27,8 @@ from wktriage.importers import standalone
 STDIN = Path("-")
 _BLOCK, _INDEX_CAP = 1 << 20, 8 << 20
 _ZIP_RATIO = 500
-"""Largest compression ratio of a large zip. A flood of one error has 300, a file of zeros 1000."""
+"""The maximum compression ratio of a large zip file, as a guard against zip bombs. A log that
+repeats one error reaches about 300, and a file of zeros about 1000."""
 
 
 def unpack_bundle(archive: Path, target: Path) -> Path:
@@ -46,7 +47,7 @@ def _is_tar(file: Path) -> bool:
     if {".tar", ".tgz"} & set(file.suffixes):
         return True
     try:
-        # To Python, a log that starts with zeros is an empty archive.
+        # The tarfile module mistakes a log that starts with zero bytes for an empty archive.
         return private_files.read(file, 1, follow=True) != b"\0" and tarfile.is_tarfile(file)
     except (OSError, EOFError):
         return False
@@ -54,7 +55,7 @@ def _is_tar(file: Path) -> bool:
 
 @contextmanager
 def opened(bundle: Path) -> Iterator[Path]:
-    """Yield a bundle's directory; an archive or another file becomes a temporary one.
+    """Yield a bundle's directory. An archive or other file is converted to a temporary bundle.
 
     Raises UsageError when the archive is damaged or unsafe.
     """
@@ -69,10 +70,11 @@ def opened(bundle: Path) -> Iterator[Path]:
 def gathered(
     paths: Sequence[Path], runs_dir: Path | None = None, say: Callable[[str], object] = str
 ) -> Iterator[Path]:
-    """Yield the bundle for whatever a user gives: a run, a tool's folder, an archive, or files.
+    """Yield a bundle for any input: a run, a tool's output, an archive, or standalone files.
 
-    The folder of one of WuKongIM's tools becomes a bundle in ``runs_dir``, or else a temporary one.
-    ``say`` is told which of its runs was chosen. Raises UsageError if it can't be read.
+    The output directory of a WuKongIM tool is converted to a bundle in ``runs_dir``, or to a
+    temporary bundle if ``runs_dir`` is None. ``say`` is called with messages for the user, such as
+    which rate was chosen. Raises UsageError if the input can't be read.
     """
     with tempfile.TemporaryDirectory(prefix="wktriage-") as temporary, redaction.input_scope():
         yield _to_bundle(paths, Path(temporary), runs_dir, say)
@@ -81,8 +83,8 @@ def gathered(
 def unpack_cached(archive: Path, cache: Path) -> Path:
     """Return the bundle of an archive, unpacked into ``cache`` if it isn't there yet.
 
-    Raises UsageError when the archive is damaged or unsafe, or is no run: loose files still have
-    their secrets, and are never kept.
+    Raises UsageError if the archive is damaged or unsafe, or does not contain a run. Standalone
+    files are never cached, because they are not redacted.
     """
     with archive.open("rb") as file:
         digest = hashlib.file_digest(file, "sha256").hexdigest()[:12]
@@ -110,7 +112,7 @@ def _to_bundle(
     runs_dir: Path | None = None,
     say: Callable[[str], object] = str,
 ) -> Path:
-    """Return the bundle of :func:`gathered`; what is temporary goes into the empty ``work``."""
+    """Convert the input to a bundle, using the empty directory ``work`` for temporary files."""
     loose, room = [], archives.BUNDLE_LIMITS.total_bytes
     for position, given in enumerate(paths):
         path, folder = given, work / str(position)
@@ -136,7 +138,7 @@ def _to_bundle(
 
 def _converted(folder: Path, runs_dir: Path, say: Callable[[str], object]) -> Path:
     """Return a new bundle if one of WuKongIM's tools wrote the folder, else the folder to read."""
-    # Imported late: our own runs need no conversion.
+    # Import these modules only here, because bundles written by wktriage need no conversion.
     from wktriage.importers import gate, load_tools
 
     if (run := gate.find(folder)) is None:
@@ -153,7 +155,7 @@ def _converted(folder: Path, runs_dir: Path, say: Callable[[str], object]) -> Pa
 
 
 def _saved(pipe: Path, target: Path) -> Path:
-    """Save what comes through a pipe. One that never ends is cut off."""
+    """Copy a pipe to ``target``, and stop once the size limit is exceeded."""
     if pipe == STDIN and sys.stdin.isatty():
         raise UsageError(
             "The argument - reads a pipe, but standard input is a terminal. Use it like this: "
@@ -215,7 +217,7 @@ def _unzip(archive: Path, target: Path, limits: archives.Limits) -> list[str]:
                 if not member.filename.endswith(("/", "\\"))
                 and not member.filename.startswith(bulk)
             }
-            # No member yields more than the size that it states.
+            # The declared sizes are safe to use, because zipfile never extracts more than that.
             size = sum(member.file_size for member in members.values())
             if sum(len(name.parts) for name in members) > limits.members or size > most:
                 return ["the archive is too large"]
@@ -231,7 +233,7 @@ def _unzip(archive: Path, target: Path, limits: archives.Limits) -> list[str]:
 
 
 def _bulk_of_gate(names: Sequence[str]) -> tuple[str, ...]:
-    """Return how the paths begin that need no unpacking, if the zip has a run of the gate."""
+    """Return the path prefixes of a gate run's binaries and data, which need no unpacking."""
     from wktriage.importers import gate
 
     return tuple(root + part for root in gate.roots(names)[:1] for part in ("bin/", "data/"))

@@ -41,7 +41,7 @@ MOST_NODES = 100
 
 @dataclass(frozen=True)
 class Clients:
-    """What ``wkbench run`` did: ``load`` is as in load.json, ``window`` in epoch seconds.
+    """The results of ``wkbench run``. ``load`` is as in load.json, ``window`` in epoch seconds.
 
     ``addresses`` are those of the nodes' APIs.
     """
@@ -84,7 +84,7 @@ def past(
 
 
 def of_clients(clients: Clients, runs_dir: Path) -> Path:
-    """Make a bundle in ``runs_dir`` that has no evidence of the nodes."""
+    """Create a bundle in ``runs_dir`` that has only the results of the load generator."""
     bundle = runs_dir / new_bundle_id(clients.scenario.name)
     nodes = [*_nodes(clients.addresses[:MOST_NODES] or ["unknown"], {}).values()]
     with tempfile.TemporaryDirectory(prefix="wktriage-") as work:
@@ -97,8 +97,9 @@ def left(
 ) -> Path | None:
     """Make a bundle in ``runs_dir`` from the output folder of a WuKongIM load tool.
 
-    ``rate`` names the subfolders to use if it has several. Returns None if it is not such a folder.
-    Raises UsageError when it has several runs, or an incomplete one.
+    If the tool ran several rates, ``rate`` selects the subdirectories of one. Returns None if the
+    folder is not the output of a load tool. Raises UsageError if it has several runs or an
+    incomplete run.
     """
     roots = sorted({end[1] for file in EvidenceFiles(folder).files if (end := _ENDED.match(file))})
     if not roots:
@@ -187,7 +188,7 @@ def left(
 
 
 def _nodes(addresses: Sequence[str], ids: Mapping[str, int]) -> dict[str, Node]:
-    """Return the node at each address, also at those that never answered with an id."""
+    """Map each address to a node. A node whose id is unknown gets the next unused id."""
     numbered = {
         a: int(match[1]) for a in addresses if (match := re.fullmatch(r"node-(\d{1,9})", a))
     }

@@ -1,7 +1,7 @@
-"""Makes a bundle of the folder that WuKongIM's pull request gate uploads.
+"""Converts the directory that WuKongIM's pull request gate uploads into a bundle.
 
-The nodes' scrapes, logs and profiles get their usual names, and the gate's own reports go below
-``gate/``. Its binaries, the nodes' data and the files that it copies from the checkout stay out.
+The nodes' scrapes, logs and profiles are renamed to the bundle layout, and the gate's reports are
+stored in ``gate/``. Binaries, node data and files copied from the checkout are not imported.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ SCENARIO = "chat-lifecycle"
 NODE_IDS = (1, 2, 3)
 CHECKSUMS = "evidence/checksums.sha256"
 NO_EVIDENCE = ("bin/", "data/", "config/", "chat-lifecycle.yaml")
-"""What is never read of the folder. Binaries and data are about 2 GB, and all the rest 20 MB."""
+"""The paths that are never read. Binaries and data take about 2 GB, and everything else 20 MB."""
 DEFAULT_THROUGHPUT_PERCENT = 90
 """MINIMUM_THROUGHPUT_PERCENT of the script, for a folder without local-step.json."""
 
@@ -51,21 +51,22 @@ _OF_NODES = {
     ),
     r"metrics/host-(?:node-1|load)-(?:before|after|sample-\d+)\.prom": rf"{layout.GATE}/\g<0>",
 }
-"""Other files that a bundle takes over, with their names there. All processes share one host."""
+"""Maps the patterns of further files to their paths in the bundle. All processes of the gate run on
+one host."""
 
 
 def roots(paths: Iterable[str]) -> list[str]:
-    """Return the folders among these paths that hold a run of the gate: "", or with a final /."""
+    """Return the directories in ``paths`` that hold a gate run. Each is "" or ends with a slash."""
     marked = ((path, mark) for path in paths for mark in _MARKS if f"/{path}".endswith(f"/{mark}"))
     return sorted({path.removesuffix(mark) for path, mark in marked})
 
 
 def find(folder: Path) -> Path | None:
-    """Return the gate's folder at or below ``folder``. Raises UsageError if there are several.
+    """Return the directory of a gate run at or below ``folder``, or None if there is none.
 
-    None if there is none. Bundles that were made of such a folder don't count.
+    Bundles that were converted from a gate run are ignored. Raises UsageError for several runs.
     """
-    # A bundle that was made of such a folder has the same marks.
+    # A converted bundle has the same marker files, so it must be excluded.
     found = [
         root
         for root in roots(EvidenceFiles(folder).files)
@@ -103,14 +104,15 @@ def to_bundle(folder: Path, runs_dir: Path) -> Path | None:
     identity = dict(
         re.findall(r"(?m)^(\w+)\t(\w+)$", files.read_text(gate.IDENTITY, 1 << 16) or "")
     )
-    # The lines of an edited checkout are not those of its commit.
+    # With uncommitted changes, line numbers would not match the commit.
     commit = identity.get("source_revision") if identity.get("source_dirty") == "false" else None
     bundle = runs_dir / new_bundle_id(SCENARIO)
     with tempfile.TemporaryDirectory(prefix="wktriage-") as temporary:
         work = Path(temporary)
         flaws = _flaws(files, names.values())
         for ours, theirs in names.items():
-            # A scrape that was emptied later does not show that its node gave no answer.
+            # An empty scrape with a wrong checksum is damaged. It does not prove that the node
+            # failed to respond.
             if files.size(theirs) or theirs not in flaws.get("damaged", ()):
                 _copy(files, theirs, work / ours)
         write_object(work / gate.in_bundle(gate.FLAWS), flaws)
@@ -143,7 +145,7 @@ def _scrape_times(files: EvidenceFiles) -> dict[str, float]:
 
 
 def _names(files: EvidenceFiles, times: dict[str, float], first: str) -> Iterator[tuple[str, str]]:
-    """Yield each file for the bundle with its name there. ``first`` is the first scrape's phase."""
+    """Yield (source path, path in the bundle). ``first`` is the phase of the first scrape."""
     for file in (*_ALWAYS_WRITTEN, *filter(files.exists, _REPORTS)):
         yield file, gate.in_bundle(file)
     for file in files.files:

@@ -27,7 +27,7 @@ _OF_RATE = re.compile(rf"reports/(\d{{1,9}})-qps/{re.escape(REPORT)}")
 _BEGUN = re.compile(r"(?:reports|metrics)/(\d{1,9})(?:-qps)?/")
 _DURATIONS = frozenset({"duration", "warmup", "interval", "max_sendack_p99", "max_recv_p99"})
 _NEED_STATUS = ("sim_ever_running", "counters_moved")
-"""Criteria that only our own runs can meet."""
+"""The criteria that need status samples, which only wktriage's own runs have."""
 
 
 class _Phase(msgspec.Struct):
@@ -53,8 +53,9 @@ class _Report(msgspec.Struct):
 def bundle_of(folder: Path, runs_dir: Path, say: Callable[[str], object]) -> Path | None:
     """Make a bundle in ``runs_dir``; None if the folder is not that of a load tool.
 
-    Of several rates it takes the lowest that failed, or else the highest, and says so. Raises
-    UsageError for a folder with several runs, or an incomplete one.
+    If the tool ran several rates, the lowest failed rate is used, or the highest rate if all
+    passed. The choice is reported through ``say``. Raises UsageError if the folder has several runs
+    or an incomplete run.
     """
     files = EvidenceFiles(folder)
     if files.exists(REPORT) and files.exists("diagnostic-summary.json"):
@@ -98,7 +99,7 @@ def _clients(files: EvidenceFiles, name: str) -> conversion.Clients:
         measured = {each.worker_id: each.metrics for each in report.worker_metrics}
         names = [str(worker["id"]) for worker in report.workers["workers"]]
         run = steps.outcome({n: measured.get(n) for n in names}, own.offered, own.seconds)
-        # A run that ends early has no count of what it had planned.
+        # A run that ends early does not report its unsent messages, so derive them from the rate.
         due = 0 if run["lost"] else int(own.offered * own.seconds)
         run["unsent"] = max(run["unsent"], due - run["sent"] - run["send_errors"])
         addresses = [str(address) for address in report.target["api"]["addrs"]]
@@ -116,13 +117,13 @@ def _clients(files: EvidenceFiles, name: str) -> conversion.Clients:
         workload,
         (start, end),
         addresses,
-        # Without limits, wkbench passes a run that sent half of its offer.
+        # Without limits, wkbench passes even a run that sent only half of the offered load.
         failed=report.status != "passed" or short,
     )
 
 
 def _as_written(value: Any, key: str = "") -> Any:
-    """Return a report's scenario as a file has it: the report has nanoseconds and objects."""
+    """Convert a report's scenario to the file syntax, with strings for durations and rates."""
     if isinstance(value, Mapping):
         if value.keys() == {"per_second"}:
             return f"{value['per_second']}/s"

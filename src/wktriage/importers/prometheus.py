@@ -25,20 +25,20 @@ from wktriage.importers.prometheus_api import Prometheus, Series
 from wktriage.importers.prometheus_targets import Target
 
 MAX_SCRAPES = 60
-"""Most scrapes to fetch per node; in a longer window they are evenly spaced."""
+"""The maximum number of scrapes to fetch per node. Longer windows are sampled evenly."""
 
 LOOKBACK_SECONDS = 120
 """Seconds before the window in which to look for each node's first scrape."""
 
 MAX_MISSED_SCRAPES = 3
-"""After so many scrape intervals without a sample, a target is gone. One is normal, and the newest
-sample may still be on its way."""
+"""A target counts as gone after this many scrape intervals without a sample. A gap of one interval
+is normal, and the newest sample may not be stored yet."""
 
 DROPPED = "# Prometheus was configured to drop some series,\n# so missing ones are unknown\n"
 NO_ANSWER = "Prometheus got no answer"
 
 Scrapes = dict[float, Target | None]
-"""By time, the target at which a node answered; None if it did not."""
+"""Maps each scrape time to the target at which the node responded, or to None if it did not."""
 
 
 class ScrapedCluster(NamedTuple):
@@ -51,8 +51,8 @@ class ScrapedCluster(NamedTuple):
 def fetch(server: Prometheus, folder: Path, start: float, end: float) -> ScrapedCluster:
     """Write the data of a window (epoch seconds) to ``folder``.
 
-    Raises UsageError unless Prometheus has exactly one cluster, up to the end of that time, and
-    InfraError when it does not answer.
+    Raises UsageError unless exactly one cluster matches and has data up to the end of the window.
+    Raises InfraError if Prometheus does not respond.
     """
     targets = prometheus_targets.find(server, start, end)
     ids = {target.node_id for target in targets}
@@ -101,7 +101,8 @@ def _scrapes(targets: Sequence[Target], newest: float) -> Scrapes:
         # An old address may still be scraped after the node has moved.
         if up or not any(other is not target and a <= time <= b for other, a, b in lives)
     }
-    # Service discovery removes the target of a node that is gone, so that nothing fails.
+    # Service discovery removes the target of a lost node, so Prometheus records no failed scrapes.
+    # Add them here.
     last = max(scrapes)
     if (missed := int((newest - last) / interval)) >= MAX_MISSED_SCRAPES:
         scrapes |= dict.fromkeys(newest - n * interval for n in range(missed))

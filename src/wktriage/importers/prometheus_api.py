@@ -89,7 +89,7 @@ def _authorization(environment: Mapping[str, str]) -> str:
 
 
 def _value(environment: Mapping[str, str], name: str) -> str:
-    """Return a variable, or the content of the file in the variable with the suffix _FILE."""
+    """Return the environment variable ``name``, or the content of the file in ``<name>_FILE``."""
     value = environment.get(name, "")
     if file := environment.get(f"{name}_FILE"):
         try:

@@ -16,7 +16,7 @@ IDENTIFYING = ("wukongim_node_goroutines", "wukongim_gateway_connections_active"
 """Families with the label node_id. The second only exists once a client has connected."""
 
 LOOK_BACK = 3600
-"""A target that was scraped so many seconds before the window is expected in it."""
+"""A target that was scraped up to this many seconds before the window is expected in the window."""
 
 RETENTION = "15d"
 """How far to look back for the id of a node that is down: Prometheus's default retention."""
@@ -27,9 +27,10 @@ CLUSTER_LABELS = ("job", "cluster", "namespace", "env", "environment")
 
 @dataclass(frozen=True)
 class Target:
-    """A scrape target. ``up`` says by time (epoch seconds) whether it answered.
+    """A scrape target of Prometheus.
 
-    ``node_id`` is None if it never answered as a node.
+    ``up`` maps each scrape time (epoch seconds) to whether the scrape succeeded. ``node_id`` is
+    None if the target never reported a WuKongIM node id.
     """
 
     labels: Mapping[str, str]
@@ -47,7 +48,7 @@ class Target:
         return self.labels.get("instance", "unknown")
 
     def matchers(self, names: Iterable[str]) -> str:
-        """Return those of the labels that it has as PromQL, without braces."""
+        """Return PromQL matchers, without braces, for the target's labels that are in ``names``."""
         own = (name for name in names if name in self.labels)
         return ",".join(f"{n}={json.dumps(self.labels[n], ensure_ascii=False)}" for n in own)
 
@@ -92,7 +93,7 @@ def _refuse_several(targets: Sequence[Target], *, selected: bool) -> None:
     twins = [(a, b) for a, b in combinations(targets, 2) if a.node_id == b.node_id]
     groups = {target.matchers(CLUSTER_LABELS) for target in targets}
     spread = any(a.matchers(CLUSTER_LABELS) != b.matchers(CLUSTER_LABELS) for a, b in twins)
-    # Some give each node a job of its own.
+    # Some installations have one job per node, which does not mean several clusters.
     grouped = spread or len(groups) not in (1, len({target.node_id for target in targets}))
     if not any(_simultaneous(a, b) for a, b in twins) and (selected or not grouped):
         return

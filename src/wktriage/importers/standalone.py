@@ -1,4 +1,4 @@
-"""Makes a bundle of loose logs, dumps and profiles, so that they are judged like any evidence."""
+"""Converts standalone logs, dumps and profiles into a bundle, so that they can be analyzed."""
 
 from __future__ import annotations
 
@@ -20,16 +20,17 @@ from wktriage.profiles import execution_trace, pprof
 
 NODE = "node"
 SIZE_CAP, FILES_CAP = 1 << 30, 200
-"""Bytes that are read of all files together, after decompression, and the most files."""
+"""The maximum total size of all files in bytes, after decompression, and their maximum number."""
 
 DECODED_CAP = 4 * pprof.CAP
-"""Bytes of binary files that are tried as profiles: the largest one takes seconds."""
+"""The total bytes of binary files after which no more are decoded as profiles. Decoding a profile
+of the maximum size takes several seconds."""
 
 KINDS = (
     "a bundle, logs, goroutine dumps, pprof profiles, execution traces, "
     "scrapes of /metrics, or the text of pprof -top"
 )
-"""What can be judged, for error messages."""
+"""The supported kinds of input, for use in error messages."""
 
 _PROFILES = {
     pprof.CPU: ["pprof/node1-cpu.pb.gz"],
@@ -37,10 +38,11 @@ _PROFILES = {
     pprof.DELAY: [f"pprof/node1-delay-{n}.pb.gz" for n in range(8)],
     pprof.GOROUTINES: [f"pprof/series/node1/{n:02}.pb.gz" for n in range(40)],
 }
-"""The names that a bundle has for each kind of profile; the latest gets the last."""
+"""The file names in a bundle for each kind of profile. The newest profile gets the last name."""
 
 _NO_EVIDENCE = re.compile(r"(?i)\.(?:ya?ml|toml|conf|ini|env|pem|key|go|sh)$")
-"""Settings and source often lie beside logs, and would be searched for errors."""
+"""Matches configuration and source files. They are often stored with logs, but must not be searched
+for error messages."""
 
 _OF_SCRAPE = re.compile(
     rb"# (?:HELP|TYPE|UNIT|EOF)\b.*|[A-Za-z_:][\w:]*+(?:\{\S*+|"
@@ -53,10 +55,10 @@ _BLOCK = 1 << 20
 
 
 def to_bundle(given: Sequence[Path], target: Path) -> Path:
-    """Copy files and the files in folders into the new bundle ``target``, and return that.
+    """Copy the given files and directories into the new bundle ``target``, and return its path.
 
-    Text is unzipped and turned into UTF-8, and keeps its lines. Raises UsageError if there are too
-    many files, or if none can be read.
+    Text files are decompressed and converted to UTF-8, and keep their line numbers. Raises
+    UsageError if there are too many files, or if none can be read.
     """
     files, room, decoded = _files(given), SIZE_CAP, 0
     unread: list[str] = []
@@ -100,7 +102,7 @@ def to_bundle(given: Sequence[Path], target: Path) -> Path:
 
 
 def _separate_scrape(bundle: Path, name: str) -> None:
-    """Move the metrics in a text to a file of their own, because "error" in a label is no error.
+    """Move metrics out of a text file, so that "error" in a label is not read as a log error.
 
     All other lines, such as a panic after the scrape, stay. Both files keep the line numbers.
     """
@@ -126,7 +128,7 @@ def _separate_scrape(bundle: Path, name: str) -> None:
 def _profile(file: Path) -> bytes:
     """Return a file's bytes, converted to binary pprof if it is a profile in text form.
 
-    Of an oversized file, just enough is read for the caller to refuse it.
+    If the file is too large, only enough of it is read for the caller to reject it.
     """
     data = b"".join(islice(_blocks(file), pprof.CAP // _BLOCK + 1))
     return (len(data) <= pprof.CAP and pprof.of_text(data)) or data
@@ -165,7 +167,7 @@ def _trace_path(bundle: Path, file: Path, files: Sequence[Path]) -> Path:
 
 
 def _name(original: str, position: int | None) -> str:
-    """Return a safe name that keeps the order, and tells the redaction that this is text."""
+    """Return a safe file name that sorts by position and has the suffix of a text file."""
     name = _safe(original)
     name += "" if name.endswith((".log", ".txt")) else ".log"
     return name if position is None else f"{position + 1:03}-{name}"
@@ -184,7 +186,7 @@ def _blocks(file: Path) -> Iterator[bytes]:
 
 
 def _utf16(start: bytes) -> str | None:
-    """Return the encoding if it is UTF-16, as from PowerShell's ``>``; its mark may be lost."""
+    """Detect UTF-16, which PowerShell's ``>`` writes, even without a byte order mark."""
     if start.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
         return "utf-16"
     even, odd = (start[n::2].count(0) / max(1, len(start) / 2) for n in (0, 1))

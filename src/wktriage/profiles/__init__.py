@@ -1,1 +1,1 @@
-"""Go's own evidence: pprof profiles and goroutine dumps, read as weighted stacks."""
+"""Reads and analyzes Go's pprof profiles, goroutine dumps and execution traces."""

@@ -39,14 +39,16 @@ from wktriage.profiles.path_costs import PathChange
 from wktriage.profiles.stacks import Frame, Frames
 
 ALPHA = 0.01
-"""The chance that equal builds differ in any function of one kind of profile; five make 5 %."""
+"""The false positive rate for one kind of profile, over all of its functions. The five kinds
+together have a rate of at most 5 %."""
 
 THREE_SIGMA_EVIDENCE = 4.5
 """The evidence of a difference of three standard deviations."""
 
 SMALL_CHANGE_SHARE = 0.02
-"""Below this share of a profile, a change must go on after the window. How much of the warm-up's
-work reaches into the window is chance: between equal builds, up to 0.6 % of the bytes."""
+"""A change below this share of a profile is reported only if it continues after the window. A
+random amount of warm-up work falls into the window: identical builds differed by up to 0.6 % of the
+allocated bytes."""
 
 # These limits bound the time for hostile input. A real profile has about 1000 call paths of up to
 # 30 calls.
@@ -59,9 +61,9 @@ MAX_CHANGES = 12
 class PathCost(NamedTuple):
     """The samples of one call path: their sum, and the variance of that sum.
 
-    ``calls`` are the program's own functions from the outermost on, then the function of a library
-    that the last one calls, or "". ``later`` is the sum in the seconds after the window, if they
-    were sampled. ``frames`` is the heaviest of these stacks, if it is at hand.
+    ``calls`` lists the program's own functions, outermost first. Its last element is the library
+    function that they call, or "". ``later`` is the sum for the seconds after the window, if they
+    were sampled. ``frames`` is the stack with the largest value on this path, if available.
     """
 
     calls: tuple[str, ...]
@@ -72,7 +74,7 @@ class PathCost(NamedTuple):
 
 
 class Sampled(NamedTuple):
-    """One kind of profile of a run. ``scale`` converts its values to those of one message."""
+    """One kind of profile of a run. Multiplying a value by ``scale`` gives the cost per message."""
 
     costs: Sequence[PathCost]
     scale: float
@@ -91,12 +93,12 @@ class Tolerance(NamedTuple):
 
 
 class FunctionChange(NamedTuple):
-    """What a function cost a message ``before`` and ``now``.
+    """The cost of a function per message in two runs, ``before`` and ``now``.
 
-    ``amount`` is the difference without the drift, negative for a gain, and ``error`` its standard
-    deviation. Chance gives it with a probability of at most e ** -``evidence``. If most of it is in
-    one ``callee``, that is named. ``frames`` is a stack of the later run, unless it is a gain.
-    A change on the critical path has its ``wait`` instead of ``evidence``.
+    ``amount`` is the difference corrected for drift, and is negative for an improvement. ``error``
+    is its standard deviation. The p-value is at most e ** -``evidence``. ``callee`` is set if one
+    callee accounts for most of the change. ``frames`` is a stack from the later run, and is empty
+    for an improvement. A change on the critical path has ``wait`` instead of ``evidence``.
     """
 
     function: str
@@ -132,7 +134,7 @@ def calls_of(frames: Frames) -> tuple[str, ...]:
 
 
 def library_call(frames: Frames) -> str:
-    """Return the library's function that the program's innermost one calls, or "".
+    """Return the library function that the program's innermost function calls, or "".
 
     Calls of the runtime's unexported functions, which the compiler inserts, give "" as well.
     """
@@ -157,7 +159,7 @@ def folded(samples: Iterable[PathCost]) -> list[PathCost]:
 
 
 def pooled(profiles: Sequence[Sampled]) -> Sampled:
-    """Return the profiles of several runs as that of one long run."""
+    """Merge the profiles of several runs as if they were one long run."""
     costs = folded(cost for profile in profiles for cost in profile.costs)
     return Sampled(costs, 1 / sum(1 / profile.scale for profile in profiles))
 
@@ -169,8 +171,8 @@ Key = tuple[str, ...]
 class ProfileDiff:
     """Compares two profiles of one kind, and finds the functions whose cost really changed.
 
-    ``changes`` has them, the most significant first. ``unmatched`` are the functions that only one
-    of the runs has, in any kind of profile.
+    ``changes`` lists these functions, the most significant first. ``unmatched`` contains the
+    functions that occur in the profiles of only one of the two runs.
     """
 
     def __init__(
@@ -189,7 +191,7 @@ class ProfileDiff:
             for caller, callee in pairwise(cost.calls):
                 self._stacks[caller,].add(number)
                 self._stacks[caller, callee].add(number)
-        # Bonferroni, for both directions.
+        # The Bonferroni correction for two-sided tests.
         self._needed_evidence = math.log(2 * max(1, len(self._stacks)) / ALPHA)
         self._unexplained = set(range(len(self._costs)))
         self._ratio, self._total = (
@@ -281,9 +283,10 @@ class ProfileDiff:
         return self._excess(opposite) / excess < -0.5
 
     def _persists(self, stacks: set[int]) -> bool:
-        """Return whether a change is to be reported, and is no leftover of the warm-up.
+        """Return whether a change is lasting, and not caused by remaining warm-up work.
 
-        A leftover is small, and no longer shows in the samples from after the measured window.
+        A change is attributed to the warm-up if it is small and disappears after the measured
+        window.
         """
         excess = self._excess(stacks)
         grew = excess > 0
@@ -340,7 +343,7 @@ class ProfileDiff:
         return self._costs[max(by_path.values(), key=lambda path: sign * self._excess(path))[-1]]
 
     def _usual_ratio(self, stacks: set[int]) -> float:
-        """Return by what the values of an unchanged function are multiplied in the later run.
+        """Return the expected ratio of later to earlier values for an unchanged function.
 
         It is the ratio of the costs of these stacks, kept within the tolerated drift.
         """
@@ -361,8 +364,8 @@ class ProfileDiff:
     def _evidence(self, stacks: Iterable[int]) -> float:
         """Return how significant the change of these stacks is, as -ln of a p-value.
 
-        It is 0 within the tolerance. The p-value is Chernoff's bound, which holds for small counts,
-        too. Samples of unequal weight count as fewer equal ones.
+        The result is 0 if the change is within the tolerance. The p-value is the Chernoff bound,
+        which also holds for small counts. Unequal sample weights reduce the effective sample size.
         """
         before, now, variance = self._sums(stacks)
         excess = now - self._ratio * before
@@ -371,7 +374,7 @@ class ProfileDiff:
         if not variance or more <= odds * less or abs(excess) < self._tolerance.least * self._total:
             return 0.0
         both = more + less
-        # Each run's sum, with the share of both that it may have without any change.
+        # Pair each run's sum with its expected share of the total under the null hypothesis.
         parts = (more, odds / (1 + odds)), (less, 1 / (1 + odds))
         log_likelihood_ratio = sum(x * math.log(x / (both * p)) for x, p in parts if x)
         samples_per_unit = both / variance

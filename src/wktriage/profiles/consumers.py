@@ -1,4 +1,4 @@
-"""Who uses CPU and memory: adds up stacks by the server's function that is responsible for them."""
+"""Attributes CPU time and memory to the server functions that are responsible for them."""
 
 from __future__ import annotations
 
@@ -9,10 +9,12 @@ from dataclasses import dataclass, field
 from wktriage.profiles.stacks import Frame, Frames, Stack, launchers, owner
 
 HELPER_DEPTH = 3
-"""How many calls deep a function's helpers are. What a dispatcher passes on is done deeper down."""
+"""The maximum call depth at which a callee counts as a helper of a function. The work that a
+dispatcher delegates happens at a greater depth."""
 
 DOMINANT_SHARE = 2 / 3
-"""A function of whose cost one callee has this share only passes the work on."""
+"""If one callee accounts for this share of a function's cost, the function only delegates the
+work."""
 
 FORCED_COLLECTION = "runtime.GC"
 
@@ -31,9 +33,10 @@ _OBSERVERS = (
 
 @dataclass
 class Consumer:
-    """What one function uses, with its closures and the libraries that it calls.
+    """The CPU time or memory of one function, including its closures and library calls.
 
-    ``callees`` has the part of each function of the server that it calls, if those are included.
+    ``callees`` has the cost of each server function that it calls. Only :func:`with_helpers` fills
+    it.
     """
 
     value: float = 0.0
@@ -64,7 +67,7 @@ class Consumer:
 def by_function(stacks: Mapping[str, Iterable[Stack]]) -> dict[str, Consumer]:
     """Add up the stacks of all nodes by function, the largest first.
 
-    Stacks without the server's own code are left out, and so is the work for our own requests.
+    Stacks are left out if they have no server code, or if they serve metrics, profiles or traces.
     """
     consumers: dict[str, Consumer] = defaultdict(Consumer)
     for node, of_node in stacks.items():
@@ -76,7 +79,7 @@ def by_function(stacks: Mapping[str, Iterable[Stack]]) -> dict[str, Consumer]:
 
 
 def with_helpers(stacks: Mapping[str, Iterable[Stack]]) -> dict[str, Consumer]:
-    """Add up stacks like :func:`by_function`, but count each for its nearest callers, too."""
+    """Add up stacks like :func:`by_function`, but also count each for its nearest callers."""
     calls = [
         (node, stack, [frame for frame in stack.frames if frame.own])
         for node, of_node in stacks.items()
@@ -115,6 +118,6 @@ def observes(frames: Frames) -> bool:
 
 
 def collecting(cpu: Iterable[Stack], *, with_allocating: bool = False) -> float:
-    """Return the CPU time of the garbage collector's goroutines, or that of allocating, too."""
+    """Return the CPU time of garbage collection, optionally including memory allocation."""
     names = _COLLECTOR + _ALLOCATOR if with_allocating else _COLLECTOR
     return sum(s.value for s in cpu if any(f.function.startswith(names) for f in s.frames))

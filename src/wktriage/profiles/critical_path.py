@@ -18,10 +18,11 @@ For example:
 Going back from 6 ms, the path is 1 ms of the handler's CPU, then the committer's 2 ms of disk and
 3 ms of timer. That adds up to the latency. The handler's own wait of 5 ms is not counted again.
 
-Handing work to a goroutine that is awake leaves no event, so the walk can stray into the past of
-other work. To notice that, each wait for a result is explained on its own, and the explanation must
-lead back to the goroutine that waits, or to one that it is known to hand work to. What does not is
-unknown, and the walk resumes where that wait began. So a wrong turn costs one wait, not the path.
+The trace has no event for handing work to a goroutine that is already awake, so the walk can follow
+unrelated work by mistake. To detect this, each wait for a result is analyzed separately. Its path
+must lead back to the waiting goroutine, or to a goroutine that is known to receive work from it.
+Otherwise the time counts as unknown, and the walk resumes at the start of the wait. A mistake
+therefore affects only one wait instead of the whole path.
 
 Newer servers defer a send: the gateway's handler passes it to a worker and returns, and the worker
 writes the acknowledgement. The path then consists of the *turns* of both goroutines.
@@ -56,16 +57,17 @@ BUSY_SYNCS = 20
 whereas an idle node only stores a health report every five seconds."""
 
 MESSAGES_CAP, PIECES_CAP, NESTING_CAP, WORK_CAP = 1000, 2000, 12, 2_000_000
-"""Most messages of a journey that are followed, pieces of one walk, waits within waits, and pieces
-of all walks. A real send has about 100 pieces, nested up to 7 deep."""
+"""The maximum numbers of analyzed sends or deliveries, of pieces per walk, of nested waits, and of
+pieces in all walks together. A real send has about 100 pieces, nested up to 7 levels deep."""
 
 
 class Piece(NamedTuple):
     """A span of time on a message's critical path, with what it was spent on, and where.
 
-    Times are nanoseconds of the node's clock, and ``frames`` are the server's own. An unknown piece
-    is ``at_link`` if the path can't be followed across a connection to another process. A wait that
-    completes a request has its ``task``: the goroutine, and when that got the work.
+    Times are in nanoseconds on the node's clock. ``frames`` has only the server's own frames.
+    ``at_link`` is true for an unknown piece if the path could not be followed across a connection
+    to another process. For a wait that completes a request, ``task`` identifies the goroutine and
+    the time at which it received the work.
     """
 
     start: int
@@ -78,10 +80,11 @@ class Piece(NamedTuple):
 
 
 class MessagePath(NamedTuple):
-    """The ``pieces`` of a message's time in their order, without gaps or overlaps.
+    """The critical path of one message.
 
-    ``steps`` are its waits for a timer, a sync or a result; that for a result contains others.
-    The times of two paths can only be compared if they have the same number as their ``clock``.
+    ``pieces`` covers the latency in chronological order, without gaps or overlaps. ``steps`` lists
+    the waits for a timer, a disk sync or a result. A wait for a result can contain other steps. The
+    times of two paths are only comparable if their ``clock`` is equal.
     """
 
     pieces: Sequence[Piece]
@@ -94,11 +97,12 @@ class MessagePath(NamedTuple):
         return self.pieces[-1].end - self.pieces[0].start
 
     def in_a_row(self) -> Iterator[Piece]:
-        """Yield each request that a goroutine only made when its previous one was answered.
+        """Yield each request that a goroutine made only after its previous request completed.
 
-        Its frames end at the function that put the two in a row, their lowest common ancestor: for
-        ``Send > check > Call`` and then ``Send > store > Sync``, that is ``Send``. Its length is
-        that of the shorter of the two, which making both at once would save.
+        The innermost frame of a yielded piece is the lowest common ancestor of the two requests.
+        For ``Send > check > Call`` followed by ``Send > store > Sync``, this is ``Send``. The piece
+        is as long as the shorter request, which is the time that running both concurrently would
+        save.
         """
         previous: dict[tuple[int, int] | None, Piece] = {}
         for step in sorted((step for step in self.steps if step.task), key=lambda step: step.start):
@@ -120,8 +124,9 @@ class MessagePath(NamedTuple):
 class _Walk:
     """The state of following a critical path backwards: now at ``time``, on ``goroutine``.
 
-    ``pieces`` is the path so far, the latest first. Before the time ``sure``, it may belong to
-    other messages, which can join a batch unseen while it waits for a timer.
+    ``pieces`` is the path so far, the latest piece first. Pieces before the time ``sure`` may
+    belong to other messages, because a message leaves no event when it joins a batch that waits for
+    a timer.
     """
 
     goroutine: Goroutine
@@ -167,8 +172,8 @@ class _Walker:
     ) -> Ending:
         """Extend a critical path backwards in time, and return why that ended.
 
-        It has "arrived" at the goroutine ``goal``, or at a wait whose stack is in ``stops``. It is
-        "lost" if it reaches the time ``floor`` first.
+        The result is "arrived" if the walk reaches the goroutine ``goal`` or a wait whose stack is
+        in ``stops``. It is "lost" if the walk reaches the time ``floor`` first. See ``Ending``.
         """
         node = walk.goroutine.node
         for _ in range(PIECES_CAP):
@@ -208,7 +213,7 @@ class _Walker:
             walk.steps.append(walk.back_to(began, "timer"))
             walk.sure = walk.sure or walk.time
         elif _is_released_by_peer(node, wait, woken):
-            # The peer's past belongs to another message.
+            # Do not follow the peer, because it was working on another message.
             walk.steps.append(walk.back_to(wait.time, "queue"))
         else:
             if (goroutine, index) not in self._explained:
@@ -320,8 +325,8 @@ def _to_waker(walk: _Walk, index: int) -> Ending | None:
         if not peer or not written:
             return "link"
         write = peer.index_at(peer.written[written - 1] + 1)
-        # A write that had arrived before the reader last looked, even at twice the link's least
-        # delay, is not what woke it.
+        # A write cannot have woken the reader if it arrived before the previous read, even assuming
+        # twice the link's minimum delay.
         looked = goroutine.transitions[max(0, index - 2)].time - 2 * delay
         if any(over.time < looked for over in peer.transitions[write + 1 : write + 2]):
             return "link"
@@ -352,10 +357,10 @@ def _salvage(walk: _Walk, ending: Ending, waiter: Goroutine, stack: int, began: 
     visited = [(time, goroutine) for time, goroutine in walk.visited if time > began]
     rest: PieceKind = "unknown"
     if ending == "tick" and walk.time > began and walk.goroutine in helpers:
-        # An event loop took the request, and put it off until its own timer.
+        # An event loop accepted the request and deferred it until its own timer fired.
         walk.steps.append(walk.back_to(began, "timer"))
     elif ending == "tick" and walk.time > began and len(visited) == 1:
-        # Nothing lies between the timer and the waiter, so it chose to wait for that.
+        # The goroutine with the timer woke the waiter directly, so this is a wait for the timer.
         rest = "timer"
     elif ending == "tick" and walk.time > began and (callback := _callback(walk, waiter)):
         # Unlike a ticker, time.AfterFunc was set for this one occasion.
@@ -363,7 +368,7 @@ def _salvage(walk: _Walk, ending: Ending, waiter: Goroutine, stack: int, began: 
         walk.steps.append(walk.back_to(began, "timer"))
         walk.fallback = own
     elif visited and visited[-1][1] in helpers and walk.time <= began:
-        # The helper was awake. What it had asked for earlier, it did for others.
+        # The helper was already busy. The requests that it made earlier belong to other messages.
         earlier = (s.end for s in walk.steps if s.start < began and s.kind != "timer")
         walk.forget_before(max(earlier, default=began))
         rest = "queue"
@@ -401,7 +406,8 @@ def _turns(node: TracedNode, journey: Journey) -> Iterator[_Turn]:
             handles = state.stack in inside
             answered = state.stack in answers and state.state == "syscall"
             if entered is None:
-                # Each send waits for its append. What follows an answer without that is no new one.
+                # Every send waits for its append, so a new send is only counted once the handler
+                # blocks.
                 waits = state.state == "waiting" and state.stack not in node.locks
                 if handles and state.stack not in answers and (waits or journey != "send"):
                     entered = state.time

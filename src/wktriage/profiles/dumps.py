@@ -1,4 +1,4 @@
-"""Finds Go's stacks in any text, and tells goroutine dumps from crashes.
+"""Finds Go stack traces in any text, and classifies them as goroutine dumps or crashes.
 
 It reads ``goroutine?debug=1`` and ``debug=2``, what a signal, a panic or the race detector prints,
 the stack of a logger (in a field or below its line), and gin's recovery output. Indentation and
@@ -18,23 +18,24 @@ from wktriage.profiles import stacks
 from wktriage.profiles.stacks import DEPTH, Frame, Frames, Profile, Stack
 
 STACKS_CAP = 5_000
-"""Most different stacks of a dump that are kept; a node has about a hundred."""
+"""The maximum number of distinct stacks that are kept per dump. A node has about a hundred."""
 
 DUMPS_CAP, CRASHES_CAP, SOURCES_CAP = 8, 1000, 12
-"""Dumps that are kept of a text, crashes after which it is not read on, and containers whose
-lines are kept apart."""
+"""The maximum numbers, per text, of dumps that are kept, of crashes before reading stops, and of
+containers whose lines are parsed separately."""
 
 UNSTATED = "blocked or running"
-"""The state in a ``debug=1`` dump, which omits it along with the frames of the runtime."""
+"""The placeholder state for ``debug=1`` dumps, which omit states and runtime frames."""
 
 MARKS = (b"goroutine ", b"panic", b"PANIC", b"fatal", b"FATAL\t", b"DATA RACE", b"SIG")
 """A dump or a crash starts with a line that has one of these."""
 
 MAX_GAP_LINES = 40
-"""Most lines between a message and its stack: gin prints the whole request there."""
+"""The maximum number of lines between a crash message and its stack. gin prints the whole request
+there."""
 
 MAX_INTERLEAVED_LINES = 5
-"""Most log lines between the lines of one goroutine. With more, the log has simply gone on."""
+"""The maximum number of log lines inside the stack of one goroutine. More lines end the stack."""
 
 _LINE_CAP, _IDS_CAP = 1000, 10_000
 _FUNCTION = rb"(?:panic|[\w%~/-]++(?:\.(?:\(\*?[\w.\[\]]++\)|[\w%~/\[\]-]*+)|(?!))++)"
@@ -60,7 +61,7 @@ _GLUED = rb"panic: runtime error|fatal error: "
 
 _AFTER_A_PREFIX = re.compile(rb"(?:\s|(?=%s))((?:panic|fatal error): .*)" % _GLUED)
 _LOGGED = re.compile(rb'\{"|\[?\d{4}[-/]\d\d|time=')
-"""How an entry of a log begins, and no line of Go's message."""
+"""Matches the start of a log entry, to distinguish it from a line of Go's crash message."""
 
 _ACCESS = re.compile(rb"(?i)\b(?:(?:read|write) at 0x\w+ by |(goroutine \d+ \(\w+\) created at))")
 _ALARM = re.compile(rb'(?<![\w-])(?:d?panic|fatal|ftl\b)|runtime error.*"stack"|' + _GLUED)
@@ -68,7 +69,8 @@ _ENDS = re.compile(
     rb'(?:level|lvl)"?[=:] ?"?(?:d?panic|fatal)|\b(?:D?PANIC|FATAL|FTL)\b|\s(?:d?panic|fatal)\s'
     rb'|"stack":|"msg": ?"[^"]{0,200}[Pp]anic'
 )
-"""An entry that is about a crash itself, unlike one that has "panic" as the class of its error."""
+"""Matches a log entry that reports a crash, but not one that only has "panic" as its error
+class."""
 
 _ERROR_FIELD = re.compile(rb'"err(?:or)?": ?"(?:[^"\\]++|\\.)*+"(?!.*"stack")')
 _ASIDE = re.compile(rb"\s*+(?:PC=0x|# labels|\.\.\.|-----$|=====|\w{2,6} +0x\w+$)")
@@ -87,8 +89,9 @@ _DUMPS_ITSELF = "runtime/pprof.writeGoroutineStacks"
 class PrintedCrash(NamedTuple):
     """A crash, with the line that announces it, and its frames from the innermost outwards.
 
-    ``origin`` is who printed it. For Go's ``runtime`` and the ``race`` detector, ``heading`` is the
-    message; for a ``log``, it is the whole entry. ``other`` is the earlier access of a race.
+    ``origin`` says what printed the crash. For "runtime" and "race", ``heading`` is the crash
+    message. For "log", it is the whole log entry. ``other`` is the stack of the earlier access in a
+    data race.
     """
 
     origin: Literal["runtime", "race", "log"]
@@ -102,8 +105,9 @@ class PrintedCrash(NamedTuple):
 class Traces:
     """All Go stack traces in a text: goroutine dumps, crashes, and stacks that a logger printed.
 
-    ``logged`` has the first few of the latter, by the number of their log line. ``lines`` are the
-    numbers of the lines that hold nothing but a part of a stack.
+    ``logged`` maps the line number of a log entry to the stack printed with it, for up to
+    ``STACKS_CAP`` entries. ``lines`` has the numbers of the lines that contain only a part of a
+    stack.
     """
 
     dumps: list[Profile] = field(default_factory=list)
@@ -118,7 +122,7 @@ def parse(lines: Iterable[tuple[int, bytes]]) -> Traces:
 
 
 class Reader:
-    """Reads one text, and wants to see all of its first ``counted`` lines."""
+    """Parses the stacks in one text. The first ``counted`` lines must not be skipped."""
 
     def __init__(self, counted: int = 0) -> None:
         self._counted = counted
@@ -131,7 +135,7 @@ class Reader:
         return self._number < max(self._until, self._counted)
 
     def read(self, lines: Iterable[tuple[int, bytes]]) -> Traces:
-        """Return what is in the lines; those that are not wanted may be left out."""
+        """Parse numbered lines. Unmarked lines may be skipped unless :meth:`wants_next` is true."""
         stream = self._streams[b""] = _Stream(self._traces, self._counted)
         for number, line in lines:
             self._number = number
@@ -150,7 +154,8 @@ class Reader:
         for stream in self._streams.values():
             stream.finish()
         self._traces.crashes.sort(key=lambda crash: crash.line)
-        # Dumps of different containers can't be compared: keep those of the one with the largest.
+        # Dumps of different containers are not comparable, so keep only the container with the most
+        # goroutines.
         by_source = (stream.dumps for stream in self._streams.values() if stream.dumps)
         self._traces.dumps = max(by_source, key=lambda dumps: dumps[-1].total, default=[])
         return self._traces
@@ -230,14 +235,15 @@ class _Stream:
         return self._line(number, text)
 
     def finish(self) -> None:
-        """Keep what has been read so far."""
+        """Complete and store the crash or dump that is being read."""
         self._end_crash()
         self._end_dump()
 
     def _is_wanted(self, text: bytes) -> bool:
         """Return whether a stack that is embedded in a log line is worth parsing.
 
-        Crashes and dumps are, but only the first few others: each takes a millisecond.
+        Crashes and dumps are always parsed. The number of other stacks is limited, because each
+        takes a millisecond.
         """
         if self._crash or self._alarm or (self._counted and len(self._traces.logged) < STACKS_CAP):
             return True
@@ -250,7 +256,7 @@ class _Stream:
             self._after_blank = False
             if self._crash or self._alarm or (self._entry and self._entry.state):
                 self.until = number + MAX_GAP_LINES
-            # A sentence may end like a call: only the source below it shows that it is one.
+            # Ordinary text can look like a function call. Only a following source line confirms it.
             return self._entry is not None or self._call_line != number
         # A log line may get in between the lines of a goroutine.
         aside, entry = bool(_ASIDE.match(text)), self._entry
@@ -297,7 +303,7 @@ class _Stream:
 
     def _source_line(self, number: int, text: bytes) -> bool:
         if grouped := _GROUPED.search(text):
-            # Profiles of the heap and of locks have such lines, too, but no such header.
+            # Heap and mutex profiles have the same frame lines, but no goroutine header.
             if self._entry is None:
                 return False
             function, file, line = grouped.groups()
@@ -335,7 +341,8 @@ class _Stream:
     def _announce(self, number: int, message: bytes) -> None:
         self._end_stack()
         race = message == _RACE
-        # Without a stack in between, it is the same crash: a panic again, or in several threads.
+        # Messages without a stack between them belong to one crash, such as a repeated panic or
+        # failures in several threads.
         if race or self._crash is None or self._crash.origin == "race":
             self.finish()
             self._crash = PrintedCrash("race" if race else "runtime", message, number)
@@ -346,7 +353,7 @@ class _Stream:
         self._text = number, text[:4000]
         crash = self._crash
         if crash and crash.heading.endswith(b":") and number == crash.line + 1:
-            # The message goes on, as that of a parser does with its first complaint.
+            # The message continues on the next line, which is common for parser errors.
             self._crash = crash._replace(heading=b"%s %s" % (crash.heading, text[:400].strip()))
         if _alarms(text):
             self._alarm, self.until = (
@@ -378,7 +385,7 @@ class _Stream:
             self._traces.logged.setdefault(self._text[0] or entry.line, frames)
 
     def _logged_crash(self, entry: _Entry, frames: Frames) -> PrintedCrash | None:
-        """Return the crash that a stack without Go's own message shows, if it does."""
+        """Return the crash for a stack that has no runtime message, or None if it is no crash."""
         alarm, (line, text) = self._alarm, self._text
         self._alarm = None
         if alarm and alarm.heading.endswith(b"panic recovered:"):
@@ -423,7 +430,7 @@ class _Stream:
                 for key, n in self._counts.items()
             ]
             self.dumps.append(Profile(stacks.with_main_module(dump)))
-            # The first one shows what has grown since.
+            # Always keep the first dump, because growth is measured against it.
             del self.dumps[1 : 1 + max(0, len(self.dumps) - DUMPS_CAP)]
         self._counts, self._first_lines, self._ids = Counter(), {}, set()
         self._minutes.clear()
@@ -442,7 +449,7 @@ def _is_bystander(entry: _Entry, message: bytes) -> bool:
 
 def _alarms(text: bytes) -> bool:
     """Return whether a log line may announce a crash."""
-    # An error that mentions a panic may have come a long way: this stack does not show it.
+    # Ignore the error field. A panic that it mentions may have happened outside this stack.
     small = text[:4000].lower()
     mentioned = any(map(small.__contains__, (b"panic", b"fatal", b"ftl", b"runtime error")))
     return mentioned and bool(_ALARM.search(_ERROR_FIELD.sub(b"", small)))

@@ -26,24 +26,26 @@ from wktriage.profiles.stacks import DEPTH, Frame, Frames, frame, size_of
 
 HEADER = re.compile(rb"go 1\.(\d{1,3}) trace\0{2,4}")
 VERSIONS = (25, 26)
-"""The formats that are read, each by the minor version of Go that brought it. Older ones lack the
-clock that relates the traces of two processes."""
+"""The supported trace formats, named by the Go minor version that introduced them. Older formats
+lack the clock snapshot that is needed to align the traces of two processes."""
 
 CAP_BYTES = 16 << 20
-"""Largest trace that is read. Four seconds of a node at 100 messages/s have 1.1 MB."""
+"""The maximum size of a trace in bytes. Tracing a node for 4 s at 100 messages/s produces 1.1
+MB."""
 
 SAME_CLOCK_NS = 100_000
 """Processes whose monotonic clocks began within this time are on one host, and share that clock.
 Three nodes on one host were 11 ns apart."""
 
 _EVENTS_CAP, _ENTRIES_CAP, _BATCHES_CAP = 1_500_000, 200_000, 20_000
-"""Most events, entries of tables, and batches. A real trace reaches ``CAP_BYTES`` about as soon."""
+"""The maximum numbers of events, table entries and batches. A real trace reaches them at about the
+size ``CAP_BYTES``."""
 
 _EVENT_BYTES = 250
 """Memory of an event while its generation is decoded: a tuple, a list and their numbers."""
 
 _BATCH_CAP_BYTES, _STRING_CAP_BYTES, _VARINT_CAP_BYTES = 64 << 10, 1 << 10, 10
-"""Go's own limits."""
+"""The limits that Go's trace format defines."""
 
 _BATCH, _STACKS, _STACK, _STRINGS, _STRING, _CPU_SAMPLES, _FREQUENCY = 1, 2, 3, 4, 5, 6, 8
 _CREATE, _CREATE_IN_SYSCALL, _START, _DESTROY, _DESTROY_IN_SYSCALL = range(14, 19)
@@ -63,7 +65,8 @@ _ARGUMENTS = {
 
 _OF_GOROUTINES = frozenset([*range(_CREATE, _STATUS + 1), *range(_SWITCH, _STATUS_WITH_STACK + 1)])
 _TEXT_ARGUMENT = {_LABEL: 2, _TASK: 4, _REGION: 3, _REGION_END: 3, _LOG: 3}
-"""Where an event refers to a text that the program has chosen. In a log, its value follows."""
+"""For each event type, the index of the argument that refers to a user-defined string. In a log
+event, this is the key, and the next argument is the value."""
 
 State = Literal["runnable", "running", "syscall", "waiting", "gone"]
 _STATUSES: Mapping[int, State] = {1: "runnable", 2: "running", 3: "syscall", 4: "waiting"}
@@ -78,10 +81,11 @@ _NEXT_STATE: Mapping[int, State] = {
     _SWITCH: "waiting",
     _SWITCH_AND_DESTROY: "gone",
 }
-"""What an event makes of the goroutine that its thread runs."""
+"""For each event type, the new state of the goroutine that is running on the event's thread."""
 
 CREATED, FOUND = "created", "found"
-"""Reasons of a goroutine's first transition: it was new, or was so since an unknown time."""
+"""The reasons for a goroutine's first transition: it was created during the trace, or it already
+existed."""
 
 _CUT = "is cut off: save it again, and let the download finish"
 _DAMAGED = "is damaged: save it again, with curl -o"
@@ -89,7 +93,7 @@ _TOO_LARGE = "is too large for the budget: trace fewer seconds"
 
 
 class UnreadableTraceError(ValueError):
-    """Why a trace can't be used and what to do, as the rest of a sentence about its file."""
+    """A trace can't be used. The message continues a sentence, as in "is cut off: ..."."""
 
 
 class Transition(msgspec.Struct, gc=False):
@@ -122,7 +126,7 @@ class Trace:
 
     @property
     def memory(self) -> int:
-        """The bytes that it takes while its messages are followed, roughly."""
+        """The estimated memory in bytes that the trace needs during critical path analysis."""
         goroutines = sum(800 + 150 * len(each) for each in self.goroutines.values())
         return goroutines + sum(map(size_of, self.stacks))
 
@@ -136,7 +140,7 @@ class Trace:
         return abs(self.booted - other.booted) <= SAME_CLOCK_NS
 
     def overlaps(self, other: Trace) -> bool:
-        """Return whether two traces share their clock, and at least half of the shorter one."""
+        """Return whether two traces share a clock and overlap for at least half of the shorter."""
         common = min(self.end, other.end) - max(self.start, other.start)
         shorter = min(self.end - self.start, other.end - other.start)
         return self.shares_clock(other) and 2 * common >= shorter
@@ -163,10 +167,10 @@ def read(data: bytes, room: float = math.inf) -> Trace:
 
 
 def masked(data: bytes, is_secret: Callable[[bytes, bytes], bool]) -> bytes:
-    """Overwrite the secret ones of a trace's labels, tasks, regions and logs, keeping their length.
+    """Overwrite secrets in a trace's labels, tasks, regions and logs, keeping their length.
 
-    ``is_secret`` gets a key, which only the value of a log has, and a text. Raises
-    UnreadableTraceError like :func:`read`.
+    ``is_secret`` is called with a key and a text. The key is empty except for the value of a log
+    event. Raises UnreadableTraceError like :func:`read`.
     """
     fresh = bytearray(data)
     with _refusing_damage():
@@ -184,7 +188,7 @@ def masked(data: bytes, is_secret: Callable[[bytes, bytes], bool]) -> bytes:
 
 @contextmanager
 def _refusing_damage() -> Iterator[None]:
-    """Report a reference to nothing as damage, which spares a check of each number."""
+    """Report failed lookups as a damaged trace, so that ids need no individual checks."""
     try:
         yield
     except UnreadableTraceError:
@@ -226,7 +230,10 @@ def _generations(data: bytes) -> list[list[_Batch]]:
 
 
 def _batches(data: bytes, at: int) -> tuple[list[_Batch], bool]:
-    """Return the batches, and whether a generation ends with the file. IndexError if it is cut."""
+    """Return the batches, and whether the file ends with an end-of-generation marker.
+
+    Raises IndexError if the file is truncated.
+    """
     batches, kind = list[_Batch](), 0
     for _ in range(_BATCHES_CAP):
         if at == len(data):
@@ -257,7 +264,7 @@ def _strings(batches: Iterable[_Batch]) -> Iterator[tuple[int, int, bytes]]:
             size, start = _varint(data, start)
             if data[at] != _STRING or size > min(_STRING_CAP_BYTES, len(data) - start):
                 raise UnreadableTraceError(_DAMAGED)
-            # Go counts them from 1, so this bounds their table.
+            # Go numbers strings consecutively from 1, so this check limits the size of the table.
             if number > _ENTRIES_CAP:
                 raise UnreadableTraceError(_TOO_LARGE)
             at = start + size
@@ -306,7 +313,7 @@ class _TraceReader:
     def add(self, batches: Sequence[_Batch]) -> None:
         self._read_tables(batches)
         frequency, zero_ticks, zero = self._read_clock(batches)
-        # A generation's events are all in memory twice, so it may have only a part of them.
+        # A generation's events are in memory twice during decoding, so its limit is lower.
         events = _events(batches, _OF_GOROUTINES, min(self._events_left, _EVENTS_CAP // 3))
         self._events_left -= len(events)
         time = latest = self.end
@@ -324,7 +331,7 @@ class _TraceReader:
             raise UnreadableTraceError(_DAMAGED)
         if self._zero is None:
             self.start, self.booted = monotonic, seconds * 10**9 + nanoseconds - monotonic
-            # Later snapshots would add the error with which two clocks are read.
+            # Use only the first clock snapshot, because each has its own measurement error.
             self._zero = sync.ticks + ticks, monotonic
         return frequency, *self._zero
 
@@ -373,7 +380,7 @@ class _TraceReader:
             self._introduce(time, thread, event)
 
     def _introduce(self, time: int, thread: int, event: Sequence[int]) -> None:
-        """Note a new goroutine, or the status that each generation repeats of an old one."""
+        """Record a goroutine when it first appears, and ignore its later status events."""
         kind, goroutine, stacks = event[0], event[2], self._stack_indexes
         if kind == _CREATE_IN_SYSCALL:
             first = Transition(time, "syscall", 0, CREATED)

@@ -1,12 +1,13 @@
-"""Adds up critical paths by function and kind, and compares those of two builds.
+"""Aggregates critical paths by function and kind of time, and compares two builds.
 
-The machine's speed changes the time on a CPU, a disk or the network by half and more. So only two
-things name a function: the time of its timers, locks and queues, and how often a message waits in
-it. If a commit's timer goes from 1.3 to 2.6 ms because a send now passes it twice, the timer has
-not changed: the new wait that put two commits in a row has.
+The time spent on CPU, disk and network varies by 50 % or more with the speed of the machine. A
+function is therefore only reported for the time in its own waits (``CHOSEN_WAITS``), or for how
+often a message waits in it. For example, the time at a commit timer may rise from 1.3 to 2.6 ms
+because each send now passes it twice. The cause is then not the timer, but the new wait that made
+the two commits sequential.
 
-Messages that are close in time share their delays. So standard errors come from the means of
-consecutive groups of messages (the method of batch means), and one stall counts once.
+The delays of consecutive messages are correlated. Standard errors are therefore computed from the
+means of consecutive groups of messages (the method of batch means), so one stall counts once.
 """
 
 from __future__ import annotations
@@ -27,61 +28,69 @@ from wktriage.profiles.critical_path import PIECES_CAP, MessagePath, Piece, Piec
 from wktriage.profiles.stacks import NAME_CAP, Frames
 
 CHOSEN_WAITS: tuple[PieceKind, ...] = ("timer", "lock", "queue", "syscall")
-"""The kinds of time that the code decides, more than the machine does."""
+"""The kinds of time that depend more on the code than on the machine."""
 
 SLOWEST_SHARE, LEAST_SLOWEST = 0.02, 3
-"""The slowest messages are this share of all, whose middle is the p99, and at least so many."""
+"""The share and the minimum number of messages that count as the slowest. The median of the slowest
+2 % is the p99."""
 
 BATCHES, LEAST_MESSAGES = 20, 40
-"""Groups for a standard error, and the fewest messages that are compared: two for each."""
+"""The number of batches for a standard error, and the minimum number of messages for a comparison
+(two per batch)."""
 
 MIN_SIGMAS = 4.0
-"""Standard errors that a change must have. By chance, one of 2500 tests has so many (Student's t
-with 19 degrees of freedom), and a comparison makes about 50."""
+"""The minimum size of a significant change, in standard errors. One test in 2500 reaches it by
+chance (Student's t with 19 degrees of freedom), and a comparison makes about 50 tests."""
 
 LEAST_SECONDS, LEAST_SHARE = 0.0004, 0.02
-"""The least change of a message's time that is named, also as a share of that time."""
+"""The smallest change that is reported, in seconds per message and as a share of the latency."""
 
 LEAST_PASSES, LEAST_PASSES_FACTOR = 0.4, 1.25
-"""The least change of how often a message waits in a function. Which of two parallel branches
-ends last moves that a little in equal builds."""
+"""The smallest reported change in the number of waits per message, as a difference and as a factor.
+The number varies slightly in identical builds, depending on which of two parallel branches finishes
+last."""
 
 DRIFT_FACTOR, TIMER_SLACK_SECONDS = 1.5, 0.0005
-"""A wait may be so many times longer without any change, and a timer so much later: an idle Go
-process rounds its timers up to a millisecond, a busy one does not."""
+"""The factor by which a wait may grow, and the seconds by which a timer may be late, in unchanged
+code. An idle Go process rounds its timers up to a millisecond, but a busy one does not."""
 
 LATE_TIMER_SECONDS = 0.02
-"""Any timer may now and then be so late: two of the 10 ms rounds in which Go's monitor takes a
-processor back from a system call. A window of 1 ms lasted up to 20 ms in unchanged code."""
+"""The delay that any timer can occasionally have. It equals two of the 10 ms cycles in which Go's
+sysmon retakes a processor from a system call. In unchanged code, a 1 ms timer took up to 20 ms."""
 
 STARVED_FACTOR = 2.0
-"""A host is starved if messages wait so many times longer for a CPU than in the reference."""
+"""A host counts as CPU-starved if messages wait this many times longer for a CPU than in the
+reference run."""
 
 TAIL_SHARE, TAIL_FACTOR = 0.3, 5.0
-"""A change of the tail has this share of the slowest messages' time, and grew so many times."""
+"""To be reported as a change in tail latency, a wait must take this share of the slowest messages'
+latency, and must have grown by this factor."""
 
 STALL_FACTOR, LEAST_STALLS = 3.0, 5
-"""A wait stalls a message if it has most of its time, and is so many times the median latency. So
-many stalls at one place are no chance: at equal rates, all fall on one side once in 32 times."""
+"""A wait is a stall if it takes most of a message's latency and at least ``STALL_FACTOR`` times the
+median latency. ``LEAST_STALLS`` stalls at one place are significant: at equal rates, the chance
+that all five occur in the later run is 1 in 32."""
 
 RELEASE_NS = 50_000_000
 """The messages that one stall held up finish at most this long after one another: five of the
 10 ms time slices of Go's scheduler."""
 
 FOLLOWED_SHARE = 0.9
-"""Waits are only counted in messages of whose time this share is known, or ends at a link."""
+"""The waits of a message are only counted if this share of its latency is explained, or ends at a
+connection to another process."""
 
 COUNTED_SHARE = 2 / 3
-"""Counts are only compared if this share of the messages has them. On a starved host, few have,
-and those are the ones with the fewest steps."""
+"""Wait counts are only compared if they are known for this share of the messages. On a CPU-starved
+host, only the messages with the fewest steps can be followed, which biases the counts."""
 
 SIMILAR_NAME, NAMESAKES_CAP = 0.85, 5
-"""A function that moved keeps this share of its full name. At most so many candidates are tried."""
+"""The minimum similarity of the old and new name of a moved function, and the maximum number of
+candidates that are tried."""
 
 PLACES_CAP = 500
-"""Most places that are kept of a group of messages. Real sends pass about 150."""
+"""The maximum number of places that are kept per group of messages. Real sends pass about 150."""
 
-# The sums of a reference are read from a bundle, so their types have limits.
+# The totals of a reference run are read from an untrusted bundle, so these types have limits.
 _Amount = Annotated[float, Meta(ge=0, le=1e12)]
 _Name = Annotated[str, Meta(max_length=NAME_CAP)]
 
@@ -121,30 +130,32 @@ class PerMessage(msgspec.Struct, frozen=True, array_like=True):
 
     @property
     def error(self) -> float:
-        """The standard error of the mean; of too few messages, the deviation of a single one."""
+        """The standard error of the mean, or the standard deviation if there are too few values."""
         enough = len(self.batches) == BATCHES
         return stdev(self.batches) / math.sqrt(BATCHES) if enough else self.deviation
 
     def exceeds(self, other: PerMessage, factor: float = 1.0) -> float:
-        """Return by how many standard errors it is above ``factor`` times the other.
+        """Return by how many standard errors this mean exceeds ``factor`` times the other mean.
 
-        The square roots of the batch means are compared. Waits for a lock come in bursts, and the
-        largest burst would otherwise raise the error as much as the mean. It is 0 for too few.
+        The square roots of the batch means are compared. Lock waits come in bursts, and the largest
+        burst would otherwise raise the error as much as the mean. The result is 0 if either side
+        has too few batches.
         """
         if min(len(self.batches), len(other.batches)) < BATCHES:
             return 0.0
         ours = [math.sqrt(mean) for mean in self.batches]
         theirs = [math.sqrt(factor * mean) for mean in other.batches]
         error = math.hypot(stdev(ours), stdev(theirs)) / math.sqrt(BATCHES)
-        # A count may not scatter at all.
+        # A count can have zero variance.
         return (fmean(ours) - fmean(theirs)) / max(error, 1e-9)
 
 
 class PlaceCost(msgspec.Struct, frozen=True, array_like=True):
     """The ``seconds`` that a message spends in one function on one kind of time, such as locks.
 
-    ``passes`` is how often it waits there. ``spanned`` is the full length of those waits, including
-    the work waited for. ``occasions`` counts the separate times that messages waited long there.
+    ``passes`` is the number of waits per message. ``spanned`` is the full duration of these waits,
+    including the work that they waited for. ``occasions`` is the number of separate incidents with
+    long waits.
     """
 
     place: PathPlace
@@ -155,7 +166,7 @@ class PlaceCost(msgspec.Struct, frozen=True, array_like=True):
 
 
 class PathStretch(NamedTuple):
-    """The time for which one real message stayed at a place of a node, without a break."""
+    """A continuous period that one message spent at one place on one node."""
 
     place: PathPlace
     line: int
@@ -164,10 +175,11 @@ class PathStretch(NamedTuple):
 
 
 class PathGroup(msgspec.Struct, frozen=True, dict=True):
-    """The paths of some messages, added up. ``example`` is that of the one with the median latency.
+    """The aggregated critical paths of a group of messages.
 
-    It ``is_counted`` if enough of them could be followed to compare their numbers of waits.
-    ``in_a_row`` has the functions that make one request after another, and how often they do.
+    ``example`` is the path of the message with the median latency. ``is_counted`` is true if enough
+    messages could be followed to compare wait counts. ``in_a_row`` lists the functions that make
+    sequential requests, and how many they make.
     """
 
     latency: PerMessage
@@ -181,7 +193,7 @@ class PathGroup(msgspec.Struct, frozen=True, dict=True):
             raise ValueError("no message takes no time")
 
     def at(self, place: PathPlace) -> PlaceCost:
-        """Return what a message spends at a place; all zero if none was there."""
+        """Return the cost per message at a place, which is zero if no message passed it."""
         return self._by_place.get(place) or PlaceCost(place)
 
     @cached_property
@@ -209,11 +221,12 @@ class PathGroup(msgspec.Struct, frozen=True, dict=True):
 
 
 class PathCosts(msgspec.Struct, frozen=True):
-    """The paths of sends or of deliveries: the ``slowest``, and the others, which are ``typical``.
+    """The aggregated paths of sends or deliveries, split into ``slowest`` and ``typical``.
 
-    ``mean`` is the latency of all of them in seconds. Of that, ``unknown_share`` could not be
-    followed, which includes the ``link_share`` that ends at a connection to another process.
-    ``stalls`` has the places that held up single messages, with the seconds of those messages.
+    ``mean`` is the mean latency of all messages in seconds. ``unknown_share`` is the share of the
+    latency that could not be explained. It includes ``link_share``, where the path ends at a
+    connection to another process. ``stalls`` lists the places that stalled individual messages,
+    with the seconds that those messages waited there.
     """
 
     messages: int
@@ -226,13 +239,13 @@ class PathCosts(msgspec.Struct, frozen=True):
     stacks: list[tuple[PathPlace, Frames]] = []
 
     def frames(self, place: PathPlace) -> Frames:
-        """Return the stack with most time at a place; none if no message was there."""
+        """Return the stack with the most time at a place, or () if no message passed it."""
         return next((frames for known, frames in self.stacks if known == place), ())
 
 
 def added_up(paths: Sequence[MessagePath]) -> PathCosts:
     """Add up the paths of more than ``LEAST_SLOWEST`` messages, given in the order of time."""
-    # Hashing a stack is slow, and a node has each one only once, so its identity stands for it.
+    # Use id() as the key, because hashing a stack is slow and a node stores each stack only once.
     times: dict[tuple[PieceKind, int], int] = defaultdict(int)
     pieces = {}
     for path in paths:
@@ -275,7 +288,7 @@ def _group(
     def cost(place: PathPlace) -> PlaceCost:
         by_message, counts = seconds[place], passes[place]
         if place.kind not in CHOSEN_WAITS and not counts:
-            # Only its mean is ever shown, and most places are of this sort.
+            # Most places are of this kind. Only their mean is shown, so skip the other statistics.
             mean = sum(by_message.values()) / len(paths)
             return PlaceCost(place, PerMessage(mean, batches=()), PerMessage(batches=()))
         times = [by_message.get(number, 0.0) for number in range(len(paths))]
@@ -365,10 +378,12 @@ COUNTS: tuple[Measure, ...] = ("count", "order")
 
 
 class PathChange(NamedTuple):
-    """A place that grew in its time, in its time in the slowest messages, or in a count.
+    """A significant change at one place of the critical path.
 
-    That is how often a message waits there, or for "order" how many requests it puts in a row.
-    ``seconds`` is the most that undoing it saves such a message.
+    ``measure`` says what ``before`` and ``now`` are: seconds per typical message ("time"), seconds
+    per slow message ("tail"), waits per message ("count"), or sequential requests per message
+    ("order"). ``seconds`` is an upper bound for the time that reverting the change saves per
+    affected message.
     """
 
     place: PathPlace
@@ -379,7 +394,7 @@ class PathChange(NamedTuple):
 
     @property
     def is_queueing(self) -> bool:
-        """Whether it is more time in a queue, which any slower step in front of it causes."""
+        """Whether the change is time in a queue, which can be the effect of any slower step."""
         return self.measure not in COUNTS and self.place.kind == "queue"
 
     @property
@@ -406,8 +421,9 @@ def _similarity(one: str, other: str) -> float:
 def under_new_names(before: PathCosts, now: PathCosts) -> PathCosts:
     """Return the earlier paths, with the functions that moved named as they are now.
 
-    A function has moved if it is gone, and a new one has its last name: after a package or a type
-    was renamed, ``transportv2.(*Conn).Call`` is compared with ``transport.(*Conn).Call``.
+    A function counts as moved if it is gone and a new function has the same unqualified name and a
+    similar full name. For example, ``transportv2.(*Conn).Call`` is compared with
+    ``transport.(*Conn).Call``.
     """
 
     def functions(side: PathCosts) -> set[str]:
@@ -441,9 +457,10 @@ def under_new_names(before: PathCosts, now: PathCosts) -> PathCosts:
 def changed(before: PathCosts, now: PathCosts) -> tuple[list[PathChange], list[PathChange]]:
     """Return the functions in which messages wait more, and those in which they wait less.
 
-    One long wait, such as a poll, hides the steps that run meanwhile. They leave the path when it
-    comes, and return when it goes, without any change of their own. So if the latency moved, and
-    one wait outweighs the opposite changes, those are dropped unless they are of the tail.
+    One long wait, such as a poll, hides the steps that run in parallel with it. Adding or removing
+    that wait takes them off the critical path or puts them back, although they did not change. If
+    the latency changed and one wait outweighs all changes in the opposite direction, those changes
+    are therefore dropped. Changes in tail latency are always kept.
     """
     more, less = grown(before, now), grown(now, before)
     if is_slower(before, now) and _hides(more, less):
@@ -464,12 +481,13 @@ def grown(before: PathCosts, now: PathCosts) -> list[PathChange]:
     Renamed waits are left out, and so are those that one more sequential request explains.
     """
     serial = _more_in_a_row(before.typical, now.typical)
-    # One more step in a row passes the old waits again, and reaches their timers at other moments.
+    # An additional sequential request passes existing waits again and shifts the phase of their
+    # timers. Ignore the changes that this can explain.
     added_step = max((change.seconds for change in serial), default=0.0)
     longer = _longer(before.typical, now.typical)
     times = [change for change in longer if change.seconds > added_step / 2 or not change.before]
     times += _longer_tail(before, now)
-    # Seconds of the slowest messages count for as many messages as there are of them.
+    # Weight a change in tail latency by the share of messages that it affects.
     times.sort(key=lambda c: -c.seconds * (SLOWEST_SHARE if c.measure == "tail" else 1))
     more_often = _more_often(before.typical, now.typical)
     counts = [change for change in more_often if change.seconds > added_step or not change.before]
@@ -482,13 +500,13 @@ def grown(before: PathCosts, now: PathCosts) -> list[PathChange]:
 
 
 def is_slower(before: PathCosts, now: PathCosts) -> bool:
-    """Return whether the typical latency rose beyond its scatter, for whatever reason."""
+    """Return whether the typical latency rose significantly, regardless of the cause."""
     return now.typical.latency.exceeds(before.typical.latency) >= MIN_SIGMAS
 
 
 def _longer(before: PathGroup, now: PathGroup) -> Iterator[PathChange]:
     least = max(LEAST_SECONDS, LEAST_SHARE * now.latency.mean)
-    # A busy machine makes all timers late, and keeps whoever holds a lock or serves a queue.
+    # A busy machine delays all timers, and slows down lock holders and queue consumers.
     lateness = _lateness(before, now)
     slowdown = _slowdown(before, now)
     starvation = _starvation(before, now)
@@ -506,11 +524,11 @@ def _longer(before: PathGroup, now: PathGroup) -> Iterator[PathChange]:
             slack = max(slack, now.starved - before.starved)
             limit = max(DRIFT_FACTOR * factor * was.mean, factor * was.mean + slack)
         else:
-            # The wait in a queue grows with the square of the time of its service.
+            # Queueing time grows with the square of the service time.
             factor = slowdown**2 if place.kind == "queue" else slowdown
             limit = DRIFT_FACTOR * factor * was.mean + least
-            # A starved host makes queues where there were none, and lets timeouts expire. Only a
-            # timer that most messages pass is the code's own choice.
+            # CPU starvation creates new queues and makes timeouts expire. Allow for that, except at
+            # a timer that most messages pass, which is an intended wait.
             if place.kind != "timer" or passes.mean <= 0.5:
                 limit += starvation
         if seconds > limit and now.at(place).seconds.exceeds(was, factor) >= MIN_SIGMAS:
@@ -523,7 +541,7 @@ def _starvation(before: PathGroup, now: PathGroup) -> float:
 
 
 def _slowdown(before: PathGroup, now: PathGroup) -> float:
-    """Return the factor by which the work that locks and queues wait for became slower, from 1 on.
+    """Return the slowdown factor (at least 1) of the work that locks and queues wait for.
 
     The time at locks and queues is left out. Otherwise a regression would raise its own threshold.
     """
@@ -532,7 +550,7 @@ def _slowdown(before: PathGroup, now: PathGroup) -> float:
 
 
 def _lateness(before: PathGroup, now: PathGroup) -> dict[PathPlace, float]:
-    """Return how much longer one wait has become, for the timers that both sides often pass."""
+    """Return the added seconds per wait for each timer that is frequent in both runs."""
     found = {}
     for place in (place for place in now.steps if place.kind == "timer"):
         passed, passes = before.at(place).passes.mean, now.at(place).passes.mean
@@ -546,7 +564,7 @@ def _lateness(before: PathGroup, now: PathGroup) -> dict[PathPlace, float]:
 def tail_only(costs: PathCosts) -> Iterator[PathChange]:
     """Yield the waits that repeatedly dominate the slowest messages, and hardly affect others.
 
-    A timer that typical messages pass, too, only counts from ``LATE_TIMER_SECONDS`` on.
+    A timer that typical messages also pass must take at least ``LATE_TIMER_SECONDS``.
     """
     slowest = costs.slowest
     for place, seconds in slowest.means.items():
@@ -575,7 +593,8 @@ def _longer_tail(before: PathCosts, now: PathCosts) -> Iterator[PathChange]:
         was = before.slowest.at(wait.place).seconds.mean
         if wait.now > max(least, TAIL_FACTOR * was):
             yield wait._replace(before=was, seconds=wait.now - was)
-    # Still slower messages, such as the first of a channel, can crowd a backoff out of the slowest.
+    # Also check stalls. Even slower messages, such as the first of each channel, can displace the
+    # messages with a backoff from the slowest group.
     earlier = {cost.place: cost.occasions for cost in before.stalls}
     for stall in now.stalls:
         was, seconds = before.slowest.at(stall.place).seconds.mean, stall.seconds.mean
@@ -597,8 +616,8 @@ def _more_often(before: PathGroup, now: PathGroup) -> list[PathChange]:
         least = max(was.mean + LEAST_PASSES, was.mean * LEAST_PASSES_FACTOR)
         if passes.mean < least or (sigmas := passes.exceeds(was)) < MIN_SIGMAS:
             continue
-        # Another order of steps shifts the count of all messages alike. When a cache expires, some
-        # of them make several more calls for a few seconds, which widens the spread instead.
+        # A code change shifts the count of all messages equally. An expiring cache adds calls to
+        # only some messages, which increases the variance instead.
         if not was.mean or passes.mean - was.mean > max(was.deviation, passes.deviation):
             seconds = now.at(place).spanned * (1 - was.mean / passes.mean)
             change = PathChange(place, "count", was.mean, passes.mean, seconds)
@@ -625,7 +644,7 @@ def _more_in_a_row(before: PathGroup, now: PathGroup) -> list[PathChange]:
         )
         if more < LEAST_PASSES or moved or passes.exceeds(was) < MIN_SIGMAS:
             continue
-        # A cache that expires adds requests, too, but only for a part of the time.
+        # An expiring cache also adds requests, but only during a part of the trace.
         if quantiles(passes.batches, n=5)[0] > quantiles(was.batches, n=5)[-1]:
             seconds = cost.spanned * more / passes.mean
             found.append(PathChange(cost.place, "order", was.mean, passes.mean, seconds))

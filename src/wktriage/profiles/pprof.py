@@ -22,18 +22,21 @@ DELAY = "delay"
 """The sample type of mutex and block profiles: nanoseconds that goroutines have waited."""
 
 DEFAULT_PERIOD, CPU_PERIOD = 512 * 1024, 10**7
-"""Go's defaults: bytes for one sample of the heap profiler, nanoseconds for one of the CPU's."""
+"""Go's default sampling periods: bytes for the heap profiler, and nanoseconds for the CPU
+profiler."""
 
 CAP = 8 * 1024 * 1024
-"""Largest uncompressed profile that is decoded, in bytes; one of 30 s has about 1 MB."""
+"""The maximum size of an uncompressed profile in bytes. A 30 s profile has about 1 MB."""
 
 _ENTRIES_CAP = 100_000
-"""Most samples, locations, functions and strings in a profile; real ones have up to 10 000."""
+"""The maximum number each of samples, locations, functions and strings. Real profiles have up to 10
+000."""
 
 _INLINED_CAP = 16
 
 _USUAL_LENGTH = 1000
-"""Longer names of a function with its file are not cached, which bounds the memory."""
+"""To limit memory, a frame is not cached if its function and file names together are longer than
+this."""
 
 TEXT_HEADER = re.compile(
     rb"\s*(?:heap profile: [\d: \[\]]{1,100}@ heap/(?P<rate>\d{1,12})"
@@ -71,7 +74,7 @@ _MESSAGES = {
         ("filename", 4, "uint64"),
     ),
 }
-"""The fields that are read. Declared here, they need no compiler and no generated code."""
+"""The protobuf fields that are read. Declaring them here avoids protoc and generated code."""
 
 
 @cache
@@ -121,9 +124,9 @@ def varints(data: bytes) -> list[int]:
 
 
 def of_text(text: bytes) -> bytes | None:
-    """Return the binary form of a profile in text (``?debug=1``); None if it is none.
+    """Convert a text profile (``?debug=1``) to the binary format. Return None for other text.
 
-    Text has the samples as they were counted. They are scaled as pprof does it.
+    The text format has raw sample counts, which are scaled in the same way as pprof scales them.
     """
     if not (head := TEXT_HEADER.match(text)):
         return None
@@ -154,13 +157,13 @@ def of_text(text: bytes) -> bytes | None:
 
 
 def _scaled(objects: int, size: int, period: int) -> tuple[int, int]:
-    """Return all objects and bytes, given those that were sampled once in ``period`` bytes."""
+    """Estimate the total objects and bytes from samples taken once per ``period`` bytes."""
     chance = -math.expm1(-size / objects / period) if objects and size and period > 1 else 1.0
     return min(round(objects / chance), 1 << 62), min(round(size / chance), 1 << 62)
 
 
 def decode(data: bytes, wanted: Collection[str]) -> dict[str, Profile]:
-    """Return those of the ``wanted`` sample types that a profile has; none if it is damaged."""
+    """Return a profile for each ``wanted`` sample type in the data, or {} if it is damaged."""
     try:
         return _decode(parse(data), wanted)
     except (ValueError, LookupError):
@@ -169,7 +172,7 @@ def decode(data: bytes, wanted: Collection[str]) -> dict[str, Profile]:
 
 @lru_cache(maxsize=20_000)
 def _frame(name: bytes, file: bytes, line: int) -> Frame:
-    """Return a frame, which the hundred profiles of a run share."""
+    """Return a cached frame, so that the many profiles of a run share their frame objects."""
     return frame(name.decode("utf-8", "replace"), file.decode("utf-8", "replace"), line)
 
 

@@ -1,7 +1,8 @@
-"""What the execution traces of a cluster show about its goroutines, before any message is followed.
+"""Derives the roles of goroutines from execution traces, for use in critical path analysis.
 
-That is where each one waits for work, whom it hands work to, and which goroutine of another node
-writes to the connection that it reads. All is learned from the traces, not from the server's names.
+For each goroutine, this module finds where it waits for work, which goroutines it hands work to,
+and which goroutine on another node writes to the connection that it reads. None of this depends on
+the server's function names.
 """
 
 from __future__ import annotations
@@ -27,14 +28,17 @@ from wktriage.profiles.stacks import Frames
 DISK_SYNCS = (".Fdatasync", ".Fsync")
 
 IDLE_SHARE = 0.1
-"""A goroutine waits for work at a line that has at least this share of its waiting time."""
+"""A call site can only be a goroutine's idle site if it has at least this share of the waiting time
+of the goroutine's longest-waiting site."""
 
 HOP_NS, HOP_CANDIDATES, LEAST_AGREEMENT = 100_000_000, 24, 0.5
-"""To find the two ends of a connection: the longest time from a write to the reader's wake-up, the
-most writes that are tried for one, and the share of both that must fit."""
+"""The limits for matching the two ends of a connection: the maximum time from a write to the
+reader's wake-up, the maximum number of writes tried per wake-up, and the minimum Dice
+coefficient."""
 
 JITTER_SHARE, MIN_JITTER_NS, MAX_JITTER_NS = 0.25, 100_000, 1_000_000
-"""A packet may beat its link's measured transit time by this share, within these limits."""
+"""A packet may be faster than its link's measured transit time by this share, within these
+limits."""
 
 _TIME = attrgetter("time")
 
@@ -42,7 +46,7 @@ _TIME = attrgetter("time")
 class TracedNode:
     """The trace of one process. Stacks are given by their index in it.
 
-    ``delays`` has the least nanoseconds that a packet from each other node takes to this one.
+    ``delays`` maps each other node to the minimum transit time from that node, in nanoseconds.
     """
 
     def __init__(self, name: str, trace: Trace) -> None:
@@ -111,7 +115,7 @@ class Goroutine:
 
     @cached_property
     def is_reader(self) -> bool:
-        """Whether it ever waits for the network. A wait from before the trace has no reason."""
+        """Whether the goroutine starts any network wait during the trace."""
         return any(transition.reason == "network" for transition in self.transitions)
 
     @cached_property
@@ -129,9 +133,10 @@ class Goroutine:
     def _idle_site(self) -> int:
         """The call site at which this goroutine waits for new work; 0 if it has none.
 
-        Of the sites with much waiting, it is the one with the shallowest stack, and then with the
-        fewest timeouts, which mark the wait for a batch to fill. Workers of a library's pool have
-        none, nor have goroutines that end with their task.
+        Among the sites with much waiting time, the one with the shallowest stack is chosen. Ties go
+        to the site with the least time in timeouts, because timeouts indicate waiting for a batch
+        to fill. Workers of a library's pool and goroutines that exit after their task have no idle
+        site.
         """
         node = self.node
         stacks = {t.stack for t in self.transitions if t.state == "waiting" and t.stack}
@@ -153,16 +158,17 @@ def _is_own_syscall(stack: Frames) -> bool:
 
 
 def is_timeout(wait: Transition, woken: Transition) -> bool:
-    """Return whether a timer ended a wait: neither a goroutine did, nor the network."""
+    """Return whether a wait was ended by a timer instead of a goroutine or the network."""
     return wait.reason == "sleep" or not (woken.waker or wait.reason == "network")
 
 
 def connected(traces: Mapping[str, Trace]) -> list[TracedNode]:
-    """Return the nodes of traces by name, with the ``peer`` of each reader that has one.
+    """Return a node for each trace, with each network reader linked to its writer (``peer``).
 
-    A trace names no connection. But the two ends of one keep the same rhythm: the reader wakes
-    after each write, and only then. So pairs are chosen greedily by Dice's coefficient. If a reader
-    woke 40 times, 38 of them just after one of a writer's 42 writes, they agree by 76 / 82.
+    Traces do not identify connections, but a reader wakes up after each write of its peer and at no
+    other time. Pairs are therefore chosen greedily by their Dice coefficient. For example, a reader
+    woke 40 times, 38 of them just after one of a writer's 42 writes. The coefficient is then 2 * 38
+    / (40 + 42).
     """
     nodes = [TracedNode(name, trace) for name, trace in traces.items()]
     traffic = {node: Traffic.of(node.trace) for node in nodes}

@@ -21,7 +21,7 @@ _HEAD = re.compile(
 
 
 class TopRow(NamedTuple):
-    """A function with its share (0 to 1): ``flat`` by itself, ``cum`` with what it calls."""
+    """A function's share of the total (0 to 1), without (``flat``) and with (``cum``) callees."""
 
     frame: Frame
     flat: float
@@ -30,7 +30,7 @@ class TopRow(NamedTuple):
 
 
 class Table(NamedTuple):
-    """``kind`` is pprof's sample type; ``lines`` are those that belong to the table."""
+    """A parsed table. ``kind`` is pprof's sample type, and ``lines`` has its line numbers."""
 
     kind: str
     rows: list[TopRow]
@@ -68,7 +68,7 @@ def parse(lines: Iterable[tuple[int, bytes]]) -> Table:
         else:
             continue
         numbers.add(number)
-    # Without file names, a dependency looks like the program, unless that is WuKongIM.
+    # Without file names, dependencies can only be told from the program if the program is WuKongIM.
     if any(row.frame.function.startswith(MODULE) for row in rows):
         rows = [
             row._replace(frame=row.frame._replace(own=row.frame.function.startswith(MODULE)))

@@ -1,6 +1,6 @@
-"""Where goroutines wait: tells idle workers from waiting work, and finds who holds a lock.
+"""Finds where goroutines wait, separates idle workers from blocked work, and finds lock holders.
 
-Only names of Go's runtime and standard library are known here, none of the server's.
+This module relies only on function names from Go's runtime and libraries, not from the server.
 """
 
 from __future__ import annotations
@@ -27,16 +27,16 @@ Activity = Literal[
     "result",
     "network",
 ]
-"""What a goroutine does. ``result`` is a select, a receive, a condition or a wait group: it waits
-for another goroutine, or for a timer. ``runtime``: it has asked Go to collect garbage, to stop the
-world or to run something else first."""
+"""What a goroutine is doing. "result" means that it waits for another goroutine or a timer in a
+select, receive, condition variable or wait group. "runtime" means that it called ``runtime.GC``,
+``runtime.ReadMemStats`` or ``runtime.Gosched``."""
 
 PASSIVE: tuple[Activity, ...] = ("result", "network")
-"""Waits that somebody else ends. Idle workers wait like this, too."""
+"""The activities that wait for an outside event. Idle workers also wait in these ways."""
 
 LOOP_DEPTH = 3
-"""A worker waits for work at most so many functions deep: where it was started, its loop, and the
-queue's method. Work is deeper."""
+"""The maximum stack depth of an idle worker: its entry function, its loop, and the queue's method.
+A deeper stack means that the worker is busy."""
 
 _SIGNS: tuple[tuple[Activity, tuple[str, ...]], ...] = (
     ("runtime", (FORCED_COLLECTION, "runtime.ReadMemStats", "runtime.Gosched")),
@@ -53,19 +53,20 @@ _SIGNS: tuple[tuple[Activity, tuple[str, ...]], ...] = (
     ("system_call", ("syscall", "golang.org/x/sys/unix.")),
     ("result", ("select", "chan receive", "runtime.gopark", "sync.runtime_", UNSTATED)),
 )
-"""Beginnings of states and of functions; the first row that a stack has decides."""
+"""The prefixes of goroutine states and function names for each activity. The first matching row
+wins."""
 
 
 @dataclass
 class CallSite:
-    """The goroutines with work to do that were seen at one line of the server's code.
+    """The non-idle goroutines that were sampled at one line of the server's code.
 
-    ``counts`` has their number in each sample of a node. ``workers`` is the mean number of all
-    goroutines of a node that run the same loops, idle or not. ``stacks`` has the mean number for
-    each call path to this line. ``depth`` counts the server's functions on the first of them.
-    ``samples`` has node and position of the samples in which each call path was seen.
-    ``minutes`` is the longest that one has been blocked there, if a text dump says so.
-    ``takes_work``: they are workers, and not a periodic job that pauses in its loop.
+    ``counts`` maps each node to the number of these goroutines in each sample. ``workers`` maps
+    each node to the mean number of goroutines that run the same loops, including idle ones.
+    ``stacks`` maps each call path to its mean number of goroutines, and ``samples`` maps it to the
+    (node, sample index) pairs in which it occurs. ``depth`` is the number of server frames on the
+    first call path. ``minutes`` is the longest blocking time that a text dump reports.
+    ``takes_work`` is true for workers, and false for a periodic job that pauses in its loop.
     """
 
     frame: Frame
@@ -112,7 +113,7 @@ def activity(frames: Frames, state: str) -> Activity:
         names.append("sync.runtime_SemacquireMutex")
     for found, signs in _SIGNS:
         if any(name.startswith(signs) for name in names):
-            # How a library waits for its disk or its workers is not the caller's doing.
+            # The caller is not responsible for how a library waits internally.
             internal = found in ("lock", "sleep", "full_channel", "runtime") and any(
                 f.third_party for f in called
             )
@@ -121,7 +122,7 @@ def activity(frames: Frames, state: str) -> Activity:
 
 
 def call_sites(samples: Mapping[str, Sequence[Profile]], idle: Iterable[Profile]) -> list[CallSite]:
-    """Group the sampled goroutines by line of code, without idle workers; the fullest line first.
+    """Group the sampled non-idle goroutines by line of code, the largest group first.
 
     A line has one site for each activity. Goroutines without the server's own code, or that serve
     metrics, profiles or traces, are left out. ``idle`` are samples from before the load, if any.
@@ -166,9 +167,10 @@ def _idle(
 ) -> set[Frames]:
     """Return the server's own frames of the stacks in which workers wait for work.
 
-    That is the first passive wait in each loop, since work comes after it, and any wait but for a
-    lock that was there before the load: a periodic job sleeps in its loop, and an event loop sits
-    in a system call. Only shallow stacks count (see ``LOOP_DEPTH``).
+    Two kinds of wait count as idle. One is the first passive wait in each loop, because the work
+    follows it. The other is any wait that already existed before the load, except at a lock.
+    Examples are a sleeping periodic job and an event loop in a system call. Only shallow stacks
+    count (see ``LOOP_DEPTH``).
     """
     by_loop: dict[str, set[Frames]] = defaultdict(set)
     for stack in (*stacks, *before_load):
@@ -201,11 +203,12 @@ def _calls(stacks: Iterable[Frames]) -> dict[Frames, Frames]:
 
 
 def holder(waiters: CallSite, others: Iterable[CallSite]) -> CallSite | None:
-    """Return where the goroutines are that hold a lock or semaphore, if their stacks show it.
+    """Return the call site of the likely holder of a lock or semaphore, or None.
 
-    Go does not record holders. One has passed the line at which the others wait and is still in
-    that function; or, for a lock, it sleeps or works in the same file or type. It must be there in
-    most samples in which others wait.
+    Go does not record lock holders, so the holder is inferred. A candidate has passed the line at
+    which the others wait and is still in that function. For a lock, a goroutine that sleeps or
+    works in the same file or type is also a candidate. The candidate must be present when at least
+    half of the waiters were sampled.
     """
     line = waiters.frame
 

@@ -99,7 +99,10 @@ class Redactions(TypedDict):
 
 @contextmanager
 def input_scope() -> Iterator[None]:
-    """Hide the environment's secrets and those of :func:`learn_input` until the block ends."""
+    """Open a scope in which all redactors hide the secrets of the input.
+
+    These are the secrets in the environment, and those that :func:`learn_input` adds.
+    """
     redactor = Redactor()
     redactor.learn_environment()
     token = INPUT_SECRETS.set(frozenset(redactor.known))
@@ -121,7 +124,7 @@ def learn_input(path: Path) -> None:
 
 
 def without_input_secrets(line: bytes) -> bytes:
-    """Redact a line if it has a secret of the open input. This is fast enough for every line."""
+    """Redact a line if it has a secret of the current input. This is fast enough for every line."""
     if not (secrets := INPUT_SECRETS.get()):
         return line
     redactor = _knowing(secrets)
@@ -134,7 +137,7 @@ def redact_text(text: str, redactor: Redactor | None = None) -> str:
 
 
 def redact_sentence(text: str) -> str:
-    """Check a sentence of ours for secrets, in case that a value in it was not redacted.
+    """Redact a sentence that wktriage generated, in case it quotes an unredacted value.
 
     Only known secrets, known formats and named values are hidden. Words are never guessed to be
     secret, because the sentence or a quotation in it may well mention a password.
@@ -157,7 +160,7 @@ def _redacted(text: str, redactor: Redactor | None, secrets: frozenset[str], *, 
 def redact_output(output: bytes, command: str, environment: Mapping[str, str]) -> bytes:
     """Redact what a shell command printed, including secrets from its text and its environment."""
     found = [command[start:end] for start, end, _ in detection.find(command, {})]
-    # Of user:password, the password may be printed alone.
+    # A command that contains user:password may print only the password.
     redactor = Redactor(secret.rpartition(":")[2] for secret in found)
     for name, value in environment.items():
         if vocabulary.is_secret_setting(name, value):
@@ -167,7 +170,7 @@ def redact_output(output: bytes, command: str, environment: Mapping[str, str]) -
 
 def learn(name: str, text: str, redactor: Redactor) -> None:
     """Teach ``redactor`` the secrets in a configuration file."""
-    # Go's own name for an execution trace is trace.out, which counts as configuration.
+    # Execution traces are usually named trace.out, and unknown suffixes count as configuration.
     if execution_trace.HEADER.match(_encoded(text[:16])):
         return
     with suppress(ValueError):
@@ -247,7 +250,7 @@ def _rewrite_log(path: Path, redactor: Redactor) -> None:
 
 
 def _lines(data: bytes, redactor: Redactor) -> bytes:
-    """Redact the lines of a file. Few have a secret, so new ones are first tested in blocks."""
+    """Redact lines of text. Secrets are rare, so unseen lines are first checked in blocks."""
     # A backslash at the end continues a line.
     lines = _ENDS.split(data) if b"\\\n" in data else data.splitlines(keepends=True)
     shapes = [*lines] if redactor.suspects_numbers(data) else [*map(_without_value, lines)]
@@ -278,7 +281,8 @@ def _line(line: bytes, shape: bytes, redactor: Redactor) -> bytes:
     if redactor.suspects(line):
         text = _decoded(line)
         fresh = redactor.line(text)
-        # Only in a series is the number sure to be a measurement, and no PIN.
+        # Only metric samples are cached without their final number. In other lines, that number
+        # could be a PIN.
         if fresh != text or not SERIES.match(text):
             return _encoded(fresh)
     redactor.remember([shape])
@@ -311,7 +315,7 @@ def _profile(data: bytes, redactor: Redactor) -> bytes:
     profile = pprof.parse(data)
     strings = profile.string_table
     try:
-        # Nearly all strings are these, which the compiler wrote.
+        # Skip function and file names. They come from the compiler and make up most of the strings.
         symbols = {n for f in profile.function for n in (f.name, f.system_name, f.filename)}
         others = {n: text for n, text in enumerate(strings) if n not in symbols}
         keys = {n for n, text in others.items() if vocabulary.names_secret(_decoded(text))}

@@ -33,14 +33,15 @@ def is_configuration(name: str) -> bool:
 def redact(name: str, text: str, redactor: Redactor) -> str:
     """Return a configuration file with a hash for each value that is not known to be harmless.
 
-    Comments are removed: old passwords are kept there. Raises ValueError for an invalid file.
+    Comments are removed, because they often contain old passwords. Raises ValueError for an invalid
+    file.
     """
     suffix = PurePath(name).suffix
     redactor.counts.update("comment" for _ in _COMMENT.finditer(text))
     if suffix not in {".toml", ".yml", ".yaml", ".json"}:
         return "".join(_lines(text, redactor))
     try:
-        # JSON is YAML, too.
+        # The YAML parser also reads JSON.
         document = tomllib.loads(text) if suffix == ".toml" else parse_evidence(text)
         fresh = redactor.settings(document)
     except RecursionError as exc:

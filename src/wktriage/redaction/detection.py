@@ -50,7 +50,7 @@ _SMALL = str.maketrans(string.ascii_uppercase, string.ascii_lowercase)
 
 # Turns all bytes between words into spaces, which is much faster than a search for words.
 _SPACED = re.sub(rb"[^\w\x80-\xff!#$%&*+?^~.-]", b" ", bytes(range(256)))
-# Most different words are numbers and memory addresses.
+# Most distinct words in evidence are numbers and memory addresses, which can be skipped.
 _NUMBER = re.compile(rb"[\d.e+-]++Z?|\+?0x[0-9a-f]++\??")
 _HEADS = "|".join(re.split(r"[\d/]", lead)[0] for lead in WORDS["tokens"])
 _HINT = re.compile("|".join([*WORDS["hints"], f"(?<![a-z])(?:{_HEADS})"]), re.I)

@@ -61,7 +61,8 @@ _KEY = re.compile(r"(channel/\d+/)(?!anon-)([A-Za-z0-9_-]+)")
 """A channel's key in logs and traces: its type, and its id in base64."""
 
 _JOINTS = re.compile(r"(^\d{1,3}:|^channel/\d+/|[@,]|____cmd$)")
-"""What is kept of an id: its type, the @ between two users, and the mark of a command channel."""
+"""The parts of an id that are kept: its type, the @ between two users, and the suffix of a command
+channel."""
 
 _WORD = re.compile(r'\\u[0-9a-f]{4}|\\.|": ?[\d.]+|\w+(?:[.+-]\w+)*')
 """A word that may be an id. Escapes and JSON numbers match so that they are skipped whole."""
@@ -71,7 +72,7 @@ _PIECE = re.compile(r"anon-\d{12}|\d+(?:\.\d+)+|[A-Za-z0-9]+|[^\W_A-Za-z0-9]+|."
 """The parts of a word between which an id can begin or end. Chinese text has no spaces."""
 
 _JSON_NUMBER = re.compile(r'(?<!\\)(": ?)(\d{9,})(?=[,}\s])')
-"""A number so long that it is no coincidence if it equals an id."""
+"""A JSON number that is too long to equal an id by coincidence."""
 
 _PSEUDONYM = re.compile(r"anon-\d{12}")
 _ADDRESS = re.compile(
@@ -88,13 +89,14 @@ _TASK_LABELS = (b"module", b"task")
 """The labels that WuKongIM gives its goroutines (pkg/goroutine). Any other may be an id."""
 
 _SHORTEST_WORD, _SHORTEST_NUMBER = 3, 6
-"""Characters of an id that is replaced without a name: shorter numbers may be ports and counts."""
+"""The minimum length at which an id is also replaced where no field name precedes it. Shorter
+numbers may be ports or counts."""
 
 
 class Pseudonyms:
     """Rewrites the files of one bundle. Call :meth:`learn` on all, then :meth:`replace` on each.
 
-    Addresses and names in the text ``topology`` are the cluster's own, and stay.
+    Addresses and names that occur in ``topology`` belong to the cluster and are not replaced.
     """
 
     def __init__(self, key: bytes, topology: str = "") -> None:
@@ -103,11 +105,11 @@ class Pseudonyms:
         self._pseudonyms: dict[str, str] = {}
         self._distinctive: set[str] = set()
         self._lengths: dict[str, set[int]] = {}
-        """The numbers of pieces in the distinctive ids, by their first piece."""
+        """Maps the first piece of each distinctive id to the lengths of such ids, in pieces."""
         self._spellings: dict[str, str] = {}
-        """Ids that are more than one word, by each way to write them."""
+        """Maps each spelling (plain, URL-encoded, JSON-escaped) of a multi-word id to the id."""
         self._spans: dict[str, set[tuple[int, int]]] = {}
-        """By their first letters and digits: the characters before these, and the length."""
+        """Maps the first alphanumeric run of a spelling to (its offset, length of the spelling)."""
         self._learned_labels: set[str] = set()
         self._labels = cache(self.text)
 
@@ -131,7 +133,8 @@ class Pseudonyms:
         if name.endswith(".pb.gz"):
             return self._profile(data)
         if execution_trace.HEADER.match(data):
-            # A pseudonym has another length, which would break the file. No verdict needs labels.
+            # Mask the labels, because a pseudonym of a different length would corrupt the trace.
+            # The analysis does not use them.
             return execution_trace.masked(data, lambda _key, text: True)
         if _is_scrape(name):
             return _encoded(_METRIC_LABELS.sub(lambda m: self._labels(m[0]), _decoded(data)))
@@ -197,14 +200,14 @@ class Pseudonyms:
 
     def _value(self, match: re.Match[str]) -> str:
         name, bare = match["name"], match["bare"]
-        # A number becomes a string, so that JSON stays JSON.
+        # Quote the pseudonym of a number, so that the JSON stays valid.
         mark = match["key_quote"] or ""
         if (items := match["list"]) is not None:
             mark = "" if re.search("[\"']", items) else mark
             return f"{name}[{_ITEM.sub(lambda item: mark + self._id(item[0]) + mark, items)}"
         if bare is None:
             return name + match["quote"] + self._id(match["quoted"])
-        # Go's errors have this form, too: "invalid uid: empty".
+        # Go error messages have the same form, for example "invalid uid: empty".
         if match["loose"] and len(bare) >= _SHORTEST_WORD and _is_common(bare):
             return match[0]
         return name + mark + self._id(bare) + mark
@@ -224,7 +227,7 @@ class Pseudonyms:
         if text in ("", HIDDEN) or _PSEUDONYM.fullmatch(text):
             return text
         if text not in self._pseudonyms:
-            # Digits, because log lines are grouped without their numbers.
+            # Use digits, because log grouping ignores numbers and so still merges equal messages.
             self._pseudonyms[text] = f"anon-{self._hash(text) % 10**12:012}"
             common = text in self._own or _is_common(text)
             if not common and len(text) >= (_SHORTEST_NUMBER if text.isdigit() else _SHORTEST_WORD):

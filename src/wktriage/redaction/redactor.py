@@ -24,10 +24,10 @@ from wktriage.redaction.detection import lowered
 from wktriage.redaction.vocabulary import names_secret
 
 MAX_VALUES = 50_000
-"""Most values in a configuration document: YAML aliases can expand to any number."""
+"""The maximum number of values in a configuration file. YAML aliases could expand without limit."""
 
 TEXT_CAP = 1 << 16
-"""Characters kept of one text: a line of a log, or a value in a row."""
+"""The maximum number of characters that are kept of a log line or of a value in a row."""
 
 LONG_NUMBER = re.compile(r"\d{8,}")
 """A secret number of this length is hidden everywhere: a counter hardly ever has the same value."""
@@ -36,7 +36,7 @@ CACHE_BYTES = 16 << 20
 """Memory for texts that are known to be harmless. The 6 000 series of a node take 1.5 MB."""
 
 INPUT_SECRETS: ContextVar[frozenset[str]] = ContextVar("input_secrets", default=frozenset())
-"""The secrets of the input that is open. Every redactor knows them, so no caller can omit them."""
+"""The secrets of the current input. Every new redactor loads them, so no caller can forget them."""
 
 NUMERALS = b"0123456789.e+-\n"
 ENVIRONMENTS = frozenset({"node_env", "environment", "env"})
@@ -68,9 +68,10 @@ class Redactor:
     def __init__(
         self, secrets: Iterable[str] = (), key: bytes = b"", *, prose: bool = True
     ) -> None:
-        """Start with known secrets, and a key for hashes; without a key, there are no hashes.
+        """Create a redactor for the known ``secrets``.
 
-        With ``prose``, a sentence that mentions a secret loses all of its unknown words.
+        ``key`` is the HMAC key for redacted settings. If it is empty, they get no hash. With
+        ``prose``, all unknown words are redacted in a sentence that mentions a secret.
         """
         self._prose, self._cached_bytes = prose, 0
         self.counts: Counter[str] = Counter()
@@ -79,7 +80,7 @@ class Redactor:
         self._key, self._nodes = key, 0
         self._passwords: set[str] = set()
         self._heads: list[bytes] = []
-        # What was searched in vain since the last secret was learnt: lines, series and values.
+        # A cache of lines, series and values without secrets. Learning a new secret clears it.
         self.harmless: set[bytes | tuple[str, str]] = set()
         self._know(word for word in map(str.strip, secrets) if len(word) >= 4)
         self._know(INPUT_SECRETS.get())
@@ -149,7 +150,7 @@ class Redactor:
         return any(map(data.lower().__contains__, heads))
 
     def remember(self, harmless: Iterable[bytes | tuple[str, str]]) -> None:
-        """Note what has no secret, so that it isn't searched again."""
+        """Cache texts that contain no secret, so that they are not searched again."""
         if self._cached_bytes > CACHE_BYTES:
             self.harmless.clear()
             self._cached_bytes = 0
@@ -180,8 +181,8 @@ class Redactor:
     def document(self, value: Any, name: str = "", *, below: bool = False) -> Any:
         """Redact a parsed value of evidence.
 
-        ``below`` means that an outer name is that of a secret. Environment variables are redacted
-        as configuration.
+        ``below`` is true if the value is nested under a key such as "secrets". Environment
+        variables are redacted as configuration.
         """
         if isinstance(value, dict):
             below = below or names_secret(name)

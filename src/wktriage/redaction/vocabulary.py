@@ -65,7 +65,7 @@ def names_secret(name: str) -> bool:
 
 
 def is_about(name: str) -> bool:
-    """Return whether a name describes a secret, but does not contain it: token_mode."""
+    """Return whether a name, such as token_mode, refers to a property of a secret."""
     words = _words(name)
     # The id of a key counts as secret: AWS_ACCESS_KEY_ID.
     last = words[-1] if words else ""
@@ -78,9 +78,9 @@ def has_word(name: str, kind: str) -> bool:
 
 
 def weak(name: str) -> int:
-    """For an ambiguous name such as "key", return from which length a random value is secret.
+    """Return the minimum length of a secret value for an ambiguous name such as "key".
 
-    It is 0 for all other names.
+    The result is 0 for all other names.
     """
     last = _words(name)[-1:]
     if not last or has_word(name, "data"):
