@@ -81,7 +81,7 @@ def assemble(
         hosts = _hosts(scratch / "hosts", tars, run, topology, clocks)
         stage = scratch / "bundle"
         stage.mkdir()
-        document = _fill(
+        document = _write_files(
             stage, hosts, run, topology, references, clocks, redactor, interrupted, run_file.parent
         )
         # Keep the creation time, or fetching evidence later would make an old baseline look recent.
@@ -89,7 +89,7 @@ def assemble(
         if left_on_hosts:
             document[manifest.LEFT] = redactor.document(list(left_on_hosts))
         write_object(stage / layout.MANIFEST, document)
-        _move_in(stage, bundle_dir)
+        _move_into_place(stage, bundle_dir)
     finally:
         shutil.rmtree(scratch, ignore_errors=True)
     return document
@@ -133,7 +133,7 @@ def _hosts(
     return sorted(hosts, key=lambda h: not h.lead)
 
 
-def _fill(
+def _write_files(
     stage: Path,
     hosts: Sequence[HostEvidence],
     run: RunRecord,
@@ -148,11 +148,11 @@ def _fill(
     host_evidence.merge(hosts, stage)
     window = host_evidence.merged_window(stage, hosts, _why_no_window(run, hosts, topology.lead))
     if manifest.ENDED_BY["user"] in (interrupted, window["interrupted"]):
-        interrupted, window = _by_user(interrupted), _by_user(window)
+        interrupted, window = _attributed_to_user(interrupted), _attributed_to_user(window)
         for host in hosts:
-            host.report = _by_user(host.report)
+            host.report = _attributed_to_user(host.report)
     write_object(stage / host_evidence.WINDOW, window)
-    recorded, run = read_object(stage / "fingerprint.json"), _at_its_rate(run, stage)
+    recorded, run = read_object(stage / "fingerprint.json"), _with_offered_rate(run, stage)
     own = ControllerFiles(str(stage))
     own.add_run(run, topology, references)
     for name in (client_events.PLAN, client_events.HISTORY, client_events.FAULTS):
@@ -185,7 +185,7 @@ def _fill(
     return manifest.build(stage, redactor.document(identity), redactor.document(collectors))
 
 
-def _at_its_rate(run: RunRecord, stage: Path) -> RunRecord:
+def _with_offered_rate(run: RunRecord, stage: Path) -> RunRecord:
     """Return the run's record with the rate that its capacity steps chose, if it had such steps."""
     rate = number((read_object(stage / "load.json") or {}).get("offered_rate"))
     if not (run.load and run.load.get("steps") and rate and rate > 0):
@@ -193,7 +193,7 @@ def _at_its_rate(run: RunRecord, stage: Path) -> RunRecord:
     return replace(run, workload={**run.workload, "rate": workloads.rate_for(run.workload, rate)})
 
 
-def _by_user(document: Any) -> Any:
+def _attributed_to_user(document: Any) -> Any:
     """Return a JSON document that gives the user, not the controller, as the reason for the end.
 
     After Ctrl-C, collectors only notice that the controller has gone.
@@ -232,7 +232,7 @@ def _interruption(
     return "; ".join(dict.fromkeys(texts))[:500] or None
 
 
-def _move_in(stage: Path, bundle_dir: Path) -> None:
+def _move_into_place(stage: Path, bundle_dir: Path) -> None:
     """Move a finished bundle into place, its manifest last."""
     private_files.directory(bundle_dir)
     for outdated in (*evidence_files.DERIVED, layout.MANIFEST):
@@ -308,8 +308,8 @@ class ControllerFiles(Evidence):
         self._keep(collector, name, content)
 
     def _keep(self, collector: str, name: str, content: Callable[[], bytes]) -> None:
-        there = Path(self.path(name))
-        self.store(collector, name, there.read_bytes if there.exists() else content)
+        existing = Path(self.path(name))
+        self.store(collector, name, existing.read_bytes if existing.exists() else content)
 
     def rows(self) -> list[dict[str, Any]]:
         """Return the manifest's rows for these files, with their names."""

@@ -24,25 +24,32 @@ from wktriage.core.errors import UsageError
 from wktriage.core.model import Citation, Value
 from wktriage.core.times import parse_time
 
-_MARKS = ("status.jsonl", "manifest.json", "env.txt", "metrics", "docker-stats.jsonl", "logs")
+_MARKER_FILES = (
+    "status.jsonl",
+    "manifest.json",
+    "env.txt",
+    "metrics",
+    "docker-stats.jsonl",
+    "logs",
+)
 _NOT_RUN = ("skipped", "not_applicable")
 _DIGITS = re.compile(r"(\d{1,18})$")
 
 
-def _short(text: str) -> str:
+def _shortened(text: str) -> str:
     return text if len(text) <= EXCERPT_CAP + 60 else f"{text[:EXCERPT_CAP]}…{text[-55:]}"
 
 
 def is_bundle(directory: Path) -> bool:
     """Return whether a directory has any of the files that mark a bundle, in either layout."""
-    return any((directory / mark).exists() for mark in (*_MARKS, "topology.json"))
+    return any((directory / mark).exists() for mark in (*_MARKER_FILES, "topology.json"))
 
 
 def has_loose_files(directory: Path) -> bool:
     """Return whether a directory holds standalone files instead of bundles or a case."""
     # Any server may have a "logs" directory. Only in a bundle does it have these subdirectories.
     kinds = (f"logs/{kind}" for kind in ("compose", "app", "error", "warn", "pasted"))
-    marks = {*_MARKS, *kinds, "case.json", "topology.json"} - {"logs", "metrics"}
+    marks = {*_MARKER_FILES, *kinds, "case.json", "topology.json"} - {"logs", "metrics"}
     ours = any((directory / mark).exists() for mark in marks)
     # WuKongIM's guide has its users save scrapes as metrics/before.prom and metrics/after.prom.
     ours = ours or any(directory.glob("metrics/node[0-9].prom*"))
@@ -83,8 +90,8 @@ class Bundle(EvidenceFiles):
             )
         if not is_bundle(root):
             raise UsageError(
-                f"{root} is not a bundle, because it has none of {', '.join(_MARKS)}. Pass the "
-                "directory that contains status.jsonl or manifest.json."
+                f"{root} is not a bundle, because it has none of {', '.join(_MARKER_FILES)}. "
+                "Pass the directory that contains status.jsonl or manifest.json."
             )
         bundle: Bundle = cls(root=root, budget=budget or current())
         bundle._load()
@@ -139,10 +146,12 @@ class Bundle(EvidenceFiles):
             return ["manifest.json is unreadable, so no file can be checked"] * unread
         if not self._listed:
             return ["the manifest lists no files, so none can be checked"]
-        amiss = [f"{rel} is not in the manifest, so it is ignored" for rel in self.added]
+        differences = [f"{rel} is not in the manifest, so it is ignored" for rel in self.added]
         changed = ": checksum mismatch, the file was changed"
-        amiss += [rel + (changed if self.exists(rel) else " is missing") for rel in self.altered]
-        return [_short(text) for text in amiss]
+        differences += [
+            rel + (changed if self.exists(rel) else " is missing") for rel in self.altered
+        ]
+        return [_shortened(text) for text in differences]
 
     @cached_property
     def collected(self) -> dict[str, float]:
@@ -268,11 +277,11 @@ class Bundle(EvidenceFiles):
 
     def _load(self) -> None:
         for rel in self.too_large:
-            self.problems.append(_short(f"{rel} is larger than 2 GiB, so it is ignored"))
+            self.problems.append(_shortened(f"{rel} is larger than 2 GiB, so it is ignored"))
         manifest = self.read_json("manifest.json")
         if self.exists("manifest.json"):
             self.manifest = manifest
-            self._leave_out_added()
+            self._ignore_unlisted_files()
         topology = self.topology
         self.driver = self._text(manifest, "driver") or topology.driver or "unknown"
         self.replay_of = self._text(manifest, "replay_of") or topology.replay_of or None
@@ -282,7 +291,7 @@ class Bundle(EvidenceFiles):
         if self.scraped_once:
             self.inferred.append("metrics: one scrape, so counted since each node started")
 
-    def _leave_out_added(self) -> None:
+    def _ignore_unlisted_files(self) -> None:
         """Ignore files that the manifest does not list."""
         if not self._listed:
             return

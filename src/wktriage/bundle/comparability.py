@@ -39,7 +39,7 @@ def build_of(bundle: Bundle) -> CodeVersion:
 def fingerprint_of(bundle: Bundle) -> Mapping[str, Any]:
     """Return the fingerprint of a bundle. Raises UsageError if it is missing or damaged."""
     document = bundle.shown_json("fingerprint.json")
-    if document is None or not _has_its_mappings(document):
+    if document is None or not _has_valid_sections(document):
         raise UsageError(
             f"{bundle.bundle_id} can't be compared or repeated, because it has no usable "
             "fingerprint.json. That file records how a run was started. Record a new run with "
@@ -48,7 +48,7 @@ def fingerprint_of(bundle: Bundle) -> Mapping[str, Any]:
     return fingerprint.current(document)
 
 
-def _has_its_mappings(document: Mapping[str, Any]) -> bool:
+def _has_valid_sections(document: Mapping[str, Any]) -> bool:
     """Return whether a fingerprint has ``inputs``, and all its sections are mappings."""
     if not isinstance(inputs := document.get("inputs"), dict):
         return False
@@ -139,13 +139,13 @@ def refusals(one: Bundle, other: Bundle) -> list[str]:
 
 def is_lighter(one: Bundle, other: Bundle) -> bool:
     """Return whether ``one`` differs from ``other`` only by having a lower message rate."""
-    prints = [each.read_json("fingerprint.json") or {} for each in (one, other)]
-    if not all(isinstance(each.get("inputs"), dict) for each in prints):
+    fingerprints = [each.read_json("fingerprint.json") or {} for each in (one, other)]
+    if not all(isinstance(each.get("inputs"), dict) for each in fingerprints):
         return False
     low, high = (parse_rate(each.workload.get("rate")) for each in (one, other))
-    if fingerprint.same_binaries(*prints) is False or not (low and high and low < high):
+    if fingerprint.same_binaries(*fingerprints) is False or not (low and high and low < high):
         return False
-    return set(fingerprint.compare(*prints)) <= set(fingerprint.RATE)
+    return set(fingerprint.compare(*fingerprints)) <= set(fingerprint.RATE)
 
 
 def differing(
@@ -157,8 +157,8 @@ def differing(
     the scenario to ``custom``, which does not count as a second variable. Differences that rule out
     a comparison, such as mode and profiling, are left out because they are reported separately.
     """
-    apart = {*CODE, "mode", "profiled", "memprofilerate", "quiet_window", "verification"}
-    left = [path for path in paths if path.partition(".")[0] not in apart]
+    excluded = {*CODE, "mode", "profiled", "memprofilerate", "quiet_window", "verification"}
+    left = [path for path in paths if path.partition(".")[0] not in excluded]
     renamed = "custom" in (one.get("scenario"), other.get("scenario"))
     if renamed and any(path.startswith("workload.") for path in left):
         left = [path for path in left if path != "scenario"]

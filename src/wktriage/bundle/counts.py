@@ -65,20 +65,20 @@ class Counts:
 
 def read(bundle: Bundle) -> list[Counts] | str:
     """Return the coverage counts of all nodes, or a message if those of any node are unusable."""
-    return bundle.once("counts", lambda: _of_all(bundle))
+    return bundle.once("counts", lambda: _read_all_nodes(bundle))
 
 
-def _of_all(bundle: Bundle) -> list[Counts] | str:
+def _read_all_nodes(bundle: Bundle) -> list[Counts] | str:
     found = []
     for node in bundle.nodes:
-        counts = _of_node(bundle, f"counts/{bundle.metrics_key(node)}.jsonl")
+        counts = _read_node(bundle, f"counts/{bundle.metrics_key(node)}.jsonl")
         if isinstance(counts, str):
             return f"{node}: {counts}"
         found.append(counts)
     return found or "the run has no nodes"
 
 
-def _of_node(bundle: Bundle, file: str) -> Counts | str:
+def _read_node(bundle: Bundle, file: str) -> Counts | str:
     if not bundle.exists(file):
         return bundle.error(file) or "no counts were collected"
     if not bundle.budget.keep(file, OBJECT_FACTOR * bundle.size(file)):

@@ -125,9 +125,11 @@ def build(
         observed["data_snapshot"] = run.data_snapshot
     if run.settling_seconds is not None:
         observed |= {"settling_seconds": run.settling_seconds, "unsettled": run.unsettled}
-    then = (recorded or {}).get("observed")
-    if isinstance(then, dict):
-        observed.update({k: then[k] for k in observed if k in then and k != "boot_id"})
+    recorded_observed = (recorded or {}).get("observed")
+    if isinstance(recorded_observed, dict):
+        observed.update(
+            {k: recorded_observed[k] for k in observed if k in recorded_observed and k != "boot_id"}
+        )
     derived = {
         "image_digest": run.image_digest,
         "binaries": run.binaries or ((recorded or {}).get("derived") or {}).get("binaries"),
@@ -167,7 +169,7 @@ def inputs_of(run: RunRecord, driver: str, hosts: Iterable[str]) -> dict[str, An
         "driver": driver,
         "hosts": sorted(set(run.hosts or hosts)),
         "connect_rate": run.connect_rate,
-        "profiled": _asked_profiles(run),
+        "profiled": _requested_profiling(run),
         **({"counters": True} if run.counters else {}),
         **({"quiet_window": True} if run.quiet_window else {}),
         **({"start_at_once": True} if run.start_at_once else {}),
@@ -175,7 +177,7 @@ def inputs_of(run: RunRecord, driver: str, hosts: Iterable[str]) -> dict[str, An
     }
 
 
-def _asked_profiles(run: RunRecord) -> str | None:
+def _requested_profiling(run: RunRecord) -> str | None:
     if run.profile_seconds is None:
         return None
     return (run.profile or "after") if run.profile_seconds > 0 else "none"

@@ -37,7 +37,7 @@ _RANKS = {"WARN": 1, "ERROR": 2, "DPANIC": 2}
 _WRAPPING = re.compile(r"\S: [^\W\d]")
 """Go joins an error to its context with a colon, as in "loading members: database is closed"."""
 
-_NAMES_A_PART = re.compile(
+_CLUSTER_PART_FIELD = re.compile(
     r"(?i)(?:slot|group|shard|partition|region|peer|node|member|leader|remote|target|addr|host"
     r"|channel|topic|stream|table|path|file|uid|user|^to$|^from$)(?!.*(?:type|kind)$)"
 )
@@ -100,7 +100,7 @@ class Message:
         """The first occurrence's fields that name a part of the cluster and are not shared."""
         fields = quotable_fields(self.entry).values()
         own = (field for field in fields if field not in self.shared.values())
-        return [field for field in own if _NAMES_A_PART.search(field.partition("=")[0])]
+        return [field for field in own if _CLUSTER_PART_FIELD.search(field.partition("=")[0])]
 
     @cached_property
     def severity(self) -> tuple[int, ...]:
@@ -110,9 +110,9 @@ class Message:
         """
         words, rank = self.entry.words, _RANKS.get(self.entry.level, 0)
         signs = len(_WRAPPING.findall(words)[:2]) + log_entries.reads_like_an_error(words)
-        of_system = self.remedy in log_entries.OS_ERRORS.values()
+        is_os_error = self.remedy in log_entries.OS_ERRORS.values()
         form = 0 if rank else max(signs, self.is_problem)
-        return self.is_fatal, of_system, rank, bool(self.remedy), form
+        return self.is_fatal, is_os_error, rank, bool(self.remedy), form
 
 
 def quotable_fields(entry: Entry) -> dict[bytes, str]:
@@ -124,7 +124,7 @@ def quotable_fields(entry: Entry) -> dict[bytes, str]:
     for name, value, written in log_entries.fields(entry.fields):
         if name.lower() in log_entries.STANDARD_FIELDS:
             continue
-        if _NAMES_A_PART.search(name) and 0 < len(value) <= 80:
+        if _CLUSTER_PART_FIELD.search(name) and 0 < len(value) <= 80:
             parts[written] = f"{name}={value}"
         elif _QUOTABLE.fullmatch(value) and not _ABOUT_CREDENTIALS.search(words + written):
             others[written] = f"{name}={value}"
@@ -176,8 +176,8 @@ def _grouped(bundle: Bundle) -> list[Message]:
             )
         if key in messages:
             messages[key].add(entry, position)
-    of_crashes = " ".join({crash.message for crash in crashes})
-    return [m for m in messages.values() if not (crashes and m.entry.words in of_crashes)]
+    crash_messages = " ".join({crash.message for crash in crashes})
+    return [m for m in messages.values() if not (crashes and m.entry.words in crash_messages)]
 
 
 def _entries(bundle: Bundle) -> Iterator[tuple[str, int, bytes, Entry]]:

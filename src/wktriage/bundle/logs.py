@@ -26,7 +26,7 @@ _TEMPLATE_CAP, _SEEN_CAP = 500, 100_000
 _SITE = re.compile(rb"[\w./@-]{1,200}\.go:\d{1,9}")
 _MESSAGE = re.compile(rb'\b\w{1,30}\.go:\d{1,6}\t[^\t]{1,60}(?:\t\{)?|"msg": ?"[^"]{1,60}"?')
 _COMPONENT = re.compile(rb'"component": ?"[^"]{1,30}"')
-_ASIDE = re.compile(rb" ?\([^()]*\)")
+_PARENTHESIZED = re.compile(rb" ?\([^()]*\)")
 _ZEROS = bytes.maketrans(b"123456789", b"0" * 9)
 _VARIES = re.compile(rb'(?<==)(?:"[^"]*"|\S+)|\b[0-9a-f-]{8,}\b|0[\w.:]*')
 
@@ -184,11 +184,11 @@ def excerpt_of(line: str) -> str:
     if found is None:
         return _text(data[message.start() if message else 0 :])[:EXCERPT_CAP]
     head = "".join(_text(m[0]) + OMISSION for m in (message, _COMPONENT.search(data)) if m)
-    error, room = _text(data[found.start() : found.end() + 1]), EXCERPT_CAP - len(head)
-    if len(error) > room:
+    error, max_length = _text(data[found.start() : found.end() + 1]), EXCERPT_CAP - len(head)
+    if len(error) > max_length:
         # Go wraps errors from the left, so the cause is at the end. Cut between words.
-        start = error[: room // 3].rsplit(" ", 1)[0] + OMISSION
-        error = start + error[len(start) - room :].split(" ", 1)[-1]
+        start = error[: max_length // 3].rsplit(" ", 1)[0] + OMISSION
+        error = start + error[len(start) - max_length :].split(" ", 1)[-1]
     return head + error
 
 
@@ -253,7 +253,7 @@ def innermost_error(error: bytes) -> bytes:
     """
     words = (
         b"N" + b":" * w.endswith(b":") if _NUMBER.search(w) else w
-        for w in _ASIDE.sub(b"", error).split()
+        for w in _PARENTHESIZED.sub(b"", error).split()
     )
     *outer, innermost = b" ".join(words).split(b": ")
     if outer[-1:] == [b"runtime error"]:

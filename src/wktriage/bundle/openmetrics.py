@@ -16,7 +16,7 @@ JOB = "wukongim"
 OWN = ("instance", "job")
 
 _ROWS = ("status.jsonl", "resources.jsonl", "host.jsonl", "health.jsonl")
-_OF = ("node", "name", "host")
+_INSTANCE_KEYS = ("node", "name", "host")
 _TIME = re.compile(r"/(\d{10,16})\.prom(?:\.gz)?(\.err)?$")
 
 
@@ -30,12 +30,16 @@ def texts(bundle: Bundle) -> Iterator[str]:
             yield _line("up", {}, node, 0 if failed else 1, time)
             # A bundle without a manifest may not be redacted.
             text = "" if failed else bundle.read_text(file, prom.SCRAPE_CAP) or ""
-            yield "".join(_stamped(text if bundle.manifest else bundle.shown(text), node, time))
+            yield "".join(
+                _timestamped_lines(text if bundle.manifest else bundle.shown(text), node, time)
+            )
     for file in _ROWS:
         kind = file.removesuffix(".jsonl")
         last: dict[tuple[str, str], float] = {}
         for row in rows(bundle, file, whole=False):
-            instance = next((str(row.data[key]) for key in _OF if row.data.get(key)), SIM)
+            instance = next(
+                (str(row.data[key]) for key in _INSTANCE_KEYS if row.data.get(key)), SIM
+            )
             probe = str(row.data.get("probe", ""))
             if row.time is not None and last.get((instance, probe), 0.0) < row.time:
                 last[instance, probe] = row.time
@@ -62,7 +66,7 @@ def _scrapes(bundle: Bundle, node: str) -> list[tuple[float, str, bool]]:
     return [(time, *found[time]) for time in sorted(found)]
 
 
-def _stamped(text: str, node: str, time: float) -> Iterator[str]:
+def _timestamped_lines(text: str, node: str, time: float) -> Iterator[str]:
     # Skip duplicate lines.
     for line in dict.fromkeys(text.split("\n")):
         if line[:1] != "#" and (sample := prom.SAMPLE.fullmatch(line)):

@@ -113,11 +113,11 @@ def _to_bundle(
     say: Callable[[str], object] = str,
 ) -> Path:
     """Convert the input to a bundle, using the empty directory ``work`` for temporary files."""
-    loose, room = [], archives.BUNDLE_LIMITS.total_bytes
+    standalone_paths, room = [], archives.BUNDLE_LIMITS.total_bytes
     for position, given in enumerate(paths):
         path, folder = given, work / str(position)
         if path == STDIN or not (path.is_file() or path.is_dir()):
-            path = _saved(path, private_files.directory(folder) / "stdin")
+            path = _save_pipe(path, private_files.directory(folder) / "stdin")
         if path.is_file() and (_is_zip(path) or _is_tar(path)):
             path = _unpacked(path, private_files.directory(folder / "unpacked"), room)
             room -= sum(size for _, size in evidence_files.walk(path))
@@ -132,8 +132,8 @@ def _to_bundle(
                     "the only input."
                 )
             return path
-        loose.append(path)
-    return standalone.to_bundle(loose, work / "bundle")
+        standalone_paths.append(path)
+    return standalone.to_bundle(standalone_paths, work / "bundle")
 
 
 def _converted(folder: Path, runs_dir: Path, say: Callable[[str], object]) -> Path:
@@ -154,7 +154,7 @@ def _converted(folder: Path, runs_dir: Path, say: Callable[[str], object]) -> Pa
     return run / "logs"
 
 
-def _saved(pipe: Path, target: Path) -> Path:
+def _save_pipe(pipe: Path, target: Path) -> Path:
     """Copy a pipe to ``target``, and stop once the size limit is exceeded."""
     if pipe == STDIN and sys.stdin.isatty():
         raise UsageError(
@@ -207,10 +207,12 @@ class _SmallReads(io.FileIO):
 
 def _unzip(archive: Path, target: Path, limits: archives.Limits) -> list[str]:
     """Unpack a zip within the limits of a tar archive, or return why it is refused."""
-    most = min(limits.total_bytes, max(archives.SMALL_BYTES, _ZIP_RATIO * archive.stat().st_size))
+    max_bytes = min(
+        limits.total_bytes, max(archives.SMALL_BYTES, _ZIP_RATIO * archive.stat().st_size)
+    )
     try:
         with _SmallReads(archive) as raw, zipfile.ZipFile(raw) as packed:
-            bulk = _bulk_of_gate(packed.namelist())
+            bulk = _skipped_gate_prefixes(packed.namelist())
             members = {
                 PurePosixPath(member.filename.replace("\\", "/")): member
                 for member in packed.infolist()
@@ -219,7 +221,7 @@ def _unzip(archive: Path, target: Path, limits: archives.Limits) -> list[str]:
             }
             # The declared sizes are safe to use, because zipfile never extracts more than that.
             size = sum(member.file_size for member in members.values())
-            if sum(len(name.parts) for name in members) > limits.members or size > most:
+            if sum(len(name.parts) for name in members) > limits.members or size > max_bytes:
                 return ["the archive is too large"]
             for name, member in members.items():
                 if reason := _unsafe(name, member):
@@ -232,7 +234,7 @@ def _unzip(archive: Path, target: Path, limits: archives.Limits) -> list[str]:
     return []
 
 
-def _bulk_of_gate(names: Sequence[str]) -> tuple[str, ...]:
+def _skipped_gate_prefixes(names: Sequence[str]) -> tuple[str, ...]:
     """Return the path prefixes of a gate run's binaries and data, which need no unpacking."""
     from wktriage.importers import gate
 

@@ -33,7 +33,7 @@ from wktriage.request.request import new_bundle_id
 SCENARIO, ATTACH = "attached", "attach"
 """Scenario and driver of these bundles."""
 
-_ENDED = re.compile(r"((?:[^/]+/)*?)metrics/(?:[^/]+/)?[^/]+-after\.prom$")
+_FINAL_SCRAPE = re.compile(r"((?:[^/]+/)*?)metrics/(?:[^/]+/)?[^/]+-after\.prom$")
 LONGEST_S = 86_400.0
 """Longest window to read from Prometheus, in seconds."""
 MOST_NODES = 100
@@ -101,7 +101,9 @@ def left(
     folder is not the output of a load tool. Raises UsageError if it has several runs or an
     incomplete run.
     """
-    roots = sorted({end[1] for file in EvidenceFiles(folder).files if (end := _ENDED.match(file))})
+    roots = sorted(
+        {end[1] for file in EvidenceFiles(folder).files if (end := _FINAL_SCRAPE.match(file))}
+    )
     if not roots:
         return None
     if len(roots) > 1:

@@ -42,7 +42,7 @@ _MARKS = (gate.RESULT, gate.FINAL, gate.IDENTITY, gate.CONTINUITY)
 _STATED_FORMAT = re.compile(
     r'(?:schema|schema_version|threshold_version)(?:": ?"|\t)([^"\n]+)["\n]'
 )
-_OF_NODES = {
+_PATH_MAPPING = {
     r"logs/node([123])/(app|warn|error)\.log": r"logs/\2/wk-node\1.log",
     r"logs/service-([123])\.log": r"logs/compose/wk-node\1.log",
     r"logs/(worker-[123]\.log)": r"logs/compose/\1",
@@ -109,7 +109,7 @@ def to_bundle(folder: Path, runs_dir: Path) -> Path | None:
     bundle = runs_dir / new_bundle_id(SCENARIO)
     with tempfile.TemporaryDirectory(prefix="wktriage-") as temporary:
         work = Path(temporary)
-        flaws = _flaws(files, names.values())
+        flaws = _untrusted_files(files, names.values())
         for ours, theirs in names.items():
             # An empty scrape with a wrong checksum is damaged. It does not prove that the node
             # failed to respond.
@@ -149,7 +149,7 @@ def _names(files: EvidenceFiles, times: dict[str, float], first: str) -> Iterato
     for file in (*_ALWAYS_WRITTEN, *filter(files.exists, _REPORTS)):
         yield file, gate.in_bundle(file)
     for file in files.files:
-        for theirs, ours in _OF_NODES.items():
+        for theirs, ours in _PATH_MAPPING.items():
             if match := re.fullmatch(theirs, file):
                 yield file, match.expand(ours)
     samples = [phase for phase in times if phase.startswith("sample-")]
@@ -177,7 +177,7 @@ def _copy(files: EvidenceFiles, name: str, target: Path) -> None:
         shutil.copyfile(files.root / name, target)
 
 
-def _flaws(files: EvidenceFiles, needed: Iterable[str]) -> dict[str, list[str]]:
+def _untrusted_files(files: EvidenceFiles, needed: Iterable[str]) -> dict[str, list[str]]:
     """Return the files that can't be trusted, under "missing", "damaged" or "newer" (in format).
 
     The ``needed`` files and all in the gate's list of checksums are checked. If the list omits a

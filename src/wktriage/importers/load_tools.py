@@ -23,8 +23,8 @@ from wktriage.request import scenario_file, scenarios
 from wktriage.request.scenario_file import ScenarioFile
 
 REPORT = "report.json"
-_OF_RATE = re.compile(rf"reports/(\d{{1,9}})-qps/{re.escape(REPORT)}")
-_BEGUN = re.compile(r"(?:reports|metrics)/(\d{1,9})(?:-qps)?/")
+_RATE_REPORT = re.compile(rf"reports/(\d{{1,9}})-qps/{re.escape(REPORT)}")
+_RATE_DIRECTORY = re.compile(r"(?:reports|metrics)/(\d{1,9})(?:-qps)?/")
 _DURATIONS = frozenset({"duration", "warmup", "interval", "max_sendack_p99", "max_recv_p99"})
 _NEED_STATUS = ("sim_ever_running", "counters_moved")
 """The criteria that need status samples, which only wktriage's own runs have."""
@@ -60,14 +60,14 @@ def bundle_of(folder: Path, runs_dir: Path, say: Callable[[str], object]) -> Pat
     files = EvidenceFiles(folder)
     if files.exists(REPORT) and files.exists("diagnostic-summary.json"):
         clients, whole = _clients(files, REPORT), folder.resolve().parent.parent
-        rate = _OF_RATE.fullmatch(f"{folder.resolve().relative_to(whole)}/{REPORT}")
+        rate = _RATE_REPORT.fullmatch(f"{folder.resolve().relative_to(whole)}/{REPORT}")
         if rate and (whole / "metrics" / rate[1]).is_dir():
             return conversion.left(whole, runs_dir, clients, rate[1])
         return conversion.of_clients(clients, runs_dir)
-    reports = {m[1]: _clients(files, m[0]) for f in files.files if (m := _OF_RATE.fullmatch(f))}
+    reports = {m[1]: _clients(files, m[0]) for f in files.files if (m := _RATE_REPORT.fullmatch(f))}
     if not reports:
         return conversion.left(folder, runs_dir)
-    rates = sorted({m[1] for file in files.files if (m := _BEGUN.match(file))}, key=int)
+    rates = sorted({m[1] for file in files.files if (m := _RATE_DIRECTORY.match(file))}, key=int)
     chosen = next((r for r in rates if r not in reports or reports[r].failed), rates[-1])
     if chosen not in reports:
         raise UsageError(
@@ -95,7 +95,7 @@ def _clients(files: EvidenceFiles, name: str) -> conversion.Clients:
             "for the reason."
         )
     try:
-        own = ScenarioFile.checked(_as_written(report.scenario), f"{where}: its scenario")
+        own = ScenarioFile.checked(_to_file_syntax(report.scenario), f"{where}: its scenario")
         measured = {each.worker_id: each.metrics for each in report.worker_metrics}
         names = [str(worker["id"]) for worker in report.workers["workers"]]
         run = steps.outcome({n: measured.get(n) for n in names}, own.offered, own.seconds)
@@ -122,12 +122,12 @@ def _clients(files: EvidenceFiles, name: str) -> conversion.Clients:
     )
 
 
-def _as_written(value: Any, key: str = "") -> Any:
+def _to_file_syntax(value: Any, key: str = "") -> Any:
     """Convert a report's scenario to the file syntax, with strings for durations and rates."""
     if isinstance(value, Mapping):
         if value.keys() == {"per_second"}:
             return f"{value['per_second']}/s"
-        return {name: _as_written(each, name) for name, each in value.items()}
+        return {name: _to_file_syntax(each, name) for name, each in value.items()}
     if isinstance(value, list):
-        return [_as_written(each) for each in value]
+        return [_to_file_syntax(each) for each in value]
     return f"{value / 1e9:f}".rstrip("0").rstrip(".") + "s" if key in _DURATIONS else value

@@ -80,7 +80,7 @@ def find(server: Prometheus, start: float, end: float) -> list[Target]:
             f"Prometheus has no WuKongIM node between {iso(start)} and {iso(end)}. Check the time "
             "range and --selector, and make sure that Prometheus scrapes /metrics on the nodes."
         )
-    _refuse_several(known, selected=bool(server.selector))
+    _require_one_cluster(known, selected=bool(server.selector))
     # A target that never answered is a node, unless its job also has other programs.
     groups = {target.matchers(CLUSTER_LABELS) for target in known}
     groups -= {t.matchers(CLUSTER_LABELS) for t in targets if t.node_id is None and t.answers}
@@ -88,19 +88,19 @@ def find(server: Prometheus, start: float, end: float) -> list[Target]:
     return known + [target for target in nameless if target.matchers(CLUSTER_LABELS) in groups]
 
 
-def _refuse_several(targets: Sequence[Target], *, selected: bool) -> None:
+def _require_one_cluster(targets: Sequence[Target], *, selected: bool) -> None:
     """Raise UsageError with a selector for each cluster, if there is more than one."""
-    twins = [(a, b) for a, b in combinations(targets, 2) if a.node_id == b.node_id]
+    same_id_pairs = [(a, b) for a, b in combinations(targets, 2) if a.node_id == b.node_id]
     groups = {target.matchers(CLUSTER_LABELS) for target in targets}
-    spread = any(a.matchers(CLUSTER_LABELS) != b.matchers(CLUSTER_LABELS) for a, b in twins)
+    spread = any(a.matchers(CLUSTER_LABELS) != b.matchers(CLUSTER_LABELS) for a, b in same_id_pairs)
     # Some installations have one job per node, which does not mean several clusters.
     grouped = spread or len(groups) not in (1, len({target.node_id for target in targets}))
-    if not any(_simultaneous(a, b) for a, b in twins) and (selected or not grouped):
+    if not any(_simultaneous(a, b) for a, b in same_id_pairs) and (selected or not grouped):
         return
     names = sorted({name for target in targets for name in target.labels})
     shared = [n for n in names if 1 < len({t.labels.get(n) for t in targets}) < len(targets)]
     distinguishing = [
-        n for n in shared if all(a.labels.get(n) != b.labels.get(n) for a, b in twins)
+        n for n in shared if all(a.labels.get(n) != b.labels.get(n) for a, b in same_id_pairs)
     ]
     by = CLUSTER_LABELS if len(groups) > 1 else distinguishing[:1] or ["instance"]
     choices = sorted({f"--selector '{target.matchers(by)}'" for target in targets})

@@ -44,7 +44,7 @@ _NO_EVIDENCE = re.compile(r"(?i)\.(?:ya?ml|toml|conf|ini|env|pem|key|go|sh)$")
 """Matches configuration and source files. They are often stored with logs, but must not be searched
 for error messages."""
 
-_OF_SCRAPE = re.compile(
+_SCRAPE_LINE = re.compile(
     rb"# (?:HELP|TYPE|UNIT|EOF)\b.*|[A-Za-z_:][\w:]*+(?:\{\S*+|"
     rb"(?:\{.*\})? ++(?:[\d.eE+-]++|NaN|[+-]Inf)(?: [\d.e+]++)?(?: # \{.*)?)"
 )
@@ -60,7 +60,7 @@ def to_bundle(given: Sequence[Path], target: Path) -> Path:
     Text files are decompressed and converted to UTF-8, and keep their line numbers. Raises
     UsageError if there are too many files, or if none can be read.
     """
-    files, room, decoded = _files(given), SIZE_CAP, 0
+    files, bytes_left, decoded = _files(given), SIZE_CAP, 0
     unread: list[str] = []
     profiles: dict[str, list[tuple[float, int, Path]]] = defaultdict(list)
     private_files.directory(target / layout.PASTED)
@@ -69,11 +69,13 @@ def to_bundle(given: Sequence[Path], target: Path) -> Path:
             if len(files) > 1 and _NO_EVIDENCE.search(file.name):
                 unread.append(f"{file.name} is no log")
             elif execution_trace.HEADER.match(start := next(_blocks(file), b"")[:4096]):
-                limit = min(room, execution_trace.CAP_BYTES + 1)
-                room -= _copy(_blocks(file), _trace_path(target, file, files), limit)
+                limit = min(bytes_left, execution_trace.CAP_BYTES + 1)
+                bytes_left -= _copy(_blocks(file), _trace_path(target, file, files), limit)
             elif _is_text(start) and not pprof.TEXT_HEADER.match(start):
                 name = _name(file.name, position if len(files) > 1 else None)
-                room -= _copy(_as_utf8(_blocks(file), start), target / layout.PASTED / name, room)
+                bytes_left -= _copy(
+                    _as_utf8(_blocks(file), start), target / layout.PASTED / name, bytes_left
+                )
                 _separate_scrape(target, name)
             elif decoded < DECODED_CAP:
                 data = _profile(file)
@@ -85,7 +87,7 @@ def to_bundle(given: Sequence[Path], target: Path) -> Path:
                 unread.append(f"{file.name} is left out: there are too many binary files")
         except (OSError, EOFError, zlib.error) as error:
             unread.append(f"{file.name} cannot be read to its end: {error}")
-        if room <= 0:
+        if bytes_left <= 0:
             unread.append(f"more than 1 GiB: the rest is left out, from within {file.name} on")
             break
     for kind, taken in profiles.items():
@@ -107,8 +109,8 @@ def _separate_scrape(bundle: Path, name: str) -> None:
     All other lines, such as a panic after the scrape, stay. Both files keep the line numbers.
     """
     text = bundle / layout.PASTED / name
-    begins_so = prom.is_scrape(private_files.read(text, 4096) or b"")
-    if not (begins_so or any(b"\n# TYPE " in block for block in _blocks(text))):
+    starts_as_scrape = prom.is_scrape(private_files.read(text, 4096) or b"")
+    if not (starts_as_scrape or any(b"\n# TYPE " in block for block in _blocks(text))):
         return
     stem = Path(name).stem.removesuffix(".prom")
     scrape = private_files.directory(bundle / layout.SCRAPES) / f"{stem}.prom"
@@ -116,7 +118,7 @@ def _separate_scrape(bundle: Path, name: str) -> None:
     with mixed.open("rb") as source, scrape.open("wb") as metrics, text.open("xb") as others:
         while line := source.readline(_BLOCK):
             blank = b"\n" * line.endswith(b"\n")
-            is_metric = _OF_SCRAPE.fullmatch(line.removeprefix(codecs.BOM_UTF8).strip())
+            is_metric = _SCRAPE_LINE.fullmatch(line.removeprefix(codecs.BOM_UTF8).strip())
             metrics.write(line if is_metric else blank)
             others.write(blank if is_metric else line)
             has_other_lines |= not (is_metric or line.isspace())
@@ -153,14 +155,17 @@ def _in_natural_order(name: str) -> str:
     return re.sub(r"\d+", lambda digits: digits[0].zfill(20), name)
 
 
-def _safe(name: str) -> str:
+def _safe_name(name: str) -> str:
     return re.sub(r"[^A-Za-z0-9_.-]+", "_", name.removesuffix(".gz"))[-80:].lstrip(".")
 
 
 def _trace_path(bundle: Path, file: Path, files: Sequence[Path]) -> Path:
     """Name a trace's node after its file, or after its folder if other files have that name."""
     shared = sum(other.name == file.name for other in files) > 1
-    node = re.sub(r"\.(?:trace|out)$", "", _safe(file.parent.name if shared else file.name)) or NODE
+    node = (
+        re.sub(r"\.(?:trace|out)$", "", _safe_name(file.parent.name if shared else file.name))
+        or NODE
+    )
     folder = private_files.directory(bundle / layout.TRACES)
     names = (f"{node}-{n}.trace" if n > 1 else f"{node}.trace" for n in count(1))
     return next(folder / name for name in names if not (folder / name).exists())
@@ -168,7 +173,7 @@ def _trace_path(bundle: Path, file: Path, files: Sequence[Path]) -> Path:
 
 def _name(original: str, position: int | None) -> str:
     """Return a safe file name that sorts by position and has the suffix of a text file."""
-    name = _safe(original)
+    name = _safe_name(original)
     name += "" if name.endswith((".log", ".txt")) else ".log"
     return name if position is None else f"{position + 1:03}-{name}"
 
@@ -207,10 +212,10 @@ def _as_utf8(blocks: Iterator[bytes], start: bytes) -> Iterator[bytes]:
     return (text.encode(errors="replace") for text in texts)
 
 
-def _copy(blocks: Iterator[bytes], target: Path, room: int) -> int:
+def _copy(blocks: Iterator[bytes], target: Path, bytes_left: int) -> int:
     with target.open("xb") as out:
         for block in blocks:
             out.write(block)
-            if out.tell() >= room:
+            if out.tell() >= bytes_left:
                 break
         return out.tell()

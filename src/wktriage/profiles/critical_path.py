@@ -239,7 +239,7 @@ class _Walker:
         ending = ending or self.walk(walk, waiter.busy_since(began), waiter)
         self._nesting -= 1
         if ending != "arrived" or walk.time > wait.time:
-            _salvage(walk, ending, waiter, wait.stack, began)
+            _repair_walk(walk, ending, waiter, wait.stack, began)
         for each in series:
             start, end = (t.time for t in waiter.transitions[each : each + 2])
             if end > walk.time:
@@ -347,7 +347,7 @@ def _callback(walk: _Walk, waiter: Goroutine) -> Frames:
     return waiter.node.own[walk.stack][-1:] if at_its_start and local else ()
 
 
-def _salvage(walk: _Walk, ending: Ending, waiter: Goroutine, stack: int, began: int) -> None:
+def _repair_walk(walk: _Walk, ending: Ending, waiter: Goroutine, stack: int, began: int) -> None:
     """Repair a backward walk that strayed, and did not lead back to the waiting goroutine.
 
     Its trustworthy pieces are kept. The rest of the wait, back to the time ``began``, is filled in
@@ -473,7 +473,9 @@ class _DeferredSends:
         return turns
 
 
-def _covered(nodes: Sequence[TracedNode], journey: Journey) -> tuple[list[_Message], float]:
+def _covered_messages(
+    nodes: Sequence[TracedNode], journey: Journey
+) -> tuple[list[_Message], float]:
     """Return the handled messages within the time that all traces cover, and their rate in 1/s."""
     messages, rate = list[_Message](), 0.0
     for node in nodes:
@@ -488,7 +490,7 @@ def _covered(nodes: Sequence[TracedNode], journey: Journey) -> tuple[list[_Messa
     return messages, rate
 
 
-def _handled(walker: _Walker, message: _Message) -> _Walk:
+def _walk_message(walker: _Walker, message: _Message) -> _Walk:
     walk = _Walk(message[0].goroutine, message[0].end)
     for turn in message:
         walk.goroutine, walk.stack = turn.goroutine, turn.stack
@@ -498,7 +500,9 @@ def _handled(walker: _Walker, message: _Message) -> _Walk:
     return walk
 
 
-def _since_stored(walker: _Walker, nodes: Sequence[TracedNode], walks: Sequence[_Walk]) -> None:
+def _extend_to_storage(
+    walker: _Walker, nodes: Sequence[TracedNode], walks: Sequence[_Walk]
+) -> None:
     """Extend the paths of deliveries back to when their message was stored, if traces show it.
 
     A path that leads to a periodic timer is only kept if most deliveries start from that timer.
@@ -554,9 +558,11 @@ def follow(nodes: Sequence[TracedNode]) -> tuple[dict[Journey, list[MessagePath]
     walker = _Walker()
     walks, rates = {}, {}
     for journey in get_args(Journey):
-        turns, rates[journey] = _covered(nodes, journey)
-        walks[journey] = [_handled(walker, t) for t in turns[:: 1 + len(turns) // MESSAGES_CAP]]
-    _since_stored(walker, nodes, walks["delivery"])
+        turns, rates[journey] = _covered_messages(nodes, journey)
+        walks[journey] = [
+            _walk_message(walker, t) for t in turns[:: 1 + len(turns) // MESSAGES_CAP]
+        ]
+    _extend_to_storage(walker, nodes, walks["delivery"])
     clocks = {
         node: next(n for n, other in enumerate(nodes) if other.trace.shares_clock(node.trace))
         for node in nodes

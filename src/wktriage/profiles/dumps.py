@@ -48,24 +48,26 @@ _SOURCE = re.compile(
 )
 _GIN_CALL = re.compile(rb"\s*+([\w.()*\[\]]{1,200}): ")
 _GROUPED = re.compile(rb"#\s+0x\w+\s+(\S+)\+0x\w+\s+(\S.*):(\d{1,9})$")
-_ONE = re.compile(rb"\bgoroutine (\d{1,18}) [^\[]{0,80}\[([^,\]]{1,60})(?:, (\d{1,9}) min)?")
-_MANY = re.compile(rb"\s*+(\d{1,12}) @ 0x")
+_GOROUTINE_HEADER = re.compile(
+    rb"\bgoroutine (\d{1,18}) [^\[]{0,80}\[([^,\]]{1,60})(?:, (\d{1,9}) min)?"
+)
+_GROUP_HEADER = re.compile(rb"\s*+(\d{1,12}) @ 0x")
 _NEW_DUMP = re.compile(rb"goroutine profile: total \d|SIGQUIT: quit")
 _CRASH = re.compile(
     rb"[\s`$]*+(?:\S+\.exe : )?"  # PowerShell names the program in its first line of stderr
     rb"((?:panic|fatal error|SIG(?:SEGV|BUS|ILL|FPE|ABRT|TRAP|SYS)): .*)"
 )
 _RACE = b"WARNING: DATA RACE"
-_GLUED = rb"panic: runtime error|fatal error: "
+_MID_LINE_CRASH = rb"panic: runtime error|fatal error: "
 """Go's message may begin in the middle of a line that a logger was still writing."""
 
-_AFTER_A_PREFIX = re.compile(rb"(?:\s|(?=%s))((?:panic|fatal error): .*)" % _GLUED)
+_AFTER_A_PREFIX = re.compile(rb"(?:\s|(?=%s))((?:panic|fatal error): .*)" % _MID_LINE_CRASH)
 _LOGGED = re.compile(rb'\{"|\[?\d{4}[-/]\d\d|time=')
 """Matches the start of a log entry, to distinguish it from a line of Go's crash message."""
 
 _ACCESS = re.compile(rb"(?i)\b(?:(?:read|write) at 0x\w+ by |(goroutine \d+ \(\w+\) created at))")
-_ALARM = re.compile(rb'(?<![\w-])(?:d?panic|fatal|ftl\b)|runtime error.*"stack"|' + _GLUED)
-_ENDS = re.compile(
+_ALARM = re.compile(rb'(?<![\w-])(?:d?panic|fatal|ftl\b)|runtime error.*"stack"|' + _MID_LINE_CRASH)
+_CRASH_ENTRY = re.compile(
     rb'(?:level|lvl)"?[=:] ?"?(?:d?panic|fatal)|\b(?:D?PANIC|FATAL|FTL)\b|\s(?:d?panic|fatal)\s'
     rb'|"stack":|"msg": ?"[^"]{0,200}[Pp]anic'
 )
@@ -247,9 +249,9 @@ class _Stream:
         """
         if self._crash or self._alarm or (self._counted and len(self._traces.logged) < STACKS_CAP):
             return True
-        small = text.lower()
+        lowercase = text.lower()
         # An entry may have two stacks: that of its error, and that of the logger.
-        return b"panic" in small or b"fatal" in small or text.count(b"]:") > 2
+        return b"panic" in lowercase or b"fatal" in lowercase or text.count(b"]:") > 2
 
     def _line(self, number: int, text: bytes) -> bool:
         if self._stack_line(number, text[:_LINE_CAP]):
@@ -260,7 +262,11 @@ class _Stream:
             return self._entry is not None or self._call_line != number
         # A log line may get in between the lines of a goroutine.
         aside, entry = bool(_ASIDE.match(text)), self._entry
-        inside = (aside or not self._after_blank) and number <= self.until and not _alarms(text)
+        inside = (
+            (aside or not self._after_blank)
+            and number <= self.until
+            and not _may_announce_crash(text)
+        )
         if entry and entry.state and inside and entry.interruptions < MAX_INTERLEAVED_LINES:
             entry.interruptions += not aside
             return aside
@@ -281,14 +287,14 @@ class _Stream:
         elif self._crash and self._crash.origin == "race" and (access := _ACCESS.search(text)):
             self._end_stack()
             self._entry = _Entry(number, ignored=bool(access[1]))
-        elif b"goroutine " in text and (one := _ONE.search(text)):
+        elif b"goroutine " in text and (one := _GOROUTINE_HEADER.search(text)):
             # Middleware that recovers a panic may print its value in the same line.
-            if not self._crash and _alarms(before := text[: one.start()].rstrip()):
+            if not self._crash and _may_announce_crash(before := text[: one.start()].rstrip()):
                 self._other(number, before)
             self._goroutine(number, int(one[1]), _decoded(one[2]), int(one[3] or 0))
         elif call := _CALL.match(text):
             self._call, self._call_line = b"" if call[2] else call[1] or call[3], number
-        elif many := _MANY.match(text):
+        elif many := _GROUP_HEADER.match(text):
             self._end_stack()
             self._entry = _Entry(number, UNSTATED, int(many[1]))
         elif text.endswith(b"runtime stack:"):
@@ -355,7 +361,7 @@ class _Stream:
         if crash and crash.heading.endswith(b":") and number == crash.line + 1:
             # The message continues on the next line, which is common for parser errors.
             self._crash = crash._replace(heading=b"%s %s" % (crash.heading, text[:400].strip()))
-        if _alarms(text):
+        if _may_announce_crash(text):
             self._alarm, self.until = (
                 PrintedCrash("log", text[:4000], number),
                 number + MAX_GAP_LINES,
@@ -394,12 +400,14 @@ class _Stream:
         message = alarm and entry.state and _AFTER_A_PREFIX.search(alarm.heading)
         if alarm and message and frames[0].function != _PRINTS_STACK:
             return PrintedCrash("runtime", message[1], alarm.line, frames)
-        belongs = alarm and alarm.line == line and (entry.state or _ENDS.search(alarm.heading))
+        belongs = (
+            alarm and alarm.line == line and (entry.state or _CRASH_ENTRY.search(alarm.heading))
+        )
         if alarm and (belongs or stacks.panics(frames)):
             return alarm._replace(frames=frames)
         if not stacks.panics(frames):
             return None
-        if self._unnamed and not line and _alarms(self._unnamed._text[1]):
+        if self._unnamed and not line and _may_announce_crash(self._unnamed._text[1]):
             line, text = self._unnamed._text
         near = line and 0 <= entry.line - line <= 2
         return (
@@ -447,12 +455,12 @@ def _is_bystander(entry: _Entry, message: bytes) -> bool:
     return of_runtime and not (in_c or entry.state.partition(" ")[0] in ("", "running"))
 
 
-def _alarms(text: bytes) -> bool:
+def _may_announce_crash(text: bytes) -> bool:
     """Return whether a log line may announce a crash."""
     # Ignore the error field. A panic that it mentions may have happened outside this stack.
-    small = text[:4000].lower()
-    mentioned = any(map(small.__contains__, (b"panic", b"fatal", b"ftl", b"runtime error")))
-    return mentioned and bool(_ALARM.search(_ERROR_FIELD.sub(b"", small)))
+    lowercase = text[:4000].lower()
+    mentioned = any(map(lowercase.__contains__, (b"panic", b"fatal", b"ftl", b"runtime error")))
+    return mentioned and bool(_ALARM.search(_ERROR_FIELD.sub(b"", lowercase)))
 
 
 def _decoded(data: bytes) -> str:

@@ -63,7 +63,9 @@ _ARGUMENTS = {
 }
 """How many numbers follow each type of event, its time included."""
 
-_OF_GOROUTINES = frozenset([*range(_CREATE, _STATUS + 1), *range(_SWITCH, _STATUS_WITH_STACK + 1)])
+_GOROUTINE_EVENTS = frozenset(
+    [*range(_CREATE, _STATUS + 1), *range(_SWITCH, _STATUS_WITH_STACK + 1)]
+)
 _TEXT_ARGUMENT = {_LABEL: 2, _TASK: 4, _REGION: 3, _REGION_END: 3, _LOG: 3}
 """For each event type, the index of the argument that refers to a user-defined string. In a log
 event, this is the key, and the next argument is the value."""
@@ -300,7 +302,7 @@ def _events(
 class _TraceReader:
     """Replays generations one after the other, to know which goroutine each thread runs."""
 
-    def __init__(self, most_events: int) -> None:
+    def __init__(self, max_events: int) -> None:
         self.goroutines: dict[int, list[Transition]] = defaultdict(list)
         self.stacks: dict[Frames, int] = {(): 0}
         self.start = self.end = self.booted = 0
@@ -308,13 +310,13 @@ class _TraceReader:
         self._running: dict[int, int] = {}
         self._texts: dict[int, str] = {}
         self._stack_indexes: dict[int, int] = {}
-        self._events_left, self._entries_left = most_events, _ENTRIES_CAP
+        self._events_left, self._entries_left = max_events, _ENTRIES_CAP
 
     def add(self, batches: Sequence[_Batch]) -> None:
         self._read_tables(batches)
         frequency, zero_ticks, zero = self._read_clock(batches)
         # A generation's events are in memory twice during decoding, so its limit is lower.
-        events = _events(batches, _OF_GOROUTINES, min(self._events_left, _EVENTS_CAP // 3))
+        events = _events(batches, _GOROUTINE_EVENTS, min(self._events_left, _EVENTS_CAP // 3))
         self._events_left -= len(events)
         time = latest = self.end
         for ticks, thread, event in events:

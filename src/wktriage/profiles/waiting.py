@@ -38,7 +38,7 @@ LOOP_DEPTH = 3
 """The maximum stack depth of an idle worker: its entry function, its loop, and the queue's method.
 A deeper stack means that the worker is busy."""
 
-_SIGNS: tuple[tuple[Activity, tuple[str, ...]], ...] = (
+_ACTIVITY_PREFIXES: tuple[tuple[Activity, tuple[str, ...]], ...] = (
     ("runtime", (FORCED_COLLECTION, "runtime.ReadMemStats", "runtime.Gosched")),
     ("http", ("net/http.(*Client).",)),
     ("running", ("runnable", "running", "GC assist", "runtime.mallocgc", "runtime.gcStart")),
@@ -111,7 +111,7 @@ def activity(frames: Frames, state: str) -> Activity:
     # Old versions of Go have one semaphore for all waits: only its caller shows that it is a lock.
     if any(a == "sync.runtime_Semacquire" and "Mutex)." in b for a, b in pairwise(names)):
         names.append("sync.runtime_SemacquireMutex")
-    for found, signs in _SIGNS:
+    for found, signs in _ACTIVITY_PREFIXES:
         if any(name.startswith(signs) for name in names):
             # The caller is not responsible for how a library waits internally.
             internal = found in ("lock", "sleep", "full_channel", "runtime") and any(
@@ -222,17 +222,17 @@ def holder(waiters: CallSite, others: Iterable[CallSite]) -> CallSite | None:
         # A select may be a semaphore, but mostly it is just one of several steps.
         passed = [path for path in other.stacks if any(frame.follows(line) for frame in path)]
         inside = bool(passed) and (active or waiters.activity not in PASSIVE)
-        beside = active and waiters.activity == "lock" and any(map(nearby, frames[:LOOP_DEPTH]))
+        is_nearby = active and waiters.activity == "lock" and any(map(nearby, frames[:LOOP_DEPTH]))
         if (
             other is not waiters
-            and (inside or beside)
-            and (share := _meanwhile(waiters, other, passed or other.stacks)) >= 0.5
+            and (inside or is_nearby)
+            and (share := _cooccurrence(waiters, other, passed or other.stacks)) >= 0.5
         ):
             ranked.append(((active, inside, share), other))
     return max(ranked, key=lambda entry: entry[0])[1] if ranked else None
 
 
-def _meanwhile(waiters: CallSite, other: CallSite, call_paths: Iterable[Frames]) -> float:
+def _cooccurrence(waiters: CallSite, other: CallSite, call_paths: Iterable[Frames]) -> float:
     """Return the share of the ``waiters`` that were sampled while a goroutine was at ``other``.
 
     Only goroutines with one of the ``call_paths`` count. A high share suggests the lock's holder.

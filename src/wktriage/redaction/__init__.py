@@ -127,7 +127,7 @@ def without_input_secrets(line: bytes) -> bytes:
     """Redact a line if it has a secret of the current input. This is fast enough for every line."""
     if not (secrets := INPUT_SECRETS.get()):
         return line
-    redactor = _knowing(secrets)
+    redactor = _cached_redactor(secrets)
     return _lines(line, redactor) if redactor.suspects_known(line) else line
 
 
@@ -146,7 +146,7 @@ def redact_sentence(text: str) -> str:
 
 
 @lru_cache(maxsize=1)
-def _knowing(secrets: frozenset[str]) -> Redactor:
+def _cached_redactor(secrets: frozenset[str]) -> Redactor:
     return Redactor(secrets)
 
 
@@ -223,30 +223,30 @@ def _rewrite(name: str, path: Path, redactor: Redactor) -> None:
     if data is None or len(data) > FILE_CAP:
         raise ValueError("too large, or damaged")
     if path.suffix == ".trace" or execution_trace.HEADER.match(data):
-        fresh = execution_trace.masked(data, partial(_is_secret_annotation, redactor))
+        redacted = execution_trace.masked(data, partial(_is_secret_annotation, redactor))
     elif is_configuration(name):
-        fresh = _encoded(configuration.redact(name, _decoded(data), redactor))
+        redacted = _encoded(configuration.redact(name, _decoded(data), redactor))
     elif name.endswith(".pb.gz"):
-        fresh = _profile(data, redactor)
+        redacted = _profile(data, redactor)
     elif path.suffix == ".json":
-        fresh = _encoded(redactor.line(_decoded(data)))
+        redacted = _encoded(redactor.line(_decoded(data)))
     else:
-        fresh = b"".join(
+        redacted = b"".join(
             _lines(block, redactor) for block in evidence_files.line_blocks(io.BytesIO(data))
         )
-    if fresh != data:
-        path.write_bytes(gzip.compress(fresh, 1, mtime=0) if path.suffix == ".gz" else fresh)
+    if redacted != data:
+        path.write_bytes(gzip.compress(redacted, 1, mtime=0) if path.suffix == ".gz" else redacted)
 
 
 def _rewrite_log(path: Path, redactor: Redactor) -> None:
     """Redact a text in place, one block at a time. Raises ValueError if it is too large."""
     if path.stat().st_size > FILE_CAP:
         raise ValueError("too large")
-    with private_files.opened(path) as source, tempfile.TemporaryFile(dir=path.parent) as fresh:
-        fresh.writelines(_lines(block, redactor) for block in evidence_files.line_blocks(source))
-        fresh.seek(0)
+    with private_files.opened(path) as source, tempfile.TemporaryFile(dir=path.parent) as redacted:
+        redacted.writelines(_lines(block, redactor) for block in evidence_files.line_blocks(source))
+        redacted.seek(0)
         with path.open("wb") as out:
-            shutil.copyfileobj(fresh, out)
+            shutil.copyfileobj(redacted, out)
 
 
 def _lines(data: bytes, redactor: Redactor) -> bytes:
@@ -280,11 +280,11 @@ def _without_value(line: bytes) -> bytes:
 def _line(line: bytes, shape: bytes, redactor: Redactor) -> bytes:
     if redactor.suspects(line):
         text = _decoded(line)
-        fresh = redactor.line(text)
+        redacted = redactor.line(text)
         # Only metric samples are cached without their final number. In other lines, that number
         # could be a PIN.
-        if fresh != text or not SERIES.match(text):
-            return _encoded(fresh)
+        if redacted != text or not SERIES.match(text):
+            return _encoded(redacted)
     redactor.remember([shape])
     return line
 

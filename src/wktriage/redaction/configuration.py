@@ -43,16 +43,16 @@ def redact(name: str, text: str, redactor: Redactor) -> str:
     try:
         # The YAML parser also reads JSON.
         document = tomllib.loads(text) if suffix == ".toml" else parse_evidence(text)
-        fresh = redactor.settings(document)
+        redacted = redactor.settings(document)
     except RecursionError as exc:
         raise ValueError("nested too deep") from exc
-    if fresh == document and "#" not in text:
+    if redacted == document and "#" not in text:
         return text
     if suffix == ".json":
-        return object_text(fresh)
+        return object_text(redacted)
     if suffix == ".toml":
-        return "".join(f"{line}\n" for line in _toml(fresh))
-    return yaml.safe_dump(fresh, sort_keys=False, allow_unicode=True, width=1000)
+        return "".join(f"{line}\n" for line in _toml(redacted))
+    return yaml.safe_dump(redacted, sort_keys=False, allow_unicode=True, width=1000)
 
 
 def _lines(text: str, redactor: Redactor) -> Iterator[str]:

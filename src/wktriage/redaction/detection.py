@@ -46,7 +46,7 @@ _TOKEN = re.compile(rf"\b(?:{_TOKENS})[A-Za-z0-9]{{16}}")
 _FORMS = [re.compile(form.replace("TOKENS", _TOKENS), re.S) for form in WORDS["forms"]]
 _ESCAPED = one_of("escapes", re.I)
 _NESTED = 3
-_SMALL = str.maketrans(string.ascii_uppercase, string.ascii_lowercase)
+_TO_LOWERCASE = str.maketrans(string.ascii_uppercase, string.ascii_lowercase)
 
 # Turns all bytes between words into spaces, which is much faster than a search for words.
 _SPACED = re.sub(rb"[^\w\x80-\xff!#$%&*+?^~.-]", b" ", bytes(range(256)))
@@ -131,10 +131,10 @@ def _named(text: str, *, prose: bool) -> Iterator[Span]:
             yield begins, ends
             mentions_secret, position = mentions_secret or strong, ends
     if mentions_secret and prose:
-        yield from _odd(text)
+        yield from _unknown_words(text)
 
 
-def _odd(text: str) -> Iterator[Span]:
+def _unknown_words(text: str) -> Iterator[Span]:
     """Yield the positions of a sentence's unknown words, which may be secrets.
 
     Names of users, hosts and places are left out.
@@ -160,22 +160,22 @@ def _odd(text: str) -> Iterator[Span]:
 
 def lowered(text: str) -> str:
     """Convert A to Z to lower case; unlike ``str.lower``, this never changes the length."""
-    return text.translate(_SMALL)
+    return text.translate(_TO_LOWERCASE)
 
 
 def _known(text: str, known: Mapping[str, str]) -> Iterator[Span]:
     """Yield the positions of known secrets, including truncated ones."""
-    small = lowered(text)
+    lowercase = lowered(text)
     for head, secret in known.items():
-        start = small.find(head)
+        start = lowercase.find(head)
         while start >= 0:
-            pairs = zip(small[start : start + len(secret)], secret, strict=False)
+            pairs = zip(lowercase[start : start + len(secret)], secret, strict=False)
             end = start + len([*itertools.takewhile(lambda pair: pair[0] == pair[1], pairs)])
             # Digits inside a longer number are a measurement.
-            neighbours = small[start - 1 : start] + small[end : end + 1]
+            neighbours = lowercase[start - 1 : start] + lowercase[end : end + 1]
             if not (secret.isdigit() and len(secret) < 12 and any(map(str.isdigit, neighbours))):
                 yield start, end
-            start = small.find(head, end)
+            start = lowercase.find(head, end)
 
 
 def _unescaped(text: str) -> tuple[str, list[int]]:
@@ -184,14 +184,14 @@ def _unescaped(text: str) -> tuple[str, list[int]]:
     places: list[int] = []
     done = 0
     for match in _ESCAPED.finditer(text):
-        meant = _meant(match[0])
-        pieces += [text[done : match.start()], meant]
-        places += [*range(done, match.start()), *[match.start()] * len(meant)]
+        decoded = _decode_escape(match[0])
+        pieces += [text[done : match.start()], decoded]
+        places += [*range(done, match.start()), *[match.start()] * len(decoded)]
         done = match.end()
     return "".join([*pieces, text[done:]]), [*places, *range(done, len(text) + 1)]
 
 
-def _meant(escaped: str) -> str:
+def _decode_escape(escaped: str) -> str:
     """Decode one escaped character."""
     if escaped[0] == "&":
         return html.unescape(re.sub("&(?:amp;)+(?=.)", "&", escaped))
@@ -227,6 +227,6 @@ def find(
     yield from ((*span, "form") for span in _random(text, name))
     yield from ((*span, "named-value") for span in _named(text, prose=prose))
     if nested < _NESTED and _ESCAPED.search(text):
-        meant, places = _unescaped(text)
-        for start, end, rule in find(meant, known, name, nested + 1, prose=prose):
+        decoded, places = _unescaped(text)
+        for start, end, rule in find(decoded, known, name, nested + 1, prose=prose):
             yield places[start], places[end], rule

@@ -60,7 +60,7 @@ _LABEL = re.compile(r'("((?:[^"\\]|\\.)*+)": ?")((?:[^"\\]|\\.)*+)"')
 _KEY = re.compile(r"(channel/\d+/)(?!anon-)([A-Za-z0-9_-]+)")
 """A channel's key in logs and traces: its type, and its id in base64."""
 
-_JOINTS = re.compile(r"(^\d{1,3}:|^channel/\d+/|[@,]|____cmd$)")
+_ID_SEPARATORS = re.compile(r"(^\d{1,3}:|^channel/\d+/|[@,]|____cmd$)")
 """The parts of an id that are kept: its type, the @ between two users, and the suffix of a command
 channel."""
 
@@ -154,8 +154,10 @@ class Pseudonyms:
         """Return a text with pseudonyms."""
         text = _ADDRESS.sub(self._address, self._compounds(self._named(text)))
         words = set(_WORD.findall("\n".join(set(text.split())))) - self._own
-        fresh = {word: new for word in words if (new := self._word(word)) != word}
-        return self._numbers(_WORD.sub(lambda m: fresh.get(m[0], m[0]), text) if fresh else text)
+        replacements = {word: new for word in words if (new := self._word(word)) != word}
+        return self._numbers(
+            _WORD.sub(lambda m: replacements.get(m[0], m[0]), text) if replacements else text
+        )
 
     def _word(self, word: str) -> str:
         """Replace the known ids in a word such as ``user_ID`` or ``ID-2-m1``, the longest first."""
@@ -219,7 +221,7 @@ class Pseudonyms:
         return match[1] + self._id(channel)
 
     def _id(self, text: str) -> str:
-        parts = _JOINTS.split(text)
+        parts = _ID_SEPARATORS.split(text)
         parts[::2] = map(self._pseudonym, parts[::2])
         return "".join(parts)
 

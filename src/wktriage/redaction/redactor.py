@@ -47,7 +47,7 @@ SERIES = re.compile(rf"[A-Za-z_:][\w:]*\{{(?:{_LABEL.pattern},?|(?!))*+\}} ")
 
 
 @lru_cache(maxsize=1024)
-def _writings(secret: str) -> dict[str, str]:
+def _encodings(secret: str) -> dict[str, str]:
     """Return the encodings of a secret (plain, hex, base64, ...) by their first characters."""
     data = secret.encode("utf-8", "replace")
     forms = [data.hex(), *(sign.join(map(str, data)) for sign in (" ", ",", ", "))]
@@ -82,8 +82,8 @@ class Redactor:
         self._heads: list[bytes] = []
         # A cache of lines, series and values without secrets. Learning a new secret clears it.
         self.harmless: set[bytes | tuple[str, str]] = set()
-        self._know(word for word in map(str.strip, secrets) if len(word) >= 4)
-        self._know(INPUT_SECRETS.get())
+        self._add_secrets(word for word in map(str.strip, secrets) if len(word) >= 4)
+        self._add_secrets(INPUT_SECRETS.get())
 
     def learn_environment(self) -> None:
         """Remember the secrets in the WK_ variables of this process."""
@@ -91,7 +91,7 @@ class Redactor:
             if name.startswith("WK_") and vocabulary.is_secret_setting(name, value):
                 self.learn(value, named=True)
                 if len(value) >= 4 and not vocabulary.is_known(value):
-                    self._know([value.strip()])
+                    self._add_secrets([value.strip()])
 
     def learn(self, value: str, *, named: bool) -> None:
         """Remember a value from the configuration, to hide it in all files.
@@ -105,14 +105,14 @@ class Redactor:
             if (named and odd) or (
                 len(word) >= 16 and (named or vocabulary.looks_generated(word, 16))
             ):
-                self._know([word])
+                self._add_secrets([word])
 
-    def _know(self, secrets: Iterable[str]) -> None:
+    def _add_secrets(self, secrets: Iterable[str]) -> None:
         for secret in {secret for secret in secrets if HIDDEN not in secret} - self.known:
             self.known.add(secret)
             self.harmless.clear()
-            self.written |= _writings(secret)
-            self._heads += [head.encode("utf-8", "replace") for head in _writings(secret)]
+            self.written |= _encodings(secret)
+            self._heads += [head.encode("utf-8", "replace") for head in _encodings(secret)]
 
     def text(self, text: str, name: str = "") -> str:
         """Redact a text, which is the value of ``name``. A long text is truncated."""
@@ -163,11 +163,11 @@ class Redactor:
         for start in {line.find("{"), line.rfind("\t{") + 1} - {-1}:
             document = parse_object(line[start:])
             if document is not None:
-                fresh = self.document(document)
-                if fresh != document:
+                redacted = self.document(document)
+                if redacted != document:
                     gap = " " if '": ' in line else ""
                     dumped = json.dumps(
-                        fresh, ensure_ascii=line.isascii(), separators=(f",{gap}", f":{gap}")
+                        redacted, ensure_ascii=line.isascii(), separators=(f",{gap}", f":{gap}")
                     )
                     return self.text(line[:start]) + dumped + line[len(line.rstrip()) :]
                 return self.text(line[:start]) + line[start:]
@@ -238,7 +238,7 @@ class Redactor:
             if assigned := _ASSIGNED.fullmatch(text):
                 return assigned[1] + str(self._setting(assigned[3], (assigned[2],)))
         tokens = [text[start:end] for start, end in detection.webhook_tokens(text, " ".join(path))]
-        self._know(token for token in tokens if not token.isalpha())
+        self._add_secrets(token for token in tokens if not token.isalpha())
         if secret or tokens:
             self._passwords.add(text)
         # The password may be the same as the user name.
