@@ -42,19 +42,23 @@ of the write. Jitter and busy hosts flatten the peak, which then only shows in w
 PEAK_BINS = 10
 """The bins on each side of a peak that still belong to it."""
 
-PEAK_FACTOR = 2.0
+PEAK_FACTOR = 3.0
 """The peak must rise this many times higher above the background than any other. A periodic load
-has further peaks at multiples of its period."""
+has further peaks at multiples of its period. All real links exceeded this at one of the two
+resolutions, and traces of unrelated runs reached 1.6."""
 
-MIN_READS, SAMPLED_READS = 8, 80
-"""The fewest reads of a usable connection, and the most that are cross-correlated."""
+MIN_READS = 8
+"""The fewest reads of a usable connection."""
+
+SAMPLED_READS = {BIN_NS: 20, WIDE_BIN_NS: 80}
+"""The most reads of a connection that are cross-correlated. A sharp peak needs only a few."""
 
 FASTEST_SHARE = 0.1
 """This quantile stands for a connection's fastest packets. Unlike the minimum, it tolerates a few
 reads that were matched with the wrong write."""
 
 WORK_CAP = 12_000_000
-"""The most steps of one search over all pairs of nodes. Three real nodes need a quarter of it."""
+"""The most steps of one search over all pairs of nodes. It bounds the time for hostile input."""
 
 
 class Traffic(NamedTuple):
@@ -149,7 +153,7 @@ def _correlations(
 ) -> Iterator[list[_Correlation]]:
     """Yield each reader's correlations with its possible writers, until ``work`` is used up."""
     for reads in receiver.reads:
-        sample, candidates = reads[:: 1 + len(reads) // SAMPLED_READS], []
+        sample, candidates = reads[:: 1 + len(reads) // SAMPLED_READS[lags.step]], []
         work -= len(sender.writes)
         # One read can take several writes, and the traces can differ in length.
         for writes in (w for w in sender.writes if len(reads) / 2 <= len(w) <= 3 * len(reads)):

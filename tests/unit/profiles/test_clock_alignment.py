@@ -22,6 +22,7 @@ def cluster(
     drift: float = 0.0,
     seed: int | None = 1,
     jitter: float = 0.1,
+    connections: int = 1,
 ) -> dict[str, Trace]:
     """Three hosts with the ``delays`` of both directions in ms; without a seed, a periodic load."""
     chance, names = random.Random(seed or 0), {"a": 0, "b": 1, "c": -1}
@@ -30,7 +31,7 @@ def cluster(
     def clock(name: str, time: float) -> int:
         return round(time + names[name] * (10**14 + drift * time))
 
-    for sender, receiver in permutations(names, 2):
+    for sender, receiver in list(permutations(names, 2)) * connections:
         slots = range(0, LENGTH, 20 * MS)
         sent = [slot + chance.randrange(18 * MS) * bool(seed) for slot in slots]
         reader, arrived = [], 0.0
@@ -64,7 +65,7 @@ def test_offset_and_drift_are_removed_and_connections_found(delay: float, drift:
 
 
 def test_a_link_with_more_jitter_than_delay_is_aligned() -> None:
-    traces = cluster((2, 2), jitter=4)
+    traces = cluster((2, 2), jitter=4, connections=6)  # Real nodes have twelve.
     assert align(traces, {})
     assert all(abs(trace.start) < MS for trace in traces.values())
 
