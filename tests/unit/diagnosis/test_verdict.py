@@ -267,6 +267,8 @@ def test_what_differs_from_the_shipped_configuration_is_listed() -> None:
         ("rate", "1/s", "0.25/s"),
     ]
     assert differing("custom", {"rate": "9/s"}, {}) == []
+    assert differing("custom", {}, {"GODEBUG": "memprofilerate=65536"}) == []
+    assert differing("custom", {}, {"GODEBUG": "memprofilerate=1"})
 
 
 def test_proposed_clean_run_leaves_the_old_data_alone() -> None:

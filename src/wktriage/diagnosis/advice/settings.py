@@ -11,6 +11,7 @@ import msgspec
 from wktriage.diagnosis.document import ChangedSetting
 from wktriage.diagnosis.text import clean
 from wktriage.request import knobs, scenarios
+from wktriage.request.request import MEMPROFILERATE
 from wktriage.request.workload import KEYS
 
 VALUE_CHARACTERS = 60
@@ -56,7 +57,9 @@ def differing(
     for name, value in sorted(node_env.items()):
         knob = by_env.get(name)
         shipped = None if knob is None else _text(knob.default)
-        if shipped != value:
+        # An attached cluster has this setting if wktriage started it earlier.
+        is_ours = (name, value) == ("GODEBUG", f"memprofilerate={MEMPROFILERATE}")
+        if shipped != value and not is_ours:
             settings.append(_setting(name, "config", value, shipped, knob))
     if scenario is not None and scenario.name != scenarios.CUSTOM and not scenario.wkbench:
         own = msgspec.structs.asdict(scenario.workload)

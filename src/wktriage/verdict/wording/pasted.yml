@@ -153,11 +153,11 @@ benchstat: >-
 stderr: If the process exited, check its stderr for a panic and "journalctl -k" for a kill.
 unknown_error: >-
   The log shows no cause that wktriage knows. Search the source code for the messages from the time of the problem.
-delay: The first message reports a delay. If it names another service, check that service first.
+delay: If the delay involves another service, check that first.
 profiles_v2: >-
-  The program appears to be WuKongIM v2. If it is slow or hangs, set "pprofOn: true" in wk.yaml (or WK_PPROFON=true) and
-  restart the node. Save http://NODE:5001/debug/pprof/goroutine?debug=2 twice, a minute apart, and /debug/pprof/profile
-  and /debug/pprof/heap once. Classify these files together. Keep the port private, because it has no authentication.
+  If WuKongIM v2 is slow or hangs, set "pprofOn: true" in wk.yaml and restart it. Save
+  http://NODE:5001/debug/pprof/profile, heap and goroutine?debug=2 (twice, a minute apart), and classify them together.
+  Keep the port private, because it has no authentication.
 profiles_other: >-
   While the program is slow or hangs, save /debug/pprof/goroutine?debug=2 twice, a minute apart, and
   /debug/pprof/profile and /debug/pprof/heap once. Classify these files together. Without pprof, "kill -QUIT PID" prints
