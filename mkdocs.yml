@@ -21,6 +21,7 @@ nav:
       - tutorials/find-slow-code.md
       - tutorials/verify-a-fix.md
       - tutorials/lost-deliveries.md
+      - tutorials/stale-members.md
   - How-to guides:
       - how-to/install.md
       - how-to/your-cluster.md
