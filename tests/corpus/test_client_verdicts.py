@@ -49,6 +49,7 @@ def test_an_unrequested_restart_explains_missed_deliveries_but_no_loss(
     [
         (SLOW_DELIVERIES | {"users_without_route": 9, OVER_LIMIT: 0}, "healthy"),
         (SLOW_SENDS, "slow_send_recovery"),
+        (SLOW_SENDS | {"late_before_fault_ratio": 0.3}, "slow_before_fault"),
         (SLOW_SENDS | {"channels_with_dead_leader": 3}, "dead_leader"),
         (SLOW_SENDS | {"backpressure_logged": 9, "unrecovered_channels": 3}, "stuck_channel"),
         (SLOW_DELIVERIES | {"backpressure_logged": 9}, "slow_delivery_recovery"),

@@ -99,6 +99,15 @@ class Recovery:
         senders = {m.send.user for m in self.affected if history.is_send_late(m)}
         return senders.union(*map(history.late_receivers, self.affected))
 
+    @property
+    def late_share_before(self) -> float:
+        """The share of late messages among those whose deadlines had passed before the fault."""
+        history = self.history
+        last = min(self.injections, default=inf) - 2 * history.deadline
+        earlier = [message for message in history.scheduled if message.send.time < last]
+        late = [m for m in earlier if history.is_send_late(m) or history.late_receivers(m)]
+        return len(late) / max(1, len(earlier))
+
     def disrupts(self, message: SentMessage) -> bool:
         """Return whether a message was in flight between the fault and the recovery."""
         return self._origin(message) is not None and message.send.time <= self.disrupted_until

@@ -1339,6 +1339,12 @@ signals:
     meaning: >-
       Channels whose sends or deliveries had not recovered within the limit
     source: client/history.jsonl
+  - name: late_before_fault_ratio
+    title: late messages before the fault
+    unit: "share"
+    scope: cluster
+    meaning: Share of the client's messages before the fault that were acknowledged or delivered late
+    source: client/history.jsonl
   - name: affected_channels
     title: channels affected by the fault
     unit: "count"

@@ -85,6 +85,7 @@ def _stopped(ctx: Context, node: str) -> Found:
     "send_share_of_recovery",
     "unrecovered_channels",
     OVER_LIMIT,
+    "late_before_fault_ratio",
     "affected_channels",
     "affected_users",
     "sends_late_in_fault",
@@ -112,6 +113,7 @@ def _recovery(ctx: Context) -> Found:
     }
     if counts["unrecovered_channels"] and not counts[OVER_LIMIT]:
         found[OVER_LIMIT] = "the run ended before the recovery was stable or had missed its limit"
+    found["late_before_fault_ratio"] = Seen(recovery.late_share_before, cites)
     found["send_recovery_seconds"] = _slowest(ctx, result, recovery.sends.values())
     found["delivery_recovery_seconds"] = _slowest(ctx, result, channels)
     send_outage, whole_outage = (

@@ -49,6 +49,18 @@ causes:
     incidents: []
     hypothesis: stuck_append
 
+  - element: slow_before_fault
+    title: a cluster that was already slow before the fault
+    component: none
+    # A channel needs about six timely messages in a row to count as recovered. If 5 % are late anyway, a quarter of the
+    # channels fail that test without any fault.
+    when: channels_over_recovery_limit > 0 and late_before_fault_ratio >= 0.05
+    category: {any: insufficient_evidence}
+    message:
+      - "{{ late_before_fault_ratio }} of the messages were already late before the fault. Check the host's load."
+    incidents: []
+    hypothesis: repeat_run
+
   - element: slow_send_recovery
     title: sends that recover too slowly
     component: channel_append
