@@ -95,7 +95,7 @@ class Run:
     ) -> bytes:
         """GET a path from a node's API. See :func:`http.get` for ``limit`` and ``enough``.
 
-        Raises RequestError if request fails. A paused node fails immediately, without a request.
+        Raises RequestError if the request fails. A paused node fails at once, without a request.
         """
         if self.states.get(node["name"]) == "paused":
             raise RequestError("not asked: the node is paused")
