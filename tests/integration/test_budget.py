@@ -16,8 +16,7 @@ from pathlib import Path
 import pytest
 
 from wktriage import redaction
-from wktriage.bundle import layout
-from wktriage.core import budget
+from wktriage.core import budget, evidence_files
 from wktriage.core.errors import BudgetError
 
 
@@ -48,7 +47,7 @@ def test_a_bomb_inside_an_archive_is_stopped_and_leaves_no_files(tmp_path: Path)
 def test_a_log_is_redacted_in_less_memory_than_its_size(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(layout, "_BLOCK", 1000)
+    monkeypatch.setattr(evidence_files, "_BLOCK", 1000)
     harmless = b"the node is up and well\n" * 20_000
     (tmp_path / "a.log").write_bytes(harmless + b"password=hunter2\n")
     tracemalloc.start()

@@ -111,7 +111,7 @@ def watch(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Watch:
         )
         spec = {"lead": lead, "window": {"seconds": 9}, "profile_seconds": 0, "ready_timeout": 9}
         action._spec.write_text(json.dumps(spec))
-        return dict(action._follow())
+        return dict(action._follow(until_open=False))
 
     return follow
 

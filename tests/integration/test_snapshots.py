@@ -87,7 +87,7 @@ def test_only_data_of_the_harness_is_touched(data: Path) -> None:
 def test_no_data_no_such_name_and_a_bad_name(data: Path) -> None:
     with pytest.raises(UsageError, match="has no data"):
         snapshots.take(data, ("node9",), "before")
-    with pytest.raises(UsageError, match="there are: none"):
+    with pytest.raises(UsageError, match="snapshots: none"):
         snapshots.restore(data, NODES, "before", as_root=None)
     with pytest.raises(UsageError, match="lower-case letters"):
         snapshots.take(data, NODES, "../elsewhere")

@@ -61,14 +61,14 @@ WORK_CAP = 12_000_000
 """The most steps of one search over all pairs of nodes. It bounds the time for hostile input."""
 
 
-class Traffic(NamedTuple):
+class NetworkEvents(NamedTuple):
     """The sorted times of a node's ``writes`` and ``reads``, by goroutine, the busiest first."""
 
     writes: Sequence[Sequence[int]]
     reads: Sequence[Sequence[int]]
 
     @classmethod
-    def of(cls, trace: Trace) -> Traffic:
+    def of(cls, trace: Trace) -> NetworkEvents:
         """Collect when each goroutine began to write to a socket, or was woken by one."""
         sockets, writes, reads = trace.stacks_in(*SOCKET_WRITES), [], []
         for states in trace.goroutines.values():
@@ -85,7 +85,7 @@ Link = Sequence[Sequence[tuple[int, int]]]
 """For each connection from one node to another, the times of writes and of their reads."""
 
 
-def find_link(sender: Traffic, receiver: Traffic, lags: range, nodes: int) -> Link:
+def find_link(sender: NetworkEvents, receiver: NetworkEvents, lags: range, nodes: int) -> Link:
     """Match one node's writes with another's reads; empty if there is no match or more than one.
 
     ``lags`` are the possible values of a read's time minus its write's time. The number of
@@ -96,7 +96,7 @@ def find_link(sender: Traffic, receiver: Traffic, lags: range, nodes: int) -> Li
     return next(filter(None, links), [])
 
 
-def _link(sender: Traffic, receiver: Traffic, lags: range, work: int) -> Link:
+def _link(sender: NetworkEvents, receiver: NetworkEvents, lags: range, work: int) -> Link:
     """Search for a link at one resolution, which is the step of ``lags``."""
     readers = list(_correlations(sender, receiver, lags, work))
     # Each reader has only one writer, so at each lag only its best candidate counts.
@@ -149,7 +149,7 @@ class _Correlation(NamedTuple):
 
 
 def _correlations(
-    sender: Traffic, receiver: Traffic, lags: range, work: int
+    sender: NetworkEvents, receiver: NetworkEvents, lags: range, work: int
 ) -> Iterator[list[_Correlation]]:
     """Yield each reader's correlations with its possible writers, until ``work`` is used up."""
     for reads in receiver.reads:
@@ -245,7 +245,7 @@ def align(traces: dict[str, Trace], clock_errors: Mapping[str, int]) -> int | No
         hosts.setdefault(first, []).append(name)
     if len(hosts) < 2:
         return None
-    traffic = {name: Traffic.of(trace) for name, trace in traces.items()}
+    traffic = {name: NetworkEvents.of(trace) for name, trace in traces.items()}
 
     def correction(host: Sequence[str], group: Sequence[str]) -> _Correction | None:
         ours, theirs = traces[host[0]], traces[group[0]]
@@ -263,7 +263,7 @@ def align(traces: dict[str, Trace], clock_errors: Mapping[str, int]) -> int | No
             if found := correction(host, group):
                 for name in host:
                     traces[name] = found.apply(traces[name], traces[group[0]].booted)
-                    traffic[name] = Traffic.of(traces[name])
+                    traffic[name] = NetworkEvents.of(traces[name])
                 group.extend(host)
                 uncertainties.append(found.uncertainty)
                 break
@@ -273,7 +273,7 @@ def align(traces: dict[str, Trace], clock_errors: Mapping[str, int]) -> int | No
 
 
 def _two_way_links(
-    pairs: Iterable[tuple[Traffic, Traffic]], offset: int, nodes: int
+    pairs: Iterable[tuple[NetworkEvents, NetworkEvents]], offset: int, nodes: int
 ) -> Iterator[tuple[Link, Link]]:
     """Yield the links in and out of each node whose clock is about ``offset`` ahead of its peer."""
     for node, peer in pairs:

@@ -18,7 +18,7 @@ from operator import attrgetter
 from wktriage.profiles.clock_alignment import (
     BIN_NS,
     SOCKET_WRITES,
-    Traffic,
+    NetworkEvents,
     find_link,
     transit_time,
 )
@@ -171,7 +171,7 @@ def connected(traces: Mapping[str, Trace]) -> list[TracedNode]:
     / (40 + 42).
     """
     nodes = [TracedNode(name, trace) for name, trace in traces.items()]
-    traffic = {node: Traffic.of(node.trace) for node in nodes}
+    traffic = {node: NetworkEvents.of(node.trace) for node in nodes}
     pairs = []
     for node in nodes:
         node.delays = {
@@ -200,7 +200,7 @@ def connected(traces: Mapping[str, Trace]) -> list[TracedNode]:
     return nodes
 
 
-def _least_delay(sender: Traffic, receiver: Traffic, nodes: int) -> int:
+def _least_delay(sender: NetworkEvents, receiver: NetworkEvents, nodes: int) -> int:
     link = find_link(sender, receiver, range(-BIN_NS, HOP_NS), nodes)
     transit = transit_time(link) if link else 0
     return max(0, transit - min(max(MIN_JITTER_NS, round(JITTER_SHARE * transit)), MAX_JITTER_NS))

@@ -32,7 +32,7 @@ def attached(root: Path, down: Mapping[str, range], **started: float) -> Scenari
         scrape=scrape,
         files={
             "env.txt": "SCENARIO=attached\n",
-            "manifest.json": {"driver": "attach"},
+            "manifest.json": {},
             "config/workload.json": {},
             "fingerprint.json": {"inputs": {"mode": "attached"}},
         },

@@ -513,7 +513,7 @@ def clocks(*steps: float | None) -> dict[str, Any]:
                 }
             },
             {"profiled_in_window_seconds": 5},
-            "without profiles",
+            "profiling",
         ),
     ],
 )

@@ -23,7 +23,7 @@ def test_a_run_is_judged_once_until_something_changes(
         file.parent.mkdir()
         file.touch()
     judge = mock.Mock(return_value=failed)
-    monkeypatch.setattr(verdicts.judging, "judge", judge)
+    monkeypatch.setattr(verdicts.classification, "judge", judge)
     monkeypatch.setattr(verdicts, "RULES", [tmp_path / "rules"])
     monkeypatch.setattr(verdicts.receipts, "cache_dir", lambda: tmp_path / "cache")
     verdict_files.write(run, verdicts.cached_verdict(run))

@@ -15,7 +15,6 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import gate
 from wktriage.diagnosis.clients.verification import requested_fault
 from wktriage.diagnosis.document import Check
-from wktriage.importers import conversion
 
 InputKind = Literal[
     "own_stack", "replay", "attached", "script", "benchmark", "gate", "prometheus", "fault"
@@ -82,7 +81,8 @@ def kind_of(bundle: Bundle) -> InputKind:
         return "script"
     if bundle.replay_of is not None:
         return "replay"
-    if bundle.driver != conversion.ATTACH:
+    inputs = (bundle.read_json("fingerprint.json") or {}).get("inputs")
+    if not (isinstance(inputs, dict) and inputs.get("mode") == "attached"):
         return "own_stack"
     if hosts == {layout.PROMETHEUS}:
         return "prometheus"
